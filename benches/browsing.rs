@@ -5,9 +5,9 @@
 
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::image::Timeline;
-use kraftlens::log::Options;
+use kraftlens::log::LogOptions;
 use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::record::{Owned, record};
+use kraftlens::record::{OwnedValue, record};
 use kraftlens::tui::HeadlessApp;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -22,19 +22,19 @@ const BASE: i64 = 50_000_000;
 /// So many batches stand there, each with one change of a partition.
 const BATCHES: i64 = 100_000;
 
-fn write_log(folder: &Path) {
+fn write_log(dir: &Path) {
     let mut log = Vec::new();
     for n in 0..BATCHES {
         let topic = 0x5ca1_ab1e_u128 << 64 | (n as u128 % u128::from(TOPICS) + 1000);
         let value = record("PartitionChangeRecord", 0)
             .set("PartitionId", (n % i64::from(PARTITIONS)) as i32)
             .set("TopicId", Uuid(topic.to_be_bytes()))
-            .set("Isr", Owned::from(vec![(n % 100) as i32]));
+            .set("Isr", OwnedValue::from(vec![(n % 100) as i32]));
         let time = Timestamp(1_767_225_600_000 + n * 10);
         let batch = BatchWriter::new(Offset(BASE + n), Epoch(3), time);
         batch.record(None, Some(&value.to_bytes().unwrap())).write(&mut log);
     }
-    std::fs::write(folder.join(segment_name(Offset(BASE))), log).unwrap();
+    std::fs::write(dir.join(segment_name(Offset(BASE))), log).unwrap();
 }
 
 fn median(mut times: Vec<Duration>) -> f64 {
@@ -47,11 +47,11 @@ fn measure(browser: &mut HeadlessApp, name: &str, [typed, last, undo]: [&str; 3]
     let (mut frames, mut filled) = (Vec::new(), Vec::new());
     for _ in 0..5 {
         browser.press(typed).finish();
-        let began = Instant::now();
+        let started = Instant::now();
         browser.press(last);
-        frames.push(began.elapsed());
+        frames.push(started.elapsed());
         browser.finish();
-        filled.push(began.elapsed());
+        filled.push(started.elapsed());
         browser.press(undo).finish();
     }
     // Tables and histories are cached, so the slowest run is usually the first.
@@ -61,15 +61,15 @@ fn measure(browser: &mut HeadlessApp, name: &str, [typed, last, undo]: [&str; 3]
 }
 
 fn browse(path: &Path) {
-    let began = Instant::now();
-    drop(Timeline::open(path, Options::default(), &()).unwrap());
-    println!("reading alone {:.0?}", began.elapsed());
-    let began = Instant::now();
+    let started = Instant::now();
+    drop(Timeline::open(path, LogOptions::default(), &()).unwrap());
+    println!("reading alone {:.0?}", started.elapsed());
+    let started = Instant::now();
     let mut browser = HeadlessApp::open(path).unwrap();
     browser.press("");
-    println!("first screen {:.0?}", began.elapsed());
+    println!("first screen {:.0?}", started.elapsed());
     browser.finish();
-    println!("all its panels {:.0?}", began.elapsed());
+    println!("all its panels {:.0?}", started.elapsed());
     println!("{:44} {:>8} {:>8} {:>8} {:>8}", "ms", "frame", "worst", "filled", "worst");
     for tab in 2..=9 {
         measure(&mut browser, &format!("tab {tab}"), ["1", &tab.to_string(), ""]);
@@ -103,7 +103,7 @@ fn main() {
         return browse(Path::new(&path));
     }
     let dir = tempfile::tempdir().unwrap();
-    large::checkpoint(dir.path(), TOPICS, PARTITIONS);
+    large::write_snapshot(dir.path(), TOPICS, PARTITIONS);
     write_log(dir.path());
     browse(dir.path());
 }

@@ -10,7 +10,7 @@
 #![allow(missing_docs, clippy::panic, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
 
 use kraftlens::image::State;
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use std::fs;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ use std::time::Instant;
 #[path = "../tests/large/mod.rs"]
 mod large;
 
-const OURS: &str = env!("CARGO_BIN_EXE_kraftlens");
+const KRAFTLENS: &str = env!("CARGO_BIN_EXE_kraftlens");
 const KAFKA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/oracle/run");
 /// 2,000,000 partitions.
 const TOPICS: u32 = 100_000;
@@ -28,7 +28,7 @@ const TOPICS: u32 = 100_000;
 const FEW_TOPICS: u32 = 500;
 const PARTITIONS: u32 = 20;
 /// How much more than they did commands may do.
-const MORE: f64 = 1.1;
+const MAX_RATIO: f64 = 1.1;
 
 /// Reads the state and prints next to nothing. PATH stands for the input.
 const READ: &[&str] = &["cat", "PATH", "/image/provenance"];
@@ -55,23 +55,23 @@ const BUSY_COMMANDS: &[&[&str]] = &[
 ];
 
 fn main() -> ExitCode {
-    let folder = tempfile::tempdir().unwrap();
-    let arguments: Vec<String> = std::env::args().skip(1).filter(|word| word != "--bench").collect();
-    if arguments.iter().any(|word| word == "--count") {
-        return count(&large::checkpoint(folder.path(), FEW_TOPICS, PARTITIONS));
+    let dir = tempfile::tempdir().unwrap();
+    let arguments: Vec<String> = std::env::args().skip(1).filter(|arg| arg != "--bench").collect();
+    if arguments.iter().any(|arg| arg == "--count") {
+        return count(&large::write_snapshot(dir.path(), FEW_TOPICS, PARTITIONS));
     }
-    let with_kafka = arguments.iter().any(|word| word == "--kafka");
-    let other = arguments.iter().find(|word| !word.starts_with("--"));
-    let snapshot = write_snapshot(&folder.path().join("large"), TOPICS, with_kafka);
+    let with_kafka = arguments.iter().any(|arg| arg == "--kafka");
+    let other = arguments.iter().find(|arg| !arg.starts_with("--"));
+    let snapshot = write_snapshot(&dir.path().join("large"), TOPICS, with_kafka);
     // All take turns, because the speed of a shared machine drifts.
     let round = || {
         let kafka = with_kafka.then(|| (kafka_replay(&snapshot), run(KAFKA, &snapshot, &["dump", "PATH"])));
         if let Some((replay, dump)) = kafka {
             println!("Kafka: replay {replay:.2} s, kafka-dump-log {dump:.2} s");
         }
-        let read = median(OURS, &snapshot, READ);
+        let read = median(KRAFTLENS, &snapshot, READ);
         let row = |command: &&[&str]| {
-            let ours = run(OURS, &snapshot, command);
+            let ours = run(KRAFTLENS, &snapshot, command);
             let kafka = kafka.and_then(|(replay, dump)| match command[0] {
                 "cat" | "info" => Some(replay),
                 "records" | "list" => Some(dump),
@@ -90,14 +90,14 @@ fn main() -> ExitCode {
         println!("{:36} {}", command.join(" "), cells.join(" "));
     }
 
-    let (directory, state) = (snapshot.parent().unwrap(), Log::open(&snapshot, &Options::default()).unwrap());
+    let (directory, state) = (snapshot.parent().unwrap(), Log::open(&snapshot, &LogOptions::default()).unwrap());
     let topics: Vec<_> = State::read(state.into()).image().topics().iter().map(|topic| topic.id()).collect();
     println!("memory beside the files: {} MiB", memory(&snapshot, READ));
-    diffs(&folder.path().join("diffs"));
+    diffs(&dir.path().join("diffs"));
     for times in [1, 3] {
-        large::changes(directory, &topics, PARTITIONS, times);
-        let (read, changed) = (median(OURS, &snapshot, READ), median(OURS, directory, READ));
-        let (each, info) = ((changed / read - 1.0) / f64::from(times), median(OURS, directory, &["info", "PATH"]));
+        large::write_partition_changes(directory, &topics, PARTITIONS, times);
+        let (read, changed) = (median(KRAFTLENS, &snapshot, READ), median(KRAFTLENS, directory, READ));
+        let (each, info) = ((changed / read - 1.0) / f64::from(times), median(KRAFTLENS, directory, &["info", "PATH"]));
         print!(
             "every partition changed {times} x: {changed:.2} s, info {info:.2} s, {} MiB; ",
             memory(directory, READ)
@@ -105,19 +105,19 @@ fn main() -> ExitCode {
         println!("a change costs {each:.1} partition records");
     }
     for topics in [TOPICS / 10, TOPICS, TOPICS * 4] {
-        let directory = folder.path().join(topics.to_string());
+        let directory = dir.path().join(topics.to_string());
         let path = if topics == TOPICS { snapshot.clone() } else { write_snapshot(&directory, topics, with_kafka) };
-        let each = median(OURS, &path, READ) * 1e9 / f64::from(topics * PARTITIONS);
+        let each = median(KRAFTLENS, &path, READ) * 1e9 / f64::from(topics * PARTITIONS);
         println!("{} partitions: {each:.0} ns each", topics * PARTITIONS);
     }
-    let busy = folder.path().join("busy/__cluster_metadata-0");
+    let busy = dir.path().join("busy/__cluster_metadata-0");
     large::busy::write(&busy);
     for command in BUSY_COMMANDS {
-        let (read, ours) = (median(OURS, &busy, READ), median(OURS, &busy, command));
+        let (read, ours) = (median(KRAFTLENS, &busy, READ), median(KRAFTLENS, &busy, command));
         println!("busy cluster: {:50} {ours:.2} s, {:.1} reads", command.join(" "), ours / read);
     }
     let small = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");
-    println!("info of a small directory: {:.1} ms", median(OURS, &small, &["info", "PATH"]) * 1e3);
+    println!("info of a small directory: {:.1} ms", median(KRAFTLENS, &small, &["info", "PATH"]) * 1e3);
     ExitCode::SUCCESS
 }
 
@@ -127,17 +127,21 @@ fn diffs(directory: &Path) {
     let [base, few, all] = [0, 1000, TOPICS * PARTITIONS].map(|shrunk| {
         let directory = directory.join(shrunk.to_string());
         fs::create_dir_all(&directory).unwrap();
-        large::checkpoint_with(&directory, TOPICS, PARTITIONS, shrunk)
+        large::write_snapshot_with_shrunk_isr(&directory, TOPICS, PARTITIONS, shrunk)
     });
-    let reads = median(OURS, &base, &["diff", "PATH", few.to_str().unwrap()]) / median(OURS, &base, READ);
+    let reads = median(KRAFTLENS, &base, &["diff", "PATH", few.to_str().unwrap()]) / median(KRAFTLENS, &base, READ);
     println!("diff, 1,000 partitions differ: {reads:.2} reads");
     for options in ["", "-q", "--stat", "--risk", "-v --risk", "-o json --risk", "-o csv", "-o commands"] {
         let command: Vec<&str> =
             ["diff", "PATH", all.to_str().unwrap()].into_iter().chain(options.split_whitespace()).collect();
-        println!("diff {options:14} all differ: {:.2} s, {} MiB", run(OURS, &base, &command), memory(&base, &command));
+        println!(
+            "diff {options:14} all differ: {:.2} s, {} MiB",
+            run(KRAFTLENS, &base, &command),
+            memory(&base, &command)
+        );
     }
     let lines = ["tree", "PATH", "-o", "lines"];
-    println!("tree -o lines: {:.2} s, {} MiB", run(OURS, &base, &lines), memory(&base, &lines));
+    println!("tree -o lines: {:.2} s, {} MiB", run(KRAFTLENS, &base, &lines), memory(&base, &lines));
     fs::remove_dir_all(directory).unwrap();
 }
 
@@ -148,7 +152,7 @@ fn write_snapshot(directory: &Path, topics: u32, with_kafka: bool) -> PathBuf {
         run(KAFKA, directory, &["large", "PATH", &topics.to_string(), &PARTITIONS.to_string(), "3", "1000"]);
         fs::remove_dir_all(directory.join("log")).unwrap();
     } else {
-        large::checkpoint(directory, topics, PARTITIONS);
+        large::write_snapshot(directory, topics, PARTITIONS);
     }
     let path = fs::read_dir(directory).unwrap().next().unwrap().unwrap().path();
     // Or the system writes it while we measure.
@@ -158,8 +162,8 @@ fn write_snapshot(directory: &Path, topics: u32, with_kafka: bool) -> PathBuf {
 
 /// Seconds by Kafka's own count, without the start of Java.
 fn kafka_replay(snapshot: &Path) -> f64 {
-    let said = String::from_utf8(Command::new(KAFKA).arg("time").arg(snapshot).output().unwrap().stdout).unwrap();
-    said.split(|c: char| !c.is_ascii_digit()).filter_map(|word| word.parse::<f64>().ok()).next_back().unwrap() / 1e3
+    let stdout = String::from_utf8(Command::new(KAFKA).arg("time").arg(snapshot).output().unwrap().stdout).unwrap();
+    stdout.split(|c: char| !c.is_ascii_digit()).filter_map(|arg| arg.parse::<f64>().ok()).next_back().unwrap() / 1e3
 }
 
 fn median(program: &str, path: &Path, command: &[&str]) -> f64 {
@@ -173,30 +177,30 @@ fn middle(mut times: [f64; 5]) -> f64 {
 
 /// Seconds on the clock.
 fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
-    let (mut buffer, began) = (vec![0; 1 << 17], Instant::now());
+    let (mut buffer, started) = (vec![0; 1 << 17], Instant::now());
     let mut child =
         with_path(Command::new(program), path, command).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     while child.stdout.as_mut().is_some_and(|pipe| pipe.read(&mut buffer).unwrap() > 0) {}
     assert!(matches!(child.wait().unwrap().code(), Some(0 | 1)), "{program} {command:?} failed");
-    began.elapsed().as_secs_f64()
+    started.elapsed().as_secs_f64()
 }
 
 /// The most memory that a command takes beside mapped files, in MiB; 0 where there is no /proc.
 fn memory(path: &Path, command: &[&str]) -> u64 {
-    let mut child = with_path(Command::new(OURS), path, command).stdout(Stdio::null()).spawn().unwrap();
-    let mut most = 0;
+    let mut child = with_path(Command::new(KRAFTLENS), path, command).stdout(Stdio::null()).spawn().unwrap();
+    let mut peak = 0;
     while child.try_wait().unwrap().is_none() {
         let status = fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
         let own =
             status.lines().find_map(|line| line.strip_prefix("RssAnon:")?.split_whitespace().next()?.parse().ok());
-        most = own.unwrap_or(0).max(most);
+        peak = own.unwrap_or(0).max(peak);
         std::thread::sleep(std::time::Duration::from_millis(1));
     }
-    most >> 10
+    peak >> 10
 }
 
 fn with_path(mut program: Command, path: &Path, command: &[&str]) -> Command {
-    program.args(command.iter().map(|word| if *word == "PATH" { path.as_os_str() } else { word.as_ref() }));
+    program.args(command.iter().map(|arg| if *arg == "PATH" { path.as_os_str() } else { arg.as_ref() }));
     program
 }
 
@@ -208,26 +212,26 @@ fn count(snapshot: &Path) -> ExitCode {
     let compiler = Command::new("rustc").arg("--version").output().unwrap().stdout;
     let compiler = String::from_utf8(compiler).unwrap().trim().to_owned();
     let is_same = known.lines().next() == Some(&compiler);
-    let (mut counted, mut wrong) = (vec![compiler], false);
+    let (mut counted, mut has_regressed) = (vec![compiler], false);
     for command in COMMANDS {
         let name = command.join(" ");
         let mut valgrind = Command::new("taskset");
-        valgrind.args(["-c", "0", "valgrind", "--tool=callgrind", "--callgrind-out-file=/dev/null", OURS]);
+        valgrind.args(["-c", "0", "valgrind", "--tool=callgrind", "--callgrind-out-file=/dev/null", KRAFTLENS]);
         let output = with_path(valgrind, snapshot, command).stdout(Stdio::null()).output().unwrap();
-        let words = String::from_utf8_lossy(&output.stderr).into_owned();
-        let (_, number) = words.rsplit_once("Collected : ").unwrap_or_else(|| panic!("{words}"));
+        let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+        let (_, number) = stderr.rsplit_once("Collected : ").unwrap_or_else(|| panic!("{stderr}"));
         let now: f64 = number.split_whitespace().next().unwrap().parse().unwrap();
         let before = known.lines().find_map(|line| line.strip_prefix(&name)?.trim().parse::<f64>().ok());
         let ratio = now / before.unwrap_or(now);
         println!("{name:40} {now:14} instructions, {ratio:.3} times what is known");
-        wrong |= ratio > MORE;
+        has_regressed |= ratio > MAX_RATIO;
         counted.push(format!("{name:40} {now}"));
     }
     if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
         fs::write(file, counted.join("\n") + "\n").unwrap();
         return ExitCode::SUCCESS;
     }
-    match (wrong, is_same) {
+    match (has_regressed, is_same) {
         (true, true) => {
             println!("Commands do more than they did. If that is wanted: KRAFTLENS_REWRITE=1");
             ExitCode::FAILURE

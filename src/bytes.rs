@@ -11,18 +11,18 @@ use std::fmt;
 
 /// A decoding error and its position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Malformed {
+pub struct CursorError {
     /// The cursor position at which the invalid value starts.
-    pub at: usize,
-    pub what: Fault,
+    pub position: usize,
+    pub kind: CursorErrorKind,
 }
 
 /// The kind of decoding error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Fault {
+pub enum CursorErrorKind {
     /// More bytes are needed than remain.
-    Short { wanted: u64, left: u64 },
+    UnexpectedEnd { wanted: u64, left: u64 },
     /// A varint with more bytes than its type allows.
     LongVarint,
     /// A varint beyond the range of what it represents.
@@ -48,34 +48,34 @@ pub enum Fault {
     Version(i16),
 }
 
-impl fmt::Display for Malformed {
+impl fmt::Display for CursorError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.what {
-            Fault::Short { wanted, left } => {
+        match self.kind {
+            CursorErrorKind::UnexpectedEnd { wanted, left } => {
                 write!(f, "{} wanted, {left} left", counted(wanted, "byte", "bytes"))
             }
-            Fault::LongVarint => f.write_str("varint longer than its type"),
-            Fault::BigVarint(n) => write!(f, "varint {n} is out of range"),
-            Fault::BadLength(n) => write!(f, "invalid length {n}"),
-            Fault::Null => f.write_str("null in a non-nullable field"),
-            Fault::LongString(n) => write!(f, "string of {n} bytes exceeds the limit of 32767"),
-            Fault::TagSize { tag, size, used } => {
+            CursorErrorKind::LongVarint => f.write_str("varint longer than its type"),
+            CursorErrorKind::BigVarint(n) => write!(f, "varint {n} is out of range"),
+            CursorErrorKind::BadLength(n) => write!(f, "invalid length {n}"),
+            CursorErrorKind::Null => f.write_str("null in a non-nullable field"),
+            CursorErrorKind::LongString(n) => write!(f, "string of {n} bytes exceeds the limit of 32767"),
+            CursorErrorKind::TagSize { tag, size, used } => {
                 let size = counted(size, "byte", "bytes");
                 write!(f, "tagged field {tag} declares {size} but uses {used}")
             }
-            Fault::TagNotInVersion(tag) => {
+            CursorErrorKind::TagNotInVersion(tag) => {
                 write!(f, "tagged field {tag} does not exist in this record version")
             }
-            Fault::TagOrder(tag) => write!(f, "tagged field {tag} is out of order"),
-            Fault::Version(v) => write!(f, "version {v} is unknown"),
+            CursorErrorKind::TagOrder(tag) => write!(f, "tagged field {tag} is out of order"),
+            CursorErrorKind::Version(v) => write!(f, "version {v} is unknown"),
         }
     }
 }
 
-impl std::error::Error for Malformed {}
+impl std::error::Error for CursorError {}
 
 /// The result of a read.
-pub type Read<T> = Result<T, Malformed>;
+pub type CursorResult<T> = Result<T, CursorError>;
 
 /// A position in a slice. Copy it to look ahead.
 #[derive(Clone, Copy, Debug)]
@@ -104,7 +104,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// How many bytes remain.
-    pub fn left(&self) -> usize {
+    pub fn remaining(&self) -> usize {
         self.rest.len()
     }
 
@@ -115,7 +115,7 @@ impl<'a> Cursor<'a> {
 
     /// The bytes from `start` up to the current position.
     #[inline]
-    pub fn since(&self, start: usize) -> &'a [u8] {
+    pub fn bytes_since(&self, start: usize) -> &'a [u8] {
         self.bytes.get(start..self.position()).unwrap_or_default()
     }
 
@@ -124,35 +124,35 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer remain.
     #[inline]
-    pub fn take(&mut self, n: usize) -> Read<&'a [u8]> {
+    pub fn take(&mut self, n: usize) -> CursorResult<&'a [u8]> {
         match self.rest.split_at_checked(n) {
             Some((taken, rest)) => {
                 self.rest = rest;
                 Ok(taken)
             }
-            None => Err(self.short(n as u64)),
+            None => Err(self.unexpected_end(n as u64)),
         }
     }
 
     /// Creates an error at the current position.
     #[inline]
-    pub fn fault(&self, what: Fault) -> Malformed {
-        Malformed { at: self.position(), what }
+    pub fn error(&self, kind: CursorErrorKind) -> CursorError {
+        CursorError { position: self.position(), kind }
     }
 
     #[inline]
-    fn short(&self, wanted: u64) -> Malformed {
-        self.fault(Fault::Short { wanted, left: self.left() as u64 })
+    fn unexpected_end(&self, wanted: u64) -> CursorError {
+        self.error(CursorErrorKind::UnexpectedEnd { wanted, left: self.remaining() as u64 })
     }
 
     #[inline]
-    fn array<const N: usize>(&mut self) -> Read<[u8; N]> {
+    fn array<const N: usize>(&mut self) -> CursorResult<[u8; N]> {
         match self.rest.split_first_chunk() {
             Some((chunk, rest)) => {
                 self.rest = rest;
                 Ok(*chunk)
             }
-            None => Err(self.short(N as u64)),
+            None => Err(self.unexpected_end(N as u64)),
         }
     }
 
@@ -161,7 +161,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// At the end.
     #[inline]
-    pub fn u8(&mut self) -> Read<u8> {
+    pub fn u8(&mut self) -> CursorResult<u8> {
         self.array().map(u8::from_be_bytes)
     }
 
@@ -170,7 +170,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// At the end.
     #[inline]
-    pub fn i8(&mut self) -> Read<i8> {
+    pub fn i8(&mut self) -> CursorResult<i8> {
         self.array().map(i8::from_be_bytes)
     }
 
@@ -179,7 +179,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 2 bytes remain.
     #[inline]
-    pub fn i16(&mut self) -> Read<i16> {
+    pub fn i16(&mut self) -> CursorResult<i16> {
         self.array().map(i16::from_be_bytes)
     }
 
@@ -188,7 +188,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 2 bytes remain.
     #[inline]
-    pub fn u16(&mut self) -> Read<u16> {
+    pub fn u16(&mut self) -> CursorResult<u16> {
         self.array().map(u16::from_be_bytes)
     }
 
@@ -197,7 +197,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 4 bytes remain.
     #[inline]
-    pub fn i32(&mut self) -> Read<i32> {
+    pub fn i32(&mut self) -> CursorResult<i32> {
         self.array().map(i32::from_be_bytes)
     }
 
@@ -206,7 +206,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 4 bytes remain.
     #[inline]
-    pub fn u32(&mut self) -> Read<u32> {
+    pub fn u32(&mut self) -> CursorResult<u32> {
         self.array().map(u32::from_be_bytes)
     }
 
@@ -215,7 +215,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 8 bytes remain.
     #[inline]
-    pub fn i64(&mut self) -> Read<i64> {
+    pub fn i64(&mut self) -> CursorResult<i64> {
         self.array().map(i64::from_be_bytes)
     }
 
@@ -224,7 +224,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 8 bytes remain.
     #[inline]
-    pub fn f64(&mut self) -> Read<f64> {
+    pub fn f64(&mut self) -> CursorResult<f64> {
         self.array().map(f64::from_be_bytes)
     }
 
@@ -233,7 +233,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 16 bytes remain.
     #[inline]
-    pub fn uuid(&mut self) -> Read<Uuid> {
+    pub fn uuid(&mut self) -> CursorResult<Uuid> {
         self.array().map(Uuid)
     }
 
@@ -243,7 +243,7 @@ impl<'a> Cursor<'a> {
     /// When it has no end within 5 bytes or within the slice.
     // Kafka: ByteBufferAccessor drops the bits of the fifth byte above the low four; so do we.
     #[inline(always)]
-    pub fn uvarint(&mut self) -> Read<u32> {
+    pub fn uvarint(&mut self) -> CursorResult<u32> {
         // Nearly all take one byte. The others get a copy of the cursor, so that this one can stay in registers.
         let (number, rest) = match self.rest {
             [low @ ..0x80, rest @ ..] => (u32::from(*low), rest),
@@ -254,7 +254,7 @@ impl<'a> Cursor<'a> {
     }
 
     #[cold]
-    fn long_uvarint(mut self) -> Read<(u32, &'a [u8])> {
+    fn long_uvarint(mut self) -> CursorResult<(u32, &'a [u8])> {
         let start = self.position();
         let mut value = 0u32;
         for shift in [0, 7, 14, 21, 28] {
@@ -264,7 +264,7 @@ impl<'a> Cursor<'a> {
                 return Ok((value, self.rest));
             }
         }
-        Err(Malformed { at: start, what: Fault::LongVarint })
+        Err(CursorError { position: start, kind: CursorErrorKind::LongVarint })
     }
 
     /// A zigzag varint of at most 5 bytes.
@@ -272,7 +272,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When it has no end within 5 bytes or within the slice.
     #[inline]
-    pub fn varint(&mut self) -> Read<i32> {
+    pub fn varint(&mut self) -> CursorResult<i32> {
         let raw = self.uvarint()?;
         Ok((raw >> 1) as i32 ^ ((raw & 1) as i32).wrapping_neg())
     }
@@ -282,7 +282,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When it has no end within 10 bytes or within the slice.
     #[inline]
-    pub fn varlong(&mut self) -> Read<i64> {
+    pub fn varlong(&mut self) -> CursorResult<i64> {
         if let [byte @ ..0x80, rest @ ..] = self.rest {
             self.rest = rest;
             return Ok(i64::from(byte >> 1) ^ i64::from(byte & 1).wrapping_neg());
@@ -290,7 +290,7 @@ impl<'a> Cursor<'a> {
         self.long_varlong()
     }
 
-    fn long_varlong(&mut self) -> Read<i64> {
+    fn long_varlong(&mut self) -> CursorResult<i64> {
         let start = self.position();
         let mut value = 0u64;
         for shift in [0, 7, 14, 21, 28, 35, 42, 49, 56, 63] {
@@ -300,7 +300,7 @@ impl<'a> Cursor<'a> {
                 return Ok((value >> 1) as i64 ^ ((value & 1) as i64).wrapping_neg());
             }
         }
-        Err(Malformed { at: start, what: Fault::LongVarint })
+        Err(CursorError { position: start, kind: CursorErrorKind::LongVarint })
     }
 }
 
@@ -326,8 +326,8 @@ pub fn put_varlong(out: &mut Vec<u8>, value: i64) {
 /// CRC-32C (Castagnoli) of some bytes.
 pub fn crc32c(bytes: &[u8]) -> u32 {
     /// Snapshot batches reach 8 MiB. Checksumming their parts in parallel also faults in their pages.
-    const PART: usize = 4 << 20;
-    if bytes.len() <= PART {
+    const PARALLEL_CHUNK_SIZE: usize = 4 << 20;
+    if bytes.len() <= PARALLEL_CHUNK_SIZE {
         return crc32c::crc32c(bytes);
     }
     let (first, second) = bytes.split_at(bytes.len() / 2);
@@ -345,19 +345,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_checksum_in_parts_is_that_of_the_whole() {
+    fn parallel_crc_equals_sequential_crc() {
         let bytes = b"thirteen byte".repeat(700_001);
         assert_eq!(crc32c(&bytes), crc32c::crc32c(&bytes));
     }
 
     #[test]
-    fn varints_of_both_kinds() {
+    fn signed_and_unsigned_varints_round_trip() {
         assert_eq!(Cursor::new(&[0xff, 0xff, 0xff, 0xff, 0x0f]).uvarint(), Ok(u32::MAX));
         assert_eq!(Cursor::new(&[0xac, 0x02]).uvarint(), Ok(300));
         assert_eq!(Cursor::new(&[0x01]).varint(), Ok(-1));
         assert_eq!(Cursor::new(&[0x1a]).varint(), Ok(13));
         let long = [0xff; 11];
-        assert_eq!(Cursor::new(&long).varlong(), Err(Malformed { at: 0, what: Fault::LongVarint }));
+        assert_eq!(Cursor::new(&long).varlong(), Err(CursorError { position: 0, kind: CursorErrorKind::LongVarint }));
         for value in [0, -1, 1, i64::MIN, i64::MAX, 1 << 40] {
             let mut out = Vec::new();
             put_varlong(&mut out, value);
@@ -373,10 +373,10 @@ mod tests {
     #[test]
     fn reads_stop_at_the_end() {
         let mut cursor = Cursor::new(&[1, 2]);
-        let short = Fault::Short { wanted: 4, left: 2 };
-        assert_eq!(cursor.i32(), Err(Malformed { at: 0, what: short }));
+        let short = CursorErrorKind::UnexpectedEnd { wanted: 4, left: 2 };
+        assert_eq!(cursor.i32(), Err(CursorError { position: 0, kind: short }));
         assert_eq!(cursor.u16(), Ok(258));
-        assert_eq!(cursor.left(), 0);
+        assert_eq!(cursor.remaining(), 0);
         assert!(cursor.take(1).is_err());
     }
 

@@ -3,7 +3,7 @@
 
 mod denied;
 
-pub use denied::Denied;
+pub use denied::PermissionDenied;
 
 use crate::ids::{Offset, Position};
 use std::fmt;
@@ -15,7 +15,7 @@ pub type Result<T> = std::result::Result<T, Error>;
 
 /// A location: file, byte position and log offset, each optional.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Place {
+pub struct Location {
     /// The path that the user gave, or one derived from it.
     pub file: Option<Arc<Path>>,
     /// The byte in the file.
@@ -24,27 +24,27 @@ pub struct Place {
     pub offset: Option<Offset>,
 }
 
-impl Place {
+impl Location {
     /// A file as a whole.
     pub fn file(path: impl Into<Arc<Path>>) -> Self {
         Self { file: Some(path.into()), ..Self::default() }
     }
 
     /// The same place, at this byte.
-    pub fn at(mut self, position: Position) -> Self {
+    pub fn with_position(mut self, position: Position) -> Self {
         self.position = Some(position);
         self
     }
 
     /// The same place, at this offset.
-    pub fn offset(mut self, offset: Offset) -> Self {
-        self.offset = Some(offset);
+    pub fn with_offset(mut self, with_offset: Offset) -> Self {
+        self.offset = Some(with_offset);
         self
     }
 }
 
 /// Formats the known parts as `file, byte 61, offset 7`. The caller must escape names for a terminal.
-impl fmt::Display for Place {
+impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut comma = "";
         if let Some(file) = &self.file {
@@ -66,7 +66,7 @@ impl fmt::Display for Place {
 #[derive(Debug)]
 pub struct Error {
     kind: ErrorKind,
-    place: Place,
+    location: Location,
 }
 
 /// What stopped the reader.
@@ -76,7 +76,7 @@ pub enum ErrorKind {
     /// An I/O error.
     Io(std::io::Error),
     /// The current user lacks read permission.
-    Denied(Denied),
+    Denied(PermissionDenied),
     /// The input is not a metadata log or snapshot.
     NotMetadata {
         /// A description, such as "a producer state snapshot".
@@ -88,14 +88,14 @@ pub enum ErrorKind {
     NoMetadata,
     /// Several metadata directories are available and the command takes one.
     SeveralMetadata {
-        folders: Vec<PathBuf>,
+        dirs: Vec<PathBuf>,
         /// Directories that the current user cannot list, which may contain more.
-        closed: Vec<PathBuf>,
+        unreadable_dirs: Vec<PathBuf>,
     },
     /// The command reads one log, but the copies found are not of the same log.
-    Undecided {
+    AmbiguousCopies {
         /// The reason, without a full stop.
-        why: String,
+        reason: String,
         /// Their metadata directories, each with what sets it apart.
         choices: Vec<(PathBuf, String)>,
     },
@@ -106,29 +106,29 @@ pub enum ErrorKind {
     /// Invalid or conflicting command-line arguments.
     Usage(String),
     /// The requested offset or time precedes the earliest available state.
-    OutOfReach(String),
+    MomentUnavailable(String),
     /// The log was truncated or replaced after it was read.
-    Replaced,
+    LogReplaced,
     /// Files were deleted or renamed during every attempt to read the directory.
-    Unsteady,
+    DirKeepsChanging,
 }
 
 impl Error {
-    pub fn new(kind: ErrorKind, place: Place) -> Self {
-        Self { kind, place }
+    pub fn new(kind: ErrorKind, location: Location) -> Self {
+        Self { kind, location }
     }
 
     /// Wraps an I/O error from reading `path`.
     pub fn io(error: std::io::Error, path: &Path) -> Self {
-        let kind = match Denied::of(&error, path) {
+        let kind = match PermissionDenied::from_io_error(&error, path) {
             Some(denied) => ErrorKind::Denied(denied),
             None => ErrorKind::Io(error),
         };
-        Self::new(kind, Place::file(path))
+        Self::new(kind, Location::file(path))
     }
 
     /// Returns the details if this is a permission error.
-    pub fn denied(&self) -> Option<&Denied> {
+    pub fn denied(&self) -> Option<&PermissionDenied> {
         match &self.kind {
             ErrorKind::Denied(denied) => Some(denied),
             _ => None,
@@ -136,8 +136,8 @@ impl Error {
     }
 
     /// The same error at another place.
-    pub fn with_place(mut self, place: Place) -> Self {
-        self.place = place;
+    pub fn with_location(mut self, location: Location) -> Self {
+        self.location = location;
         self
     }
 
@@ -151,7 +151,7 @@ impl Error {
 
     /// Whether the error is that a path does not exist.
     #[cfg(feature = "cli")]
-    pub(crate) fn is_nowhere(&self) -> bool {
+    pub(crate) fn is_not_found(&self) -> bool {
         matches!(&self.kind, ErrorKind::Io(error) if error.kind() == std::io::ErrorKind::NotFound)
     }
 
@@ -159,15 +159,15 @@ impl Error {
         &self.kind
     }
 
-    pub fn place(&self) -> &Place {
-        &self.place
+    pub fn location(&self) -> &Location {
+        &self.location
     }
 }
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.place != Place::default() {
-            write!(f, "{}: ", self.place)?;
+        if self.location != Location::default() {
+            write!(f, "{}: ", self.location)?;
         }
         match &self.kind {
             ErrorKind::Io(error) => error.fmt(f),
@@ -178,15 +178,15 @@ impl fmt::Display for Error {
             ErrorKind::NoMetadata => {
                 f.write_str("no metadata log or snapshot here or in log directories up to three levels down")
             }
-            ErrorKind::SeveralMetadata { folders, .. } => {
-                write!(f, "found {} metadata directories; choose one", folders.len())
+            ErrorKind::SeveralMetadata { dirs, .. } => {
+                write!(f, "found {} metadata directories; choose one", dirs.len())
             }
-            ErrorKind::Undecided { why, .. } => write!(f, "{why}; choose one"),
+            ErrorKind::AmbiguousCopies { reason, .. } => write!(f, "{reason}; choose one"),
             ErrorKind::Schema(what) => write!(f, "record schema: {what}"),
             ErrorKind::NoSuchNode(path) => write!(f, "no such entry: {path}"),
-            ErrorKind::Usage(what) | ErrorKind::OutOfReach(what) => f.write_str(what),
-            ErrorKind::Replaced => f.write_str("the log changed after it was read"),
-            ErrorKind::Unsteady => f.write_str("the directory keeps changing while it is read: copy it first"),
+            ErrorKind::Usage(what) | ErrorKind::MomentUnavailable(what) => f.write_str(what),
+            ErrorKind::LogReplaced => f.write_str("the log changed after it was read"),
+            ErrorKind::DirKeepsChanging => f.write_str("the directory keeps changing while it is read: copy it first"),
         }
     }
 }

@@ -111,15 +111,15 @@ impl Uuid {
     /// Whether the id is reserved, and so never identifies a real directory.
     // Kafka: DirectoryId.reserved, which compares the lower half as a signed number.
     pub fn is_reserved(&self) -> bool {
-        let whole = i128::from_be_bytes(self.0);
-        (whole >> 64) == 0 && (whole as i64) < 100
+        let bits = i128::from_be_bytes(self.0);
+        (bits >> 64) == 0 && (bits as i64) < 100
     }
 
     /// The order of Java's `Uuid.compareTo`: both halves as signed 64-bit numbers.
     pub fn java_cmp(&self, other: &Self) -> Ordering {
         let halves = |id: &Self| {
-            let whole = i128::from_be_bytes(id.0);
-            ((whole >> 64) as i64, whole as i64)
+            let bits = i128::from_be_bytes(id.0);
+            ((bits >> 64) as i64, bits as i64)
         };
         halves(self).cmp(&halves(other))
     }
@@ -145,29 +145,29 @@ impl serde::Serialize for Uuid {
 
 /// Text that is not a 22-character base64url id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct NotAUuid;
+pub struct ParseUuidError;
 
-impl fmt::Display for NotAUuid {
+impl fmt::Display for ParseUuidError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("not an id of 22 base64url characters")
     }
 }
 
-impl std::error::Error for NotAUuid {}
+impl std::error::Error for ParseUuidError {}
 
 impl std::str::FromStr for Uuid {
-    type Err = NotAUuid;
+    type Err = ParseUuidError;
 
-    fn from_str(text: &str) -> Result<Self, NotAUuid> {
+    fn from_str(text: &str) -> Result<Self, ParseUuidError> {
         use base64::Engine as _;
         let mut bytes = [0; 16];
         // A 22-character text decodes into an estimate of 18 bytes, so decode through a Vec.
         let decoded = base64::engine::general_purpose::URL_SAFE_NO_PAD
             // Kafka: Uuid.fromString accepts padding.
             .decode(text.strip_suffix("==").unwrap_or(text))
-            .map_err(|_| NotAUuid)?;
+            .map_err(|_| ParseUuidError)?;
         if decoded.len() != bytes.len() {
-            return Err(NotAUuid);
+            return Err(ParseUuidError);
         }
         bytes.copy_from_slice(&decoded);
         Ok(Self(bytes))
@@ -179,19 +179,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn uuid_text_is_kafkas() {
+    fn uuid_text_matches_kafka() {
         assert_eq!(Uuid::ZERO.to_string(), "AAAAAAAAAAAAAAAAAAAAAA");
         assert_eq!(Uuid::UNASSIGNED.to_string(), "AAAAAAAAAAAAAAAAAAAAAQ");
         assert_eq!(Uuid::LOST.to_string(), "AAAAAAAAAAAAAAAAAAAAAg");
         assert_eq!("AAAAAAAAAAAAAAAAAAAAAg".parse(), Ok(Uuid::LOST));
         assert_eq!("AAAAAAAAAAAAAAAAAAAAAg==".parse(), Ok(Uuid::LOST));
         for bad in ["AAAAAAAAAAAAAAAAAAAAA", "AAAAAAAAAAAAAAAAAAAAAg="] {
-            assert_eq!(bad.parse::<Uuid>(), Err(NotAUuid));
+            assert_eq!(bad.parse::<Uuid>(), Err(ParseUuidError));
         }
     }
 
     #[test]
-    fn reserved_ids_are_the_first_hundred_and_the_negative_ones() {
+    fn low_and_negative_ids_are_reserved() {
         let low = |low: i64| Uuid(i128::from(low as u64).to_be_bytes());
         assert!(low(0).is_reserved() && low(99).is_reserved() && low(-1).is_reserved());
         assert!(!low(100).is_reserved() && !Uuid([0xff; 16]).is_reserved());

@@ -7,11 +7,11 @@ mod help;
 mod list;
 
 pub use code::{Code, RuleCode};
-pub use diagnosed::{Command, Consequence, ConsequenceKind, Evidence, Fix, Problem, Witness};
+pub use diagnosed::{AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem};
 pub use help::Help;
 pub use list::{BoundedList, ByFile, Count, Defects, Problems};
 
-use crate::error::{Denied, Place};
+use crate::error::{Location, PermissionDenied};
 use crate::ids::{Epoch, Offset, Position};
 use crate::text::named;
 use serde::Serialize;
@@ -69,15 +69,15 @@ named! {
 pub struct Defect {
     pub code: Code,
     pub severity: Severity,
-    pub place: Place,
+    pub location: Location,
     /// One sentence: what is wrong.
     pub summary: String,
     pub expected: Option<String>,
     /// The actual value.
     pub found: Option<String>,
-    pub lost: Option<Lost>,
+    pub lost: Option<DataLoss>,
     /// Batches at or after this location that are readable but not applied.
-    pub offered: Vec<Offered>,
+    pub salvageable: Vec<SalvageableBatch>,
     /// A description of what Kafka does about it at startup.
     pub kafka: Option<String>,
     /// What it does to the start of a node. Readers set it where they know; a diagnosis completes it.
@@ -85,11 +85,11 @@ pub struct Defect {
     /// A file or directory that has the wrong name, and the path at which Kafka expects it.
     pub rename: Option<(PathBuf, PathBuf)>,
     /// The location and description of the other side of a conflict.
-    pub other: Option<(Place, String)>,
+    pub conflict: Option<(Location, String)>,
     /// For a record at which a controller stops: whether the rest would load without it.
     pub rest_loads: Option<bool>,
     /// The location of the damage that caused this defect, and an explanation.
-    pub because: Option<(Place, String)>,
+    pub because: Option<(Location, String)>,
     /// What sets it apart from other defects of its code.
     pub circumstance: Option<Circumstance>,
 }
@@ -115,7 +115,7 @@ pub enum Circumstance {
 
 /// The data lost to a defect.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Lost {
+pub struct DataLoss {
     /// The number of records, if known.
     pub records: Option<u64>,
     /// First and last offset, when known.
@@ -126,7 +126,7 @@ pub struct Lost {
 /// A complete or partial batch that is readable, but is not reachable through a trusted length or lacks a valid CRC. It
 /// is shown, but only applied on request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Offered {
+pub struct SalvageableBatch {
     /// The byte in the file where it begins.
     pub position: Position,
     /// The number of bytes present.
@@ -143,30 +143,30 @@ pub struct Offered {
 
 impl Defect {
     /// How many offered batches one defect lists.
-    pub const OFFERED: usize = 100;
+    pub const MAX_SALVAGEABLE: usize = 100;
 
     /// Creates the defect for a file that the current user may not read. Kafka itself may be unaffected.
-    pub fn denied(path: &Path, denied: &Denied) -> Self {
+    pub fn denied(path: &Path, denied: &PermissionDenied) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let words = format!("{name} is not read: {denied}");
-        Self::new(Code::NotPermitted, Place::file(path), words)
+        let message = format!("{name} is not read: {denied}");
+        Self::new(Code::NotPermitted, Location::file(path), message)
     }
 
     /// Creates a defect with the code's default severity.
-    pub fn new(code: Code, place: Place, summary: impl Into<String>) -> Self {
+    pub fn new(code: Code, location: Location, summary: impl Into<String>) -> Self {
         Self {
             code,
             severity: code.severity(),
-            place,
+            location,
             summary: summary.into(),
             expected: None,
             found: None,
             lost: None,
-            offered: Vec::new(),
+            salvageable: Vec::new(),
             kafka: None,
             effect: None,
             rename: None,
-            other: None,
+            conflict: None,
             rest_loads: None,
             because: None,
             circumstance: None,
@@ -186,36 +186,36 @@ impl Defect {
         self
     }
 
-    pub fn lost(mut self, lost: Lost) -> Self {
+    pub fn lost(mut self, lost: DataLoss) -> Self {
         self.lost = Some(lost);
         self
     }
 
-    /// Sets the readable but unapplied batches, keeping at most [`Defect::OFFERED`].
-    pub fn offered(mut self, offered: impl IntoIterator<Item = Offered>) -> Self {
-        self.offered = offered.into_iter().take(Self::OFFERED).collect();
+    /// Sets the readable but unapplied batches, keeping at most [`Defect::MAX_SALVAGEABLE`].
+    pub fn salvageable(mut self, salvageable: impl IntoIterator<Item = SalvageableBatch>) -> Self {
+        self.salvageable = salvageable.into_iter().take(Self::MAX_SALVAGEABLE).collect();
         self
     }
 
     /// Sets what Kafka does.
-    pub fn kafka(mut self, does: impl Into<String>) -> Self {
-        self.kafka = Some(does.into());
+    pub fn kafka(mut self, behavior: impl Into<String>) -> Self {
+        self.kafka = Some(behavior.into());
         self
     }
 
     /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
-    pub fn at_start(self, effect: StartupEffect, does: impl Into<String>) -> Self {
-        Self { effect: Some(effect), ..self.kafka(does) }
+    pub fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
+        Self { effect: Some(effect), ..self.kafka(behavior) }
     }
 
     /// Sets the name that a file or directory should have.
-    pub fn misnamed(self, path: &Path, right: &str) -> Self {
-        Self { rename: Some((path.into(), path.with_file_name(right))), ..self }
+    pub fn misnamed(self, path: &Path, correct_name: &str) -> Self {
+        Self { rename: Some((path.into(), path.with_file_name(correct_name))), ..self }
     }
 
     /// Sets the damage that caused this defect.
-    pub fn because(mut self, place: Place, why: impl Into<String>) -> Self {
-        self.because = Some((place, why.into()));
+    pub fn because(mut self, location: Location, reason: impl Into<String>) -> Self {
+        self.because = Some((location, reason.into()));
         self
     }
 
@@ -229,20 +229,23 @@ impl Defect {
     }
 
     /// The approximate memory use in bytes.
-    fn bytes(&self) -> usize {
+    fn memory_size(&self) -> usize {
         let texts = [&self.expected, &self.found, &self.kafka];
-        let others = [&self.other, &self.because];
+        let others = [&self.conflict, &self.because];
         let lengths = texts
             .into_iter()
             .flatten()
             .map(String::len)
             .chain(others.into_iter().flatten().map(|(_, text)| text.len()));
-        size_of::<Self>() + lengths.sum::<usize>() + self.summary.len() + self.offered.len() * size_of::<Offered>()
+        size_of::<Self>()
+            + lengths.sum::<usize>()
+            + self.summary.len()
+            + self.salvageable.len() * size_of::<SalvageableBatch>()
     }
 
     /// Sets the other side of the conflict.
-    pub fn against(mut self, place: Place, what: impl Into<String>) -> Self {
-        self.other = Some((place, what.into()));
+    pub fn conflicts_with(mut self, location: Location, what: impl Into<String>) -> Self {
+        self.conflict = Some((location, what.into()));
         self
     }
 }

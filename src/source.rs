@@ -12,10 +12,10 @@ mod growing;
 mod overlay;
 mod piped;
 
-pub use archive::{Archive, Worth};
-pub(crate) use archive::{TOPIC_DATA, too_much};
-pub use budget::{Lease, MemoryBudget};
-pub use files::{Access, Archives, Entry, EntryKind, Files};
+pub use archive::{Archive, RetainPolicy};
+pub(crate) use archive::{TOPIC_DATA, over_limit_message};
+pub use budget::{BudgetLease, MemoryBudget};
+pub use files::{ArchiveCache, DirEntry, EntryKind, FilePermissions, Files};
 pub use overlay::Overlay;
 
 use crate::error::{Error, Result};
@@ -66,18 +66,18 @@ impl std::fmt::Debug for RecordRef {
 
 /// How files are loaded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Opening {
-    /// Whether to map files of at least [`Opening::MAPPED_FROM`] bytes. Truncating a mapped file kills the process with
+pub struct LoadOptions {
+    /// Whether to map files of at least [`LoadOptions::MIN_MAPPED_SIZE`] bytes. Truncating a mapped file kills the process with
     /// SIGBUS, even with a private map; reading it into memory is safe.
     pub map: bool,
 }
 
-impl Opening {
+impl LoadOptions {
     /// The minimum size of a mapped file: 1 MiB. Smaller files are read.
-    pub const MAPPED_FROM: u64 = 1 << 20;
+    pub const MIN_MAPPED_SIZE: u64 = 1 << 20;
 }
 
-impl Default for Opening {
+impl Default for LoadOptions {
     fn default() -> Self {
         Self { map: true }
     }
@@ -87,9 +87,9 @@ enum Bytes {
     Mapped(memmap2::Mmap),
     Owned(Box<[u8]>),
     /// The bytes so far of a file that is followed.
-    Growing(growing::Growing),
+    Growing(growing::GrowingBuffer),
     /// Some of the bytes of an archive, or of what was expanded from it.
-    Part(Arc<Bytes>, Range<usize>),
+    Slice(Arc<Bytes>, Range<usize>),
 }
 
 impl Deref for Bytes {
@@ -101,7 +101,7 @@ impl Deref for Bytes {
             Self::Mapped(map) => map,
             Self::Owned(bytes) => bytes,
             Self::Growing(growing) => growing.bytes(),
-            Self::Part(whole, range) => whole.get(range.clone()).unwrap_or_default(),
+            Self::Slice(parent, range) => parent.get(range.clone()).unwrap_or_default(),
         }
     }
 }
@@ -138,8 +138,8 @@ impl Source {
     ///
     /// # Errors
     /// On an I/O error, or when the path is a directory or a device.
-    pub fn open(&self, path: &Path, opening: Opening) -> Result<BufferId> {
-        let bytes = read_or_map(path, opening).map_err(|e| Error::io(e, path))?;
+    pub fn open(&self, path: &Path, options: LoadOptions) -> Result<BufferId> {
+        let bytes = read_or_map(path, options).map_err(|e| Error::io(e, path))?;
         Ok(self.push(Buffer { bytes, file: Some(path.into()) }))
     }
 
@@ -152,31 +152,31 @@ impl Source {
     ///
     /// # Errors
     /// When address space for `least` bytes cannot be reserved.
-    pub fn grow(&self, path: &Path, least: u64) -> Result<BufferId> {
-        let least = usize::try_from(least).unwrap_or(usize::MAX);
-        let most = usize::try_from(Self::GROWN_AT_MOST).unwrap_or(usize::MAX);
-        let growing = growing::Growing::new(most, least).map_err(|e| Error::io(e, path))?;
+    pub fn add_growing(&self, path: &Path, min_size: u64) -> Result<BufferId> {
+        let min_size = usize::try_from(min_size).unwrap_or(usize::MAX);
+        let max_size = usize::try_from(Self::MAX_GROWING_SIZE).unwrap_or(usize::MAX);
+        let growing = growing::GrowingBuffer::new(max_size, min_size).map_err(|e| Error::io(e, path))?;
         Ok(self.push(Buffer { bytes: Bytes::Growing(growing), file: Some(path.into()) }))
     }
 
     /// Kafka's maximum segment size: 2 GiB.
-    const GROWN_AT_MOST: u64 = 2 << 30;
+    const MAX_GROWING_SIZE: u64 = 2 << 30;
 
-    /// Appends up to `most` bytes to a buffer from [`Source::grow`]. `read` fills unpublished memory and returns how
+    /// Appends up to `most` bytes to a buffer from [`Source::add_growing`]. `read` fills unpublished memory and returns how
     /// many bytes to keep. Existing slices are unaffected.
     ///
     /// # Errors
     /// When `read` fails, or the buffer lacks room or is not growable.
-    pub fn add_to(
+    pub fn append(
         &self,
         buffer: BufferId,
-        most: u64,
+        max_size: u64,
         read: impl FnOnce(&mut [u8]) -> std::io::Result<usize>,
     ) -> std::io::Result<usize> {
         let found = self.buffers.get(buffer.0 as usize);
-        let most = usize::try_from(most).unwrap_or(usize::MAX);
+        let max_size = usize::try_from(max_size).unwrap_or(usize::MAX);
         match found.map(|buffer| &buffer.bytes) {
-            Some(Bytes::Growing(growing)) if growing.room() >= most => growing.add(most, read),
+            Some(Bytes::Growing(growing)) if growing.remaining() >= max_size => growing.append(max_size, read),
             _ => Err(std::io::ErrorKind::StorageFull.into()),
         }
     }
@@ -198,18 +198,18 @@ impl Source {
     }
 }
 
-fn read_or_map(path: &Path, opening: Opening) -> std::io::Result<Bytes> {
+fn read_or_map(path: &Path, options: LoadOptions) -> std::io::Result<Bytes> {
     let file = open(path)?;
     let metadata = file.metadata()?;
     if metadata.is_dir() {
         return Err(std::io::ErrorKind::IsADirectory.into());
     }
     if is_device(&metadata) {
-        let what = "a device, not a regular file";
-        return Err(std::io::Error::new(std::io::ErrorKind::InvalidInput, what));
+        let message = "a device, not a regular file";
+        return Err(std::io::Error::new(std::io::ErrorKind::InvalidInput, message));
     }
     let length = metadata.len();
-    if opening.map && metadata.is_file() && length >= Opening::MAPPED_FROM {
+    if options.map && metadata.is_file() && length >= LoadOptions::MIN_MAPPED_SIZE {
         return map(&file).map(Bytes::Mapped);
     }
     let mut bytes = Vec::new();
@@ -218,7 +218,7 @@ fn read_or_map(path: &Path, opening: Opening) -> std::io::Result<Bytes> {
         bytes.reserve_exact(usize::try_from(length).map_err(std::io::Error::other)?);
         file.take(length).read_to_end(&mut bytes)?;
     } else {
-        file.take(PIPED_AT_MOST).read_to_end(&mut bytes)?;
+        file.take(MAX_PIPED_BYTES).read_to_end(&mut bytes)?;
     }
     Ok(Bytes::Owned(bytes.into()))
 }
@@ -227,7 +227,7 @@ fn read_or_map(path: &Path, opening: Opening) -> std::io::Result<Bytes> {
 pub(crate) const STDIN: &str = "-";
 
 /// How long to wait for a writer to open a named pipe.
-const WAITS_FOR_WRITER: Duration = Duration::from_secs(2);
+const PIPE_OPEN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Opens a file, with a timeout for named pipes, which block until there is a writer.
 fn open(path: &Path) -> std::io::Result<File> {
@@ -242,18 +242,18 @@ fn open(path: &Path) -> std::io::Result<File> {
     if metadata.is_file() || metadata.is_dir() || is_device(&metadata) {
         return File::open(path);
     }
-    let (opened, waits) = mpsc::channel();
+    let (sender, receiver) = mpsc::channel();
     let path = path.to_owned();
     // If no writer appears, the thread blocks until the process exits.
-    std::thread::spawn(move || opened.send(File::open(path)));
-    waits.recv_timeout(WAITS_FOR_WRITER).unwrap_or_else(|_| {
-        let what = "a pipe that nobody writes to";
-        Err(std::io::Error::new(std::io::ErrorKind::TimedOut, what))
+    std::thread::spawn(move || sender.send(File::open(path)));
+    receiver.recv_timeout(PIPE_OPEN_TIMEOUT).unwrap_or_else(|_| {
+        let message = "a pipe that nobody writes to";
+        Err(std::io::Error::new(std::io::ErrorKind::TimedOut, message))
     })
 }
 
 /// The maximum read from a pipe: 2 GiB.
-const PIPED_AT_MOST: u64 = 2 << 30;
+const MAX_PIPED_BYTES: u64 = 2 << 30;
 
 #[cfg(unix)]
 fn is_device(metadata: &std::fs::Metadata) -> bool {
@@ -282,24 +282,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_ref_is_eight_bytes_and_keeps_both_parts() {
+    fn record_ref_round_trips_in_8_bytes() {
         assert_eq!(size_of::<RecordRef>(), 8);
         let end = Position((1 << 40) - 2);
-        let r = RecordRef::new(BufferId(0x00ff_ffff), end).unwrap();
-        assert_eq!((r.buffer(), r.position()), (BufferId(0x00ff_ffff), end));
+        let reference = RecordRef::new(BufferId(0x00ff_ffff), end).unwrap();
+        assert_eq!((reference.buffer(), reference.position()), (BufferId(0x00ff_ffff), end));
         assert_eq!(RecordRef::new(BufferId(0), Position(1 << 40)), None);
         assert_eq!(RecordRef::new(BufferId(1 << 24), Position(0)), None);
     }
 
     #[cfg(unix)]
     #[test]
-    fn a_device_is_refused() {
-        let error = Source::new().open(Path::new("/dev/zero"), Opening::default()).unwrap_err();
+    fn device_is_rejected() {
+        let error = Source::new().open(Path::new("/dev/zero"), LoadOptions::default()).unwrap_err();
         assert!(error.to_string().contains("a device"), "{error}");
     }
 
     #[test]
-    fn slices_stay_while_buffers_are_added() {
+    fn slices_stay_valid_while_buffers_are_added() {
         let source = Source::new();
         let first = source.add(vec![1, 2, 3], None);
         let slice = source.bytes(first);

@@ -5,7 +5,7 @@
 mod large;
 
 use kraftlens::image::State;
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use peak_alloc::PeakAlloc;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -13,24 +13,24 @@ use std::sync::{Arc, Mutex, PoisonError};
 static HEAP: PeakAlloc = PeakAlloc;
 
 /// One test at a time: the heap is that of the process.
-static ALONE: Mutex<()> = Mutex::new(());
+static HEAP_LOCK: Mutex<()> = Mutex::new(());
 
 /// The bound that the design sets: 64 bytes of the image's own a partition, topics included.
 #[test]
-fn a_partition_takes_at_most_64_bytes_of_an_image() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    let folder = tempfile::tempdir().unwrap();
+fn image_takes_at_most_64_bytes_per_partition() {
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let dir = tempfile::tempdir().unwrap();
     let (topics, partitions) = (3_500, 20);
-    let path = large::checkpoint(folder.path(), topics, partitions);
-    let log = Arc::new(Log::open(&path, &Options::default()).unwrap());
+    let path = large::write_snapshot(dir.path(), topics, partitions);
+    let log = Arc::new(Log::open(&path, &LogOptions::default()).unwrap());
     let before = HEAP.current_usage();
     let state = State::read(log);
     let taken = HEAP.current_usage() - before;
     let count = state.image().topics().partition_count();
     assert_eq!(count, (topics * partitions) as usize);
-    let each = taken as f64 / count as f64;
-    println!("{each:.1} bytes a partition");
-    assert!(each <= 64.0, "{each:.1} bytes a partition");
+    let per_partition = taken as f64 / count as f64;
+    println!("{per_partition:.1} bytes a partition");
+    assert!(per_partition <= 64.0, "{per_partition:.1} bytes a partition");
     // A clone shares topics: it copies the maps that lead to them, not the partitions.
     let before = HEAP.current_usage();
     let clone = state.image().clone();
@@ -41,43 +41,43 @@ fn a_partition_takes_at_most_64_bytes_of_an_image() {
 
 /// When a broker starts again, most partitions change: what they take stays the same.
 #[test]
-fn a_partition_that_changed_takes_no_more() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    let folder = tempfile::tempdir().unwrap();
+fn changed_partition_takes_no_more_memory() {
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let dir = tempfile::tempdir().unwrap();
     let (topics, partitions) = (3_500, 20);
-    large::checkpoint(folder.path(), topics, partitions);
-    large::changes(folder.path(), &Vec::from_iter((0..topics).map(large::topic_id)), partitions, 3);
-    let log = Arc::new(Log::open(folder.path(), &Options::default()).unwrap());
+    large::write_snapshot(dir.path(), topics, partitions);
+    large::write_partition_changes(dir.path(), &Vec::from_iter((0..topics).map(large::topic_id)), partitions, 3);
+    let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
     let before = HEAP.current_usage();
     let state = State::read(log);
     let taken = HEAP.current_usage() - before;
     let all = state.image().topics().iter().flat_map(|topic| topic.partitions());
     let changed = all.filter(|partition| partition.last() != partition.created()).count();
     assert_eq!(changed, (topics * partitions) as usize);
-    let each = taken as f64 / changed as f64;
-    assert!(each <= 64.0, "{each:.1} bytes a partition");
+    let per_partition = taken as f64 / changed as f64;
+    assert!(per_partition <= 64.0, "{per_partition:.1} bytes a partition");
 }
 
 /// The browser was promised to take less than 50 MB beyond the image of 2,000,000 partitions: 25 bytes a
 /// partition, also while it works. What does not grow with them is left out.
 #[cfg(feature = "tui")]
 #[test]
-fn the_browser_takes_at_most_25_bytes_a_partition() {
+fn browser_takes_at_most_25_bytes_per_partition() {
     use kraftlens::tui::HeadlessApp;
     // The buffers of threads, filters and the fuzzy matcher.
     const FIXED: usize = 1 << 20;
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    let folder = tempfile::tempdir().unwrap();
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let dir = tempfile::tempdir().unwrap();
     let (topics, partitions) = (3_500, 20);
-    let path = large::checkpoint(folder.path(), topics, partitions);
-    let log = Log::open(&path, &Options::default()).unwrap();
+    let path = large::write_snapshot(dir.path(), topics, partitions);
+    let log = Log::open(&path, &LogOptions::default()).unwrap();
     let state = Arc::new(State::read(Arc::new(log)));
     let count = (topics * partitions) as usize;
     let before = HEAP.current_usage();
     let mut browser = HeadlessApp::new(state);
     // The diagnosis and the past of the nodes each replay the log into an image of their own, and free it again.
     browser.finish();
-    let mut wide = Vec::new();
+    let mut over_budget = Vec::new();
     for (keys, seen) in [
         ("", "Brokers: "),
         ("2", "Timeline"),
@@ -104,46 +104,46 @@ fn the_browser_takes_at_most_25_bytes_a_partition() {
         }
         let screen = browser.finish();
         assert!(screen.contains(seen), "{keys}:\n{screen}");
-        let each = |bytes: usize| {
+        let per_partition = |bytes: usize| {
             let own = bytes.saturating_sub(before).saturating_sub(FIXED);
             own as f64 / count as f64
         };
-        let (held, peak) = (each(HEAP.current_usage()), each(HEAP.peak_usage()));
+        let (held, peak) = (per_partition(HEAP.current_usage()), per_partition(HEAP.peak_usage()));
         println!("{keys:24} {held:5.1} bytes a partition, {peak:5.1} at most");
         if peak > 25.0 {
-            wide.push(keys);
+            over_budget.push(keys);
         }
     }
-    assert!(wide.is_empty(), "more than 25 bytes a partition: {wide:?}");
+    assert!(over_budget.is_empty(), "more than 25 bytes a partition: {over_budget:?}");
 }
 
 /// At a prompt the process does not end after a command.
 #[cfg(feature = "cli")]
 #[test]
-fn commands_of_the_shell_free_what_they_read() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    let folder = tempfile::tempdir().unwrap();
-    let path = large::checkpoint(folder.path(), 200, 20);
+fn shell_commands_free_their_memory() {
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let dir = tempfile::tempdir().unwrap();
+    let path = large::write_snapshot(dir.path(), 200, 20);
     let path = path.to_str().unwrap();
-    for words in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--compat"]] {
-        let command = kraftlens::cli::Rehearsal::new([&["shell", path], words].concat()).unwrap();
-        assert!(!command.run().unwrap()[0].is_empty(), "{words:?}");
+    for args in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--compat"]] {
+        let command = kraftlens::cli::InProcessCommand::new([&["shell", path], args].concat()).unwrap();
+        assert!(!command.run().unwrap()[0].is_empty(), "{args:?}");
         let before = HEAP.current_usage();
         command.run().unwrap();
-        let kept = HEAP.current_usage().saturating_sub(before);
-        assert!(kept < 50_000, "{words:?} keeps {kept} bytes");
+        let retained = HEAP.current_usage().saturating_sub(before);
+        assert!(retained < 50_000, "{args:?} keeps {retained} bytes");
     }
 }
 
 /// Changes are streamed or grouped, so their number does not matter.
 #[test]
-fn a_diff_in_which_every_partition_differs_keeps_few_changes() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+fn diff_of_all_partitions_retains_few_changes() {
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     let (topics, partitions) = (3_000, 20);
     let [before, after] = [0, topics * partitions].map(|shrunk| {
-        let folder = tempfile::tempdir().unwrap();
-        let path = large::checkpoint_with(folder.path(), topics, partitions, shrunk);
-        State::read(Arc::new(Log::open(&path, &Options::default()).unwrap()))
+        let dir = tempfile::tempdir().unwrap();
+        let path = large::write_snapshot_with_shrunk_isr(dir.path(), topics, partitions, shrunk);
+        State::read(Arc::new(Log::open(&path, &LogOptions::default()).unwrap()))
     });
     let selection = kraftlens::diff::Selection::default();
     let held = HEAP.current_usage();
@@ -151,6 +151,6 @@ fn a_diff_in_which_every_partition_differs_keeps_few_changes() {
     let (_, totals) = kraftlens::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
     assert_eq!(totals.changes, u64::from(topics * partitions));
     // 1 GB for 2 million partitions is 500 bytes each, and the two states take 130 of them.
-    let each = (HEAP.peak_usage() - held) / (topics * partitions) as usize;
-    assert!(each < 200, "{each} bytes a partition");
+    let per_partition = (HEAP.peak_usage() - held) / (topics * partitions) as usize;
+    assert!(per_partition < 200, "{per_partition} bytes a partition");
 }

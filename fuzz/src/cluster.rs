@@ -43,8 +43,12 @@ fn feature(name: &str, level: i16) -> RecordBuilder {
     record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level)
 }
 
-fn config(kind: i8, of: &str, key: &str, value: Option<&str>) -> RecordBuilder {
-    record("ConfigRecord", 0).set("ResourceType", kind).set("ResourceName", of).set("Name", key).set("Value", value)
+fn config(kind: i8, resource: &str, key: &str, value: Option<&str>) -> RecordBuilder {
+    record("ConfigRecord", 0)
+        .set("ResourceType", kind)
+        .set("ResourceName", resource)
+        .set("Name", key)
+        .set("Value", value)
 }
 
 fn topic(id: Uuid) -> RecordBuilder {
@@ -101,12 +105,12 @@ fn failure() -> Values {
 }
 
 /// One log with every kind of object. A broker is down at its end.
-pub fn whole() -> Values {
+pub fn full_history() -> Values {
     [beginning(), quorum(), security(), with_passwords(), failure()].concat()
 }
 
 /// Short logs that begin alike.
-pub fn stories() -> Vec<Values> {
+pub fn scenarios() -> Vec<Values> {
     let offline = [change(0).set("Leader", -1), change(1).set("Leader", -1), broker_change(1, "Fenced", 1)];
     let stop = |id| batches(&[&[broker_change(id, "InControlledShutdown", 1)]]);
     let begin = || record("BeginTransactionRecord", 0).set("Name", NAME);

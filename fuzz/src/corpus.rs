@@ -2,7 +2,7 @@
 
 use super::cluster;
 use super::targets::{COMMANDS, SEPARATOR};
-use kraftlens::log::{BatchHeader, Codec, Log, Options};
+use kraftlens::log::{BatchHeader, Codec, Log, LogOptions};
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ pub struct Seeds {
     /// Logs and snapshots by their paths below the samples.
     files: Vec<(String, Vec<u8>)>,
     /// Small files beside them by their directories.
-    beside: BTreeMap<PathBuf, BTreeMap<String, Vec<u8>>>,
+    side_files_by_dir: BTreeMap<PathBuf, BTreeMap<String, Vec<u8>>>,
     /// Values of data records: one of each type, version and rough length.
     values: Vec<Vec<u8>>,
     /// Of each file the first two records of each type, in their order.
@@ -26,24 +26,24 @@ pub struct Seeds {
 }
 
 /// How much of a file becomes a seed: the time of a run grows with its input.
-const LARGEST: usize = 1 << 10;
+const MAX_SEED_BYTES: usize = 1 << 10;
 
 /// The first batches of a file, and the footer of a snapshot.
 fn shortened(bytes: &[u8]) -> Vec<u8> {
     let (mut rest, mut short) = (bytes, Vec::new());
     while let Ok(header) = BatchHeader::parse(rest)
-        && let Some((batch, behind)) = rest.split_at_checked(header.length as usize)
+        && let Some((batch, remainder)) = rest.split_at_checked(header.length as usize)
     {
-        if bytes.len() - behind.len() <= LARGEST || (behind.is_empty() && header.is_control()) {
+        if bytes.len() - remainder.len() <= MAX_SEED_BYTES || (remainder.is_empty() && header.is_control()) {
             short.extend(batch);
         }
-        rest = behind;
+        rest = remainder;
     }
     short
 }
 
-fn walk(folder: &Path, found: &mut Vec<PathBuf>) -> io::Result<()> {
-    let mut entries: Vec<_> = std::fs::read_dir(folder)?.collect::<io::Result<_>>()?;
+fn walk(dir: &Path, found: &mut Vec<PathBuf>) -> io::Result<()> {
+    let mut entries: Vec<_> = std::fs::read_dir(dir)?.collect::<io::Result<_>>()?;
     entries.sort_by_key(std::fs::DirEntry::path);
     for entry in entries {
         let path = entry.path();
@@ -66,12 +66,12 @@ impl Seeds {
     ///
     /// # Errors
     /// When it cannot be read.
-    pub fn of(samples: &Path) -> io::Result<Self> {
+    pub fn from_samples(samples: &Path) -> io::Result<Self> {
         let mut paths = Vec::new();
         walk(samples, &mut paths)?;
         let mut seeds = Self {
             files: Vec::new(),
-            beside: BTreeMap::new(),
+            side_files_by_dir: BTreeMap::new(),
             values: Vec::new(),
             histories: Vec::new(),
             controls: Vec::new(),
@@ -81,14 +81,14 @@ impl Seeds {
         let mut controls = BTreeMap::new();
         for path in paths {
             let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            let folder = path.parent().unwrap_or(samples).to_path_buf();
+            let dir = path.parent().unwrap_or(samples).to_path_buf();
             let bytes = std::fs::read(&path)?;
             if name.ends_with(".log") || name.contains(".checkpoint") {
-                seeds.take_apart(&path, &mut values, &mut controls);
+                seeds.add_records(&path, &mut values, &mut controls);
                 let below = path.strip_prefix(samples).unwrap_or(&path);
                 seeds.files.push((below.display().to_string(), shortened(&bytes)));
             } else if bytes.len() < 4096 && !name.ends_with(".md") {
-                seeds.beside.entry(folder).or_default().insert(name, bytes);
+                seeds.side_files_by_dir.entry(dir).or_default().insert(name, bytes);
             }
         }
         seeds.values = values.into_values().collect();
@@ -96,13 +96,13 @@ impl Seeds {
         Ok(seeds)
     }
 
-    fn take_apart(
+    fn add_records(
         &mut self,
         path: &Path,
         values: &mut BTreeMap<(Vec<u8>, u32), Vec<u8>>,
         controls: &mut BTreeMap<(Vec<u8>, usize), KeyAndValue>,
     ) {
-        let Ok(log) = Log::open(path, &Options::default()) else {
+        let Ok(log) = Log::open(path, &LogOptions::default()) else {
             return;
         };
         let mut history: Vec<Vec<u8>> = Vec::new();
@@ -113,10 +113,12 @@ impl Seeds {
             }
             for record in batch.records().filter_map(Result::ok) {
                 let value = record.value().unwrap_or_default().to_vec();
-                let whole = [record.key().unwrap_or_default(), &value].concat();
+                let key_and_value = [record.key().unwrap_or_default(), &value].concat();
                 let kind = ..if batch.header().is_control() { 4 } else { 2 };
-                if whole.len() < 400 && history.iter().filter(|other| other.get(kind) == whole.get(kind)).count() < 2 {
-                    history.push(whole);
+                if key_and_value.len() < 400
+                    && history.iter().filter(|other| other.get(kind) == key_and_value.get(kind)).count() < 2
+                {
+                    history.push(key_and_value);
                 }
                 if batch.header().is_control() {
                     let key = record.key().unwrap_or_default().to_vec();
@@ -131,7 +133,7 @@ impl Seeds {
     }
 
     /// The seeds of one target.
-    pub fn of_target(&self, name: &str) -> Vec<Vec<u8>> {
+    pub fn for_target(&self, name: &str) -> Vec<Vec<u8>> {
         match name {
             "batches" => self.batches(),
             "record" => self.values.clone(),
@@ -141,7 +143,7 @@ impl Seeds {
             "codecs" => self.compressed(),
             "side_files" => self.side_files(),
             "schema" => schemas(),
-            "folder" => self.folders(),
+            "folder" => self.dirs(),
             "archive" => self.archives(),
             "properties" => self.properties(),
             "server_log" => {
@@ -159,7 +161,7 @@ impl Seeds {
 
     /// The shape of files, then their records: each story with a snapshot and without, then the samples.
     fn logs(&self) -> Vec<Vec<u8>> {
-        let stories = cluster::stories().into_iter().map(|story| story.join(SEPARATOR));
+        let stories = cluster::scenarios().into_iter().map(|story| story.join(SEPARATOR));
         let stories = stories.flat_map(|story| [8, 0x30].map(|shape| [&[shape], &story[..]].concat()));
         stories.chain(self.histories.iter().map(|history| [&[4], &history[..]].concat())).collect()
     }
@@ -167,7 +169,7 @@ impl Seeds {
     /// Each command on each story, and one on each sample.
     fn commands(&self) -> Vec<Vec<u8>> {
         let all = || 0..COMMANDS.len() as u8;
-        let stories = cluster::stories().into_iter().map(|story| story.join(SEPARATOR));
+        let stories = cluster::scenarios().into_iter().map(|story| story.join(SEPARATOR));
         let stories = stories.flat_map(|story| all().map(move |command| [&[command, 8], &story[..]].concat()));
         let samples = all().zip(&self.histories).map(|(command, history)| [&[command, 4], &history[..]].concat());
         stories.chain(samples).collect()
@@ -193,9 +195,9 @@ impl Seeds {
 
     fn side_files(&self) -> Vec<Vec<u8>> {
         let none = BTreeMap::new();
-        let folders = self.beside.iter().map(|(folder, own)| {
+        let dirs = self.side_files_by_dir.iter().map(|(dir, own)| {
             // The meta.properties of a log dir stands above the metadata directory.
-            let above = folder.parent().and_then(|p| self.beside.get(p)).unwrap_or(&none);
+            let above = dir.parent().and_then(|p| self.side_files_by_dir.get(p)).unwrap_or(&none);
             let get = |name: &str| {
                 let found = own.get(name).or_else(|| above.get(name));
                 found.map_or(&[][..], |bytes| &bytes[..])
@@ -207,12 +209,12 @@ impl Seeds {
                 get("partition.metadata"),
             ])
         });
-        folders.collect()
+        dirs.collect()
     }
 
     /// What is a properties file, and the grammar of Java's that nobody uses.
     fn properties(&self) -> Vec<Vec<u8>> {
-        let all = self.beside.values().flatten();
+        let all = self.side_files_by_dir.values().flatten();
         let own = all.filter(|(name, _)| name.ends_with(".properties"));
         own.map(|(_, bytes)| bytes.clone())
             .chain(texts(&[
@@ -224,18 +226,18 @@ impl Seeds {
     }
 
     /// Files of the samples by their directories.
-    fn small_folders(&self) -> BTreeMap<&str, Vec<(&str, &[u8])>> {
-        let mut by_folder: BTreeMap<&str, Vec<(&str, &[u8])>> = BTreeMap::new();
+    fn small_dirs(&self) -> BTreeMap<&str, Vec<(&str, &[u8])>> {
+        let mut by_dir: BTreeMap<&str, Vec<(&str, &[u8])>> = BTreeMap::new();
         for (path, bytes) in &self.files {
-            let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
-            by_folder.entry(folder).or_default().push((name, bytes));
+            let (dir, name) = path.rsplit_once('/').unwrap_or(("", path));
+            by_dir.entry(dir).or_default().push((name, bytes));
         }
-        by_folder
+        by_dir
     }
 
     /// Small directories of the samples, as choice, names and contents.
-    fn folders(&self) -> Vec<Vec<u8>> {
-        let folders = self.small_folders().into_values().zip((0..6).cycle()).map(|(files, subject)| {
+    fn dirs(&self) -> Vec<Vec<u8>> {
+        let dirs = self.small_dirs().into_values().zip((0..6).cycle()).map(|(files, subject)| {
             let parts: Vec<&[u8]> = files
                 .into_iter()
                 .take(3)
@@ -245,23 +247,23 @@ impl Seeds {
                 .collect();
             [&[subject << 5 | 4], &joined(&parts)[..]].concat()
         });
-        folders.collect()
+        dirs.collect()
     }
 
     /// Small directories of the samples as archives: tars to be put right, some gzipped after that, and
     /// gzips and zips as they are.
     fn archives(&self) -> Vec<Vec<u8>> {
-        let folders = self.small_folders().into_iter();
-        let forms = folders.flat_map(|(folder, files)| {
-            let tar = tar_of(folder, &files);
+        let dirs = self.small_dirs().into_iter();
+        let forms = dirs.flat_map(|(dir, files)| {
+            let tar = make_tar(dir, &files);
             let chosen = |choice, bytes: &[u8]| [&[choice], bytes].concat();
             let zstd = zstd::encode_all(&tar[..], 1).expect("memory takes all");
             [
                 chosen(8, &tar),
                 chosen(24, &tar),
-                chosen(0, &gzip_of(&tar)),
+                chosen(0, &make_gzip(&tar)),
                 chosen(0, &zstd),
-                chosen(0, &zip_of(folder, &files)),
+                chosen(0, &make_zip(dir, &files)),
             ]
         });
         forms.collect()
@@ -269,7 +271,7 @@ impl Seeds {
 }
 
 /// A tar with all that tars may have: names too long for the header, links, a sparse file.
-fn tar_of(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
+fn make_tar(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
     let mut tar = tar::Builder::new(Vec::new());
     let header = |size: usize, kind| {
         let mut header = tar::Header::new_gnu();
@@ -282,7 +284,7 @@ fn tar_of(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
         tar.append_data(&mut header(bytes.len(), kind), path, bytes).expect("memory takes all");
     };
     for (name, bytes) in files.iter().take(2) {
-        add(&format!("{folder}/{name}"), tar::EntryType::Regular, bytes);
+        add(&format!("{dir}/{name}"), tar::EntryType::Regular, bytes);
     }
     let long = format!("{}/quorum-state", "a".repeat(120));
     add(&long, tar::EntryType::Regular, b"{}");
@@ -291,7 +293,7 @@ fn tar_of(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
             (tar::EntryType::Symlink, "there/00000000000000000000.log"),
             (tar::EntryType::Link, "hard/00000000000000000000.log"),
         ] {
-            let target = format!("/{folder}/{name}");
+            let target = format!("/{dir}/{name}");
             tar.append_link(&mut header(0, kind), link, target).expect("memory takes all");
         }
     }
@@ -305,15 +307,15 @@ fn tar_of(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
     tar.into_inner().expect("memory takes all")
 }
 
-fn gzip_of(bytes: &[u8]) -> Vec<u8> {
+fn make_gzip(bytes: &[u8]) -> Vec<u8> {
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
     gzip.write_all(bytes).expect("memory takes all");
     gzip.finish().expect("memory takes all")
 }
 
-fn zip_of(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
-    let named = files.iter().take(2).map(|(name, bytes)| (format!("{folder}/{name}"), bytes.to_vec()));
-    crate::zip::zip(named, folder.len().is_multiple_of(2))
+fn make_zip(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
+    let named = files.iter().take(2).map(|(name, bytes)| (format!("{dir}/{name}"), bytes.to_vec()));
+    crate::zip::zip(named, dir.len().is_multiple_of(2))
 }
 
 /// Keys for the browser: each view, and what can be done there.

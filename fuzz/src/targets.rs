@@ -6,11 +6,11 @@ use kraftlens::diff::{Selection, diff};
 use kraftlens::evidence::collect;
 use kraftlens::ids::{Epoch, Offset, Timestamp};
 use kraftlens::image::State;
-use kraftlens::log::writer::{BatchWriter, CheckpointWriter, checkpoint_name, segment_name};
-use kraftlens::log::{self, BatchHeader, Codec, Log, Options, Trust};
+use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
+use kraftlens::log::{self, BatchHeader, Codec, Log, LogOptions, Trust};
 use kraftlens::model::Kind;
 use kraftlens::problem::Defects;
-use kraftlens::record::{self, Spans, dynamic, json};
+use kraftlens::record::{self, SpanSink, dynamic, json};
 use kraftlens::schema::{self, Schemas};
 use kraftlens::table::{Filter, Table, select};
 use kraftlens::text;
@@ -35,7 +35,7 @@ pub const ALL: &[Target] = &[
     ("side_files", side_files),
     ("schema", schema),
     ("properties", properties),
-    ("folder", folder),
+    ("folder", dir),
     ("archive", archive),
     ("server_log", server_log),
     ("glob", glob),
@@ -50,9 +50,11 @@ pub const SEPARATOR: &[u8] = b"\n--\n";
 /// The input at `SEPARATOR`s.
 fn parts(mut data: &[u8]) -> Vec<&[u8]> {
     let mut parts = Vec::new();
-    while let Some(at) = memchr::memchr_iter(SEPARATOR[0], data).find(|at| data[*at..].starts_with(SEPARATOR)) {
-        parts.push(&data[..at]);
-        data = &data[at + SEPARATOR.len()..];
+    while let Some(position) =
+        memchr::memchr_iter(SEPARATOR[0], data).find(|position| data[*position..].starts_with(SEPARATOR))
+    {
+        parts.push(&data[..position]);
+        data = &data[position + SEPARATOR.len()..];
     }
     parts.push(data);
     parts
@@ -63,8 +65,8 @@ fn choice(data: &[u8]) -> Option<(u8, &[u8])> {
     data.split_first().map(|(first, rest)| (*first, rest))
 }
 
-fn options(choice: u8) -> Options {
-    Options {
+fn options(choice: u8) -> LogOptions {
+    LogOptions {
         trust: match choice & 3 {
             1 => Trust::Untrusted,
             2 => Trust::AsKafka,
@@ -72,29 +74,29 @@ fn options(choice: u8) -> Options {
         },
         max_batch: 1 << 20,
         max_expanded: 4 << 20,
-        ..Options::default()
+        ..LogOptions::default()
     }
 }
 
 /// Gives every batch that lengths lead to the CRC of its bytes, so that what stands behind a CRC is
 /// reached.
-pub fn seal(bytes: &mut [u8]) {
-    let mut at = 0;
-    while let Some(header) = bytes.get(at..).and_then(|rest| BatchHeader::parse(rest).ok()) {
-        let end = at.saturating_add(header.length as usize);
-        let Some(covered) = bytes.get(at + 21..end) else {
+pub fn update_crcs(bytes: &mut [u8]) {
+    let mut position = 0;
+    while let Some(header) = bytes.get(position..).and_then(|rest| BatchHeader::parse(rest).ok()) {
+        let end = position.saturating_add(header.length as usize);
+        let Some(covered) = bytes.get(position + 21..end) else {
             return;
         };
         let crc = kraftlens::bytes::crc32c(covered);
-        bytes[at + 17..at + 21].copy_from_slice(&crc.to_be_bytes());
-        at = end;
+        bytes[position + 17..position + 21].copy_from_slice(&crc.to_be_bytes());
+        position = end;
     }
 }
 
 thread_local! {
     static FOLDER: tempfile::TempDir = tempfile::tempdir().expect("a temporary folder");
     static STATE: Arc<State> = {
-        let log = Log::open(&small_sample(), &Options::default());
+        let log = Log::open(&small_sample(), &LogOptions::default());
         Arc::new(State::read(Arc::new(log.expect("a sample reads"))))
     };
 }
@@ -108,8 +110,8 @@ fn small_sample() -> PathBuf {
 
 /// Files by name below a directory of their own, which is empty before.
 fn with_files(files: &[(String, Vec<u8>)], act: impl FnOnce(&Path)) {
-    FOLDER.with(|folder| {
-        let inside = folder.path().join("f");
+    FOLDER.with(|dir| {
+        let inside = dir.path().join("f");
         let _ = std::fs::remove_dir_all(&inside);
         for (name, bytes) in files {
             let path = inside.join(name);
@@ -125,7 +127,7 @@ fn with_files(files: &[(String, Vec<u8>)], act: impl FnOnce(&Path)) {
 }
 
 /// Finds the nodes in a path, diagnoses their clusters and plans the repairs.
-fn assess(path: &Path, options: &Options) {
+fn assess(path: &Path, options: &LogOptions) {
     for cluster in collect(&[path.into()], &[], options).clusters {
         let answer = kraftlens::plan::assess(cluster, &DiagnoseOptions::default(), &()).expect("nothing cancels it");
         black_box((answer.headline(), answer.next_step()));
@@ -136,7 +138,7 @@ fn assess(path: &Path, options: &Options) {
 }
 
 /// Opens a path and walks the frames of its records.
-fn read_frames(path: &Path, options: &Options) {
+fn read_frames(path: &Path, options: &LogOptions) {
     let Ok(log) = Log::open(path, options) else {
         return;
     };
@@ -158,7 +160,7 @@ fn read_frames(path: &Path, options: &Options) {
 /// Sound files of any values. A value that begins with zero is a control record behind its key, and an empty one ends a
 /// batch. The bits of `shape` choose the time between batches (two), whether each record has its own batch, whether the
 /// node is known, and how many records are also in a snapshot (four).
-fn files_of(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
+fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
     let is_data = |value: &[u8]| value.first().is_some_and(|first| *first != 0);
     let pause = [60_000, 100, 86_400_000, -1000][usize::from(shape & 3)];
     let (mut offset, mut epoch, mut time) = (Offset(0), Epoch(1), Timestamp(1_767_225_600_000));
@@ -177,9 +179,9 @@ fn files_of(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
         offset = batch.next_offset();
         so_far.extend(values.iter().copied().filter(|value| is_data(value)));
         if files.is_empty() && (1..=so_far.len()).contains(&usize::from(shape >> 4)) {
-            let mut snapshot = CheckpointWriter::new(epoch, time, time, &[]);
+            let mut snapshot = SnapshotWriter::new(epoch, time, time, &[]);
             so_far.iter().for_each(|value| snapshot.push(value));
-            files.push((checkpoint_name(offset, epoch), snapshot.finish()));
+            files.push((snapshot_name(offset, epoch), snapshot.finish()));
         }
     }
     files.push((segment_name(Offset(0)), segment));
@@ -195,17 +197,17 @@ pub fn image(data: &[u8]) {
     let Some((shape, rest)) = choice(data) else {
         return;
     };
-    with_files(&files_of(shape, &parts(rest)), |folder| {
-        let Ok(log) = Log::open(folder, &options(0)).map(Arc::new) else {
+    with_files(&make_files(shape, &parts(rest)), |dir| {
+        let Ok(log) = Log::open(dir, &options(0)).map(Arc::new) else {
             return;
         };
-        let (state, single) = (State::read(Arc::clone(&log)), State::read_watched(log, &mut |_, _| {}));
-        assert_eq!(state.image().topics().sums(), single.image().topics().sums());
-        assert_eq!(state.defects().kept(), single.defects().kept());
+        let (state, single) = (State::read(Arc::clone(&log)), State::read_with_changes(log, &mut |_, _| {}));
+        assert_eq!(state.image().topics().partition_counts(), single.image().topics().partition_counts());
+        assert_eq!(state.defects().stored(), single.defects().stored());
         for (one, other) in state.image().topics().iter().zip(single.image().topics().iter()) {
             assert_eq!(one.partitions(), other.partitions());
         }
-        let everything = Selection { volatile: true, ..Selection::default() };
+        let everything = Selection { include_volatile: true, ..Selection::default() };
         assert_eq!(diff(&state, &single, &everything, &mut |found| Err(Box::new(found))), Ok(()));
     });
 }
@@ -279,19 +281,19 @@ fn assert_harmless(text: &str) {
 /// first byte chooses the command, the second is the shape of the files.
 #[cfg(feature = "tui")]
 pub fn audit(data: &[u8]) {
-    use kraftlens::cli::Rehearsal;
+    use kraftlens::cli::InProcessCommand;
     use std::cell::OnceCell;
     thread_local! {
-        static PARSED: [OnceCell<Rehearsal>; COMMANDS.len()] = const { [const { OnceCell::new() }; COMMANDS.len()] };
+        static PARSED: [OnceCell<InProcessCommand>; COMMANDS.len()] = const { [const { OnceCell::new() }; COMMANDS.len()] };
     }
     let [choice, shape, rest @ ..] = data else {
         return;
     };
     let (choice, values) = (usize::from(*choice) % COMMANDS.len(), parts(rest));
     let line = COMMANDS[choice];
-    with_files(&files_of(*shape, &values), |folder| {
-        let words = line.split(' ').map(|word| if word == "@" { folder.to_str().expect("a plain path") } else { word });
-        let printed = PARSED.with(|all| all[choice].get_or_init(|| Rehearsal::new(words).expect(line)).run());
+    with_files(&make_files(*shape, &values), |dir| {
+        let args = line.split(' ').map(|word| if word == "@" { dir.to_str().expect("a plain path") } else { word });
+        let printed = PARSED.with(|all| all[choice].get_or_init(|| InProcessCommand::new(args).expect(line)).run());
         let [out, err] = printed.expect(line).map(|bytes| String::from_utf8(bytes).expect(line));
         let assert_json = |text: &str| {
             assert!(text.is_empty() || serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok(), "{line}: {text}");
@@ -311,8 +313,8 @@ pub fn audit(data: &[u8]) {
         }
         if out.contains(cluster::PASSWORD) || err.contains(cluster::PASSWORD) {
             // In a record that was changed it may be no password any more.
-            let sound = cluster::with_passwords();
-            let mut changed = values.iter().filter(|value| !sound.iter().any(|sound| sound == *value));
+            let original = cluster::with_passwords();
+            let mut changed = values.iter().filter(|value| !original.iter().any(|original| original == *value));
             let is_public = changed.any(|value| String::from_utf8_lossy(value).contains(cluster::PASSWORD));
             assert!(is_public, "{line} shows a password: {out}{err}");
         }
@@ -327,7 +329,7 @@ pub fn batches(data: &[u8]) {
     };
     let mut bytes = rest.to_vec();
     if choice & 4 != 0 {
-        seal(&mut bytes);
+        update_crcs(&mut bytes);
     }
     let name = match choice & 24 {
         0 => "00000000000000000000.log",
@@ -335,15 +337,15 @@ pub fn batches(data: &[u8]) {
         16 => "bootstrap.checkpoint",
         _ => "a file",
     };
-    with_files(&[(name.into(), bytes)], |folder| {
-        read_frames(&folder.join(name), &options(choice));
+    with_files(&[(name.into(), bytes)], |dir| {
+        read_frames(&dir.join(name), &options(choice));
     });
 }
 
 /// Asserts that places lie inside the value.
-struct Inside(usize);
+struct SpanBounds(usize);
 
-impl Spans for Inside {
+impl SpanSink for SpanBounds {
     const CHECKS_UTF8: bool = true;
 
     fn field(&mut self, name: &'static str, start: usize, end: usize) {
@@ -354,39 +356,39 @@ impl Spans for Inside {
         assert!(start <= end && end <= self.0, "tag {tag} at {start} to {end}");
     }
 
-    fn invalid_utf8(&mut self, at: usize) {
-        assert!(at <= self.0, "a string at {at}");
+    fn invalid_utf8(&mut self, position: usize) {
+        assert!(position <= self.0, "a string at {position}");
     }
 }
 
 /// The value of a metadata record: the typed reading and the one by schema agree.
 pub fn record(value: &[u8]) {
     let typed = record::read(value);
-    let spanned = record::read_with(value, &mut Inside(value.len()));
+    let spanned = record::read_with(value, &mut SpanBounds(value.len()));
     // NaN is not equal to itself, so texts are compared.
     assert_eq!(format!("{typed:?}"), format!("{spanned:?}"));
     let schemas = Schemas::builtin();
     let by_schema = dynamic::decode(schemas, value);
     match (&typed, &by_schema) {
         (Ok(_), Ok(d)) => assert!(d.leftover.is_empty()),
-        (Err(record::Unread::Leftover(_, _, left)), Ok(d)) => assert_eq!(*left, d.leftover),
+        (Err(record::ParseError::Leftover(_, _, left)), Ok(d)) => assert_eq!(*left, d.leftover),
         (Err(_), Err(_)) => {}
         _ => panic!("typed {typed:?}, by schema {by_schema:?}"),
     }
     let as_kafka = record::decode_as_kafka(schemas, value);
     let mut planned = String::new();
     let frame = record::Frame::parse(value).ok();
-    match frame.and_then(|frame| record::Plan::of(&frame)?.write(frame.body, &mut planned)) {
+    match frame.and_then(|frame| record::JsonTemplate::for_frame(&frame)?.write(frame.body, &mut planned)) {
         None => assert_eq!(planned, ""),
         Some(tags) => {
             let (data, mut exact) = (by_schema.expect("a plan writes only sound records").data, String::new());
-            json::Json { exact: true, hide: None }.fields(&data, &mut exact);
+            json::JsonWriter { exact: true, redact: None }.fields(&data, &mut exact);
             assert_eq!((&planned, tags), (&exact, data.known_tags()));
             assert_eq!(Some(planned), as_kafka.ok().map(|record| json::struct_json(&record.data)));
         }
     }
     if let Ok(decoded) = by_schema {
-        shown(&decoded.data);
+        check_struct(&decoded.data);
         let text = json::record_json(&decoded);
         let parsed: Result<serde_json::Value, _> = serde_json::from_str(&text);
         assert!(parsed.is_ok(), "{text}");
@@ -394,19 +396,19 @@ pub fn record(value: &[u8]) {
 }
 
 /// Every field of a struct lies inside it and can be shown.
-fn shown(data: &dynamic::Struct<'_>) {
-    let whole = data.span();
+fn check_struct(data: &dynamic::Struct<'_>) {
+    let outer = data.span();
     for view in data.fields() {
         if let Some(span) = &view.span {
-            assert!(span.start <= span.end && span.start >= whole.start && span.end <= whole.end);
+            assert!(span.start <= span.end && span.start >= outer.start && span.end <= outer.end);
         }
         black_box(view.is_default());
         if let Some(dynamic::Value::Struct(inner)) = view.value.present() {
-            shown(&inner);
+            check_struct(&inner);
         }
     }
     data.unknown_tags(&mut |tag, span| {
-        assert!(span.end <= whole.end, "tag {tag} at {span:?}");
+        assert!(span.end <= outer.end, "tag {tag} at {span:?}");
     });
 }
 
@@ -415,7 +417,7 @@ pub fn control(data: &[u8]) {
     let parts = parts(data);
     let (key, value) = (parts[0], parts.get(1).copied().unwrap_or_default());
     let typed = record::read_control(key, value);
-    let spanned = record::read_control_with(key, value, &mut Inside(value.len()));
+    let spanned = record::read_control_with(key, value, &mut SpanBounds(value.len()));
     assert_eq!(typed.is_ok(), spanned.is_ok());
     let by_schema = dynamic::decode_control(Schemas::builtin(), key, value);
     match (&typed, &by_schema) {
@@ -424,16 +426,16 @@ pub fn control(data: &[u8]) {
         _ => panic!("typed {typed:?}, by schema {by_schema:?}"),
     }
     if let Ok(Some(decoded)) = by_schema {
-        shown(&decoded.data);
+        check_struct(&decoded.data);
         let text = json::struct_json(&decoded.data);
         let parsed: Result<serde_json::Value, _> = serde_json::from_str(&text);
         assert!(parsed.is_ok(), "{text}");
     }
 }
 
-fn inflate(codec: Codec, bytes: &[u8]) {
+fn decompress(codec: Codec, bytes: &[u8]) {
     for limit in [1 << 10, 1 << 20] {
-        if let Ok(plain) = log::inflate(codec, bytes, limit) {
+        if let Ok(plain) = log::decompress(codec, bytes, limit) {
             assert!(plain.len() as u64 <= limit);
         }
     }
@@ -442,7 +444,7 @@ fn inflate(codec: Codec, bytes: &[u8]) {
 /// Any codec: the first byte chooses it.
 pub fn codecs(data: &[u8]) {
     if let Some((choice, bytes)) = choice(data) {
-        inflate(Codec::of(i16::from(choice)), bytes);
+        decompress(Codec::from_attributes(i16::from(choice)), bytes);
     }
 }
 
@@ -453,11 +455,11 @@ pub fn side_files(data: &[u8]) {
     let mut files: Vec<_> =
         parts(data).into_iter().zip(names).map(|(bytes, name)| (name.to_owned(), bytes.to_vec())).collect();
     files.push(("00000000000000000000.log".into(), Vec::new()));
-    with_files(&files, |folder| {
-        assess(folder, &options(0));
+    with_files(&files, |dir| {
+        assess(dir, &options(0));
         let mut problems = Defects::default();
-        let _ = log::MetaProperties::read(&folder.join(names[0]), &mut problems);
-        let _ = log::PartitionMetadata::read(&folder.join(names[3]), &mut problems);
+        let _ = log::MetaProperties::read(&dir.join(names[0]), &mut problems);
+        let _ = log::PartitionMetadata::read(&dir.join(names[3]), &mut problems);
     });
 }
 
@@ -467,20 +469,20 @@ pub fn schema(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(parts[0]) else {
         return;
     };
-    let given = match schema::load(text) {
-        Ok(schema::Loaded::Records(given)) => given,
-        Ok(schema::Loaded::Other(what)) => return assert!(!what.is_empty()),
+    let loaded = match schema::load(text) {
+        Ok(schema::SchemaFile::Records(loaded)) => loaded,
+        Ok(schema::SchemaFile::Other(what)) => return assert!(!what.is_empty()),
         Err(error) => return assert!(!error.to_string().is_empty()),
     };
-    let schemas = Schemas::builtin().with(given.clone());
-    for (schema, body) in given.iter().zip(parts.iter().skip(1).cycle()).take(8) {
-        black_box(Schemas::builtin().news(schema));
+    let schemas = Schemas::builtin().with_supplied(loaded.clone());
+    for (schema, body) in loaded.iter().zip(parts.iter().skip(1).cycle()).take(8) {
+        black_box(Schemas::builtin().added_versions(schema));
         for version in [schema.versions.lowest(), schema.versions.highest()] {
             let mut value = Vec::new();
             record::put_frame(&mut value, schema.key, version);
             value.extend(*body);
             if let Ok(decoded) = dynamic::decode(&schemas, &value) {
-                shown(&decoded.data);
+                check_struct(&decoded.data);
                 let text = json::record_json(&decoded);
                 let parsed: Result<serde_json::Value, _> = serde_json::from_str(&text);
                 assert!(parsed.is_ok(), "{text}");
@@ -494,17 +496,17 @@ pub fn properties(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else {
         return;
     };
-    if let Ok(all) = text::properties(text) {
+    if let Ok(all) = text::parse_properties(text) {
         for value in all.values() {
-            let _ = black_box(log::voter_ids(value));
+            let _ = black_box(log::parse_voter_ids(value));
         }
     }
-    let _ = black_box(log::voter_ids(text));
+    let _ = black_box(log::parse_voter_ids(text));
 }
 
 /// A server log: what is recognized is in the line that it names.
 pub fn server_log(data: &[u8]) {
-    for message in kraftlens::audit::recognize(data).expect("memory can be read") {
+    for message in kraftlens::audit::find_known_messages(data).expect("memory can be read") {
         let line = data.split(|byte| *byte == b'\n').nth(message.line as usize - 1).expect("the line exists");
         let start: String = message.text.chars().take_while(char::is_ascii).collect();
         assert!(String::from_utf8_lossy(line).contains(&start), "{message:?}");
@@ -513,7 +515,7 @@ pub fn server_log(data: &[u8]) {
 }
 
 /// Files in a folder: a choice, then name and content by turns, with separators between them.
-pub fn folder(data: &[u8]) {
+pub fn dir(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
     };
@@ -528,38 +530,38 @@ pub fn folder(data: &[u8]) {
             (name.chars().all(plain) && inside && name.len() < 200).then_some(())?;
             let mut bytes = pair.get(1).copied().unwrap_or_default().to_vec();
             if choice & 4 != 0 {
-                seal(&mut bytes);
+                update_crcs(&mut bytes);
             }
             Some((name.to_owned(), bytes))
         })
         .collect();
     let options = options(choice);
-    let state = |folder: &Path| Log::open(folder, &options).map(|log| State::read(Arc::new(log)));
-    with_files(&files, |folder| match choice >> 5 {
-        0 | 1 | 3 => assess(folder, &options),
-        2 => drop(collect(&[folder.into()], &[], &options)),
+    let state = |dir: &Path| Log::open(dir, &options).map(|log| State::read(Arc::new(log)));
+    with_files(&files, |dir| match choice >> 5 {
+        0 | 1 | 3 => assess(dir, &options),
+        2 => drop(collect(&[dir.into()], &[], &options)),
         4 => {
-            let Ok(state) = state(folder) else { return };
+            let Ok(state) = state(dir) else { return };
             let same = diff(&state, &state, &Selection::default(), &mut |found| Err(Box::new(found)));
             assert_eq!(same, Ok(()), "a state is equal to itself");
         }
-        _ => read_frames(folder, &options),
+        _ => read_frames(dir, &options),
     });
 }
 
 /// Gives the headers of a tar's members the sums of their bytes, and the batches in them their CRC.
-fn seal_tar(bytes: &mut [u8]) {
+fn update_tar_checksums(bytes: &mut [u8]) {
     const BLOCK: usize = 512;
-    let mut at = 0;
-    while let Some(block) = bytes.get(at..).and_then(|rest| rest.first_chunk::<BLOCK>()) {
+    let mut position = 0;
+    while let Some(block) = bytes.get(position..).and_then(|rest| rest.first_chunk::<BLOCK>()) {
         let mut header = tar::Header::from_byte_slice(block).clone();
         header.set_cksum();
         let size = usize::try_from(header.entry_size().unwrap_or(0)).unwrap_or(usize::MAX);
-        bytes[at..at + BLOCK].copy_from_slice(header.as_bytes());
-        let content = at + BLOCK;
+        bytes[position..position + BLOCK].copy_from_slice(header.as_bytes());
+        let content = position + BLOCK;
         let end = content.saturating_add(size).min(bytes.len());
-        seal(&mut bytes[content..end]);
-        at = end.next_multiple_of(BLOCK);
+        update_crcs(&mut bytes[content..end]);
+        position = end.next_multiple_of(BLOCK);
     }
 }
 
@@ -570,15 +572,15 @@ pub fn archive(data: &[u8]) {
     };
     let mut bytes = rest.to_vec();
     if choice & 8 != 0 {
-        seal_tar(&mut bytes);
+        update_tar_checksums(&mut bytes);
     }
     if choice & 16 != 0 {
         let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
         gzip.write_all(&bytes).expect("memory takes all");
         bytes = gzip.finish().expect("memory takes all");
     }
-    with_files(&[("archive".into(), bytes)], |folder| {
-        let path = folder.join("archive");
+    with_files(&[("archive".into(), bytes)], |dir| {
+        let path = dir.join("archive");
         let evidence = collect(std::slice::from_ref(&path), &[], &options(choice));
         for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
             assert!(node.path().starts_with(&path), "{} is inside", node.path().display());
@@ -632,27 +634,27 @@ pub fn filter(data: &[u8]) {
             black_box(select(&table, table.rows(), &[filter], &|_| true));
         }),
         Err(error) => {
-            black_box(error.pointer());
+            black_box(error.underline());
         }
     }
 }
 
-/// The browser over a small cluster, with a few events as `Stage::play` reads them: what it shows is harmless, and
+/// The browser over a small cluster, with a few events as `ScriptRunner::play` reads them: what it shows is harmless, and
 /// passwords are masked. Only the last screen is drawn, since the earlier ones are those of shorter inputs.
 #[cfg(feature = "tui")]
 pub fn browser(data: &[u8]) {
-    use kraftlens::tui::Stage;
+    use kraftlens::tui::ScriptRunner;
     thread_local! {
-        static STAGE: (Stage, tempfile::TempDir) = {
-            let folder = tempfile::tempdir().expect("a temporary folder");
-            for (name, bytes) in files_of(8, &parts(&cluster::whole().join(SEPARATOR))) {
-                std::fs::write(folder.path().join(name), bytes).expect("a temporary file");
+        static STAGE: (ScriptRunner, tempfile::TempDir) = {
+            let dir = tempfile::tempdir().expect("a temporary folder");
+            for (name, bytes) in make_files(8, &parts(&cluster::full_history().join(SEPARATOR))) {
+                std::fs::write(dir.path().join(name), bytes).expect("a temporary file");
             }
-            (Stage::open(&[folder.path()]).expect("a sound log"), folder)
+            (ScriptRunner::open(&[dir.path()]).expect("a sound log"), dir)
         };
     }
     let script = &data[..data.len().min(12)];
-    let shown = STAGE.with(|(stage, _)| stage.play(script, usize::MAX));
-    assert_harmless(&shown);
-    assert!(script.contains(&b'S') || !shown.contains(cluster::PASSWORD), "a password in {shown}");
+    let check_struct = STAGE.with(|(stage, _)| stage.play(script, usize::MAX));
+    assert_harmless(&check_struct);
+    assert!(script.contains(&b'S') || !check_struct.contains(cluster::PASSWORD), "a password in {check_struct}");
 }

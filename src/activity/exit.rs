@@ -4,7 +4,7 @@ use crate::log::Log;
 
 /// Whether the node had closed its files when they were copied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Exit {
+pub enum NodeExit {
     /// The node was stopped, and closed the metadata log.
     Closed,
     /// The node was still running, or was killed.
@@ -14,25 +14,25 @@ pub enum Exit {
 }
 
 /// Written by a broker after it has closed all its partitions, and deleted when it loads them again.
-const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
+const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
 
-impl Exit {
+impl NodeExit {
     /// Looks at the index of the newest segment, the producer snapshot, `.lock` and `.kafka_cleanshutdown`. Copies
     /// often lack index and dot files, so a missing file proves nothing.
     // Kafka: LogSegment.close trims the preallocated index. UnifiedLog.close writes a producer snapshot at the end of
     // the log, and so does rolling a segment.
     pub fn detect(log: &Log) -> Self {
-        let (Some(dir), Some(end), Some(segment)) = (log.folder(), log.log_end(), log.segments().last()) else {
+        let (Some(dir), Some(end), Some(segment)) = (log.dir(), log.log_end(), log.segments().last()) else {
             return Self::Unknown;
         };
-        if log.goes_on() {
+        if log.has_later_records() {
             return Self::Unknown;
         }
         let last_entry = log.storage().tail(&segment.path().with_extension("index"), 8).ok();
-        let at_end = |extension| log.storage().is_file(&dir.join(format!("{:020}.{extension}", end.0)));
+        let has_file_at_end = |extension| log.storage().is_file(&dir.join(format!("{:020}.{extension}", end.0)));
         if last_entry.is_some_and(|entry| entry == [0; 8]) {
             Self::Open
-        } else if at_end("snapshot") && !at_end("log") {
+        } else if has_file_at_end("snapshot") && !has_file_at_end("log") {
             Self::Closed
         } else if is_in_log_dir(log, ".lock") && !has_clean_shutdown_file(log) {
             Self::Open
@@ -44,15 +44,15 @@ impl Exit {
 
 /// Whether the broker of this node finished its last shutdown.
 pub fn has_clean_shutdown_file(log: &Log) -> bool {
-    !log.goes_on() && is_in_log_dir(log, CLEAN_SHUTDOWN)
+    !log.has_later_records() && is_in_log_dir(log, CLEAN_SHUTDOWN_FILE)
 }
 
 /// Whether the log directory has files that only a broker writes.
 pub fn has_broker_files(log: &Log) -> bool {
-    [CLEAN_SHUTDOWN, "recovery-point-offset-checkpoint"].iter().any(|name| is_in_log_dir(log, name))
+    [CLEAN_SHUTDOWN_FILE, "recovery-point-offset-checkpoint"].iter().any(|name| is_in_log_dir(log, name))
 }
 
 fn is_in_log_dir(log: &Log, name: &str) -> bool {
-    let log_dir = log.folder().and_then(|dir| log.storage().above(dir));
+    let log_dir = log.dir().and_then(|dir| log.storage().parent(dir));
     log_dir.is_some_and(|dir| log.storage().is_file(&dir.join(name)))
 }

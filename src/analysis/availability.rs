@@ -16,73 +16,73 @@ pub const MIN_ISR: &str = "min.insync.replicas";
 #[derive(Debug)]
 pub struct MinIsr<'a> {
     image: &'a Image,
-    of_topics: bool,
-    of_leaders: HashMap<i32, (i32, ConfigSource), foldhash::fast::RandomState>,
-    otherwise: (i32, ConfigSource),
+    has_topic_overrides: bool,
+    by_leader: HashMap<i32, (i32, ConfigSource), foldhash::fast::RandomState>,
+    fallback: (i32, ConfigSource),
 }
 
 impl<'a> MinIsr<'a> {
     /// Reads the per-broker values and the cluster default.
-    pub fn of(image: &'a Image) -> Self {
-        Self::with(EffectiveConfigs::of(image, None))
+    pub fn new(image: &'a Image) -> Self {
+        Self::from_configs(EffectiveConfigs::new(image, None))
     }
 
     /// Like `of`, but `configs` may include a configuration file.
-    pub fn with(configs: EffectiveConfigs<'a>) -> Self {
+    pub fn from_configs(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
-        let of_leader = |id| {
-            let settings = configs.of_any_topic(id, MIN_ISR).into_iter();
-            let mut numbers = settings.filter_map(|s| Some((number(&s.value?)?, s.source)));
+        let for_leader = |id| {
+            let settings = configs.inherited_topic_settings(id, MIN_ISR).into_iter();
+            let mut numbers = settings.filter_map(|s| Some((parse_int(&s.value?)?, s.source)));
             numbers.next().unwrap_or((1, ConfigSource::Default))
         };
-        let mut of_topics = false;
-        let mut of_leaders: HashMap<_, _, _> =
-            image.cluster().brokers().keys().map(|&id| (id, of_leader(id))).collect();
+        let mut has_topic_overrides = false;
+        let mut by_leader: HashMap<_, _, _> =
+            image.cluster().brokers().keys().map(|&id| (id, for_leader(id))).collect();
         for (resource, configs) in image.configs().iter() {
             match ConfigResourceType(resource.kind) {
-                ConfigResourceType::TOPIC => of_topics |= configs.contains_key(MIN_ISR),
+                ConfigResourceType::TOPIC => has_topic_overrides |= configs.contains_key(MIN_ISR),
                 // A broker's configs can outlive its registration.
                 ConfigResourceType::BROKER => {
                     if let Ok(id) = resource.name.parse() {
-                        of_leaders.entry(id).or_insert_with(|| of_leader(id));
+                        by_leader.entry(id).or_insert_with(|| for_leader(id));
                     }
                 }
                 _ => {}
             }
         }
-        let otherwise = of_leader(-1);
-        of_leaders.retain(|_, own| *own != otherwise);
-        Self { image, of_topics, of_leaders, otherwise }
+        let fallback = for_leader(-1);
+        by_leader.retain(|_, own| *own != fallback);
+        Self { image, has_topic_overrides, by_leader, fallback }
     }
 
     /// The topic's own override, if any.
-    pub fn of_topic(&self, topic: &Topic) -> Option<i32> {
-        if !self.of_topics {
+    pub fn topic_override(&self, topic: &Topic) -> Option<i32> {
+        if !self.has_topic_overrides {
             return None;
         }
         let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: Arc::clone(topic.name()) };
         let configs: &Configs = self.image.configs();
-        let at = *configs.get(&resource)?.get(MIN_ISR)?;
-        number(&self.image.config_value(at)?)
+        let record = *configs.get(&resource)?.get(MIN_ISR)?;
+        parse_int(&self.image.config_value(record)?)
     }
 
     /// Returns the effective value and its source, given the topic's override and the partition's leader.
     #[inline]
-    pub fn resolve(&self, of_topic: Option<i32>, leader: i32) -> (i32, ConfigSource) {
-        match of_topic {
+    pub fn resolve(&self, topic_override: Option<i32>, leader: i32) -> (i32, ConfigSource) {
+        match topic_override {
             Some(value) => (value, ConfigSource::Topic),
-            None => *self.of_leaders.get(&leader).unwrap_or(&self.otherwise),
+            None => *self.by_leader.get(&leader).unwrap_or(&self.fallback),
         }
     }
 
     /// The value for a partition, and where it comes from.
     pub fn value(&self, topic: &Topic, partition: &Partition) -> (i32, ConfigSource) {
-        self.resolve(self.of_topic(topic), partition.leader().0)
+        self.resolve(self.topic_override(topic), partition.leader().0)
     }
 }
 
 /// Parses the value as Kafka parses an INT config.
-fn number(text: &str) -> Option<i32> {
+fn parse_int(text: &str) -> Option<i32> {
     text.trim().parse().ok()
 }
 
@@ -117,16 +117,16 @@ pub struct PartitionCounts {
 
 impl PartitionCounts {
     /// Counts all partitions of an image in one pass over them, without reading their records.
-    pub fn of(image: &Image) -> Self {
-        let min_isr = MinIsr::of(image);
+    pub fn new(image: &Image) -> Self {
+        let min_isr = MinIsr::new(image);
         let live: HashSet<i32, foldhash::fast::RandomState> =
             image.cluster().brokers().values().filter(|broker| !broker.fenced).map(|broker| broker.id).collect();
         let topics: Vec<_> = image.topics().iter().collect();
         let count = |mut counts: Self, topic: &Arc<Topic>| {
-            let of_topic = min_isr.of_topic(topic);
+            let topic_override = min_isr.topic_override(topic);
             for partition in topic.partitions() {
                 let leader = partition.leader().0;
-                let (min, source) = min_isr.resolve(of_topic, leader);
+                let (min, source) = min_isr.resolve(topic_override, leader);
                 let isr = i32::try_from(partition.isr_count()).unwrap_or(i32::MAX);
                 let offline = partition.is_offline();
                 counts.leader_not_live += u64::from(!offline && !live.contains(&leader));
@@ -144,9 +144,9 @@ impl PartitionCounts {
         for (source, count) in parts.iter().flat_map(|part| &part.min_isr_sources) {
             *min_isr_sources.entry(*source).or_default() += count;
         }
-        let (sums, sum) = (image.topics().sums(), |count: fn(&Self) -> u64| parts.iter().map(count).sum());
+        let (sums, sum) = (image.topics().partition_counts(), |count: fn(&Self) -> u64| parts.iter().map(count).sum());
         Self {
-            partitions: sums.all as u64,
+            partitions: sums.total as u64,
             offline: sums.offline as u64,
             under_replicated: sums.under_replicated as u64,
             reassigning: sums.reassigning as u64,

@@ -6,7 +6,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::log::ServerProperties;
-use crate::text::{listed, named};
+use crate::text::{join_and, named};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -31,12 +31,12 @@ struct StaticConfigs<'a> {
 
 /// One of the four places where a broker looks for a config.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ChainLink {
+pub struct ConfigLayer {
     pub source: ConfigSource,
     /// `None` if the key is not set there, or if that is unknown.
     pub setting: Option<Setting>,
     /// Whether the broker uses this value.
-    pub in_force: bool,
+    pub is_effective: bool,
 }
 
 /// A broker's value for a key, as far as it may be shown.
@@ -61,7 +61,7 @@ pub struct ValueGroup {
 named! {
     /// How a key compares between brokers, most notable first.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-    pub enum Agreement {
+    pub enum ConfigAgreement {
         /// Brokers run with different values.
         Differs = "differs",
         /// The static values differ, but are overridden.
@@ -76,7 +76,7 @@ named! {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyComparison {
     pub key: Arc<str>,
-    pub agreement: Agreement,
+    pub agreement: ConfigAgreement,
     /// The static values, the most common first. Brokers whose static configs are all unknown are left out.
     pub statics: Vec<ValueGroup>,
     /// The values in force, the most common first.
@@ -139,9 +139,9 @@ impl<'a> BrokerConfigs<'a> {
     /// The four places where a broker looks for a key, highest precedence first: dynamic for this broker, dynamic for
     /// all, static, Kafka's default. None is in force if the static value is needed but unknown.
     // Kafka: DynamicBrokerConfig.updateCurrentConfig.
-    pub fn chain(&self, broker: i32, key: &str) -> [ChainLink; 4] {
+    pub fn layers(&self, broker: i32, key: &str) -> [ConfigLayer; 4] {
         let dynamic =
-            |source, name: &str| (source, EffectiveConfigs::of(self.image, None).dynamic(source, name, key, 1));
+            |source, name: &str| (source, EffectiveConfigs::new(self.image, None).dynamic(source, name, key, 1));
         let own = self.static_setting(broker, key);
         let has_file = self.file(broker).is_some();
         let mut chain = [
@@ -152,22 +152,22 @@ impl<'a> BrokerConfigs<'a> {
                 None if has_file => (ConfigSource::File, None),
                 None => (ConfigSource::BrokerStatic, None),
             },
-            (ConfigSource::Default, Setting::default_of(ConfigResourceType::BROKER, key)),
+            (ConfigSource::Default, Setting::kafka_default(ConfigResourceType::BROKER, key)),
         ]
-        .map(|(source, setting)| ChainLink { source, setting, in_force: false });
-        let applies = |link: &&mut ChainLink| {
-            let is_reached = has_file || link.source != ConfigSource::Default;
-            is_reached && link.setting.as_ref().is_some_and(|setting| !setting.is_ignored())
+        .map(|(source, setting)| ConfigLayer { source, setting, is_effective: false });
+        let applies = |layer: &&mut ConfigLayer| {
+            let is_reached = has_file || layer.source != ConfigSource::Default;
+            is_reached && layer.setting.as_ref().is_some_and(|setting| !setting.is_ignored())
         };
-        if let Some(link) = chain.iter_mut().find(applies) {
-            link.in_force = true;
+        if let Some(layer) = chain.iter_mut().find(applies) {
+            layer.is_effective = true;
         }
         chain
     }
 
     /// The setting that a broker uses for a key, if it is known.
-    pub fn in_force(&self, broker: i32, key: &str) -> Option<Setting> {
-        self.chain(broker, key).into_iter().find(|link| link.in_force)?.setting
+    pub fn effective(&self, broker: i32, key: &str) -> Option<Setting> {
+        self.layers(broker, key).into_iter().find(|layer| layer.is_effective)?.setting
     }
 
     fn static_setting(&self, broker: i32, key: &str) -> Option<Setting> {
@@ -208,13 +208,13 @@ impl<'a> BrokerConfigs<'a> {
         let (mut statics, mut effective) = (Vec::new(), Vec::new());
         let mut overrides: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for &broker in self.brokers.keys() {
-            let [own, for_all, file, default] = self.chain(broker, &key);
+            let [own, cluster_default, file, default] = self.layers(broker, &key);
             let static_value = match (&file.setting, &default.setting) {
                 (Some(setting), _) => self.value(setting),
                 (None, _) if file.source != ConfigSource::File => ConfigValue::Unknown,
                 (None, default) => default.as_ref().map_or(ConfigValue::Null, |default| self.value(default)),
             };
-            match [own, for_all].into_iter().find(|link| link.in_force).and_then(|link| link.setting) {
+            match [own, cluster_default].into_iter().find(|layer| layer.is_effective).and_then(|layer| layer.setting) {
                 Some(dynamic) => {
                     overrides.entry(dynamic.source).or_default().push(broker);
                     effective.push((broker, self.value(&dynamic)));
@@ -225,19 +225,19 @@ impl<'a> BrokerConfigs<'a> {
                 statics.push((broker, static_value));
             }
         }
-        let (statics, effective) = (group(&key, statics), group(&key, effective));
+        let (statics, effective) = (group_by_value(&key, statics), group_by_value(&key, effective));
         let overridden_by = self.overriding_synonym(&key);
         let known = |groups: &[ValueGroup]| groups.iter().filter(|group| group.value != ConfigValue::Unknown).count();
         // An unknown value proves no difference, unless another broker was singled out with a dynamic config.
         let differs = known(&effective) > 1 || (effective.len() > 1 && overrides.contains_key(&ConfigSource::Broker));
-        let agreement = if configs::is_of_one_node(definition(&key).map_or(&key, |known| known.name)) {
-            Agreement::PerNode
+        let agreement = if configs::is_node_specific(definition(&key).map_or(&key, |known| known.name)) {
+            ConfigAgreement::PerNode
         } else if differs && overridden_by.is_none() {
-            Agreement::Differs
+            ConfigAgreement::Differs
         } else if differs || known(&statics) > 1 {
-            Agreement::Overridden
+            ConfigAgreement::Overridden
         } else {
-            Agreement::Same
+            ConfigAgreement::Same
         };
         KeyComparison { key, agreement, statics, effective, overrides, overridden_by }
     }
@@ -245,7 +245,7 @@ impl<'a> BrokerConfigs<'a> {
     // Kafka: AbstractKafkaConfig.logRetentionTimeMillis takes the first of its synonyms that is not null.
     fn overriding_synonym(&self, key: &str) -> Option<&'static str> {
         let synonyms = configs::topic_synonyms(key).next()?.broker_synonyms.iter().copied();
-        let is_set = |broker: &i32, key: &str| self.in_force(*broker, key).is_some_and(|set| set.value.is_some());
+        let is_set = |broker: &i32, key: &str| self.effective(*broker, key).is_some_and(|set| set.value.is_some());
         synonyms.take_while(|other| *other != key).find(|other| self.brokers.keys().all(|id| is_set(id, other)))
     }
 }
@@ -255,7 +255,7 @@ fn definition(key: &str) -> Option<&'static Config> {
 }
 
 /// Groups brokers by value: known values first, then the largest group, then Kafka's default.
-fn group(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<ValueGroup> {
+fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<ValueGroup> {
     let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (broker, value) in values {
         by_value.entry(value).or_default().push(broker);
@@ -275,30 +275,30 @@ impl KeyComparison {
     }
 
     /// What the brokers run with: `differs`, `2 everywhere: cluster default`, `overridden by log.retention.ms`.
-    pub fn describe_in_force(&self) -> String {
+    pub fn describe_effective(&self) -> String {
         if let Some(synonym) = self.overridden_by {
             return format!("overridden by {synonym}");
         }
         let own = self.overrides.get(&ConfigSource::Broker).map_or(&[][..], Vec::as_slice);
         match (self.agreement, self.effective.as_slice()) {
-            (_, [all]) if !own.is_empty() => format!("{} everywhere: dynamic on {}", all.value, listed(own)),
+            (_, [all]) if !own.is_empty() => format!("{} everywhere: dynamic on {}", all.value, join_and(own)),
             (_, [all]) if !self.overrides.is_empty() => format!("{} everywhere: cluster default", all.value),
             (_, [all]) => format!("{} everywhere", all.value),
-            (Agreement::PerNode, _) => "per node".to_owned(),
-            (Agreement::Differs, groups) if !own.is_empty() => {
+            (ConfigAgreement::PerNode, _) => "per node".to_owned(),
+            (ConfigAgreement::Differs, groups) if !own.is_empty() => {
                 let dynamic = groups.iter().filter_map(|group| {
                     let brokers: Vec<_> = group.brokers.iter().copied().filter(|id| own.contains(id)).collect();
                     (!brokers.is_empty()).then(|| ValueGroup { value: group.value.clone(), brokers })
                 });
-                format!("differs: dynamic {}", listed(&dynamic.collect::<Vec<_>>()))
+                format!("differs: dynamic {}", join_and(&dynamic.collect::<Vec<_>>()))
             }
-            (Agreement::Differs, _) => "differs".to_owned(),
-            (_, groups) => listed(groups),
+            (ConfigAgreement::Differs, _) => "differs".to_owned(),
+            (_, groups) => join_and(groups),
         }
     }
 }
 
-impl ChainLink {
+impl ConfigLayer {
     /// The name of the place: `dynamic, this broker`, `static`.
     pub fn label(&self) -> &'static str {
         match self.source {

@@ -1,6 +1,6 @@
 //! Each controller's role, its life so far, and the upgrades that its registration blocks.
 
-use super::{LifeEvent, NodeHistory, Since};
+use super::{ControllerEvent, EventTime, NodeHistory};
 use crate::ids::NodeId;
 use crate::image::Image;
 use crate::kafka::levels::{self, CONTROLLERS_UNREGISTER, METADATA_VERSION};
@@ -54,13 +54,13 @@ impl RangeForm {
 
 /// A present or former controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ControllerLife {
+pub struct ControllerLifecycle {
     pub id: i32,
     pub state: ControllerState,
     /// When it entered that state, if the files show it.
-    pub since: Option<Since>,
+    pub since: Option<EventTime>,
     /// Its life in log order; at most the last 64 steps.
-    pub events: Vec<(LifeEvent, Since)>,
+    pub events: Vec<(ControllerEvent, EventTime)>,
     /// `None` if it has no registration.
     pub ranges: Option<RangeForm>,
     /// The highest metadata.version that its software supports, if a registration of its own shows that.
@@ -69,20 +69,20 @@ pub struct ControllerLife {
     can_unregister: bool,
 }
 
-impl ControllerLife {
+impl ControllerLifecycle {
     /// All controllers that are or were registered or voters, by state and then by id.
     pub fn all(image: &Image, history: &NodeHistory) -> Vec<Self> {
         let voters: BTreeSet<i32> = image.quorum().voter_ids().iter().map(|id| id.0).collect();
         let registered = image.cluster().controllers();
         let ids: BTreeSet<i32> = registered.keys().chain(&voters).chain(history.controllers.keys()).copied().collect();
         let level = image.features().metadata_version().map(|(level, _)| level);
-        let life = |id: i32| {
+        let lifecycle = |id: i32| {
             let controller = registered.get(&id);
-            let leads = history.leaders.last().copied().filter(|(leader, _)| *leader == NodeId(id));
-            let state = match (controller.map(|controller| controller.mark.is_some()), voters.contains(&id)) {
+            let leadership = history.leaders.last().copied().filter(|(leader, _)| *leader == NodeId(id));
+            let state = match (controller.map(|controller| controller.decommission.is_some()), voters.contains(&id)) {
                 (Some(true), true) => ControllerState::DecommissionedVoter,
                 (Some(true), false) => ControllerState::Decommissioned,
-                (_, true) if leads.is_some() => ControllerState::Leader,
+                (_, true) if leadership.is_some() => ControllerState::Leader,
                 (_, true) => ControllerState::Voter,
                 (Some(false), false) if voters.is_empty() => ControllerState::Registered,
                 (Some(false), false) => ControllerState::NotAVoter,
@@ -90,9 +90,10 @@ impl ControllerLife {
             };
             let mut events: Vec<_> = history.controllers.get(&id).into_iter().flatten().copied().collect();
             // A snapshot has the voters before the registrations, which is not the order in which they happened.
-            events.sort_by_key(|(event, since)| (since.offset, !since.is_exact && *event != LifeEvent::Registered));
+            events
+                .sort_by_key(|(event, since)| (since.offset, !since.is_exact && *event != ControllerEvent::Registered));
             let entered = events.iter().rfind(|(event, _)| state.is_entered_by(*event)).map(|(_, since)| *since);
-            let since = if state == ControllerState::Leader { leads.map(|(_, since)| since) } else { entered };
+            let since = if state == ControllerState::Leader { leadership.map(|(_, since)| since) } else { entered };
             let registration = controller.and_then(|controller| image.records().controller(controller.registration));
             Self {
                 id,
@@ -104,8 +105,8 @@ impl ControllerLife {
                 can_unregister: level >= Some(CONTROLLERS_UNREGISTER),
             }
         };
-        let mut all: Vec<Self> = ids.into_iter().map(life).collect();
-        all.sort_by_key(|life| life.state);
+        let mut all: Vec<Self> = ids.into_iter().map(lifecycle).collect();
+        all.sort_by_key(|lifecycle| lifecycle.state);
         all
     }
 
@@ -149,10 +150,10 @@ impl ControllerLife {
 }
 
 impl ControllerState {
-    fn is_entered_by(self, event: LifeEvent) -> bool {
+    fn is_entered_by(self, event: ControllerEvent) -> bool {
         match self {
-            Self::Leader | Self::Voter => event == LifeEvent::AddedAsVoter,
-            Self::Decommissioned | Self::DecommissionedVoter => event == LifeEvent::Decommissioned,
+            Self::Leader | Self::Voter => event == ControllerEvent::AddedAsVoter,
+            Self::Decommissioned | Self::DecommissionedVoter => event == ControllerEvent::Decommissioned,
             Self::Registered | Self::NotAVoter | Self::Removed => true,
         }
     }

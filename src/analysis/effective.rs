@@ -31,7 +31,7 @@ named! {
 
 impl ConfigSource {
     /// A description for messages, such as "the topic".
-    pub fn words(self) -> &'static str {
+    pub fn describe(self) -> &'static str {
         match self {
             Self::Topic => "the topic",
             Self::Broker => "the leading broker's dynamic config",
@@ -69,21 +69,21 @@ impl Setting {
     }
 
     /// Kafka's default for a key; `None` if no release defines the key.
-    pub(super) fn default_of(resource: ConfigResourceType, key: &str) -> Option<Self> {
+    pub(super) fn kafka_default(resource: ConfigResourceType, key: &str) -> Option<Self> {
         let value = configs::definition(resource, key)?.default_value().map(str::to_owned);
         Some(Self { source: ConfigSource::Default, key: key.to_owned(), value, record: None })
     }
 
     /// Whether brokers ignore this dynamic config and fall back to the next source.
     pub fn is_ignored(&self) -> bool {
-        let for_all = match self.source {
+        let is_cluster_default = match self.source {
             ConfigSource::Broker => false,
             ConfigSource::ClusterDefault => true,
             ConfigSource::Topic | ConfigSource::BrokerStatic | ConfigSource::File | ConfigSource::Default => {
                 return false;
             }
         };
-        self.value.as_ref().is_some_and(|value| configs::ignored(&self.key, value, for_all).is_some())
+        self.value.as_ref().is_some_and(|value| configs::ignore_reason(&self.key, value, is_cluster_default).is_some())
     }
 }
 
@@ -96,7 +96,7 @@ pub struct EffectiveConfigs<'a> {
 
 impl<'a> EffectiveConfigs<'a> {
     /// `file` substitutes for the configuration file of brokers that report none.
-    pub fn of(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
+    pub fn new(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
         Self { image, file }
     }
 
@@ -105,7 +105,7 @@ impl<'a> EffectiveConfigs<'a> {
     }
 
     /// Whether a node's static configs are known, because it reported them or a file was supplied.
-    pub fn knows_file(&self, node: i32) -> bool {
+    pub fn knows_static_configs(&self, node: i32) -> bool {
         let registration = self.image.cluster().brokers().get(&node);
         let record = registration.and_then(|broker| self.image.records().broker(broker.registration));
         self.file.is_some() || record.is_some_and(|read| read.static_configs.present().is_some())
@@ -113,50 +113,50 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Returns all settings of a broker config, ending with Kafka's default if there is one. Omits settings that the
     /// broker ignores.
-    pub fn of_broker(&self, broker: i32, key: &str) -> Vec<Setting> {
-        let mut found = self.of_node(broker, &[(key, 1)]);
-        found.retain(|setting| !setting.is_ignored());
-        found.extend(Setting::default_of(ConfigResourceType::BROKER, key));
-        found
+    pub fn broker_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
+        let mut settings = self.node_settings(broker, &[(key, 1)]);
+        settings.retain(|setting| !setting.is_ignored());
+        settings.extend(Setting::kafka_default(ConfigResourceType::BROKER, key));
+        settings
     }
 
     /// Returns all settings of a topic config, as seen by this broker.
     // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig.
-    pub fn of_topic(&self, topic: &str, broker: i32, key: &str) -> Vec<Setting> {
+    pub fn topic_settings(&self, topic: &str, broker: i32, key: &str) -> Vec<Setting> {
         let own = self.dynamic(ConfigSource::Topic, topic, key, 1);
-        let mut found: Vec<Setting> = own.into_iter().collect();
-        found.extend(self.of_any_topic(broker, key));
-        found
+        let mut settings: Vec<Setting> = own.into_iter().collect();
+        settings.extend(self.inherited_topic_settings(broker, key));
+        settings
     }
 
     /// Like `of_topic`, for a topic without an override.
-    pub fn of_any_topic(&self, broker: i32, key: &str) -> Vec<Setting> {
+    pub fn inherited_topic_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
         let definition = configs::config(Scope::Topic, key);
         let synonyms: Vec<(&str, i64)> = definition
             .into_iter()
             .flat_map(|config| &config.broker_synonyms)
-            .map(|&synonym| (synonym, factor(synonym, key)))
+            .map(|&synonym| (synonym, unit_factor(synonym, key)))
             .collect();
-        let mut found = self.of_node(broker, &synonyms);
+        let mut settings = self.node_settings(broker, &synonyms);
         // Topics do not inherit a null broker value.
-        found.retain(|setting| setting.value.is_some() && (broker < 0 || !setting.is_ignored()));
-        found.extend(Setting::default_of(ConfigResourceType::TOPIC, key));
-        found
+        settings.retain(|setting| setting.value.is_some() && (broker < 0 || !setting.is_ignored()));
+        settings.extend(Setting::kafka_default(ConfigResourceType::TOPIC, key));
+        settings
     }
 
     /// Returns a node's settings for any of `keys`, each value multiplied by its key's factor.
-    fn of_node(&self, broker: i32, keys: &[(&str, i64)]) -> Vec<Setting> {
+    fn node_settings(&self, broker: i32, keys: &[(&str, i64)]) -> Vec<Setting> {
         let name = broker.to_string();
         let dynamic = |source, name: &str| {
-            let mut found = keys.iter();
-            found.find_map(|&(key, factor)| self.dynamic(source, name, key, factor))
+            let mut settings = keys.iter();
+            settings.find_map(|&(key, factor)| self.dynamic(source, name, key, factor))
         };
-        let places = [
+        let layers = [
             dynamic(ConfigSource::Broker, &name),
             dynamic(ConfigSource::ClusterDefault, ""),
-            self.in_file(broker, keys),
+            self.static_setting(broker, keys),
         ];
-        places.into_iter().flatten().collect()
+        layers.into_iter().flatten().collect()
     }
 
     pub(super) fn dynamic(&self, source: ConfigSource, name: &str, key: &str, factor: i64) -> Option<Setting> {
@@ -167,11 +167,11 @@ impl<'a> EffectiveConfigs<'a> {
         let resource = Resource { kind: kind.0, name: name.into() };
         let record = *self.image.configs().get(&resource)?.get(key)?;
         let value = self.image.config_value(record)?;
-        Some(Setting { source, key: key.to_owned(), value: Some(times(&value, factor)), record: Some(record) })
+        Some(Setting { source, key: key.to_owned(), value: Some(scale(&value, factor)), record: Some(record) })
     }
 
     /// Looks in the static configs that the broker reported, or in the supplied file if it reported none.
-    fn in_file(&self, broker: i32, keys: &[(&str, i64)]) -> Option<Setting> {
+    fn static_setting(&self, broker: i32, keys: &[(&str, i64)]) -> Option<Setting> {
         let registration = self.image.cluster().brokers().get(&broker);
         let record = registration.map(|broker| broker.registration);
         let read = record.and_then(|record| self.image.records().broker(record));
@@ -182,23 +182,23 @@ impl<'a> EffectiveConfigs<'a> {
                 Some(Setting {
                     source: ConfigSource::BrokerStatic,
                     key: key.to_owned(),
-                    value: config.value.map(|value| times(&value.to_str(), factor)),
+                    value: config.value.map(|value| scale(&value.to_str(), factor)),
                     record,
                 })
             });
             // A node whose log.retention.ms is null uses log.retention.minutes.
             let first = settings.next()?;
-            let set = |setting: &Setting| setting.value.is_some();
-            return match set(&first) {
+            let is_set = |setting: &Setting| setting.value.is_some();
+            return match is_set(&first) {
                 true => Some(first),
-                false => Some(settings.find(set).unwrap_or(first)),
+                false => Some(settings.find(is_set).unwrap_or(first)),
             };
         }
         keys.iter().find_map(|&(key, factor)| {
             Some(Setting {
                 source: ConfigSource::File,
                 key: key.to_owned(),
-                value: Some(times(self.file?.get(key)?, factor)),
+                value: Some(scale(self.file?.get(key)?, factor)),
                 record: None,
             })
         })
@@ -207,7 +207,7 @@ impl<'a> EffectiveConfigs<'a> {
 
 /// The factor that converts the unit of the broker key to that of the topic key.
 // Kafka: ServerTopicConfigSynonyms and ConfigSynonym.
-fn factor(broker_key: &str, topic_key: &str) -> i64 {
+fn unit_factor(broker_key: &str, topic_key: &str) -> i64 {
     match broker_key.rsplit('.').next() {
         Some("hours") if topic_key.ends_with(".ms") => 3_600_000,
         Some("minutes") if topic_key.ends_with(".ms") => 60_000,
@@ -217,7 +217,7 @@ fn factor(broker_key: &str, topic_key: &str) -> i64 {
 
 /// Multiplies a numeric value. Non-numeric values and negative ones (no limit) are not scaled.
 // Kafka: AbstractKafkaConfig.logRetentionTimeMillis.
-fn times(value: &str, factor: i64) -> String {
+fn scale(value: &str, factor: i64) -> String {
     let number = value.trim().parse::<i64>().ok().filter(|_| factor != 1);
     match number.map(|n| if n < 0 { Some(n) } else { n.checked_mul(factor) }) {
         Some(Some(product)) => product.to_string(),

@@ -1,48 +1,48 @@
 //! Leader election candidates of a partition.
 
-use super::Among;
+use super::ReplicaSet;
 use crate::image::PartitionView;
 
 /// A partition's replicas grouped by eligibility for leadership. Each list is in replica order.
 // Kafka: PartitionChangeBuilder.electAnyLeader and isValidNewLeader.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Candidates {
+pub struct LeaderCandidates {
     /// Active replicas with all records. The controller elects the first one.
     pub ready: Vec<i32>,
     /// Inactive replicas with all records. Any of them can lead once it is back.
-    pub awaited: Vec<i32>,
+    pub inactive: Vec<i32>,
     /// The last known leader, if no replica is known to have all records.
     pub last_known: Option<i32>,
     /// Active replicas that may lack records. Electing one is an unclean election.
     pub unclean: Vec<i32>,
 }
 
-impl Candidates {
+impl LeaderCandidates {
     /// Classifies the replicas of a partition. `active` says whether a broker is neither fenced nor in controlled
     /// shutdown, `elr` whether eligible leader replicas are enabled.
-    pub fn of(view: &PartitionView<'_>, elr: bool, active: impl Fn(i32) -> bool) -> Self {
-        Self::without(view, elr, active, |_| false)
+    pub fn new(view: &PartitionView<'_>, elr: bool, is_active: impl Fn(i32) -> bool) -> Self {
+        Self::without(view, elr, is_active, |_| false)
     }
 
     /// Like `of`, but assumes that the `gone` replicas have left the ISR.
     pub fn without(
         view: &PartitionView<'_>,
         elr: bool,
-        active: impl Fn(i32) -> bool,
-        gone: impl Fn(i32) -> bool,
+        is_active: impl Fn(i32) -> bool,
+        has_failed: impl Fn(i32) -> bool,
     ) -> Self {
         let mut all = Self::default();
-        let (in_sync, eligible) = (Among::of(view.isr), Among::of(view.elr));
+        let (in_sync, eligible) = (ReplicaSet::new(view.isr), ReplicaSet::new(view.elr));
         // The ELR is used once the ISR is empty, and then includes the replicas that left the ISR.
-        let some_stay = view.isr.iter().any(|id| !gone(id));
+        let isr_survives = view.isr.iter().any(|id| !has_failed(id));
         for id in view.replicas.iter() {
-            let complete = match some_stay {
-                true => in_sync.has(id) && !gone(id),
-                false => in_sync.has(id) || (elr && eligible.has(id)),
+            let complete = match isr_survives {
+                true => in_sync.contains(id) && !has_failed(id),
+                false => in_sync.contains(id) || (elr && eligible.contains(id)),
             };
-            match (complete, active(id)) {
+            match (complete, is_active(id)) {
                 (true, true) => all.ready.push(id),
-                (true, false) => all.awaited.push(id),
+                (true, false) => all.inactive.push(id),
                 (false, true) => all.unclean.push(id),
                 (false, false) => {}
             }

@@ -7,8 +7,8 @@ use crate::kafka::tools::Endpoints;
 /// The first listener of a broker, preferably one that is up, and of each voter.
 pub fn admin_endpoints(image: &Image) -> Endpoints {
     let brokers = image.cluster().brokers().values();
-    let up = brokers.clone().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
-    let broker = up.chain(brokers).find_map(|broker| {
+    let active = brokers.clone().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
+    let broker = active.chain(brokers).find_map(|broker| {
         let endpoint = image.records().broker(broker.registration)?.end_points.iter().next()?;
         address(&endpoint.host.to_str(), endpoint.port)
     });

@@ -2,14 +2,14 @@
 
 use crate::image::{Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::refusal;
+use crate::kafka::configs::topic_value_error;
 use crate::source::RecordRef;
 use std::borrow::Cow;
 use std::sync::Arc;
 
 /// A topic config that a broker of the newest release rejects.
 #[derive(Clone, Debug)]
-pub struct RefusedConfig<'a> {
+pub struct InvalidTopicConfig<'a> {
     /// The topic.
     pub resource: &'a Resource,
     pub key: &'a Arc<str>,
@@ -18,14 +18,14 @@ pub struct RefusedConfig<'a> {
     /// The ConfigRecord.
     pub record: RecordRef,
     /// A description of the allowed values.
-    pub why: String,
+    pub reason: String,
 }
 
 impl Image {
     /// Returns the configs that prevent every broker of the newest release from starting. A broker reads the configs of
     /// all topics at startup.
     // Kafka: BrokerMetadataPublisher.initializeManagers, LogManager.fetchTopicConfigOverrides.
-    pub fn refused_topic_configs(&self) -> impl Iterator<Item = RefusedConfig<'_>> {
+    pub fn invalid_topic_configs(&self) -> impl Iterator<Item = InvalidTopicConfig<'_>> {
         let topics = self.configs().iter().filter(|(resource, _)| {
             // Configs of deleted topics are not read.
             resource.kind == ConfigResourceType::TOPIC.0 && self.topics().by_name(&resource.name).is_some()
@@ -33,7 +33,7 @@ impl Image {
         let all = topics.flat_map(|(resource, configs)| configs.iter().map(move |c| (resource, c)));
         all.filter_map(|(resource, (key, record))| {
             let value = self.config_value(*record)?;
-            Some(RefusedConfig { resource, key, why: refusal(key, &value)?, value, record: *record })
+            Some(InvalidTopicConfig { resource, key, reason: topic_value_error(key, &value)?, value, record: *record })
         })
     }
 }

@@ -14,12 +14,12 @@ mod replica_filter;
 mod unclean;
 
 pub use availability::{MIN_ISR, MinIsr, PartitionCounts};
-pub use broker_configs::{Agreement, BrokerConfigs, ChainLink, ConfigValue, KeyComparison, ValueGroup};
-pub use controllers::{ControllerLife, ControllerState, RangeForm};
+pub use broker_configs::{BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigValue, KeyComparison, ValueGroup};
+pub use controllers::{ControllerLifecycle, ControllerState, RangeForm};
 pub use effective::{ConfigSource, EffectiveConfigs, Setting};
-pub use election::Candidates;
+pub use election::LeaderCandidates;
 pub use endpoints::admin_endpoints;
-pub use invalid_topic_configs::RefusedConfig;
-pub use node_history::{LifeEvent, NodeHistory, Since};
-pub use replica_filter::{Among, repeats};
+pub use invalid_topic_configs::InvalidTopicConfig;
+pub use node_history::{ControllerEvent, EventTime, NodeHistory};
+pub use replica_filter::{ReplicaSet, has_duplicates};
 pub use unclean::UncleanElections;

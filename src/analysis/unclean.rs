@@ -7,53 +7,53 @@ use crate::kafka::levels::METADATA_VERSION;
 use std::sync::Arc;
 
 /// The config key, which is the same for topics and brokers.
-const ENABLE: &str = "unclean.leader.election.enable";
+const UNCLEAN_ELECTION_ENABLE: &str = "unclean.leader.election.enable";
 
 /// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not elect leaders.
-const OBEYED_FROM: i16 = 21;
+const FIRST_SUPPORTING_LEVEL: i16 = 21;
 
 /// The topics for which unclean leader election is enabled.
 // Kafka: ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic.
 #[derive(Debug)]
 pub struct UncleanElections<'a> {
     image: &'a Image,
-    obeyed: bool,
-    otherwise: bool,
-    told: bool,
+    is_supported: bool,
+    enabled_by_default: bool,
+    is_default_known: bool,
 }
 
 impl<'a> UncleanElections<'a> {
     /// Resolves the config for the active controller, which makes the decision.
-    pub fn with(configs: EffectiveConfigs<'a>) -> Self {
+    pub fn new(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
         let leader = image.quorum().leaders().last();
         let leader = leader.map_or(-1, |last| last.leader.0);
-        let first = configs.of_any_topic(leader, ENABLE).into_iter().next();
+        let first = configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_ENABLE).into_iter().next();
         let source = first.as_ref().map(|setting| setting.source);
         Self {
             image,
-            obeyed: newest_level(image, leader).is_none_or(|level| level >= OBEYED_FROM),
-            otherwise: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
-            told: source != Some(ConfigSource::Default) || configs.knows_file(leader),
+            is_supported: newest_level(image, leader).is_none_or(|level| level >= FIRST_SUPPORTING_LEVEL),
+            enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
+            is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
         }
     }
 
     /// Whether unclean elections are enabled for a topic.
-    pub fn of_topic(&self, topic: &Topic) -> bool {
-        self.obeyed && self.set_by_topic(topic).unwrap_or(self.otherwise)
+    pub fn is_enabled(&self, topic: &Topic) -> bool {
+        self.is_supported && self.topic_override(topic).unwrap_or(self.enabled_by_default)
     }
 
     /// Whether the setting is known for a topic. It is unknown if it depends on the controllers' configuration file,
     /// which is not in the log.
     pub fn is_known(&self, topic: &Topic) -> bool {
-        !self.obeyed || self.told || self.set_by_topic(topic).is_some()
+        !self.is_supported || self.is_default_known || self.topic_override(topic).is_some()
     }
 
-    fn set_by_topic(&self, topic: &Topic) -> Option<bool> {
+    fn topic_override(&self, topic: &Topic) -> Option<bool> {
         let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: Arc::clone(topic.name()) };
         let configs: &Configs = self.image.configs();
-        let at = *configs.get(&resource)?.get(ENABLE)?;
-        Some(is_true(&self.image.config_value(at)?))
+        let record = *configs.get(&resource)?.get(UNCLEAN_ELECTION_ENABLE)?;
+        Some(is_true(&self.image.config_value(record)?))
     }
 }
 

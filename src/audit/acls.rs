@@ -37,18 +37,18 @@ const EVERYONE: &[u8] = b"User:*";
 
 impl Acl<'_> {
     /// Describes the ACL: "allows User:alice READ on topic orders".
-    pub fn words(&self) -> String {
-        let says = match self.permission {
+    pub fn describe(&self) -> String {
+        let verb = match self.permission {
             Permission::ALLOW => "allows",
             Permission::DENY => "denies",
             _ => "neither allows nor denies",
         };
         let operation = self.operation.readable();
-        format!("{says} {} {operation} on {}", self.whose(), self.guarded())
+        format!("{verb} {} {operation} on {}", self.describe_principal(), self.describe_resource())
     }
 
     /// Describes the principal and host: "User:alice", "everyone from 10.0.0.1".
-    fn whose(&self) -> String {
+    fn describe_principal(&self) -> String {
         let who = match self.principal.bytes() {
             EVERYONE => "everyone".into(),
             _ => self.principal.to_str(),
@@ -61,7 +61,7 @@ impl Acl<'_> {
 
     /// Whether its principal and host cover those of `other`.
     #[cfg(feature = "cli")]
-    fn is_for_all_of(&self, other: &Self) -> bool {
+    fn covers_principal_and_host(&self, other: &Self) -> bool {
         (self.principal == other.principal || self.principal.bytes() == EVERYONE)
             && (self.host == other.host || self.host.bytes() == ANY)
     }
@@ -73,12 +73,12 @@ impl Acl<'_> {
         self.resource == resource
             && match self.pattern {
                 AclPatternType::PREFIXED => name.starts_with(self.name.bytes()),
-                _ => self.is_of_all() || self.name.bytes() == name,
+                _ => self.is_wildcard_resource() || self.name.bytes() == name,
             }
     }
 
     /// Describes the resource pattern: "topic orders", "every topic", "topics that begin with pay".
-    pub fn guarded(&self) -> String {
+    pub fn describe_resource(&self) -> String {
         let kind = self.resource.readable().to_string();
         let kind = kind.to_lowercase().replace('_', " ");
         if self.resource == AclResourceType::CLUSTER {
@@ -92,7 +92,7 @@ impl Acl<'_> {
     }
 
     /// Whether it applies to every resource of its type.
-    pub fn is_of_all(&self) -> bool {
+    pub fn is_wildcard_resource(&self) -> bool {
         self.pattern == AclPatternType::LITERAL && self.name.bytes() == ANY
     }
 
@@ -102,19 +102,19 @@ impl Acl<'_> {
     }
 
     /// Sort key of the resource pattern. A prefix sorts before the names it covers.
-    fn guards(&self) -> (i8, Text<'_>, std::cmp::Reverse<i8>) {
+    fn resource_key(&self) -> (i8, Text<'_>, std::cmp::Reverse<i8>) {
         let pattern = std::cmp::Reverse(self.pattern.0);
         (self.resource.0, self.name, pattern)
     }
 
-    fn rest(&self) -> (Text<'_>, Text<'_>, i8, i8) {
+    fn entry_key(&self) -> (Text<'_>, Text<'_>, i8, i8) {
         let (operation, permission) = (self.operation.0, self.permission.0);
         (self.principal, self.host, operation, permission)
     }
 
     /// Whether the two ACLs are equal apart from id and record.
-    pub fn says_the_same(&self, other: &Self) -> bool {
-        self.guards() == other.guards() && self.rest() == other.rest()
+    pub fn is_equivalent(&self, other: &Self) -> bool {
+        self.resource_key() == other.resource_key() && self.entry_key() == other.entry_key()
     }
 }
 
@@ -124,17 +124,17 @@ pub struct Acls<'a>(Vec<Acl<'a>>);
 
 /// An ACL that has little or no effect.
 #[derive(Clone, Copy, Debug)]
-pub struct Needless<'a, 'l> {
+pub struct RedundantAcl<'a, 'l> {
     pub acl: &'l Acl<'a>,
     /// The ACL that overrides or covers it.
-    pub by: &'l Acl<'a>,
+    pub covered_by: &'l Acl<'a>,
 }
 
 /// The maximum number of prefixes checked per name: the length limit of a topic name.
-const DEEP: usize = 249;
+const MAX_PREFIXES: usize = 249;
 
 impl<'a> Acls<'a> {
-    pub(crate) fn of(image: &'a Image) -> Self {
+    pub(crate) fn from_image(image: &'a Image) -> Self {
         let records = image.records();
         let all = image.acls().iter();
         let all = all.filter_map(|(&id, record)| match records.read(record)? {
@@ -153,7 +153,7 @@ impl<'a> Acls<'a> {
         });
         let mut all: Vec<Acl<'a>> = all.collect();
         all.sort_unstable_by(|a, b| {
-            let by = a.guards().cmp(&b.guards()).then(a.rest().cmp(&b.rest()));
+            let by = a.resource_key().cmp(&b.resource_key()).then(a.entry_key().cmp(&b.entry_key()));
             by.then(a.record.cmp(&b.record))
         });
         Self(all)
@@ -166,24 +166,31 @@ impl<'a> Acls<'a> {
     /// Lists who may perform `operation` on a resource: "User:alice", "everyone but not User:bob".
     // Kafka: StandardAuthorizerData.findResult: DENY takes precedence.
     #[cfg(feature = "cli")]
-    pub(crate) fn who_may(&self, operation: Operation, resource: AclResourceType, name: &str) -> Vec<String> {
-        let is_about = |acl: &&Acl<'a>| {
+    pub(crate) fn allowed_principals(
+        &self,
+        operation: Operation,
+        resource: AclResourceType,
+        name: &str,
+    ) -> Vec<String> {
+        let is_relevant = |acl: &&Acl<'a>| {
             [Operation::ALL_OPERATIONS, operation].contains(&acl.operation) && acl.applies_to(resource, name)
         };
-        let of = |permission| self.iter().filter(is_about).filter(move |acl| acl.permission == permission);
-        let denied: Vec<&Acl<'a>> = of(Permission::DENY).collect();
-        let mut who: Vec<String> = of(Permission::ALLOW)
-            .filter(|acl| !denied.iter().any(|no| no.is_for_all_of(acl)))
+        let with_permission =
+            |permission| self.iter().filter(is_relevant).filter(move |acl| acl.permission == permission);
+        let denied: Vec<&Acl<'a>> = with_permission(Permission::DENY).collect();
+        let mut who: Vec<String> = with_permission(Permission::ALLOW)
+            .filter(|acl| !denied.iter().any(|deny| deny.covers_principal_and_host(acl)))
             .map(|acl| {
-                let is_some = |no: &&&Acl<'a>| {
+                let overlaps = |deny: &&&Acl<'a>| {
                     let is_any = |text: Text<'_>| [EVERYONE, ANY].contains(&text.bytes());
-                    (no.principal == acl.principal || is_any(no.principal) || is_any(acl.principal))
-                        && (no.host == acl.host || is_any(no.host) || is_any(acl.host))
+                    (deny.principal == acl.principal || is_any(deny.principal) || is_any(acl.principal))
+                        && (deny.host == acl.host || is_any(deny.host) || is_any(acl.host))
                 };
-                let but: Vec<String> = denied.iter().filter(is_some).map(|no| no.whose()).collect();
-                match but.as_slice() {
-                    [] => acl.whose(),
-                    but => format!("{} but not {}", acl.whose(), but.join(" or ")),
+                let exceptions: Vec<String> =
+                    denied.iter().filter(overlaps).map(|deny| deny.describe_principal()).collect();
+                match exceptions.as_slice() {
+                    [] => acl.describe_principal(),
+                    exceptions => format!("{} but not {}", acl.describe_principal(), exceptions.join(" or ")),
                 }
             })
             .collect();
@@ -193,25 +200,25 @@ impl<'a> Acls<'a> {
     }
 
     /// Returns the ACLs that duplicate an older one, each paired with the original.
-    pub fn duplicates(&self) -> impl Iterator<Item = Needless<'a, '_>> {
-        let groups = self.0.chunk_by(Acl::says_the_same);
+    pub fn duplicates(&self) -> impl Iterator<Item = RedundantAcl<'a, '_>> {
+        let groups = self.0.chunk_by(Acl::is_equivalent);
         groups.flat_map(|same| {
             let (by, others) = match same.split_first() {
                 Some((first, others)) => (Some(first), others),
                 None => (None, same),
             };
             let found = others.iter();
-            found.filter_map(move |acl| Some(Needless { acl, by: by? }))
+            found.filter_map(move |acl| Some(RedundantAcl { acl, covered_by: by? }))
         })
     }
 
     /// Returns the ACLs that have no effect because of a wider ACL or a DENY.
-    pub fn shadowed(&self) -> Vec<Needless<'a, '_>> {
-        let index = Index::of(&self.0);
+    pub fn shadowed(&self) -> Vec<RedundantAcl<'a, '_>> {
+        let index = AclIndex::new(&self.0);
         let mut found = Vec::new();
         // The prefixes of the current name, shortest first.
         let mut prefixes: Vec<&Acl<'a>> = Vec::new();
-        for group in self.0.chunk_by(|a, b| a.guards() == b.guards()) {
+        for group in self.0.chunk_by(|a, b| a.resource_key() == b.resource_key()) {
             let Some(first) = group.first() else {
                 continue;
             };
@@ -220,19 +227,19 @@ impl<'a> Acls<'a> {
             }) {
                 prefixes.pop();
             }
-            if first.pattern == AclPatternType::PREFIXED && prefixes.len() < DEEP {
+            if first.pattern == AclPatternType::PREFIXED && prefixes.len() < MAX_PREFIXES {
                 prefixes.push(first);
             }
             let all = (first.resource.0, AclPatternType::LITERAL.0, Text::new(ANY));
-            let mut guards: Vec<Guard<'a>> = prefixes.iter().map(|acl| guard(acl)).collect();
-            for more in [all, guard(first)] {
-                if !guards.contains(&more) {
-                    guards.push(more);
+            let mut patterns: Vec<ResourcePattern<'a>> = prefixes.iter().map(|acl| resource_pattern(acl)).collect();
+            for more in [all, resource_pattern(first)] {
+                if !patterns.contains(&more) {
+                    patterns.push(more);
                 }
             }
-            guards.retain(|guard| index.guards.contains_key(guard));
+            patterns.retain(|resource_pattern| index.patterns.contains_key(resource_pattern));
             for acl in group {
-                found.extend(index.wider(acl, &guards).map(|by| Needless { acl, by }));
+                found.extend(index.find_covering(acl, &patterns).map(|by| RedundantAcl { acl, covered_by: by }));
             }
         }
         found
@@ -240,57 +247,58 @@ impl<'a> Acls<'a> {
 }
 
 /// A resource pattern: resource type, pattern type and name.
-type Guard<'a> = (i8, i8, Text<'a>);
+type ResourcePattern<'a> = (i8, i8, Text<'a>);
 
-fn guard<'a>(acl: &Acl<'a>) -> Guard<'a> {
+fn resource_pattern<'a>(acl: &Acl<'a>) -> ResourcePattern<'a> {
     (acl.resource.0, acl.pattern.0, acl.name)
 }
 
 /// ACLs indexed by all their fields, with strings interned.
-struct Index<'a, 'l> {
-    guards: HashMap<Guard<'a>, u32>,
-    words: HashMap<Text<'a>, u32>,
+struct AclIndex<'a, 'l> {
+    patterns: HashMap<ResourcePattern<'a>, u32>,
+    strings: HashMap<Text<'a>, u32>,
     acls: HashMap<(u32, u32, u32, i8, i8), &'l Acl<'a>>,
 }
 
 /// Interns a key and returns its number.
-fn number<K: std::hash::Hash + Eq>(numbers: &mut HashMap<K, u32>, of: K) -> u32 {
+fn intern<K: std::hash::Hash + Eq>(numbers: &mut HashMap<K, u32>, key: K) -> u32 {
     let next = u32::try_from(numbers.len()).unwrap_or(u32::MAX);
-    *numbers.entry(of).or_insert(next)
+    *numbers.entry(key).or_insert(next)
 }
 
-impl<'a, 'l> Index<'a, 'l> {
-    fn of(all: &'l [Acl<'a>]) -> Self {
-        let mut index = Self { guards: HashMap::new(), words: HashMap::new(), acls: HashMap::with_capacity(all.len()) };
+impl<'a, 'l> AclIndex<'a, 'l> {
+    fn new(all: &'l [Acl<'a>]) -> Self {
+        let mut index =
+            Self { patterns: HashMap::new(), strings: HashMap::new(), acls: HashMap::with_capacity(all.len()) };
         for acl in all {
-            let guard = number(&mut index.guards, guard(acl));
-            let principal = number(&mut index.words, acl.principal);
-            let host = number(&mut index.words, acl.host);
-            let key = (guard, principal, host, acl.operation.0, acl.permission.0);
+            let resource_pattern = intern(&mut index.patterns, resource_pattern(acl));
+            let principal = intern(&mut index.strings, acl.principal);
+            let host = intern(&mut index.strings, acl.host);
+            let key = (resource_pattern, principal, host, acl.operation.0, acl.permission.0);
             index.acls.entry(key).or_insert(acl);
         }
         index
     }
 
     /// Finds an ACL on one of `guards` that fully covers `acl`. Like Kafka, checks DENY before ALLOW.
-    fn wider(&self, acl: &Acl<'a>, guards: &[Guard<'a>]) -> Option<&'l Acl<'a>> {
-        let either = |own: Text<'a>, any: &'static [u8]| {
+    fn find_covering(&self, acl: &Acl<'a>, patterns: &[ResourcePattern<'a>]) -> Option<&'l Acl<'a>> {
+        let own_or_wildcard = |own: Text<'a>, any: &'static [u8]| {
             let any = Text::new(any);
             let any = (any != own).then_some(any);
             let both = [Some(own), any].into_iter().flatten();
-            both.filter_map(|text| self.words.get(&text).copied())
+            both.filter_map(|text| self.strings.get(&text).copied())
         };
         for permission in [Permission::DENY, Permission::ALLOW] {
-            for &operation in deciding(acl, permission) {
-                for guard in guards {
-                    let Some(&guard) = self.guards.get(guard) else {
+            for &operation in covering_operations(acl, permission) {
+                for resource_pattern in patterns {
+                    let Some(&resource_pattern) = self.patterns.get(resource_pattern) else {
                         continue;
                     };
-                    for principal in either(acl.principal, EVERYONE) {
-                        for host in either(acl.host, ANY) {
-                            let key = (guard, principal, host, operation.0, permission.0);
+                    for principal in own_or_wildcard(acl.principal, EVERYONE) {
+                        for host in own_or_wildcard(acl.host, ANY) {
+                            let key = (resource_pattern, principal, host, operation.0, permission.0);
                             let by = self.acls.get(&key).copied();
-                            if let Some(by) = by.filter(|by| !by.says_the_same(acl)) {
+                            if let Some(by) = by.filter(|by| !by.is_equivalent(acl)) {
                                 return Some(by);
                             }
                         }
@@ -305,7 +313,7 @@ impl<'a, 'l> Index<'a, 'l> {
 /// The operations with which an ACL of `permission` overrides or covers `acl`.
 // Kafka: StandardAuthorizerData.findResult: DENY takes precedence, and allowing READ, WRITE, DELETE or ALTER implies
 // DESCRIBE.
-fn deciding(acl: &Acl<'_>, permission: Permission) -> &'static [Operation] {
+fn covering_operations(acl: &Acl<'_>, permission: Permission) -> &'static [Operation] {
     use Operation as O;
     macro_rules! or_all {
         ($($name:ident)*) => {

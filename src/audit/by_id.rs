@@ -4,23 +4,23 @@ use foldhash::HashMap;
 
 /// Low ids, the only ones in most clusters, are indexed directly.
 #[derive(Debug)]
-pub(super) struct ById<T> {
-    low: Vec<Option<T>>,
+pub(super) struct BrokerMap<T> {
+    direct: Vec<Option<T>>,
     others: HashMap<i32, T>,
 }
 
-impl<T> Default for ById<T> {
+impl<T> Default for BrokerMap<T> {
     fn default() -> Self {
-        const LOW: usize = 1024;
-        Self { low: std::iter::repeat_with(|| None).take(LOW).collect(), others: HashMap::default() }
+        const DIRECT_IDS: usize = 1024;
+        Self { direct: std::iter::repeat_with(|| None).take(DIRECT_IDS).collect(), others: HashMap::default() }
     }
 }
 
-impl<T> ById<T> {
+impl<T> BrokerMap<T> {
     #[inline]
     pub(super) fn get(&self, id: i32) -> Option<&T> {
-        match usize::try_from(id).ok().and_then(|place| self.low.get(place)) {
-            Some(found) => found.as_ref(),
+        match usize::try_from(id).ok().and_then(|index| self.direct.get(index)) {
+            Some(slot) => slot.as_ref(),
             None => self.others.get(&id),
         }
     }
@@ -31,15 +31,15 @@ impl<T> ById<T> {
     where
         T: Default,
     {
-        match usize::try_from(id).ok().and_then(|place| self.low.get_mut(place)) {
-            Some(found) => found.get_or_insert_default(),
+        match usize::try_from(id).ok().and_then(|index| self.direct.get_mut(index)) {
+            Some(slot) => slot.get_or_insert_default(),
             None => self.others.entry(id).or_default(),
         }
     }
 
     /// Iterates in unspecified order.
     pub(super) fn into_iter(self) -> impl Iterator<Item = (i32, T)> {
-        let low = (0..).zip(self.low).filter_map(|(id, found)| Some((id, found?)));
-        low.chain(self.others)
+        let direct = (0..).zip(self.direct).filter_map(|(id, slot)| Some((id, slot?)));
+        direct.chain(self.others)
     }
 }

@@ -1,7 +1,7 @@
 //! Links rule problems to their causes. An effect is counted under its cause and needs no action of its own.
 
-use super::{Context, Standing};
-use crate::error::Place;
+use super::{BrokerState, Context};
+use crate::error::Location;
 use crate::problem::{Code, Consequence, ConsequenceKind, Defects, Problem, Severity};
 
 /// Whether an effect follows from a cause.
@@ -45,7 +45,7 @@ const LINKS: &[(Code, Code, Holds)] = &[
 ];
 
 /// Rules about transient conditions, which are unreliable if the end of the log is missing.
-const PASSING: [Code; 6] = [
+const TRANSIENT: [Code; 6] = [
     Code::BROKER_DOWN,
     Code::OFFLINE_PARTITION,
     Code::UNDER_MIN_ISR,
@@ -63,13 +63,13 @@ pub(super) fn link(all: &mut [Problem], read: &Defects, context: &Context<'_>) {
         if !holds(context, effect, cause) {
             continue;
         }
-        let found = effect.evidence.as_ref();
+        let found = effect.affected.as_ref();
         let counted = SYMPTOMS.iter().find(|(_, code)| *code == effect.code).map(|&(kind, _)| Consequence {
             kind,
             partitions: found.map_or(0, |found| found.count),
-            first: found.and_then(|found| found.objects.first()).map(|first| first.object.clone()),
+            first: found.and_then(|found| found.objects.first()).map(|first| first.name.clone()),
         });
-        let (place, why) = (cause.place.clone(), cause.summary.clone());
+        let (place, why) = (cause.location.clone(), cause.summary.clone());
         if let (Some(cause), Some(counted)) = (all.get_mut(by), counted)
             && cause.consequence(counted.kind).is_none()
         {
@@ -79,40 +79,40 @@ pub(super) fn link(all: &mut [Problem], read: &Defects, context: &Context<'_>) {
             follows(effect, place, why);
         }
     }
-    if let Some(end) = read.kept().iter().find(|problem| problem.code == Code::MissingEnd && problem.lost.is_some()) {
-        for problem in all.iter_mut().filter(|problem| PASSING.contains(&problem.code)) {
-            follows(problem, end.place.clone(), "this may have changed in the missing records".to_owned());
+    if let Some(end) = read.stored().iter().find(|problem| problem.code == Code::MissingEnd && problem.lost.is_some()) {
+        for problem in all.iter_mut().filter(|problem| TRANSIENT.contains(&problem.code)) {
+            follows(problem, end.location.clone(), "this may have changed in the missing records".to_owned());
         }
     }
     // No release writes such a record at this level, so it does not reflect a controller's decision.
-    let odd = read.kept().iter().filter(|problem| problem.code == Code::VersionAheadOfLevel);
+    let odd = read.stored().iter().filter(|problem| problem.code == Code::VersionAheadOfLevel);
     for odd in odd {
         let rests = |problem: &&mut Problem| {
-            let found = problem.evidence.iter().find(|found| found.count == found.objects.len() as u64);
+            let found = problem.affected.iter().find(|found| found.count == found.objects.len() as u64);
             problem.severity == Severity::Warning
-                && found.is_some_and(|found| found.objects.iter().all(|object| object.place == odd.place))
+                && found.is_some_and(|found| found.objects.iter().all(|object| object.location == odd.location))
         };
         for problem in all.iter_mut().filter(rests) {
-            follows(problem, odd.place.clone(), odd.summary.clone());
+            follows(problem, odd.location.clone(), odd.summary.clone());
         }
     }
 }
 
-fn follows(problem: &mut Problem, place: Place, why: String) {
+fn follows(problem: &mut Problem, place: Location, why: String) {
     problem.severity = Severity::Info;
     problem.because = Some((place, why));
 }
 
 /// Whether all of these partitions are led by brokers that are not registered.
 fn is_led_by_nobody(context: &Context<'_>, effect: &Problem, _: &Problem) -> bool {
-    let gone = context.placements.iter().filter(|(id, _)| context.brokers.standing(**id) == Standing::Unregistered);
+    let gone = context.placements.iter().filter(|(id, _)| context.brokers.state(**id) == BrokerState::Unregistered);
     let led = gone.fold(0u64, |all, (_, placed)| all.saturating_add(placed.leads));
-    effect.evidence.as_ref().is_some_and(|found| found.count == led)
+    effect.affected.as_ref().is_some_and(|found| found.count == led)
 }
 
 /// Whether the cause includes all listed partitions of the effect.
 fn has_all_of(_: &Context<'_>, effect: &Problem, cause: &Problem) -> bool {
-    let (Some(cause), Some(effect)) = (&cause.evidence, &effect.evidence) else { return false };
+    let (Some(cause), Some(effect)) = (&cause.affected, &effect.affected) else { return false };
     effect.count <= cause.count
         && effect.objects.iter().all(|object| cause.objects.iter().any(|other| other.path == object.path))
 }
@@ -122,5 +122,5 @@ fn is_led_by_starting(context: &Context<'_>, effect: &Problem, _: &Problem) -> b
     let brokers = context.image().cluster().brokers().values();
     let starting = brokers.filter(|broker| broker.fenced && super::rules::is_starting(context, broker));
     let led = starting.filter_map(|broker| context.placements.get(&broker.id)).map(|placed| placed.leads);
-    effect.evidence.as_ref().map(|found| found.count) == Some(led.fold(0, u64::saturating_add))
+    effect.affected.as_ref().map(|found| found.count) == Some(led.fold(0, u64::saturating_add))
 }

@@ -2,12 +2,12 @@
 
 use super::acls::Acls;
 use super::baseline::Baseline;
-use super::brokers::Brokers;
-use super::marks::Marks;
-use super::partitions::{Placements, Shortage};
-use super::reported::Reported;
+use super::brokers::BrokerIndex;
+use super::marks::DecommissionHistory;
+use super::partitions::{PartitionImpact, Placements};
+use super::reported::StaticConfigs;
 use super::{Rule, Violations};
-use crate::activity::Growth;
+use crate::activity::LogActivity;
 use crate::analysis::{EffectiveConfigs, MinIsr, Setting, UncleanElections, admin_endpoints};
 use crate::ids::{NodeId, Timestamp, Uuid};
 use crate::image::{Image, Partition, State, Topic};
@@ -16,7 +16,7 @@ use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::kafka::tools::AdminCommand;
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
-use crate::preflight::{Cluster, Given, VoterSource};
+use crate::preflight::{FeatureState, Overrides, VoterSource};
 use crate::problem::{Code, Command, Defect};
 use crate::source::RecordRef;
 use crate::text::Utc;
@@ -25,9 +25,9 @@ use std::sync::{Arc, OnceLock};
 
 /// Audit options, and input that the log does not contain.
 #[derive(Clone, Debug)]
-pub struct Parameters {
+pub struct AuditOptions {
     /// Release, static voters, and whether an earlier state was requested.
-    pub given: Given,
+    pub overrides: Overrides,
     /// A node's configuration file, for brokers that do not report theirs.
     pub properties: Option<ServerProperties>,
     /// The current time; `None` uses the time of the last record.
@@ -39,34 +39,34 @@ pub struct Parameters {
     /// Previously accepted problems.
     pub baseline: Baseline,
     /// The maximum number of objects listed per problem.
-    pub objects: usize,
+    pub max_objects: usize,
 }
 
-impl Default for Parameters {
+impl Default for AuditOptions {
     fn default() -> Self {
         Self {
-            given: Given::default(),
+            overrides: Overrides::default(),
             properties: None,
             now: None,
             only: BTreeSet::new(),
             ignored: BTreeSet::new(),
             baseline: Baseline::default(),
-            objects: Violations::NAMED,
+            max_objects: Violations::MAX_LISTED,
         }
     }
 }
 
-impl Parameters {
+impl AuditOptions {
     /// Whether problems with this code should be reported.
-    pub fn wants(&self, code: Code) -> bool {
+    pub fn is_selected(&self, code: Code) -> bool {
         let id = code.as_str();
         (self.only.is_empty() || self.only.contains(id)) && !self.ignored.contains(id)
     }
 
     /// Sets the node's own configuration, and takes the static voters from it unless they were given.
     pub fn use_config(&mut self, config: Option<ServerProperties>) {
-        if let Some(config) = config.as_ref().filter(|_| self.given.voters.is_none()) {
-            self.given.voters =
+        if let Some(config) = config.as_ref().filter(|_| self.overrides.voters.is_none()) {
+            self.overrides.voters =
                 config.static_voters().ok().map(|ids| (ids, VoterSource::Config(Arc::clone(&config.path))));
         }
         self.properties = config;
@@ -77,63 +77,63 @@ impl Parameters {
 #[derive(Debug)]
 pub struct Context<'a> {
     pub state: &'a State,
-    pub parameters: &'a Parameters,
+    pub options: &'a AuditOptions,
     pub(super) now: Timestamp,
     pub configs: EffectiveConfigs<'a>,
     pub min_isr: MinIsr<'a>,
     /// Which topics allow unclean leader election.
-    pub unclean: UncleanElections<'a>,
+    pub unclean_elections: UncleanElections<'a>,
     /// The problem that reports missing or unreadable records. Objects absent from the state may be in those records.
-    pub missing: Option<&'a Defect>,
+    pub missing_records: Option<&'a Defect>,
     /// The node id and directory id from meta.properties.
-    pub own: Option<(NodeId, Option<Uuid>)>,
-    pub brokers: Brokers,
+    pub identity: Option<(NodeId, Option<Uuid>)>,
+    pub brokers: BrokerIndex,
     /// Whether eligible leader replicas are enabled.
-    pub elr: bool,
+    pub elr_enabled: bool,
     /// Partition counts per broker. Empty during the partition pass.
     pub placements: Placements<'a>,
     /// Partitions affected by brokers that are down. Empty during the partition pass.
-    pub down: Shortage,
+    pub down_impact: PartitionImpact,
     /// Partitions affected by brokers that share an address. Empty during the partition pass.
-    pub address: Shortage,
+    pub shared_address_impact: PartitionImpact,
     /// Offline partitions that are not simply waiting for a broker to start. Empty during the partition pass.
     pub offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
     /// Current and past decommissions of controllers. Empty during the partition pass.
-    pub marks: Marks,
+    pub decommissions: DecommissionHistory,
     /// The static configs that brokers report. Empty during the partition pass.
-    pub reported: Reported<'a>,
+    pub static_configs: StaticConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
     pub acls: Acls<'a>,
-    members: OnceLock<Cluster>,
-    growth: OnceLock<Growth>,
-    just_up: OnceLock<BTreeMap<i32, RecordRef>>,
+    members: OnceLock<FeatureState>,
+    growth: OnceLock<LogActivity>,
+    recently_unfenced: OnceLock<BTreeMap<i32, RecordRef>>,
 }
 
 impl<'a> Context<'a> {
-    pub(super) fn of(state: &'a State, parameters: &'a Parameters) -> Self {
-        let configs = EffectiveConfigs::of(state.image(), parameters.properties.as_ref());
-        let own = state.image().log().side_files().meta_properties.as_ref();
+    pub(super) fn new(state: &'a State, options: &'a AuditOptions) -> Self {
+        let configs = EffectiveConfigs::new(state.image(), options.properties.as_ref());
+        let identity = state.image().log().side_files().meta_properties.as_ref();
         Self {
             state,
-            parameters,
-            now: parameters.now.unwrap_or(state.image().provenance().time),
+            options,
+            now: options.now.unwrap_or(state.image().provenance().time),
             configs,
-            min_isr: MinIsr::with(configs),
-            unclean: UncleanElections::with(configs),
-            missing: state.image().log().missing(),
-            own: own.and_then(|own| Some((own.node_id?, own.directory_id))),
-            brokers: Brokers::of(state.image()),
-            elr: state.image().features().level(ELR_VERSION) > 0,
+            min_isr: MinIsr::from_configs(configs),
+            unclean_elections: UncleanElections::new(configs),
+            missing_records: state.image().log().find_missing_records(),
+            identity: identity.and_then(|identity| Some((identity.node_id?, identity.directory_id))),
+            brokers: BrokerIndex::from_image(state.image()),
+            elr_enabled: state.image().features().level(ELR_VERSION) > 0,
             placements: Placements::default(),
-            down: Shortage::default(),
-            address: Shortage::default(),
+            down_impact: PartitionImpact::default(),
+            shared_address_impact: PartitionImpact::default(),
             offline: Vec::new(),
-            marks: Marks::default(),
-            reported: Reported::default(),
+            decommissions: DecommissionHistory::default(),
+            static_configs: StaticConfigs::default(),
             acls: Acls::default(),
             members: OnceLock::new(),
             growth: OnceLock::new(),
-            just_up: OnceLock::new(),
+            recently_unfenced: OnceLock::new(),
         }
     }
 
@@ -151,29 +151,29 @@ impl<'a> Context<'a> {
     }
 
     /// Formats a record's time as `since 2026-01-01 00:00:00 UTC`, or with `since before` if it is in a snapshot.
-    pub fn since(&self, record: RecordRef) -> String {
+    pub fn format_since(&self, record: RecordRef) -> String {
         match self.log().origin(record) {
-            Some(origin) if origin.in_checkpoint => format!("since before {}", Utc(origin.time)),
+            Some(origin) if origin.in_snapshot => format!("since before {}", Utc(origin.time)),
             Some(origin) => format!("since {}", Utc(origin.time)),
             None => "at an unknown time".to_owned(),
         }
     }
 
     /// Formats a record's time as `at 2026-01-01 00:00:00 UTC`.
-    pub fn at(&self, record: RecordRef) -> String {
+    pub fn format_time(&self, record: RecordRef) -> String {
         match self.log().origin(record) {
-            Some(origin) => format!("{} {}", if origin.in_checkpoint { "before" } else { "at" }, Utc(origin.time)),
+            Some(origin) => format!("{} {}", if origin.in_snapshot { "before" } else { "at" }, Utc(origin.time)),
             None => "at an unknown time".to_owned(),
         }
     }
 
     /// Returns a broker config value that is safe to display. Redacts secrets, and values from records without a valid
     /// CRC, which could be another key's secret.
-    pub fn value(&self, setting: Setting) -> Option<String> {
+    pub fn display_value(&self, setting: Setting) -> Option<String> {
         let records = self.image().records();
-        let vouched = setting.record.is_none_or(|at| records.has_valid_crc(at));
-        let shown = |value: &str| vouched && !is_secret_static_config(&setting.key, value);
-        setting.value.map(|value| match shown(&value) {
+        let has_valid_crc = setting.record.is_none_or(|at| records.has_valid_crc(at));
+        let is_displayable = |value: &str| has_valid_crc && !is_secret_static_config(&setting.key, value);
+        setting.value.map(|value| match is_displayable(&value) {
             true => value,
             false => REDACTED.to_owned(),
         })
@@ -186,11 +186,11 @@ impl<'a> Context<'a> {
 
     /// Our own command that shows the history of an object in this log.
     pub fn history_command(&self, object: &Id) -> Command {
-        let path = self.log().folder().unwrap_or(self.log().path()).to_string_lossy();
+        let path = self.log().dir().unwrap_or(self.log().path()).to_string_lossy();
         Command::local(["kraftlens", "history", &path, &object.notation(object.topic_name(self.image()))])
     }
 
-    /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in [`Self::down`].
+    /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in [`Self::down_impact`].
     pub fn has_fenced_broker(&self) -> bool {
         self.image().cluster().brokers().values().any(|broker| broker.fenced)
     }
@@ -201,9 +201,9 @@ impl<'a> Context<'a> {
     }
 
     /// The nodes that are checked in a feature update, with their supported ranges.
-    pub fn members(&self) -> &Cluster {
-        let of = || Cluster::of(self.image(), &self.parameters.given);
-        self.members.get_or_init(of)
+    pub fn members(&self) -> &FeatureState {
+        let build = || FeatureState::from_image(self.image(), &self.options.overrides);
+        self.members.get_or_init(build)
     }
 
     /// The node's quorum-state, unless an earlier state was requested: the file describes only the end of the log.
@@ -212,34 +212,34 @@ impl<'a> Context<'a> {
             .side_files()
             .quorum_state
             .as_ref()
-            .filter(|_| !self.parameters.given.earlier && !self.log().goes_on())
+            .filter(|_| !self.options.overrides.is_past_state && !self.log().has_later_records())
     }
 
-    pub fn growth(&self) -> &Growth {
-        self.growth.get_or_init(|| Growth::of(self.log()))
+    pub fn growth(&self) -> &LogActivity {
+        self.growth.get_or_init(|| LogActivity::from_log(self.log()))
     }
 
     /// Milliseconds that the cluster has run since a record was written. Time in which it was off does not count.
-    pub(super) fn age(&self, record: RecordRef) -> i64 {
-        self.log().origin(record).map_or(0, |origin| self.growth().uptime(origin.time, self.now))
+    pub(super) fn uptime_since(&self, record: RecordRef) -> i64 {
+        self.log().origin(record).map_or(0, |origin| self.growth().uptime_ms(origin.time, self.now))
     }
 
     /// Whether a record is less than two minutes old, which is too early to judge what follows from it.
     pub(super) fn is_recent(&self, record: RecordRef) -> bool {
-        self.log().origin(record).is_some_and(|origin| !origin.in_checkpoint) && self.age(record) < 120_000
+        self.log().origin(record).is_some_and(|origin| !origin.in_snapshot) && self.uptime_since(record) < 120_000
     }
 
     /// Whether the broker came up recently, and after `record` was written.
-    pub(super) fn came_up_after(&self, broker: i32, record: RecordRef) -> bool {
-        let just_up = self.just_up.get_or_init(|| {
+    pub(super) fn was_unfenced_after(&self, broker: i32, record: RecordRef) -> bool {
+        let recently_unfenced = self.recently_unfenced.get_or_init(|| {
             let brokers = self.image().cluster().brokers().values();
             brokers.filter(|b| !b.fenced && self.is_recent(b.fenced_by)).map(|b| (b.id, b.fenced_by)).collect()
         });
         let offset = |record| self.log().origin(record).map(|origin| origin.offset);
-        just_up.get(&broker).is_some_and(|up| offset(*up) > offset(record))
+        recently_unfenced.get(&broker).is_some_and(|up| offset(*up) > offset(record))
     }
 
-    pub(super) fn hits(&self, rule: &'static Rule) -> Violations<'a> {
-        Violations::new(rule, self.image(), self.parameters)
+    pub(super) fn new_violations(&self, rule: &'static Rule) -> Violations<'a> {
+        Violations::new(rule, self.image(), self.options)
     }
 }

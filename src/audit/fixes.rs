@@ -9,7 +9,7 @@ use crate::model::Id;
 use crate::problem::Fix;
 
 /// The condition for removing a node.
-pub(super) const GONE: &str = "if it never comes back";
+pub(super) const IF_GONE: &str = "if it never comes back";
 
 /// The action for offline partitions whose only complete replica is in a missing log directory.
 pub(super) const RESTORE_DISK: &str = "restore the disk and restart the broker: no other replica is known to be complete. \
@@ -37,11 +37,11 @@ pub(super) fn can_unregister_controllers(context: &Context<'_>) -> bool {
 }
 
 /// Adds the fixes that take the voters among the objects out of the quorum.
-pub(super) fn remove_voters(context: &Context<'_>, hits: &mut Violations<'_>, when: &'static str) {
+pub(super) fn remove_voters(context: &Context<'_>, violations: &mut Violations<'_>, when: &'static str) {
     let Some(set) = context.image().quorum().voters() else {
-        return hits.fix(Fix::new("take it out of controller.quorum.voters on every node").when(when));
+        return violations.add_fix(Fix::new("take it out of controller.quorum.voters on every node").when(when));
     };
-    hits.fix_each(when, |object| {
+    violations.fix_each(when, |object| {
         let (Id::Voter(id) | Id::Controller(id)) = object else { return None };
         let voter = set.voters.iter().find(|voter| voter.id.0 == *id)?;
         Some((format!("remove voter {id}"), AdminCommand::RemoveController(voter.id, voter.directory)))
@@ -61,5 +61,5 @@ pub(super) fn delete_config(object: &Id) -> Option<(String, AdminCommand)> {
     // Only brokers have a default entity.
     let name = Some(&*resource.name).filter(|name| !name.is_empty());
     let change = (name.is_some() || entity_type == "brokers").then(|| ConfigChange::delete(entity_type, name, key))?;
-    Some((format!("delete {}", object.words(None)), AdminCommand::AlterConfigs(change)))
+    Some((format!("delete {}", object.describe(None)), AdminCommand::AlterConfigs(change)))
 }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// A period during which a controller was decommissioned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Marking {
+pub struct Decommission {
     /// The first registration with the decommission marker.
     pub since: RecordRef,
     /// The metadata.version finalized at that time, if any.
@@ -20,65 +20,65 @@ pub struct Marking {
 }
 
 /// How many of the most recent periods are kept per controller.
-const KEPT: usize = 16;
+const MAX_PERIODS: usize = 16;
 
 /// The decommission periods of each controller, in log order.
 #[derive(Clone, Debug, Default)]
-pub struct Marks {
+pub struct DecommissionHistory {
     level: Option<i16>,
-    by_controller: BTreeMap<i32, VecDeque<Marking>>,
+    by_controller: BTreeMap<i32, VecDeque<Decommission>>,
 }
 
-impl Marks {
-    pub(super) fn change(&mut self, at: RecordRef, change: &Change) {
+impl DecommissionHistory {
+    pub(super) fn on_change(&mut self, record: RecordRef, change: &Change) {
         match change {
             Change::Feature { name, after, .. } if **name == *METADATA_VERSION => {
                 self.level = after.map(|(level, _)| level);
             }
             Change::Controller { id, after, .. } => {
-                let marked = after.as_ref().is_some_and(|c| c.mark.is_some());
-                self.registered(*id, at, marked);
+                let marked = after.as_ref().is_some_and(|c| c.decommission.is_some());
+                self.on_registration(*id, record, marked);
             }
             _ => {}
         }
     }
 
-    fn registered(&mut self, id: i32, at: RecordRef, marked: bool) {
-        let known = self.by_controller.get_mut(&id);
-        let open = known.and_then(|all| all.back_mut().filter(|last| last.end.is_none()));
+    fn on_registration(&mut self, id: i32, record: RecordRef, marked: bool) {
+        let existing = self.by_controller.get_mut(&id);
+        let open = existing.and_then(|periods| periods.back_mut().filter(|last| last.end.is_none()));
         match (open, marked) {
-            (Some(open), true) => open.last = at,
-            (Some(open), false) => open.end = Some(at),
+            (Some(open), true) => open.last = record,
+            (Some(open), false) => open.end = Some(record),
             (None, true) => {
-                let all = self.by_controller.entry(id).or_default();
-                if all.len() == KEPT {
-                    all.pop_front();
+                let periods = self.by_controller.entry(id).or_default();
+                if periods.len() == MAX_PERIODS {
+                    periods.pop_front();
                 }
-                all.push_back(Marking { since: at, level: self.level, last: at, end: None });
+                periods.push_back(Decommission { since: record, level: self.level, last: record, end: None });
             }
             (None, false) => {}
         }
     }
 
     /// Yields each period with its controller, by ascending id and then in log order.
-    pub fn iter(&self) -> impl Iterator<Item = (i32, &Marking)> {
-        let all = self.by_controller.iter();
-        all.flat_map(|(id, markings)| markings.iter().map(|marking| (*id, marking)))
+    pub fn iter(&self) -> impl Iterator<Item = (i32, &Decommission)> {
+        let periods = self.by_controller.iter();
+        periods.flat_map(|(id, periods)| periods.iter().map(|period| (*id, period)))
     }
 
     /// The periods that have not ended.
-    pub fn present(&self) -> impl Iterator<Item = (i32, &Marking)> {
-        self.iter().filter(|(_, marking)| marking.end.is_none())
+    pub fn current(&self) -> impl Iterator<Item = (i32, &Decommission)> {
+        self.iter().filter(|(_, period)| period.end.is_none())
     }
 }
 
-impl Marking {
+impl Decommission {
     /// Describes when it began and under which leader: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the leader
     /// of epoch 2".
-    pub fn words(&self, context: &Context<'_>) -> String {
-        let marked = format!("decommissioned {}", context.at(self.since));
+    pub fn describe(&self, context: &Context<'_>) -> String {
+        let marked = format!("decommissioned {}", context.format_time(self.since));
         let origin = context.log().origin(self.since);
-        let Some(origin) = origin.filter(|origin| !origin.in_checkpoint) else {
+        let Some(origin) = origin.filter(|origin| !origin.in_snapshot) else {
             return marked;
         };
         let leader = context.image().quorum().leader_of(origin.epoch);

@@ -20,24 +20,24 @@ mod reported;
 mod rules;
 mod server_log;
 
-pub use crate::image::Standing;
+pub use crate::image::BrokerState;
 pub use acls::{Acl, Acls};
-pub use baseline::{Baseline, NotABaseline};
-pub use brokers::{Brokers, Directory};
+pub use baseline::{Baseline, InvalidBaseline};
+pub use brokers::{BrokerIndex, DirectoryStatus};
 pub use causes::symptom_code;
-pub use context::{Context, Parameters};
+pub use context::{AuditOptions, Context};
 pub use hits::Violations;
-pub use marks::{Marking, Marks};
-pub use partitions::{Case, Lacks, Placement, Placements, Shortage};
-pub use past::{Befallen, PastOfPartitions};
-pub use reported::{Deviation, Drift, Reported, Said, Shadowed};
+pub use marks::{Decommission, DecommissionHistory};
+pub use partitions::{MissingReplicaCause, PartitionContext, PartitionImpact, Placement, Placements};
+pub use past::{PartitionEvent, PartitionEventWatcher};
+pub use reported::{ConfigDrift, Deviation, ReportedValue, ShadowedConfig, StaticConfigs};
 pub use rules::RULES;
-pub use server_log::{KnownMessage, recognize};
+pub use server_log::{KnownMessage, find_known_messages};
 
 use crate::activity::Shutdown;
 use crate::ids::{NodeId, Timestamp, Uuid};
-use crate::image::{Change, Hears, Observer, Pass, Progress, State};
-use crate::log::{Base, Log};
+use crate::image::{Change, EventFilter, Observer, Pass, Progress, State};
+use crate::log::{BaseSnapshot, Log};
 use crate::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, RuleCode, Severity};
 use crate::source::RecordRef;
 use crate::verify::check_epochs;
@@ -50,7 +50,7 @@ pub struct Rule {
     pub code: RuleCode,
     /// A few words, without a full stop: "Partitions without a leader".
     pub title: &'static str,
-    pub says: Summary,
+    pub summary: Summary,
     /// What it means for the cluster, in whole sentences. Mentions if Kafka's tools count differently.
     pub meaning: &'static str,
     /// What to do in general, in whole sentences. It may name a tool, but command lines belong in fixes.
@@ -84,13 +84,13 @@ pub enum Summary {
 pub enum Check {
     /// Runs on every partition, in the shared pass.
     Partitions {
-        /// Whether a partition violates the rule. Called millions of times, so test the cheap [`Case`] fields first.
-        breaks: fn(&Case<'_>) -> bool,
+        /// Whether a partition violates the rule. Called millions of times, so test the cheap [`PartitionContext`] fields first.
+        is_violated: fn(&PartitionContext<'_>) -> bool,
         /// Returns the responsible record and a description. Called only for violations that are listed or looked up in
         /// a baseline.
-        tell: fn(&Case<'_>) -> (RecordRef, String),
+        describe: fn(&PartitionContext<'_>) -> (RecordRef, String),
         /// Categories of violations that are counted separately.
-        parts: &'static [Part],
+        categories: &'static [Category],
         /// Adds fixes after the pass, in place of the rule's general advice.
         fixes: Option<fn(&Context<'_>, &mut Violations<'_>)>,
     },
@@ -101,16 +101,16 @@ pub enum Check {
 }
 
 /// A category of partitions: its kind and its predicate.
-pub type Part = (ConsequenceKind, fn(&Case<'_>) -> bool);
+pub type Category = (ConsequenceKind, fn(&PartitionContext<'_>) -> bool);
 
 /// A rule that needs the history as well as the final state. It must do little work per change, and its memory use must
 /// not grow with the log.
 pub trait Watcher {
-    /// Called when a record takes effect, except for new partitions and routine changes: see [`Hears::Notable`].
-    fn change(&mut self, at: RecordRef, change: &Change);
+    /// Called when a record takes effect, except for new partitions and routine changes: see [`EventFilter::Notable`].
+    fn change(&mut self, record: RecordRef, change: &Change);
 
     /// Called at the end of the replay.
-    fn finish(self: Box<Self>, context: &Context<'_>, hits: &mut Violations<'_>);
+    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>);
 }
 
 /// A state and its problems. Both lists are filtered by code, and that of the rules also by the baseline.
@@ -120,39 +120,39 @@ pub struct Audit {
     /// The cluster-wide shutdown at the end of the log, and the state without its records, on which the rules run.
     pub shutdown: Option<(Shutdown, State)>,
     /// Problems found while reading: damage, and records that cannot be decoded or applied.
-    pub read: Problems,
+    pub read_problems: Problems,
     /// Problems found by rules, at most one per rule.
-    pub ruled: Vec<Problem>,
+    pub rule_problems: Vec<Problem>,
     /// How many rule violations the baseline accepted.
-    pub accepted: u64,
+    pub accepted_count: u64,
 }
 
 impl Audit {
     /// The state that determines cluster health. After a shutdown, this is the latest state with brokers and partitions
     /// as they were before the shutdown.
-    pub fn judged(&self) -> &State {
+    pub fn effective_state(&self) -> &State {
         self.shutdown.as_ref().map_or(&self.state, |(_, before)| before)
     }
 
     /// All retained problems, most severe first. Within a severity, read problems come first because they may cause the
     /// others.
     pub fn problems(&self) -> Vec<&Problem> {
-        let mut all: Vec<_> = self.read.kept().iter().chain(&self.ruled).collect();
+        let mut all: Vec<_> = self.read_problems.stored().iter().chain(&self.rule_problems).collect();
         all.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
         all
     }
 
     /// The highest severity of any problem.
-    pub fn worst(&self) -> Option<Severity> {
-        let ruled = self.ruled.iter().map(|f| f.severity).max();
-        self.read.worst().max(ruled)
+    pub fn max_severity(&self) -> Option<Severity> {
+        let rule_problems = self.rule_problems.iter().map(|f| f.severity).max();
+        self.read_problems.max_severity().max(rule_problems)
     }
 }
 
 /// Whether a rule is about one node, its disks or its configuration, rather than about the cluster.
 pub fn is_about_node(code: Code) -> bool {
-    let of_log_dirs = rules::OF_LOG_DIRS.iter().map(|(rule, _)| *rule);
-    of_log_dirs.chain([rules::OF_CONFIG]).any(|rule| Code::Rule(rule.code) == code)
+    let log_dir_rules = rules::LOG_DIR_RULES.iter().map(|(rule, _)| *rule);
+    log_dir_rules.chain([rules::SERVER_PROPERTIES_RULE]).any(|rule| Code::Rule(rule.code) == code)
 }
 
 /// Every code: those of the rules, then those of the files.
@@ -167,87 +167,89 @@ pub fn rule(code: Code) -> Option<&'static Rule> {
 
 /// Whether a problem with this code means that there is no active controller, so that admin commands time out.
 pub fn means_no_leader(code: Code) -> bool {
-    rules::OF_NO_LEADER.iter().any(|rule| rule.code() == code)
+    rules::NO_LEADER_RULES.iter().any(|rule| rule.code() == code)
 }
 
 /// Reads a log and detects a final shutdown, without running any rules.
 pub fn read(log: &Arc<Log>) -> Audit {
-    let none = Parameters { only: [String::new()].into(), ..Parameters::default() };
+    let none = AuditOptions { only: [String::new()].into(), ..AuditOptions::default() };
     audit(log, &none)
 }
 
 /// Reads a log and runs the selected rules.
-pub fn audit(log: &Arc<Log>, parameters: &Parameters) -> Audit {
-    before_checkpoint(audit_to_end(log, parameters), parameters)
+pub fn audit(log: &Arc<Log>, options: &AuditOptions) -> Audit {
+    audit_before_shutdown(audit_to_end(log, options), options)
 }
 
-fn audit_to_end(log: &Arc<Log>, parameters: &Parameters) -> Audit {
-    let wanted = wanted(parameters);
-    Reading::of(log, &wanted, &()).0.judge(&wanted, parameters)
+fn audit_to_end(log: &Arc<Log>, options: &AuditOptions) -> Audit {
+    let selected_rules = selected_rules(options);
+    ReplayedLog::read(log, &selected_rules, &()).0.into_audit(&selected_rules, options)
 }
 
 /// Runs the rules about a single log directory, which need not contain the log: who owns the disk, and whether a topic
 /// collides with the metadata directory.
-pub fn of_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
-    let parameters = Parameters::default();
-    let mut context = Context::of(state, &parameters);
-    context.own = Some(own);
-    let asked = rules::OF_LOG_DIRS.iter().filter(|(_, of_metadata)| has_metadata || !of_metadata);
-    let problems = asked.filter_map(|(rule, _)| {
+pub fn check_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
+    let options = AuditOptions::default();
+    let mut context = Context::new(state, &options);
+    context.identity = Some(own);
+    let selected = rules::LOG_DIR_RULES.iter().filter(|(_, needs_metadata)| has_metadata || !needs_metadata);
+    let problems = selected.filter_map(|(rule, _)| {
         let Check::State(check) = rule.check else { return None };
-        let mut hits = context.hits(rule);
-        check(&context, &mut hits);
-        hits.problem()
+        let mut violations = context.new_violations(rule);
+        check(&context, &mut violations);
+        violations.into_problem()
     });
     problems.collect()
 }
 
 /// Runs the rule about a node's `server.properties`, without a pass over the partitions.
-pub fn check_config(state: &State, parameters: &Parameters) -> Option<Problem> {
-    let Check::State(check) = rules::OF_CONFIG.check else { return None };
-    let context = Context::of(state, parameters);
-    let mut hits = context.hits(rules::OF_CONFIG);
-    check(&context, &mut hits);
-    hits.problem()
+pub fn check_config(state: &State, options: &AuditOptions) -> Option<Problem> {
+    let Check::State(check) = rules::SERVER_PROPERTIES_RULE.check else { return None };
+    let context = Context::new(state, options);
+    let mut violations = context.new_violations(rules::SERVER_PROPERTIES_RULE);
+    check(&context, &mut violations);
+    violations.into_problem()
 }
 
 /// Like [`audit`], but reports progress. Returns `None` if `progress` cancels.
-pub fn audit_with_progress(log: &Arc<Log>, parameters: &Parameters, progress: &dyn Progress) -> Option<Audit> {
-    let wanted = wanted(parameters);
-    let (reading, is_whole) = Reading::of(log, &wanted, progress);
-    is_whole.then(|| before_checkpoint(reading.judge(&wanted, parameters), parameters))
+pub fn audit_with_progress(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
+    let selected_rules = selected_rules(options);
+    let (reading, is_complete) = ReplayedLog::read(log, &selected_rules, progress);
+    is_complete.then(|| audit_before_shutdown(reading.into_audit(&selected_rules, options), options))
 }
 
 /// If the shutdown began before the newest snapshot, repeats the audit from an earlier snapshot or the log alone.
-fn before_checkpoint(mut audit: Audit, parameters: &Parameters) -> Audit {
+fn audit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
     /// Problems that every cluster has after a shutdown.
-    const OF_A_SHUTDOWN: [Code; 4] =
+    const SHUTDOWN_SYMPTOMS: [Code; 4] =
         [Code::BROKER_DOWN, Code::OFFLINE_PARTITION, Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION];
     let log = audit.state.image().log();
-    let Some(found) = Shutdown::of(log).filter(|found| found.is_in_checkpoint(log)) else {
+    let Some(found) = Shutdown::detect(log).filter(|found| found.is_in_snapshot(log)) else {
         return audit;
     };
-    let earlier = log.again(log.until(), Base::Before(found.begin)).ok();
-    let earlier = earlier.filter(|earlier| earlier.missing().is_none() && !found.is_in_checkpoint(earlier));
+    let earlier = log.reopen(log.until(), BaseSnapshot::Before(found.start_offset)).ok();
+    let earlier = earlier.filter(|earlier| earlier.find_missing_records().is_none() && !found.is_in_snapshot(earlier));
     if let Some(earlier) = earlier {
-        let earlier = audit_to_end(&Arc::new(earlier), parameters);
+        let earlier = audit_to_end(&Arc::new(earlier), options);
         if earlier.shutdown.is_some() {
-            (audit.ruled, audit.accepted, audit.shutdown) = (earlier.ruled, earlier.accepted, earlier.shutdown);
+            (audit.rule_problems, audit.accepted_count, audit.shutdown) =
+                (earlier.rule_problems, earlier.accepted_count, earlier.shutdown);
         }
         return audit;
     }
     // The state before the shutdown is unknown.
-    if found.is_end(audit.state.image()) && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced)
+    if found.is_orderly_end(audit.state.image())
+        && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced)
     {
-        for problem in &mut audit.ruled {
-            if OF_A_SHUTDOWN.contains(&problem.code) {
+        for problem in &mut audit.rule_problems {
+            if SHUTDOWN_SYMPTOMS.contains(&problem.code) {
                 problem.severity = Severity::Info;
             }
         }
         let mut state = audit.state.clone();
-        if let Some((down, earliest)) = already_down(log, &found, parameters) {
-            audit.ruled.retain(|problem| problem.code != down.code);
-            audit.ruled.insert(0, down);
+        if let Some((down, earliest)) = find_brokers_down_before(log, &found, options) {
+            audit.rule_problems.retain(|problem| problem.code != down.code);
+            audit.rule_problems.insert(0, down);
             state = earliest;
         }
         audit.shutdown = Some((found, state));
@@ -256,110 +258,112 @@ fn before_checkpoint(mut audit: Audit, parameters: &Parameters) -> Audit {
 }
 
 /// Brokers that are down in the earliest known state and took no part in the shutdown, which had begun by then.
-fn already_down(log: &Log, shutdown: &Shutdown, parameters: &Parameters) -> Option<(Problem, State)> {
-    let first = log.again(log.until(), Base::Earliest).ok()?.apply_from().plus(-1);
-    let Audit { state, ruled, .. } = audit_to_end(&Arc::new(log.again(Some(first), Base::Newest).ok()?), parameters);
-    let mut down = ruled.into_iter().find(|p| p.code == Code::BROKER_DOWN && p.severity > Severity::Info)?;
+fn find_brokers_down_before(log: &Log, shutdown: &Shutdown, options: &AuditOptions) -> Option<(Problem, State)> {
+    let first = log.reopen(log.until(), BaseSnapshot::Earliest).ok()?.apply_from().plus(-1);
+    let Audit { state, rule_problems, .. } =
+        audit_to_end(&Arc::new(log.reopen(Some(first), BaseSnapshot::Newest).ok()?), options);
+    let mut down = rule_problems.into_iter().find(|p| p.code == Code::BROKER_DOWN && p.severity > Severity::Info)?;
     // The shutdown has already shrunk ISRs.
-    down.consequences.retain(|follows| follows.kind == ConsequenceKind::Offline);
+    down.consequences.retain(|consequence| consequence.kind == ConsequenceKind::Offline);
     let brokers = state.image().cluster().brokers();
     let is_separate = brokers.values().all(|broker| !broker.fenced || !shutdown.brokers.contains_key(&broker.id));
     is_separate.then_some((down, state))
 }
 
-fn wanted(parameters: &Parameters) -> Vec<&'static Rule> {
-    let wanted = |rule: &&Rule| parameters.wants(rule.code());
-    RULES.iter().copied().filter(wanted).collect()
+fn selected_rules(options: &AuditOptions) -> Vec<&'static Rule> {
+    let selected_rules = |rule: &&Rule| options.is_selected(rule.code());
+    RULES.iter().copied().filter(selected_rules).collect()
 }
 
 /// A log that was read.
-struct Reading<'a> {
+struct ReplayedLog<'a> {
     pass: Pass<'a, Watchers>,
     /// The cluster-wide shutdown at the end of the log, and the state without its records.
     shutdown: Option<(Shutdown, State)>,
 }
 
-impl<'a> Reading<'a> {
+impl<'a> ReplayedLog<'a> {
     /// Reads a log. The flag is false if `progress` canceled the read.
-    fn of(log: &'a Arc<Log>, wanted: &[&'static Rule], progress: &dyn Progress) -> (Self, bool) {
-        let mut pass = Pass::new(log, Watchers::of(wanted));
-        let (mut at, mut shutdown) = (0, None);
-        if let Some(found) = Shutdown::of(log).filter(|found| !found.is_in_checkpoint(log)) {
-            at = found.batch;
-            if !pass.read_with_progress(0..at, progress) {
+    fn read(log: &'a Arc<Log>, selected_rules: &[&'static Rule], progress: &dyn Progress) -> (Self, bool) {
+        let mut pass = Pass::new(log, Watchers::new(selected_rules));
+        let (mut batch_index, mut shutdown) = (0, None);
+        if let Some(found) = Shutdown::detect(log).filter(|found| !found.is_in_snapshot(log)) {
+            batch_index = found.first_batch;
+            if !pass.read_with_progress(0..batch_index, progress) {
                 return (Self { pass, shutdown }, false);
             }
-            if found.is_whole(pass.replay().image()) {
-                let state = pass.end_taking(at, |reading| !Shutdown::writes(&reading.record));
+            if found.stopped_cluster(pass.replay().image()) {
+                let state = pass.finish_filtered(batch_index, |reading| !Shutdown::explains_record(&reading.record));
                 shutdown = Some((found, state));
             }
         }
-        let is_whole = pass.read_with_progress(at..log.batch_count(), progress);
-        (Self { pass, shutdown }, is_whole)
+        let is_complete = pass.read_with_progress(batch_index..log.batch_count(), progress);
+        (Self { pass, shutdown }, is_complete)
     }
 
-    fn judge(self, wanted: &[&'static Rule], parameters: &Parameters) -> Audit {
-        let (mut state, watchers) = self.pass.finish_with();
+    fn into_audit(self, selected_rules: &[&'static Rule], options: &AuditOptions) -> Audit {
+        let (mut state, watchers) = self.pass.finish_with_observer();
         state.add_defects(check_epochs(&state));
-        let (judged, now) = match &self.shutdown {
+        let (effective_state, now) = match &self.shutdown {
             Some((shutdown, without)) => (without, shutdown.time),
             None => (&state, state.image().provenance().time),
         };
-        let (ruled, accepted) = judge((judged, now), watchers, wanted, parameters);
+        let (rule_problems, accepted) = run_rules((effective_state, now), watchers, selected_rules, options);
         let mut read = state.defects().clone();
-        read.retain_codes(|code| parameters.wants(code));
-        Audit { state, shutdown: self.shutdown, read: read.convert(), ruled, accepted }
+        read.retain_codes(|code| options.is_selected(code));
+        Audit { state, shutdown: self.shutdown, read_problems: read.convert(), rule_problems, accepted_count: accepted }
     }
 }
 
 /// Runs the rules on a state at time `now`. Returns the problems and the number of objects the baseline accepted.
-fn judge(
+fn run_rules(
     (state, now): (&State, Timestamp),
     watchers: Watchers,
-    wanted: &[&'static Rule],
-    parameters: &Parameters,
+    selected_rules: &[&'static Rule],
+    options: &AuditOptions,
 ) -> (Vec<Problem>, u64) {
-    let mut context = Context::of(state, parameters);
-    context.now = parameters.now.unwrap_or(now);
-    let passed = partitions::pass(&context, wanted);
-    let mut all = passed.hits;
-    (context.placements, context.down, context.address) = (passed.placements, passed.down, passed.address);
-    context.offline = passed.offline;
-    context.marks = watchers.marks;
-    if wanted.iter().any(|rule| matches!(rule.check, Check::State(_))) {
-        context.reported = Reported::of(state.image(), context.members());
-        context.acls = Acls::of(state.image());
+    let mut context = Context::new(state, options);
+    context.now = options.now.unwrap_or(now);
+    let scan = partitions::scan(&context, selected_rules);
+    let mut all = scan.violations;
+    (context.placements, context.down_impact, context.shared_address_impact) =
+        (scan.placements, scan.down_impact, scan.shared_address_impact);
+    context.offline = scan.offline;
+    context.decommissions = watchers.decommissions;
+    if selected_rules.iter().any(|rule| matches!(rule.check, Check::State(_))) {
+        context.static_configs = StaticConfigs::new(state.image(), context.members());
+        context.acls = Acls::from_image(state.image());
     }
-    all.iter_mut().for_each(|hits| hits.add_partition_fixes(&context));
-    for rule in wanted {
+    all.iter_mut().for_each(|violations| violations.add_partition_fixes(&context));
+    for rule in selected_rules {
         if let Check::State(check) = rule.check {
-            let mut hits = context.hits(rule);
-            check(&context, &mut hits);
-            all.push(hits);
+            let mut violations = context.new_violations(rule);
+            check(&context, &mut violations);
+            all.push(violations);
         }
     }
-    for (rule, watcher) in watchers.of_rules {
-        let mut hits = context.hits(rule);
-        watcher.finish(&context, &mut hits);
-        all.push(hits);
+    for (rule, watcher) in watchers.by_rule {
+        let mut violations = context.new_violations(rule);
+        watcher.finish(&context, &mut violations);
+        all.push(violations);
     }
-    let accepted = all.iter().map(Violations::accepted).fold(0, u64::saturating_add);
-    let mut ruled: Vec<Problem> = all.into_iter().filter_map(Violations::problem).collect();
-    if let Some(missing) = context.missing {
-        for problem in &mut ruled {
-            if rules::OF_ABSENCE.iter().any(|r| r.code() == problem.code) {
-                doubt(problem, missing);
+    let accepted = all.iter().map(Violations::accepted_count).fold(0, u64::saturating_add);
+    let mut rule_problems: Vec<Problem> = all.into_iter().filter_map(Violations::into_problem).collect();
+    if let Some(missing) = context.missing_records {
+        for problem in &mut rule_problems {
+            if rules::ABSENCE_RULES.iter().any(|r| r.code() == problem.code) {
+                downgrade_absence(problem, missing);
             }
         }
     }
-    let place = |code| RULES.iter().position(|rule| rule.code() == code);
-    ruled.sort_by_key(|problem| place(problem.code));
-    causes::link(&mut ruled, state.defects(), &context);
-    (ruled, accepted)
+    let rank = |code| RULES.iter().position(|rule| rule.code() == code);
+    rule_problems.sort_by_key(|problem| rank(problem.code));
+    causes::link(&mut rule_problems, state.defects(), &context);
+    (rule_problems, accepted)
 }
 
 /// Downgrades a problem about an absent object to info, because the object may be in the missing records.
-fn doubt(problem: &mut Problem, missing: &Defect) {
+fn downgrade_absence(problem: &mut Problem, missing: &Defect) {
     let why = match missing.code {
         Code::HistoryMissing | Code::StateBeforeUnknown => {
             "the missing object may predate the log, whose beginning is lost"
@@ -367,35 +371,35 @@ fn doubt(problem: &mut Problem, missing: &Defect) {
         _ => "the missing object may be in unreadable records",
     };
     problem.severity = Severity::Info;
-    problem.because = Some((missing.place.clone(), why.to_owned()));
-    let what = "Check a complete copy before you act on this.".to_owned();
-    problem.fixes = vec![Fix::new(what)];
+    problem.because = Some((missing.location.clone(), why.to_owned()));
+    let action = "Check a complete copy before you act on this.".to_owned();
+    problem.fixes = vec![Fix::new(action)];
 }
 
 /// The observers of a replay.
 struct Watchers {
-    of_rules: Vec<(&'static Rule, Box<dyn Watcher>)>,
-    marks: Marks,
+    by_rule: Vec<(&'static Rule, Box<dyn Watcher>)>,
+    decommissions: DecommissionHistory,
 }
 
 impl Watchers {
-    fn of(wanted: &[&'static Rule]) -> Self {
-        let of_rules = wanted.iter().filter_map(|rule| match rule.check {
+    fn new(selected_rules: &[&'static Rule]) -> Self {
+        let by_rule = selected_rules.iter().filter_map(|rule| match rule.check {
             Check::Log(watcher) => Some((*rule, watcher())),
             _ => None,
         });
-        Self { of_rules: of_rules.collect(), marks: Marks::default() }
+        Self { by_rule: by_rule.collect(), decommissions: DecommissionHistory::default() }
     }
 }
 
 impl Observer for Watchers {
-    fn hears(&self) -> Hears {
-        Hears::Notable
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::Notable
     }
 
     fn change(&mut self, at: RecordRef, change: &Change) {
-        self.marks.change(at, change);
-        for (_, watcher) in &mut self.of_rules {
+        self.decommissions.on_change(at, change);
+        for (_, watcher) in &mut self.by_rule {
             watcher.change(at, change);
         }
     }

@@ -1,8 +1,8 @@
 //! The single pass over all partitions, which runs the partition rules and counts replicas per broker.
 
-use super::by_id::ById;
-use super::{Check, Context, Directory, RULES, Rule, Standing, Violations};
-use crate::analysis::{Among, Candidates, ConfigSource};
+use super::by_id::BrokerMap;
+use super::{BrokerState, Check, Context, DirectoryStatus, RULES, Rule, Violations};
+use crate::analysis::{ConfigSource, LeaderCandidates, ReplicaSet};
 use crate::image::{Partition, PartitionView, Topic};
 use crate::kafka::levels;
 use crate::model::Id;
@@ -14,70 +14,71 @@ use std::sync::Arc;
 
 /// The input of a partition rule.
 #[derive(Debug)]
-pub struct Case<'a> {
+pub struct PartitionContext<'a> {
     /// Its per-broker counts are not filled in yet.
     pub context: &'a Context<'a>,
     pub topic: &'a Arc<Topic>,
-    pub partition: &'a Partition,
+    pub state: &'a Partition,
     /// The replica lists.
     pub view: PartitionView<'a>,
     /// The leader's effective min.insync.replicas, and its source.
     pub min_isr: (i32, ConfigSource),
-    /// A bit for each `Directory` that one of its replicas is in.
+    /// A bit for each `DirectoryStatus` that one of its replicas is in.
     directories: u8,
-    lacks: OnceCell<Lacks>,
+    missing_cause: OnceCell<MissingReplicaCause>,
 }
 
 /// Why replicas of a partition are missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lacks {
+pub enum MissingReplicaCause {
     /// No replica is missing.
     Nothing,
     /// Their brokers are down, which is reported as the cause.
-    Down,
+    BrokerDown,
     /// Their brokers are unreachable because they registered another broker's address.
-    Address,
+    SharedAddress,
     /// Their brokers have just started.
     CatchingUp,
     /// Their brokers are up.
     Other,
 }
 
-impl<'a> Case<'a> {
+impl<'a> PartitionContext<'a> {
     /// `of_topic` is the topic's min.insync.replicas override, if any.
     #[inline(always)]
-    pub(super) fn of(
+    pub(super) fn new(
         context: &'a Context<'a>,
         topic: &'a Arc<Topic>,
         partition: &'a Partition,
-        of_topic: Option<i32>,
+        topic_min_isr: Option<i32>,
     ) -> Self {
-        let mut case = Self {
+        let mut checked = Self {
             context,
             topic,
-            partition,
-            min_isr: context.min_isr.resolve(of_topic, partition.leader().0),
+            state: partition,
+            min_isr: context.min_isr.resolve(topic_min_isr, partition.leader().0),
             view: context.image().records().partition(partition),
             directories: 0,
-            lacks: OnceCell::new(),
+            missing_cause: OnceCell::new(),
         };
-        case.directories = context.brokers.directories(&case.view).fold(0, |all, (_, its)| all | 1 << its as u8);
-        case
+        checked.directories =
+            context.brokers.replica_dirs(&checked.view).fold(0, |all, (_, status)| all | 1 << status as u8);
+        checked
     }
 
     /// Why replicas or the leader are missing.
     #[inline]
-    pub fn lacks(&self) -> Lacks {
-        if !self.partition.is_offline() && !self.partition.is_under_replicated() {
-            return Lacks::Nothing;
+    pub fn missing_cause(&self) -> MissingReplicaCause {
+        if !self.state.is_offline() && !self.state.is_under_replicated() {
+            return MissingReplicaCause::Nothing;
         }
-        *self.lacks.get_or_init(|| {
+        *self.missing_cause.get_or_init(|| {
             let brokers = &self.context.brokers;
-            if self.partition.is_offline() {
-                let Candidates { ready, awaited, unclean, last_known } = self.candidates();
-                let loses = !unclean.is_empty() && self.context.unclean.of_topic(self.topic);
-                let is_stuck = ready.is_empty() && !loses && self.eligible().is_none();
-                let is_away = |id: i32| brokers.standing(id) != Standing::Active;
+            if self.state.is_offline() {
+                let LeaderCandidates { ready, inactive: awaited, unclean, last_known } = self.candidates();
+                let is_lossy = !unclean.is_empty() && self.context.unclean_elections.is_enabled(self.topic);
+                let is_stuck = ready.is_empty() && !is_lossy && self.eligible_leader().is_none();
+                let is_away = |id: i32| brokers.state(id) != BrokerState::Active;
                 let waits = match awaited.is_empty() {
                     // Kafka elects the last known leader when it returns.
                     true if last_known.is_some_and(is_away) => true,
@@ -85,20 +86,20 @@ impl<'a> Case<'a> {
                     false => awaited.into_iter().any(is_away),
                 };
                 let waits = is_stuck && waits;
-                return if waits { Lacks::Down } else { Lacks::Other };
+                return if waits { MissingReplicaCause::BrokerDown } else { MissingReplicaCause::Other };
             }
-            let mut lacks = Lacks::Down;
+            let mut lacks = MissingReplicaCause::BrokerDown;
             // A broker in controlled shutdown is not a problem yet.
-            let is_away = |id: i32| brokers.is_down(id) || brokers.standing(id) == Standing::ShuttingDown;
-            for id in self.missing().filter(|id| !is_away(*id)) {
+            let is_away = |id: i32| brokers.is_down(id) || brokers.state(id) == BrokerState::ShuttingDown;
+            for id in self.out_of_sync().filter(|id| !is_away(*id)) {
                 match brokers.shares_address(id) {
-                    true => lacks = Lacks::Address,
-                    false if self.context.came_up_after(id, self.topic.record()) => {
-                        if !self.missing().any(is_away) {
-                            lacks = Lacks::CatchingUp;
+                    true => lacks = MissingReplicaCause::SharedAddress,
+                    false if self.context.was_unfenced_after(id, self.topic.record()) => {
+                        if !self.out_of_sync().any(is_away) {
+                            lacks = MissingReplicaCause::CatchingUp;
                         }
                     }
-                    false => return Lacks::Other,
+                    false => return MissingReplicaCause::Other,
                 }
             }
             lacks
@@ -106,68 +107,74 @@ impl<'a> Case<'a> {
     }
 
     /// The replicas that are not in sync, without those that a reassignment adds.
-    pub fn missing(&self) -> impl Iterator<Item = i32> {
-        let (in_sync, adding) = (Among::of(self.view.isr), Among::of(self.view.adding));
-        self.view.replicas.iter().filter(move |id| !in_sync.has(*id) && !adding.has(*id))
+    pub fn out_of_sync(&self) -> impl Iterator<Item = i32> {
+        let (in_sync, adding) = (ReplicaSet::new(self.view.isr), ReplicaSet::new(self.view.adding));
+        self.view.replicas.iter().filter(move |id| !in_sync.contains(*id) && !adding.contains(*id))
     }
 
     /// Whether the leader rejects producers with acks=all.
     pub fn is_read_only(&self) -> bool {
-        !self.partition.is_offline() && self.isr() < self.needed()
+        !self.state.is_offline() && self.isr_count() < self.required_isr()
     }
 
     /// How many in-sync replicas the leader requires.
     // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
-    pub fn needed(&self) -> i32 {
-        let clamps = self.context.brokers.level(self.partition.leader().0) >= levels::CONTROLLERS_REGISTER;
-        let most = i32::try_from(self.partition.replica_count()).unwrap_or(i32::MAX);
-        if clamps { self.min_isr.0.min(most) } else { self.min_isr.0 }
+    pub fn required_isr(&self) -> i32 {
+        let clamps = self.context.brokers.max_metadata_version(self.state.leader().0) >= levels::CONTROLLERS_REGISTER;
+        let replica_count = i32::try_from(self.state.replica_count()).unwrap_or(i32::MAX);
+        if clamps { self.min_isr.0.min(replica_count) } else { self.min_isr.0 }
     }
 
     /// Whether any replica is in such a directory.
-    pub fn has(&self, directory: Directory) -> bool {
+    pub fn has_replica_in(&self, directory: DirectoryStatus) -> bool {
         self.directories & 1 << directory as u8 != 0
     }
 
     /// The brokers whose replica is in such a directory.
-    pub fn replicas_in(&self, directory: Directory) -> impl Iterator<Item = i32> {
-        self.context.brokers.directories(&self.view).filter(move |(_, its)| *its == directory).map(|(broker, _)| broker)
+    pub fn replicas_in(&self, directory: DirectoryStatus) -> impl Iterator<Item = i32> {
+        self.context
+            .brokers
+            .replica_dirs(&self.view)
+            .filter(move |(_, status)| *status == directory)
+            .map(|(broker, _)| broker)
     }
 
     /// Describes min.insync.replicas and its source: `2 wanted by the topic`. The controller uses its own config, which
     /// may differ from the leader's.
     // Kafka: ReplicationControlManager.getTopicEffectiveMinIsr.
-    pub fn wanted(&self) -> String {
+    pub fn describe_min_isr(&self) -> String {
         let (min, source) = self.min_isr;
-        let words = format!("{min} wanted by {}", source.words());
-        let of_topic = (source == ConfigSource::Topic).then_some(min);
-        match self.context.min_isr.resolve(of_topic, -1) {
+        let text = format!("{min} wanted by {}", source.describe());
+        let topic_min_isr = (source == ConfigSource::Topic).then_some(min);
+        match self.context.min_isr.resolve(topic_min_isr, -1) {
             (other, source) if other != min => {
-                format!("{words}; the controller uses {other}, from {}", source.words())
+                format!("{text}; the controller uses {other}, from {}", source.describe())
             }
-            _ => words,
+            _ => text,
         }
     }
 
     /// The replicas that could become leader.
     // Kafka: ReplicationControlManager's LeaderAcceptor also checks the directory.
-    pub fn candidates(&self) -> Candidates {
-        let gone = [Directory::Lost, Directory::Removed, Directory::Foreign].into_iter().filter(|gone| self.has(*gone));
+    pub fn candidates(&self) -> LeaderCandidates {
+        let gone = [DirectoryStatus::Lost, DirectoryStatus::Removed, DirectoryStatus::Foreign]
+            .into_iter()
+            .filter(|gone| self.has_replica_in(*gone));
         let without_disk: BTreeSet<i32> = gone.flat_map(|gone| self.replicas_in(gone)).collect();
-        let active = |id| self.context.brokers.standing(id) == Standing::Active && !without_disk.contains(&id);
-        Candidates::of(&self.view, self.context.elr, active)
+        let active = |id| self.context.brokers.state(id) == BrokerState::Active && !without_disk.contains(&id);
+        LeaderCandidates::new(&self.view, self.context.elr_enabled, active)
     }
 
     /// The replica that an unclean election would choose, if it is in the ELR and so has all committed records. Kafka
     /// consults the ELR only when the ISR is empty.
-    pub fn eligible(&self) -> Option<i32> {
+    pub fn eligible_leader(&self) -> Option<i32> {
         let first = self.candidates().unclean.first().copied();
-        first.filter(|id| self.context.elr && Among::of(self.view.elr).has(*id))
+        first.filter(|id| self.context.elr_enabled && ReplicaSet::new(self.view.elr).contains(*id))
     }
 
     /// How many replicas are in sync.
-    pub fn isr(&self) -> i32 {
-        i32::try_from(self.partition.isr_count()).unwrap_or(i32::MAX)
+    pub fn isr_count(&self) -> i32 {
+        i32::try_from(self.state.isr_count()).unwrap_or(i32::MAX)
     }
 }
 
@@ -193,14 +200,14 @@ pub struct Placement<'a> {
     /// Online partitions on which it is out of sync.
     pub out_of_sync: u64,
     /// Partitions that had an unclean election while it was down. It truncates them when it starts.
-    pub overtaken: u64,
+    pub truncated: u64,
     /// The first of them.
-    pub first_overtaken: Option<(&'a Topic, i32)>,
+    pub first_truncated: Option<(&'a Topic, i32)>,
 }
 
 /// Partitions affected by brokers that are down or unreachable. Each counts once, however many brokers it lacks.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Shortage {
+pub struct PartitionImpact {
     /// Partitions without a leader.
     pub offline: u64,
     /// Partitions that refuse producers with acks=all.
@@ -209,18 +216,18 @@ pub struct Shortage {
     pub out_of_sync: u64,
 }
 
-impl Shortage {
-    fn join(&mut self, next: Self) {
+impl PartitionImpact {
+    fn merge(&mut self, next: Self) {
         self.offline = self.offline.saturating_add(next.offline);
         self.read_only = self.read_only.saturating_add(next.read_only);
         self.out_of_sync = self.out_of_sync.saturating_add(next.out_of_sync);
     }
 
-    fn add(&mut self, case: &Case<'_>) {
+    fn add(&mut self, checked: &PartitionContext<'_>) {
         let counts = [
-            (case.partition.is_offline(), &mut self.offline),
-            (case.is_read_only(), &mut self.read_only),
-            (!case.partition.is_offline(), &mut self.out_of_sync),
+            (checked.state.is_offline(), &mut self.offline),
+            (checked.is_read_only(), &mut self.read_only),
+            (!checked.state.is_offline(), &mut self.out_of_sync),
         ];
         for (holds, count) in counts {
             *count = count.saturating_add(u64::from(holds));
@@ -230,7 +237,7 @@ impl Shortage {
 
 impl<'a> Placement<'a> {
     /// Merges the counts from later partitions.
-    fn join(&mut self, next: Placement<'a>) {
+    fn merge(&mut self, next: Placement<'a>) {
         for (count, more) in [
             (&mut self.replicas, next.replicas),
             (&mut self.in_sync, next.in_sync),
@@ -239,13 +246,13 @@ impl<'a> Placement<'a> {
             (&mut self.moving, next.moving),
             (&mut self.offline, next.offline),
             (&mut self.out_of_sync, next.out_of_sync),
-            (&mut self.overtaken, next.overtaken),
+            (&mut self.truncated, next.truncated),
         ] {
             *count = count.saturating_add(more);
         }
         self.first = self.first.or(next.first);
         self.first_offline = self.first_offline.or(next.first_offline);
-        self.first_overtaken = self.first_overtaken.or(next.first_overtaken);
+        self.first_truncated = self.first_truncated.or(next.first_truncated);
     }
 
     /// Whether a partition may need this broker as its leader, or for records that other replicas lack.
@@ -254,11 +261,11 @@ impl<'a> Placement<'a> {
     }
 
     /// Formats the counts.
-    pub fn words(&self) -> String {
+    pub fn describe(&self) -> String {
         let Some((topic, id)) = self.first else {
             return "it has no replicas".to_owned();
         };
-        let count = |count: u64, what: &str| (count > 0).then(|| format!("{} {what}", Thousands(count)));
+        let count = |count: u64, detail: &str| (count > 0).then(|| format!("{} {detail}", Thousands(count)));
         let replicas = match self.replicas {
             1 => "replica",
             _ => "replicas",
@@ -279,103 +286,117 @@ impl<'a> Placement<'a> {
 pub type Placements<'a> = BTreeMap<i32, Placement<'a>>;
 
 /// The result of the partition pass.
-pub(super) struct Passed<'a> {
+pub(super) struct PartitionScan<'a> {
     pub(super) placements: Placements<'a>,
-    pub(super) down: Shortage,
-    pub(super) address: Shortage,
+    pub(super) down_impact: PartitionImpact,
+    pub(super) shared_address_impact: PartitionImpact,
     pub(super) offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
-    pub(super) hits: Vec<Violations<'a>>,
+    pub(super) violations: Vec<Violations<'a>>,
 }
 
 /// Checks all partitions in parallel chunks of topics. Results are ordered by topic name.
-pub(super) fn pass<'a>(context: &Context<'a>, wanted: &[&'static Rule]) -> Passed<'a> {
+pub(super) fn scan<'a>(context: &Context<'a>, selected_rules: &[&'static Rule]) -> PartitionScan<'a> {
     /// Chunks per thread. Each chunk lists its own first violations of every rule.
-    const PARTS: usize = 8;
+    const CHUNKS_PER_THREAD: usize = 8;
     let image = context.image();
-    let topics: Vec<&'a Arc<Topic>> = image.topics().by_order().collect();
-    let parts = rayon::current_num_threads().saturating_mul(PARTS);
-    let parts = topics.par_chunks(topics.len().div_ceil(parts).max(1)).map(|topics| pass_some(context, wanted, topics));
+    let topics: Vec<&'a Arc<Topic>> = image.topics().sorted_by_name().collect();
+    let parts = rayon::current_num_threads().saturating_mul(CHUNKS_PER_THREAD);
+    let parts = topics
+        .par_chunks(topics.len().div_ceil(parts).max(1))
+        .map(|topics| scan_topics(context, selected_rules, topics));
     let parts: Vec<_> = parts.collect();
-    let mut all = parts.into_iter().reduce(Passed::join).unwrap_or_else(|| pass_some(context, wanted, &[]));
-    for hits in &mut all.hits {
-        hits.of(image.topics().partition_count() as u64);
+    let mut all =
+        parts.into_iter().reduce(PartitionScan::merge).unwrap_or_else(|| scan_topics(context, selected_rules, &[]));
+    for violations in &mut all.violations {
+        violations.set_total(image.topics().partition_count() as u64);
     }
     all
 }
 
-fn pass_some<'a>(context: &Context<'a>, wanted: &[&'static Rule], topics: &[&'a Arc<Topic>]) -> Passed<'a> {
-    let mut hits =
-        OF_PARTITIONS.map(|(rule, _)| wanted.iter().any(|w| w.code == rule.code).then(|| context.hits(rule)));
-    let mut placed = Placed::default();
-    let (mut down, mut address) = (Shortage::default(), Shortage::default());
+fn scan_topics<'a>(
+    context: &Context<'a>,
+    selected_rules: &[&'static Rule],
+    topics: &[&'a Arc<Topic>],
+) -> PartitionScan<'a> {
+    let mut violations = PARTITION_RULES
+        .map(|(rule, _)| selected_rules.iter().any(|w| w.code == rule.code).then(|| context.new_violations(rule)));
+    let mut counter = PlacementCounter::default();
+    let (mut down, mut address) = (PartitionImpact::default(), PartitionImpact::default());
     let mut offline = Vec::new();
     let prefetch = |some: &&[&Arc<Topic>]| context.image().records().prefetch_partitions(some.iter().map(|t| &***t));
     for &topic in topics.chunks(16).inspect(prefetch).flatten() {
-        let of_topic = context.min_isr.of_topic(topic);
+        let topic_min_isr = context.min_isr.topic_override(topic);
         for partition in topic.partitions() {
-            let case = &Case::of(context, topic, partition, of_topic);
-            for ((rule, breaks), hits) in OF_PARTITIONS.iter().zip(&mut hits) {
-                if breaks(case) {
-                    report(rule, case, hits);
+            let checked = &PartitionContext::new(context, topic, partition, topic_min_isr);
+            for ((rule, is_violated), violations) in PARTITION_RULES.iter().zip(&mut violations) {
+                if is_violated(checked) {
+                    report(rule, checked, violations);
                 }
             }
-            placed.count(topic, &case.view);
-            let is_awaited =
-                partition.is_offline() && !case.candidates().awaited.is_empty() && case.eligible().is_none();
-            match case.lacks() {
-                Lacks::Down => down.add(case),
-                Lacks::Address => address.add(case),
-                Lacks::Other if partition.is_offline() => {
+            counter.count(topic, &checked.view);
+            let is_awaited = partition.is_offline()
+                && !checked.candidates().inactive.is_empty()
+                && checked.eligible_leader().is_none();
+            match checked.missing_cause() {
+                MissingReplicaCause::BrokerDown => down.add(checked),
+                MissingReplicaCause::SharedAddress => address.add(checked),
+                MissingReplicaCause::Other if partition.is_offline() => {
                     offline.push((topic, partition));
                     down.offline = down.offline.saturating_add(u64::from(is_awaited));
                 }
-                Lacks::Nothing | Lacks::CatchingUp | Lacks::Other => {}
+                MissingReplicaCause::Nothing | MissingReplicaCause::CatchingUp | MissingReplicaCause::Other => {}
             }
-            if case.lacks() == Lacks::Down || is_awaited {
-                placed.wait(topic, case);
+            if checked.missing_cause() == MissingReplicaCause::BrokerDown || is_awaited {
+                counter.count_missing(topic, checked);
             }
             if partition.is_recovering() {
-                for broker in case.missing().filter(|id| context.brokers.is_down(*id)) {
-                    let placement = placed.0.entry(broker);
-                    placement.overtaken = placement.overtaken.saturating_add(1);
-                    placement.first_overtaken.get_or_insert((topic, partition.id()));
+                for broker in checked.out_of_sync().filter(|id| context.brokers.is_down(*id)) {
+                    let placement = counter.0.entry(broker);
+                    placement.truncated = placement.truncated.saturating_add(1);
+                    placement.first_truncated.get_or_insert((topic, partition.id()));
                 }
             }
         }
     }
-    let hits = hits.into_iter().flatten().collect();
-    Passed { placements: placed.0.into_iter().collect(), down, address, offline, hits }
+    let violations = violations.into_iter().flatten().collect();
+    PartitionScan {
+        placements: counter.0.into_iter().collect(),
+        down_impact: down,
+        shared_address_impact: address,
+        offline,
+        violations,
+    }
 }
 
-impl Passed<'_> {
+impl PartitionScan<'_> {
     /// Merges the result of the next chunk of topics.
-    fn join(mut self, next: Self) -> Self {
+    fn merge(mut self, next: Self) -> Self {
         for (broker, placement) in next.placements {
-            self.placements.entry(broker).or_default().join(placement);
+            self.placements.entry(broker).or_default().merge(placement);
         }
-        self.down.join(next.down);
-        self.address.join(next.address);
+        self.down_impact.merge(next.down_impact);
+        self.shared_address_impact.merge(next.shared_address_impact);
         self.offline.extend(next.offline);
-        for (hits, more) in self.hits.iter_mut().zip(next.hits) {
-            hits.join(more);
+        for (violations, more) in self.violations.iter_mut().zip(next.violations) {
+            violations.merge(more);
         }
         self
     }
 }
 
-type Breaks = fn(&Case<'_>) -> bool;
+type Predicate = fn(&PartitionContext<'_>) -> bool;
 
 /// The partition rules. Since this is a constant, their tests are compiled into the pass instead of being called.
-const OF_PARTITIONS: [(&Rule, Breaks); partition_rules::<0>().1] = partition_rules().0;
+const PARTITION_RULES: [(&Rule, Predicate); partition_rules::<0>().1] = partition_rules().0;
 
 /// The first `N` partition rules, and how many there are.
 #[allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "evaluated by the compiler")]
-const fn partition_rules<const N: usize>() -> ([(&'static Rule, Breaks); N], usize) {
-    let (mut found, mut count, mut rest) = ([(RULES[0], (|_| false) as Breaks); N], 0, RULES);
+const fn partition_rules<const N: usize>() -> ([(&'static Rule, Predicate); N], usize) {
+    let (mut found, mut count, mut rest) = ([(RULES[0], (|_| false) as Predicate); N], 0, RULES);
     while let [rule, others @ ..] = rest {
-        if let Check::Partitions { breaks, .. } = rule.check {
+        if let Check::Partitions { is_violated, .. } = rule.check {
             if count < N {
-                found[count] = (rule, breaks);
+                found[count] = (rule, is_violated);
             }
             count += 1;
         }
@@ -386,27 +407,29 @@ const fn partition_rules<const N: usize>() -> ([(&'static Rule, Breaks); N], usi
 
 /// Adds a violation, if the rule is wanted.
 #[inline(never)]
-fn report(rule: &Rule, case: &Case<'_>, hits: &mut Option<Violations<'_>>) {
-    let (Check::Partitions { tell, parts, .. }, Some(hits)) = (rule.check, hits) else { return };
-    let is_new = hits.add_if_room(|| {
-        let (record, what) = tell(case);
-        (Id::Partition(case.topic.id(), case.partition.id()), Some(record), what)
+fn report(rule: &Rule, checked: &PartitionContext<'_>, violations: &mut Option<Violations<'_>>) {
+    let (Check::Partitions { describe, categories: parts, .. }, Some(violations)) = (rule.check, violations) else {
+        return;
+    };
+    let is_new = violations.add_lazy(|| {
+        let (record, detail) = describe(checked);
+        (Id::Partition(checked.topic.id(), checked.state.id()), Some(record), detail)
     });
-    for (kind, _) in parts.iter().filter(|(_, holds)| is_new && holds(case)) {
-        hits.count_part(*kind);
+    for (kind, _) in parts.iter().filter(|(_, holds)| is_new && holds(checked)) {
+        violations.count_consequence(*kind);
     }
 }
 
 #[derive(Default)]
-struct Placed<'a>(ById<Placement<'a>>);
+struct PlacementCounter<'a>(BrokerMap<Placement<'a>>);
 
-impl<'a> Placed<'a> {
+impl<'a> PlacementCounter<'a> {
     /// Counts a partition against each broker that it is waiting for.
-    fn wait(&mut self, topic: &'a Topic, case: &Case<'_>) {
-        let partition = (topic, case.partition.id());
-        if case.partition.is_offline() {
-            let awaited = case.candidates().awaited;
-            let awaited = if awaited.is_empty() { case.view.replicas.iter().collect() } else { awaited };
+    fn count_missing(&mut self, topic: &'a Topic, checked: &PartitionContext<'_>) {
+        let partition = (topic, checked.state.id());
+        if checked.state.is_offline() {
+            let awaited = checked.candidates().inactive;
+            let awaited = if awaited.is_empty() { checked.view.replicas.iter().collect() } else { awaited };
             for broker in awaited {
                 let placement = self.0.entry(broker);
                 placement.offline = placement.offline.saturating_add(1);
@@ -414,7 +437,7 @@ impl<'a> Placed<'a> {
             }
             return;
         }
-        for broker in case.missing() {
+        for broker in checked.out_of_sync() {
             let placement = self.0.entry(broker);
             placement.out_of_sync = placement.out_of_sync.saturating_add(1);
         }
@@ -437,9 +460,9 @@ impl<'a> Placed<'a> {
         for broker in view.adding.iter().chain(view.removing.iter()) {
             add(broker, |p| &mut p.moving);
         }
-        let eligible = Among::of(view.elr);
+        let eligible = ReplicaSet::new(view.elr);
         let last = view.last_known_elr.iter();
-        let last = last.filter(|id| !eligible.has(*id));
+        let last = last.filter(|id| !eligible.contains(*id));
         for broker in view.elr.iter().chain(last) {
             add(broker, |p| &mut p.eligible);
         }

@@ -9,80 +9,88 @@ use crate::source::RecordRef;
 
 /// Called on partition changes that are not routine (see `Hears::Notable`). Returns a description of the event, to which
 /// the time is appended.
-type Befell = fn(&Partition, &Partition) -> Option<String>;
+type DetectEvent = fn(&Partition, &Partition) -> Option<String>;
 
 /// Called after the replay: whether the event turned out to be harmless.
-type Harmless = fn(&Context<'_>, &Befallen) -> bool;
+type IsHarmless = fn(&Context<'_>, &PartitionEvent) -> bool;
 
 /// Returns a fix step to add to the rule's general advice.
-type Help = fn(&Context<'_>, &Befallen) -> Option<String>;
+type EventFix = fn(&Context<'_>, &PartitionEvent) -> Option<String>;
 
 /// An event on a partition.
 #[derive(Debug)]
-pub struct Befallen {
+pub struct PartitionEvent {
     pub topic: Uuid,
     pub before: Partition,
     /// The partition right after the event.
     pub after: Partition,
-    at: RecordRef,
-    what: String,
+    record: RecordRef,
+    detail: String,
 }
 
 /// Partition events and their records. Keeps only the first ones, since a log may have millions.
 #[derive(Debug)]
-pub struct PastOfPartitions {
-    befell: Befell,
-    harmless: Harmless,
-    help: Help,
-    first: Vec<Befallen>,
-    more: u64,
+pub struct PartitionEventWatcher {
+    detect: DetectEvent,
+    is_harmless: IsHarmless,
+    fix: EventFix,
+    events: Vec<PartitionEvent>,
+    overflow: u64,
 }
 
-impl PastOfPartitions {
+impl PartitionEventWatcher {
     /// `befell` receives the partition before and after each change.
-    pub fn new(befell: Befell, harmless: Harmless) -> Self {
-        Self { befell, harmless, help: |_, _| None, first: Vec::new(), more: 0 }
+    pub fn new(detect: DetectEvent, is_harmless: IsHarmless) -> Self {
+        Self { detect, is_harmless, fix: |_, _| None, events: Vec::new(), overflow: 0 }
     }
 
     /// Adds a fix step, taken from the first event for which `help` returns one.
-    pub fn with_help(self, help: Help) -> Self {
-        Self { help, ..self }
+    pub fn with_fix(self, fix: EventFix) -> Self {
+        Self { fix, ..self }
     }
 
-    const KEPT: usize = 10_000;
+    const MAX_EVENTS: usize = 10_000;
 }
 
-impl Watcher for PastOfPartitions {
-    fn change(&mut self, at: RecordRef, change: &Change) {
+impl Watcher for PartitionEventWatcher {
+    fn change(&mut self, record: RecordRef, change: &Change) {
         let Change::Partition { topic, before: Some(before), after } = change else {
             return;
         };
-        let Some(what) = (self.befell)(before, after) else {
+        let Some(detail) = (self.detect)(before, after) else {
             return;
         };
-        if self.first.len() < Self::KEPT {
-            self.first.push(Befallen { topic: *topic, before: before.clone(), after: after.clone(), at, what });
+        if self.events.len() < Self::MAX_EVENTS {
+            self.events.push(PartitionEvent {
+                topic: *topic,
+                before: before.clone(),
+                after: after.clone(),
+                record,
+                detail,
+            });
         } else {
-            self.more = self.more.saturating_add(1);
+            self.overflow = self.overflow.saturating_add(1);
         }
     }
 
-    fn finish(self: Box<Self>, context: &Context<'_>, hits: &mut Violations<'_>) {
+    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
         let topics = context.image().topics();
-        let mut help = None;
-        for befallen in self.first {
+        let mut fix = None;
+        for event in self.events {
             // Deleted topics no longer matter.
-            if topics.by_id(befallen.topic).is_none() || (self.harmless)(context, &befallen) {
+            if topics.by_id(event.topic).is_none() || (self.is_harmless)(context, &event) {
                 continue;
             }
-            help = help.or_else(|| (self.help)(context, &befallen));
-            let Befallen { topic, after, at, what, .. } = befallen;
-            hits.add_if_room(|| (Id::Partition(topic, after.id()), Some(at), format!("{what} {}", context.at(at))));
+            fix = fix.or_else(|| (self.fix)(context, &event));
+            let PartitionEvent { topic, after, record, detail, .. } = event;
+            violations.add_lazy(|| {
+                (Id::Partition(topic, after.id()), Some(record), format!("{detail} {}", context.format_time(record)))
+            });
         }
-        hits.add_unnamed(self.more);
-        if let Some(help) = help {
-            hits.fix(Fix::new(help));
-            hits.advise();
+        violations.add_count(self.overflow);
+        if let Some(fix) = fix {
+            violations.add_fix(Fix::new(fix));
+            violations.add_general_advice();
         }
     }
 }

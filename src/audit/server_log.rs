@@ -37,9 +37,9 @@ struct Patterns {
 }
 
 static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
-    let of_files = Code::ALL.iter().map(|code| (*code, code.messages()));
+    let file_codes = Code::ALL.iter().map(|code| (*code, code.messages()));
     let mut codes: BTreeMap<&str, Vec<Code>> = BTreeMap::new();
-    for (code, messages) in of_files.chain(RULES.iter().map(|rule| (rule.code(), rule.messages))) {
+    for (code, messages) in file_codes.chain(RULES.iter().map(|rule| (rule.code(), rule.messages))) {
         messages.iter().for_each(|message| codes.entry(message).or_default().push(code));
     }
     Patterns {
@@ -61,7 +61,7 @@ fn compile<'a>(messages: impl IntoIterator<Item = &'a str>) -> Regex {
 ///
 /// # Errors
 /// If `input` cannot be read.
-pub fn recognize(mut input: impl BufRead) -> io::Result<Vec<KnownMessage>> {
+pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessage>> {
     let mut found: BTreeMap<usize, KnownMessage> = BTreeMap::new();
     let (mut bytes, mut line) = (Vec::new(), 1u64);
     while input.by_ref().take(MAX_LINE).read_until(b'\n', &mut bytes)? > 0 {
@@ -69,7 +69,7 @@ pub fn recognize(mut input: impl BufRead) -> io::Result<Vec<KnownMessage>> {
             found.retain(|_, message| !message.codes.iter().copied().any(means_no_leader));
         } else if PATTERNS.any.is_match(&bytes) {
             for (index, (regex, codes)) in PATTERNS.each.iter().enumerate() {
-                let Some(rest) = regex.find(&bytes).and_then(|at| bytes.get(at.start()..)) else { continue };
+                let Some(rest) = regex.find(&bytes).and_then(|matched| bytes.get(matched.start()..)) else { continue };
                 let text = String::from_utf8_lossy(rest.get(..MAX_QUOTE).unwrap_or(rest).trim_ascii_end()).into_owned();
                 let count = found.get(&index).map_or(1, |earlier| earlier.count.saturating_add(1));
                 found.insert(index, KnownMessage { codes: codes.clone(), count, line, text });

@@ -1,11 +1,11 @@
 //! `cat`: the fields of tree entries.
 
-use super::common::{At, Common};
+use super::common::{AtArg, GlobalArgs};
 use super::console::{Console, Tone};
-use super::nodes::{self, Here, JsonNodes, NodeFormat, NodeJson};
-use super::outcome::{Answer, Failure};
+use super::nodes::{self, NodeFormat, NodeJson, NodeWriter, WorkingDir};
+use super::outcome::{CommandResult, Failure};
 use super::shell;
-use crate::model::{Derived, Id};
+use crate::model::{DerivedState, Id};
 use crate::page::details;
 use crate::tree::Node;
 use clap::Args;
@@ -38,76 +38,76 @@ pub(crate) struct CatArgs {
     pub(crate) compat: bool,
 
     #[command(flatten)]
-    pub(crate) at: At,
+    pub(crate) at: AtArg,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = NodeFormat::Text)]
     format: NodeFormat,
 }
 
-pub(crate) fn run(args: &CatArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &CatArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.compat {
-        return shell::batch(&args.path, "cat", &args.nodes, common, console);
+        return shell::run_compat(&args.path, "cat", &args.nodes, common, console);
     }
-    nodes::answer(&args.path, common, |here| show(args, here, console))
+    nodes::with_tree(&args.path, common, |cwd| show(args, cwd, console))
 }
 
 /// Returns true if part of the request failed; the error is already on stderr.
-pub(crate) fn show(args: &CatArgs, here: Here<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
-    let tree = here.tree;
-    let derived = Derived::of(tree.state()).with_history();
-    let (found, mut failed) = here.resolve(&args.nodes, console);
-    let nodes = found.into_iter().flat_map(|(_, nodes)| nodes);
+pub(crate) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+    let tree = cwd.tree;
+    let derived = DerivedState::new(tree.state()).with_history();
+    let (matches, mut failed) = cwd.resolve(&args.nodes, console);
+    let nodes = matches.into_iter().flat_map(|(_, nodes)| nodes);
     match args.format {
         NodeFormat::Text => {
-            let mut any = false;
+            let mut has_printed = false;
             for node in nodes {
                 let path = tree.path(&node);
                 if is_plain_directory(&node) {
-                    nodes::complain_of_directory(&path, console);
+                    nodes::report_is_directory(&path, console);
                     failed = true;
                     continue;
                 }
-                if std::mem::replace(&mut any, true) {
+                if std::mem::replace(&mut has_printed, true) {
                     writeln!(console.out)?;
                 }
                 writeln!(console.out, "{}", console.paint.text(Tone::Heading, &path))?;
                 // The fields of topics and nodes say more than their note.
                 let is_described = matches!(node.object(), Some(Id::Topic(_) | Id::Broker(_) | Id::Controller(_)));
                 if let Some((tone, note)) = nodes::note(&tree, &node).filter(|_| !is_described) {
-                    let why = tree.why_offline(&node).map_or_else(String::new, |why| format!(": {why}"));
-                    let note = format!("{}{why}", crate::text::escape(&note));
+                    let reason = tree.offline_reason(&node).map_or_else(String::new, |reason| format!(": {reason}"));
+                    let note = format!("{}{reason}", crate::text::escape(&note));
                     writeln!(console.out, "  {}", console.paint.text(tone, note))?;
                 }
                 console.show(&details(&tree, &node, &derived, args.verbose))?;
             }
         }
         NodeFormat::Json | NodeFormat::Jsonl => {
-            let mut json = JsonNodes::begin(args.format, console.out)?;
+            let mut json = NodeWriter::begin(args.format, console.out)?;
             for node in nodes {
                 let path = tree.path(&node);
                 if is_plain_directory(&node) {
-                    nodes::complain_of_directory(&path, console);
+                    nodes::report_is_directory(&path, console);
                     failed = true;
                     continue;
                 }
-                let mut one = NodeJson::of(&tree, &node, &path);
-                one.fields = Some(tree.fields(&node, &derived));
-                json.node(&one, console.out)?;
+                let mut entry = NodeJson::new(&tree, &node, &path);
+                entry.fields = Some(tree.fields(&node, &derived));
+                json.node(&entry, console.out)?;
             }
             json.end(console.out)?;
         }
         NodeFormat::Kafka => {
             for node in nodes {
                 if let Some(text) = tree.kafka_text(&node) {
-                    nodes::kafka_text(&text, console)?;
+                    nodes::write_kafka_text(&text, console)?;
                     continue;
                 }
                 let path = tree.path(&node);
                 if node.is_directory() {
-                    nodes::complain_of_directory(&path, console);
+                    nodes::report_is_directory(&path, console);
                 } else {
-                    nodes::complain_of_no_kafka_text(&path, console);
+                    nodes::report_no_kafka_text(&path, console);
                 }
                 failed = true;
             }
@@ -118,6 +118,7 @@ pub(crate) fn show(args: &CatArgs, here: Here<'_>, console: &mut Console<'_>) ->
 
 /// A directory without fields of its own.
 fn is_plain_directory(node: &Node) -> bool {
-    let tells = matches!(node, Node::Topic(..) | Node::Resource(_) | Node::Entity(_) | Node::BrokerStaticConfigs(_));
-    node.is_directory() && !tells
+    let has_fields =
+        matches!(node, Node::Topic(..) | Node::Resource(_) | Node::Entity(_) | Node::BrokerStaticConfigs(_));
+    node.is_directory() && !has_fields
 }

@@ -3,14 +3,14 @@
 use super::copies;
 use super::incomplete::Warnings;
 use super::outcome::describe_denied;
-use super::when::{When, when};
-use crate::error::{Error, ErrorKind, Place, Result};
+use super::when::{When, parse_when};
+use crate::error::{Error, ErrorKind, Location, Result};
 use crate::image::State;
-use crate::log::{Base, Log, Moment, Options, Trust};
+use crate::log::{BaseSnapshot, Log, LogOptions, Moment, Trust};
 use crate::problem::Defects;
-use crate::schema::{Given, Schemas, Skipped};
-use crate::source::{Archives, Opening};
-use crate::text::{Rfc3339, shell_word};
+use crate::schema::{Schemas, SkippedFile, SuppliedSchemas};
+use crate::source::{ArchiveCache, LoadOptions};
+use crate::text::{Rfc3339, shell_quote};
 use crate::tree::Secrets;
 use clap::{Args, ValueEnum};
 use std::collections::BTreeMap;
@@ -21,19 +21,19 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// The flag of commands that show one state.
 #[derive(Clone, Copy, Debug, Default, Args)]
-pub(crate) struct At {
+pub(crate) struct AtArg {
     /// Show the state at this offset or time, or at last-healthy
     ///
     /// A time is RFC 3339 (2026-01-01T14:00:00Z) or a date, and UTC by default. `yesterday 14:00`, `14:00` and `-2h`
     /// are relative to the last record.
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
     pub(crate) at: Option<When>,
 }
 
 /// Options that every command takes.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Options of all commands")]
-pub(crate) struct Common {
+pub(crate) struct GlobalArgs {
     /// Show passwords, SCRAM keys and other secrets instead of [redacted]
     #[arg(long, global = true)]
     pub(crate) reveal: bool,
@@ -72,7 +72,7 @@ pub(crate) struct Common {
     pub(crate) no_mmap: bool,
 
     /// Size limit for one decompressed batch
-    #[arg(long, global = true, value_name = "SIZE", default_value = "32M", value_parser = size)]
+    #[arg(long, global = true, value_name = "SIZE", default_value = "32M", value_parser = parse_size)]
     pub(crate) max_batch: u64,
 
     /// When to use colors; auto: on a terminal, unless NO_COLOR is set
@@ -89,7 +89,7 @@ pub(crate) struct Common {
 
     /// Whether the process ends after this command. At a prompt it does not.
     #[arg(skip)]
-    pub(crate) is_last: bool,
+    pub(crate) exits_afterwards: bool,
 
     /// Set by Ctrl-C while a command runs at the prompt.
     #[arg(skip)]
@@ -97,7 +97,7 @@ pub(crate) struct Common {
 
     /// Set when results are being discarded: with --quiet, or after the reader closed the pipe.
     #[arg(skip)]
-    pub(crate) is_unread: Arc<AtomicBool>,
+    pub(crate) is_output_discarded: Arc<AtomicBool>,
 
     /// The schemas loaded from `--schema`.
     #[arg(skip)]
@@ -105,7 +105,7 @@ pub(crate) struct Common {
 
     /// The archives that were opened already.
     #[arg(skip)]
-    archives: Archives,
+    archives: ArchiveCache,
 
     /// Warnings about incomplete states.
     #[arg(skip)]
@@ -113,28 +113,28 @@ pub(crate) struct Common {
 
     /// The copy chosen for each path that has several.
     #[arg(skip)]
-    chosen: Chosen,
+    chosen: ChosenCopies,
 
     /// Notes for stderr, and whether each has been printed.
     #[arg(skip)]
     notes: Arc<Mutex<Vec<(String, bool)>>>,
 }
 
-type Chosen = Arc<Mutex<BTreeMap<PathBuf, PathBuf>>>;
+type ChosenCopies = Arc<Mutex<BTreeMap<PathBuf, PathBuf>>>;
 
 /// The skipped files, in one line.
-fn skipped_words(skipped: &[Skipped]) -> Option<String> {
-    const NAMED: usize = 5;
-    let name = |skipped: &Skipped| {
+fn describe_skipped(skipped: &[SkippedFile]) -> Option<String> {
+    const MAX_LISTED: usize = 5;
+    let name = |skipped: &SkippedFile| {
         let name = skipped.path.file_name().unwrap_or_default().to_string_lossy();
-        format!("{name} ({})", skipped.what)
+        format!("{name} ({})", skipped.reason)
     };
-    let mut words: Vec<_> = skipped.iter().take(NAMED).map(name).collect();
-    let more = skipped.len().saturating_sub(NAMED);
+    let mut names: Vec<_> = skipped.iter().take(MAX_LISTED).map(name).collect();
+    let more = skipped.len().saturating_sub(MAX_LISTED);
     if more > 0 {
-        words.push(format!("{more} more"));
+        names.push(format!("{more} more"));
     }
-    (!words.is_empty()).then(|| format!("skipped {}", words.join(", ")))
+    (!names.is_empty()).then(|| format!("skipped {}", names.join(", ")))
 }
 
 /// When colors are used.
@@ -146,20 +146,20 @@ pub(crate) enum ColorWhen {
     Never,
 }
 
-impl Common {
-    pub(crate) fn options(&self) -> Options {
-        let usual = Options::default();
-        Options {
-            opening: Opening { map: !self.no_mmap },
+impl GlobalArgs {
+    pub(crate) fn options(&self) -> LogOptions {
+        let defaults = LogOptions::default();
+        LogOptions {
+            load_options: LoadOptions { map: !self.no_mmap },
             archives: self.archives.clone(),
             max_batch: self.max_batch,
-            max_expanded: if self.max_batch > usual.max_batch {
+            max_expanded: if self.max_batch > defaults.max_batch {
                 self.max_batch.saturating_mul(8)
             } else {
-                usual.max_expanded
+                defaults.max_expanded
             },
             at: self.at,
-            base: usual.base,
+            base: defaults.base,
             trust: self.trust(),
             schemas: self.schemas.clone(),
             assume_compatible: self.assume_compatible,
@@ -177,14 +177,14 @@ impl Common {
     }
 
     /// Loads `--schema`. Must be called before any log is opened.
-    pub(crate) fn load(&mut self) -> Result<()> {
+    pub(crate) fn load_schemas(&mut self) -> Result<()> {
         let Some(path) = &self.schema else {
             return Ok(());
         };
-        let given = Given::read(path)?;
-        self.schemas = Some(given.schemas);
-        if let Some(words) = skipped_words(&given.skipped) {
-            self.note(format!("--schema: {words}"));
+        let supplied = SuppliedSchemas::load(path)?;
+        self.schemas = Some(supplied.schemas);
+        if let Some(message) = describe_skipped(&supplied.skipped) {
+            self.note(format!("--schema: {message}"));
         }
         Ok(())
     }
@@ -195,28 +195,28 @@ impl Common {
 
     /// Opens a log.
     pub(crate) fn open(&self, path: &Path) -> Result<Arc<Log>> {
-        self.open_from(path, Base::Newest)
+        self.open_from(path, BaseSnapshot::Newest)
     }
 
     /// Opens a log. If the path has several copies that agree, opens the newest intact one.
-    pub(crate) fn open_from(&self, path: &Path, base: Base) -> Result<Arc<Log>> {
-        match self.open_only(path, base) {
+    pub(crate) fn open_from(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
+        match self.open_single(path, base) {
             Err(error) if matches!(error.kind(), ErrorKind::SeveralMetadata { .. } | ErrorKind::NoMetadata) => {
-                self.open_only(&self.chosen(path)?, base)
+                self.open_single(&self.choose_copy(path)?, base)
             }
             result => result,
         }
     }
 
     /// Resolves a path with several copies to the chosen one.
-    pub(crate) fn one(&self, path: &Path) -> Result<PathBuf> {
+    pub(crate) fn resolve_copy(&self, path: &Path) -> Result<PathBuf> {
         let found = self.options().storage(path).and_then(|files| crate::log::discover(&files, path));
         match found {
             Ok(found)
                 if found.metadata_dirs.len() > 1
                     || found.metadata_dirs.is_empty() && !(found.files.is_empty() && found.archives.is_empty()) =>
             {
-                self.chosen(path)
+                self.choose_copy(path)
             }
             // Any error is reported when the path is opened.
             _ => Ok(path.to_owned()),
@@ -224,139 +224,139 @@ impl Common {
     }
 
     /// Chooses a copy once.
-    fn chosen(&self, path: &Path) -> Result<PathBuf> {
-        let known = |chosen: &Chosen| chosen.lock().unwrap_or_else(PoisonError::into_inner).get(path).cloned();
-        if let Some(chosen) = known(&self.chosen) {
+    fn choose_copy(&self, path: &Path) -> Result<PathBuf> {
+        let cached = |chosen: &ChosenCopies| chosen.lock().unwrap_or_else(PoisonError::into_inner).get(path).cloned();
+        if let Some(chosen) = cached(&self.chosen) {
             return Ok(chosen);
         }
-        let chosen = copies::choose(&[path.to_owned()], self)?;
+        let chosen = copies::choose_copy(&[path.to_owned()], self)?;
         let mut all = self.chosen.lock().unwrap_or_else(PoisonError::into_inner);
         all.insert(path.to_owned(), chosen.clone());
         Ok(chosen)
     }
 
     /// Opens a log; fails if the path has several.
-    pub(crate) fn open_only(&self, path: &Path, base: Base) -> Result<Arc<Log>> {
-        let options = Options { base, ..self.options() };
+    pub(crate) fn open_single(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
+        let options = LogOptions { base, ..self.options() };
         let log = Log::open(path, &options)?;
-        self.check_reached(&log)?;
-        let closed = describe_denied(log.closed());
-        for words in log.trust_words().into_iter().chain(log.deleted_files_note()).chain(closed) {
-            self.note(words);
+        self.check_at_in_range(&log)?;
+        let denied = describe_denied(log.unreadable_dirs());
+        for message in log.trust_note().into_iter().chain(log.deleted_files_note()).chain(denied) {
+            self.note(message);
         }
         Ok(Arc::new(log))
     }
 
     /// An offset past the end is a mistake. A time past the end is fine: the state was still the same.
-    fn check_reached(&self, log: &Log) -> Result<()> {
+    fn check_at_in_range(&self, log: &Log) -> Result<()> {
         let end = log.end().filter(|_| !log.segments().is_empty());
         match (self.at, end) {
             (Some(Moment::Offset(at)), Some(end)) if at >= end => {
-                let words = format!("offset {at} is past the end of the log, which ends at {}", end.plus(-1));
-                Err(Error::new(ErrorKind::OutOfReach(words), Place::file(log.path())))
+                let message = format!("offset {at} is past the end of the log, which ends at {}", end.plus(-1));
+                Err(Error::new(ErrorKind::MomentUnavailable(message), Location::file(log.path())))
             }
             _ => Ok(()),
         }
     }
 
     /// Damage in the newest snapshot, if this log was opened from an earlier one.
-    pub(crate) fn damage_of_newest(&self, log: &Log) -> Result<Defects> {
-        if !log.has_other_checkpoints() {
+    pub(crate) fn newest_snapshot_damage(&self, log: &Log) -> Result<Defects> {
+        if !log.has_other_snapshots() {
             return Ok(Defects::default());
         }
         Ok(self.open(log.path())?.defects().clone())
     }
 
     /// Queues a note for stderr, unless it is a duplicate.
-    pub(crate) fn note(&self, words: String) {
+    pub(crate) fn note(&self, message: String) {
         let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner);
-        if notes.iter().all(|(said, _)| *said != words) {
-            notes.push((words, false));
+        if notes.iter().all(|(is_printed, _)| *is_printed != message) {
+            notes.push((message, false));
         }
     }
 
     /// Takes the notes that have not been printed.
-    pub(crate) fn unsaid(&self) -> Vec<String> {
+    pub(crate) fn take_notes(&self) -> Vec<String> {
         let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner);
-        let unsaid = notes.iter_mut().filter(|(_, said)| !said);
-        unsaid
-            .map(|(words, said)| {
-                *said = true;
-                words.clone()
+        let pending = notes.iter_mut().filter(|(_, is_printed)| !is_printed);
+        pending
+            .map(|(message, is_printed)| {
+                *is_printed = true;
+                message.clone()
             })
             .collect()
     }
 
     /// Merges in the flags of a shell command.
-    pub(crate) fn with(&self, line: &Self) -> Self {
-        let mut both = Self { is_last: false, ..self.clone() };
-        both.reveal |= line.reveal;
-        both.strict |= line.strict;
-        both.assume_compatible |= line.assume_compatible;
+    pub(crate) fn merge(&self, line: &Self) -> Self {
+        let mut merged = Self { exits_afterwards: false, ..self.clone() };
+        merged.reveal |= line.reveal;
+        merged.strict |= line.strict;
+        merged.assume_compatible |= line.assume_compatible;
         if line.untrusted || line.as_kafka {
-            (both.untrusted, both.as_kafka) = (line.untrusted, line.as_kafka);
+            (merged.untrusted, merged.as_kafka) = (line.untrusted, line.as_kafka);
         }
-        both
+        merged
     }
 
     /// The same flags for another moment.
-    pub(crate) fn as_of(&self, at: Option<Moment>) -> Self {
+    pub(crate) fn with_moment(&self, at: Option<Moment>) -> Self {
         Self { at, ..self.clone() }
     }
 
     /// The flags that decide how files are read, whatever the moment and the secrets.
     #[cfg(feature = "tui")]
     pub(crate) fn reading_flags(&self) -> Vec<String> {
-        Self { at: None, reveal: false, ..self.clone() }.flags_behind(&[])
+        Self { at: None, reveal: false, ..self.clone() }.inherited_flags(&[])
     }
 
     /// A ready-to-paste command about the same state.
-    pub(crate) fn hint(&self, words: &[&str]) -> String {
-        let mut words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
-        let mut flags = self.flags_behind(&words);
+    pub(crate) fn command_line(&self, tokens: &[&str]) -> String {
+        let mut tokens: Vec<String> = tokens.iter().map(|token| (*token).to_owned()).collect();
+        let mut flags = self.inherited_flags(&tokens);
         // A path inside an archive on stdin starts with a hyphen.
-        let is_option = words.iter().any(|word| word.starts_with("-/"));
-        let place = if is_option { 1 } else { words.len() }.min(words.len());
+        let is_option = tokens.iter().any(|token| token.starts_with("-/"));
+        let index = if is_option { 1 } else { tokens.len() }.min(tokens.len());
         flags.extend(is_option.then(|| "--".to_owned()));
-        words.splice(place..place, flags);
-        let words = words.iter().map(|word| shell_word(word).into_owned());
-        std::iter::once("kraftlens".to_owned()).chain(words).collect::<Vec<_>>().join(" ")
+        tokens.splice(index..index, flags);
+        let tokens = tokens.iter().map(|token| shell_quote(token).into_owned());
+        std::iter::once("kraftlens".to_owned()).chain(tokens).collect::<Vec<_>>().join(" ")
     }
 
     /// The flags that another command needs to see the same state, unless `words` has them already.
-    pub(crate) fn flags_behind(&self, words: &[String]) -> Vec<String> {
-        let says = |flag: &str| {
-            let mut words = words.iter().filter_map(|word| word.strip_prefix(flag));
-            words.any(|rest| rest.is_empty() || rest.starts_with('='))
+    pub(crate) fn inherited_flags(&self, tokens: &[String]) -> Vec<String> {
+        let has_flag = |flag: &str| {
+            let mut tokens = tokens.iter().filter_map(|token| token.strip_prefix(flag));
+            tokens.any(|rest| rest.is_empty() || rest.starts_with('='))
         };
         let mut flags = Vec::new();
         let mut add = |flag: &str, value: Option<String>| {
-            if !says(flag) {
+            if !has_flag(flag) {
                 flags.push(flag.to_owned());
                 flags.extend(value);
             }
         };
-        let command = words.first().map_or("", String::as_str);
-        if let Some(at) = self.at.filter(|_| super::has_moment(command)) {
+        let command = tokens.first().map_or("", String::as_str);
+        if let Some(at) = self.at.filter(|_| super::takes_at(command)) {
             let at = match at {
                 Moment::Offset(offset) => offset.to_string(),
                 Moment::Time(time) => Rfc3339(time).to_string(),
             };
             add("--at", Some(at));
         }
-        if self.untrusted && !says("--as-kafka") {
+        if self.untrusted && !has_flag("--as-kafka") {
             add("--untrusted", None);
         }
-        if self.as_kafka && !says("--untrusted") {
+        if self.as_kafka && !has_flag("--untrusted") {
             add("--as-kafka", None);
         }
-        if let Some(folder) = &self.schema {
-            add("--schema", Some(folder.to_string_lossy().into_owned()));
+        if let Some(dir) = &self.schema {
+            add("--schema", Some(dir.to_string_lossy().into_owned()));
         }
         if self.assume_compatible {
             add("--assume-compatible", None);
         }
-        if self.max_batch != Options::default().max_batch {
+        if self.max_batch != LogOptions::default().max_batch {
             add("--max-batch", Some(self.max_batch.to_string()));
         }
         if self.reveal {
@@ -366,7 +366,7 @@ impl Common {
     }
 
     /// Whether both lead to the same state.
-    pub(crate) fn reads_like(&self, other: &Self) -> bool {
+    pub(crate) fn reads_same_state(&self, other: &Self) -> bool {
         self.at == other.at && self.trust() == other.trust() && self.assume_compatible == other.assume_compatible
     }
 
@@ -377,9 +377,9 @@ impl Common {
     }
 
     /// Never frees a value if the process is about to end: freeing millions of partitions is slow.
-    pub(crate) fn keep<T>(&self, value: T) -> Rc<T> {
+    pub(crate) fn leak_on_exit<T>(&self, value: T) -> Rc<T> {
         let value = Rc::new(value);
-        if self.is_last {
+        if self.exits_afterwards {
             std::mem::forget(Rc::clone(&value));
         }
         value
@@ -391,7 +391,7 @@ impl Common {
 }
 
 /// Reads a size: digits, then K, M or G, each 1024 times the one before, as `64M` or `64MiB`.
-fn size(text: &str) -> std::result::Result<u64, String> {
+fn parse_size(text: &str) -> std::result::Result<u64, String> {
     let digits = text.trim_end_matches(|c: char| !c.is_ascii_digit());
     let unit = text.strip_prefix(digits).unwrap_or_default();
     let factor: u64 = match unit.to_ascii_lowercase().as_str() {
@@ -411,17 +411,17 @@ fn size(text: &str) -> std::result::Result<u64, String> {
 
 #[cfg(test)]
 mod tests {
-    use super::size;
+    use super::parse_size;
 
     #[test]
-    fn sizes_read_with_their_units() {
+    fn sizes_parse_with_units() {
         for (text, bytes) in
             [("1", 1), ("64k", 65_536), ("32M", 33_554_432), ("32MiB", 33_554_432), ("2G", 2_147_483_648)]
         {
-            assert_eq!(size(text), Ok(bytes), "{text}");
+            assert_eq!(parse_size(text), Ok(bytes), "{text}");
         }
         for text in ["", "0", "M", "12 parsecs", "-1", "1.5M", "99999999999999999999", "18446744073709551615K"] {
-            assert!(size(text).is_err(), "{text}");
+            assert!(parse_size(text).is_err(), "{text}");
         }
     }
 }

@@ -1,11 +1,11 @@
 //! `completions`: shell completion, using the engine of our own prompt.
 
-use super::common::Common;
+use super::common::GlobalArgs;
 use super::console::Console;
-use super::nodes::Here;
-use super::outcome::{Answer, Outcome};
+use super::nodes::WorkingDir;
+use super::outcome::{CommandResult, Outcome};
 use super::shell::complete::{self, Candidates};
-use super::shell::words::{NODES, operands};
+use super::shell::words::{ENTRY_COMMANDS, operands};
 use crate::audit::codes;
 use crate::problem::Code;
 use crate::tree::Tree;
@@ -66,7 +66,7 @@ compdef _kraftlens kraftlens
     }
 }
 
-pub(super) fn run(args: &CompletionsArgs, console: &mut Console<'_>) -> Answer {
+pub(super) fn run(args: &CompletionsArgs, console: &mut Console<'_>) -> CommandResult {
     console.out.write_all(args.shell.script().as_bytes())?;
     Ok(Outcome::default())
 }
@@ -79,31 +79,33 @@ pub(crate) struct CompleteArgs {
     words: Vec<String>,
 }
 
-pub(super) fn complete(args: &CompleteArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(super) fn complete(args: &CompleteArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let (last, before) = match args.words.split_last() {
         Some((last, before)) => (last.as_str(), before),
         None => ("", [].as_slice()),
     };
-    for (_, word) in candidates(before, last, common).list {
-        writeln!(console.out, "{}", word.trim_end())?;
+    for (_, candidate) in candidates(before, last, common).list {
+        writeln!(console.out, "{}", candidate.trim_end())?;
     }
     Ok(Outcome::default())
 }
 
 /// Empty for file arguments, which the shell completes itself.
-fn candidates(before: &[String], last: &str, common: &Common) -> Candidates {
+fn candidates(before: &[String], last: &str, common: &GlobalArgs) -> Candidates {
     let program = super::command();
     let Some(name) = before.first() else {
         let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
         return complete::commands(visible.map(clap::Command::get_name), last, 0);
     };
-    let places = operands(&program, before).0;
-    let path = places.first().and_then(|place| before.get(*place));
+    let operand_indexes = operands(&program, before).0;
+    let path = operand_indexes.first().and_then(|index| before.get(*index));
     match path {
-        Some(path) if NODES.contains(&name.as_str()) && !last.starts_with('-') => match common.read(Path::new(path)) {
-            Ok(state) => complete::entries(Here::root(Tree::new(&state, common.secrets())), last, 0),
-            Err(_) => Candidates::default(),
-        },
+        Some(path) if ENTRY_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
+            match common.read(Path::new(path)) {
+                Ok(state) => complete::entries(WorkingDir::root(Tree::new(&state, common.secrets())), last, 0),
+                Err(_) => Candidates::default(),
+            }
+        }
         None if name == "explain" => {
             let codes = codes().map(Code::as_str);
             complete::commands(codes, last, 0)
@@ -114,13 +116,13 @@ fn candidates(before: &[String], last: &str, common: &Common) -> Candidates {
 
 /// Write the manual pages and shell completions, for packages
 #[derive(Debug, Args)]
-pub(crate) struct PagesArgs {
+pub(crate) struct ManPagesArgs {
     /// Existing output directory
     #[arg(value_name = "DIR", value_hint = clap::ValueHint::DirPath)]
     directory: PathBuf,
 }
 
-pub(super) fn pages(args: &PagesArgs) -> Answer {
+pub(super) fn write_man_pages(args: &ManPagesArgs) -> CommandResult {
     for (name, shell) in [("kraftlens.bash", Shell::Bash), ("_kraftlens", Shell::Zsh), ("kraftlens.fish", Shell::Fish)]
     {
         std::fs::write(args.directory.join(name), shell.script())?;

@@ -3,7 +3,7 @@
 use super::common::ColorWhen;
 use crate::page::Page;
 pub(crate) use crate::page::Tone;
-use crate::record_text::Stress;
+use crate::record_text::Emphasis;
 use std::io::{self, Write};
 
 /// The two streams, and the capabilities of the first.
@@ -13,7 +13,7 @@ pub(crate) struct Console<'a> {
     /// Words about the run.
     pub(crate) err: &'a mut dyn Write,
     /// Whether a terminal shows the results: Kafka's raw texts are escaped there.
-    pub(crate) terminal: bool,
+    pub(crate) is_terminal: bool,
     pub(crate) paint: Paint,
     /// Width for multi-column listings; None for one name per line.
     pub(crate) columns: Option<usize>,
@@ -21,26 +21,26 @@ pub(crate) struct Console<'a> {
 
 impl<'a> Console<'a> {
     pub(crate) fn new(out: &'a mut dyn Write, err: &'a mut dyn Write, terminal: bool) -> Self {
-        Self { out, err, terminal, paint: Paint::off(), columns: None }
+        Self { out, err, is_terminal: terminal, paint: Paint::off(), columns: None }
     }
 
     /// Prints a page at the width of the terminal; for a pipe nothing is wrapped.
     pub(crate) fn show(&mut self, page: &Page) -> io::Result<()> {
-        self.paint.page(page, self.width(), self.out)
+        self.paint.write_page(page, self.width(), self.out)
     }
 
     /// The width of the terminal; None for a pipe.
     pub(crate) fn width(&self) -> Option<usize> {
-        let size = self.terminal.then(terminal_size::terminal_size).flatten();
+        let size = self.is_terminal.then(terminal_size::terminal_size).flatten();
         size.map(|(width, _)| usize::from(width.0).max(40))
     }
 
     /// Decides about colors, once the flag is known.
-    pub(crate) fn color(&mut self, when: ColorWhen) {
-        let unwanted = std::env::var_os("NO_COLOR").is_some_and(|v| !v.is_empty())
+    pub(crate) fn set_color(&mut self, when: ColorWhen) {
+        let is_disabled = std::env::var_os("NO_COLOR").is_some_and(|v| !v.is_empty())
             || std::env::var_os("TERM").is_some_and(|v| v == "dumb");
-        self.paint.on = match when {
-            ColorWhen::Auto => self.terminal && !unwanted,
+        self.paint.is_enabled = match when {
+            ColorWhen::Auto => self.is_terminal && !is_disabled,
             ColorWhen::Always => true,
             ColorWhen::Never => false,
         };
@@ -49,15 +49,15 @@ impl<'a> Console<'a> {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Paint {
-    on: bool,
+    is_enabled: bool,
 }
 
-impl crate::record_text::Paint for Paint {
-    fn stress(self, stress: Stress, text: impl std::fmt::Display) -> String {
+impl crate::record_text::Highlighter for Paint {
+    fn highlight(self, stress: Emphasis, text: impl std::fmt::Display) -> String {
         let tone = match stress {
-            Stress::Quiet => Tone::Quiet,
-            Stress::Notice => Tone::Notice,
-            Stress::Bad => Tone::Bad,
+            Emphasis::Dim => Tone::Dim,
+            Emphasis::Warning => Tone::Warning,
+            Emphasis::Error => Tone::Error,
         };
         self.text(tone, text)
     }
@@ -66,16 +66,16 @@ impl crate::record_text::Paint for Paint {
 impl Paint {
     /// No colors.
     pub(crate) fn off() -> Self {
-        Self { on: false }
+        Self { is_enabled: false }
     }
 
     pub(crate) fn is_on(self) -> bool {
-        self.on
+        self.is_enabled
     }
 
-    pub(crate) fn page(self, page: &Page, width: Option<usize>, out: &mut dyn Write) -> io::Result<()> {
+    pub(crate) fn write_page(self, page: &Page, width: Option<usize>, out: &mut dyn Write) -> io::Result<()> {
         for line in page.terminal_lines(width) {
-            for (tone, text) in line.pieces {
+            for (tone, text) in line.spans {
                 match tone {
                     Some(tone) => write!(out, "{}", self.text(tone, text))?,
                     None => write!(out, "{text}")?,
@@ -88,14 +88,14 @@ impl Paint {
 
     /// Text that is already escaped, in a color.
     pub(crate) fn text(self, tone: Tone, text: impl std::fmt::Display) -> String {
-        if !self.on {
+        if !self.is_enabled {
             return text.to_string();
         }
         let code = match tone {
             Tone::Heading => "1",
-            Tone::Notice => "1;35",
-            Tone::Bad => "1;31",
-            Tone::Quiet => "2",
+            Tone::Warning => "1;35",
+            Tone::Error => "1;31",
+            Tone::Dim => "2",
             Tone::Added => "32",
             Tone::Removed => "31",
         };

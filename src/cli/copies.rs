@@ -1,22 +1,22 @@
 //! Picks one copy of the metadata, for commands that need a single state.
 
-use super::common::Common;
-use crate::error::{Error, ErrorKind, Place, Result};
+use super::common::GlobalArgs;
+use crate::error::{Error, ErrorKind, Location, Result};
 use crate::evidence::{Cluster, Evidence, ForkKind, Node, collect};
 use crate::text::{Utc, counted};
 use std::path::PathBuf;
 
 /// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
-pub(super) fn choose(paths: &[PathBuf], common: &Common) -> Result<PathBuf> {
-    let Evidence { mut clusters, mut unreadable, .. } = collect(paths, &[], &common.as_of(None).options());
+pub(super) fn choose_copy(paths: &[PathBuf], common: &GlobalArgs) -> Result<PathBuf> {
+    let Evidence { mut clusters, mut unreadable, .. } = collect(paths, &[], &common.with_moment(None).options());
     if clusters.iter().any(|cluster| cluster.best_node().has_records()) {
         clusters.retain(|cluster| cluster.best_node().has_records());
     }
     let is_split = |cluster: &Cluster| {
         cluster.damaged_headers.is_empty() && cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail)
     };
-    let why = match clusters.as_slice() {
-        [] => return Err(unreadable.pop().unwrap_or_else(|| Error::new(ErrorKind::NoMetadata, Place::default()))),
+    let reason = match clusters.as_slice() {
+        [] => return Err(unreadable.pop().unwrap_or_else(|| Error::new(ErrorKind::NoMetadata, Location::default()))),
         [cluster] if is_split(cluster) => "the copies here have different histories".to_owned(),
         [cluster] => {
             let (path, count) = (log_path(cluster.best_node()), cluster.nodes.len());
@@ -42,10 +42,10 @@ pub(super) fn choose(paths: &[PathBuf], common: &Common) -> Result<PathBuf> {
         ];
         (log_path(node), parts.into_iter().flatten().collect::<Vec<_>>().join(", "))
     });
-    let place = paths.first().map_or_else(Place::default, |path| Place::file(path.as_path()));
-    Err(Error::new(ErrorKind::Undecided { why, choices: choices.collect() }, place))
+    let location = paths.first().map_or_else(Location::default, |path| Location::file(path.as_path()));
+    Err(Error::new(ErrorKind::AmbiguousCopies { reason, choices: choices.collect() }, location))
 }
 
 fn log_path(node: &Node) -> PathBuf {
-    node.log.folder().unwrap_or(node.log.path()).to_owned()
+    node.log.dir().unwrap_or(node.log.path()).to_owned()
 }

@@ -2,12 +2,12 @@
 
 use super::console::{Console, Tone};
 use super::json;
-use super::outcome::{Answer, Failure, Outcome, usage};
-use crate::audit::{KnownMessage, Rule, codes, recognize, rule};
+use super::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::audit::{KnownMessage, Rule, codes, find_known_messages, rule};
 use crate::page::{Page, Row};
 use crate::problem::{Code, Command, Severity};
 use crate::source::STDIN;
-use crate::text::{Thousands, distance, shell_word};
+use crate::text::{Thousands, edit_distance, shell_quote};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use std::borrow::Cow;
@@ -44,7 +44,7 @@ enum ExplainFormat {
 /// A problem, as JSON has it.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-struct Explained {
+struct Explanation {
     id: &'static str,
     severity: Severity,
     title: &'static str,
@@ -56,7 +56,7 @@ struct Explained {
     kafka: Option<&'static str>,
 }
 
-impl Explained {
+impl Explanation {
     fn new(code: Code) -> Option<Self> {
         let (id, severity) = (code.as_str(), code.severity());
         if let Some(Rule { title, meaning, advice, kafka, .. }) = rule(code) {
@@ -72,30 +72,30 @@ impl Explained {
         }
         let (help, title) = (code.help()?, code.meaning().trim_end_matches('.'));
         let advice = help.all_advice().into();
-        Some(Self { id, severity, title, meaning: help.means, behaviour: Some(help.kafka), advice, kafka: None })
+        Some(Self { id, severity, title, meaning: help.meaning, behaviour: Some(help.kafka), advice, kafka: None })
     }
 
     fn page(&self) -> Page {
         let mut page = Page::default();
-        let tone = Tone::of(self.severity).unwrap_or(Tone::Heading);
+        let tone = Tone::from_severity(self.severity).unwrap_or(Tone::Heading);
         page.line(format!("{}: {}", self.severity, self.title), tone);
-        page.gap();
+        page.blank_line();
         page.line(self.meaning, None);
-        page.gap();
+        page.blank_line();
         let rows = [("Kafka", self.behaviour), ("what to do", Some(&*self.advice)), ("in Kafka", self.kafka)];
-        page.rows(rows.into_iter().filter_map(|(label, words)| Some(Row::new(label, words?))).collect());
+        page.rows(rows.into_iter().filter_map(|(label, text)| Some(Row::new(label, text?))).collect());
         page
     }
 }
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-struct Document {
+struct ExplainDocument {
     /// The messages of Kafka that were recognized: those with the fewest possible causes first, then the latest.
     #[serde(skip_serializing_if = "Option::is_none")]
     messages: Option<Vec<Message>>,
-    rules: Vec<Explained>,
-    reading: Vec<Explained>,
+    rules: Vec<Explanation>,
+    reading: Vec<Explanation>,
 }
 
 /// A message of Kafka.
@@ -111,19 +111,22 @@ struct Message {
     codes: Vec<Code>,
 }
 
-impl Document {
-    fn new(wanted: impl Fn(&Code) -> bool) -> Self {
-        let (rules, reading): (Vec<Code>, Vec<Code>) = codes().filter(wanted).partition(|code| rule(*code).is_some());
-        let explain = |codes: Vec<Code>| codes.into_iter().filter_map(Explained::new).collect();
+impl ExplainDocument {
+    fn new(is_selected: impl Fn(&Code) -> bool) -> Self {
+        let (rules, reading): (Vec<Code>, Vec<Code>) =
+            codes().filter(is_selected).partition(|code| rule(*code).is_some());
+        let explain = |codes: Vec<Code>| codes.into_iter().filter_map(Explanation::new).collect();
         Self { messages: None, rules: explain(rules), reading: explain(reading) }
     }
 
     fn list(&self) -> Page {
         let mut page = Page::default();
         for (heading, all) in [("Problems of the cluster", &self.rules), ("Problems of the files", &self.reading)] {
-            page.gap();
+            page.blank_line();
             page.line(heading, Tone::Heading);
-            let row = |one: &Explained| Row::new(one.id, one.title).toned(Tone::of(one.severity));
+            let row = |explanation: &Explanation| {
+                Row::new(explanation.id, explanation.title).with_tone(Tone::from_severity(explanation.severity))
+            };
             page.rows(all.iter().map(row).collect());
         }
         page
@@ -139,14 +142,14 @@ fn causes_page(messages: &[Message], is_log: bool) -> Page {
             continue;
         }
         explained.extend(&message.codes);
-        let causes: Vec<Explained> = message.codes.iter().copied().filter_map(Explained::new).collect();
+        let causes: Vec<Explanation> = message.codes.iter().copied().filter_map(Explanation::new).collect();
         let mut rows = Vec::new();
         if is_log {
             let times =
                 if message.count > 1 { format!(" ({} times)", Thousands(message.count)) } else { String::new() };
             rows.push(Row::new(format!("line {}", message.line), format!("{}{times}", message.text)));
         }
-        page.gap();
+        page.blank_line();
         if let [cause] = causes.as_slice() {
             page.line(format!("Likely cause ({}): {}.", cause.id, cause.title), Tone::Heading);
             rows.push(Row::new("means", cause.meaning));
@@ -163,32 +166,32 @@ fn causes_page(messages: &[Message], is_log: bool) -> Page {
         rows.push(Row::command("to confirm", confirm));
         page.rows(rows);
     }
-    page.gap();
+    page.blank_line();
     let advice = "DIR is the node's log directory; add those of the other controllers if you can. The audit says what \
                   is safe to do. Until then, delete and format nothing.";
-    page.line(advice, Tone::Quiet);
+    page.line(advice, Tone::Dim);
     page
 }
 
-pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResult {
     // Pasted text may be folded, or not quoted.
     let subject = args.subject.iter().flat_map(|word| word.split_whitespace()).collect::<Vec<_>>().join(" ");
     let is_code =
         subject != STDIN && subject.bytes().all(|byte| byte.is_ascii_lowercase() || b"-0123456789".contains(&byte));
     let (document, page) = if args.subject.is_empty() {
-        let document = Document::new(|_| true);
+        let document = ExplainDocument::new(|_| true);
         let page = document.list();
         (document, page)
     } else if is_code {
-        check(&subject)?;
-        let document = Document::new(|code| code.as_str() == subject);
-        let page = document.rules.iter().chain(&document.reading).map(Explained::page).next().unwrap_or_default();
+        check_code(&subject)?;
+        let document = ExplainDocument::new(|code| code.as_str() == subject);
+        let page = document.rules.iter().chain(&document.reading).map(Explanation::page).next().unwrap_or_default();
         (document, page)
     } else {
         let messages = find_messages(&subject)?;
         let page = causes_page(&messages, subject == STDIN);
-        let document = Document::new(|code| messages.iter().any(|message| message.codes.contains(code)));
-        (Document { messages: Some(messages), ..document }, page)
+        let document = ExplainDocument::new(|code| messages.iter().any(|message| message.codes.contains(code)));
+        (ExplainDocument { messages: Some(messages), ..document }, page)
     };
     match args.format {
         ExplainFormat::Json => json::print(&document, console)?,
@@ -199,12 +202,16 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> Answer {
 
 /// The known messages in a text or on standard input. Fails if there is none.
 fn find_messages(subject: &str) -> Result<Vec<Message>, Failure> {
-    let found = if subject == STDIN { recognize(std::io::stdin().lock()) } else { recognize(subject.as_bytes()) };
+    let found = if subject == STDIN {
+        find_known_messages(std::io::stdin().lock())
+    } else {
+        find_known_messages(subject.as_bytes())
+    };
     let found = found.map_err(|error| usage(format!("standard input cannot be read: {error}")))?;
     if found.is_empty() {
         return Err(usage(match subject {
             STDIN => "the cause is not known: no line is an error that kraftlens knows. `kraftlens audit DIR` checks the files".to_owned(),
-            _ if Path::new(subject).is_file() => format!("give a server log on standard input: kraftlens explain - < {}", shell_word(subject)),
+            _ if Path::new(subject).is_file() => format!("give a server log on standard input: kraftlens explain - < {}", shell_quote(subject)),
             _ => "this message is not known. Try the whole log (`kraftlens explain - < server.log`), or check the files with `kraftlens audit DIR`".to_owned(),
         }));
     }
@@ -215,18 +222,18 @@ fn find_messages(subject: &str) -> Result<Vec<Message>, Failure> {
 }
 
 /// Rejects an unknown problem code.
-pub(crate) fn check(code: &str) -> Result<(), Failure> {
+pub(crate) fn check_code(code: &str) -> Result<(), Failure> {
     let all: Vec<&str> = codes().map(Code::as_str).collect();
     if all.contains(&code) {
         return Ok(());
     }
-    let near = all.iter().filter_map(|known| Some((distance(code, known)?, known))).min();
-    let near = near.map_or_else(String::new, |(_, near)| format!("Did you mean {near}? "));
-    Err(usage(format!("no problem has the code {code}. {near}`kraftlens explain` lists all")))
+    let nearest = all.iter().filter_map(|known| Some((edit_distance(code, known)?, known))).min();
+    let nearest = nearest.map_or_else(String::new, |(_, nearest)| format!("Did you mean {nearest}? "));
+    Err(usage(format!("no problem has the code {code}. {nearest}`kraftlens explain` lists all")))
 }
 
 #[cfg(test)]
 #[test]
-fn the_schema_is_that_of_the_types() {
-    crate::cli::schemas::held::<Document>("explain");
+fn schema_matches_types() {
+    crate::cli::schemas::check_schema::<ExplainDocument>("explain");
 }

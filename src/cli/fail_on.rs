@@ -18,13 +18,13 @@ pub(crate) enum FailOn {
 
 impl FailOn {
     /// Whether a problem of this severity counts.
-    pub(crate) fn counts(self, severity: Severity) -> bool {
-        let least = match self {
+    pub(crate) fn includes(self, severity: Severity) -> bool {
+        let threshold = match self {
             Self::Error => Severity::Error,
             Self::Warning => Severity::Warning,
             Self::Info => Severity::Info,
             Self::Never => return false,
         };
-        severity >= least
+        severity >= threshold
     }
 }

@@ -1,9 +1,9 @@
 //! `find`: the paths of nodes.
 
-use super::common::{At, Common};
+use super::common::{AtArg, GlobalArgs};
 use super::console::Console;
-use super::nodes::{self, Here, JsonNodes, NodeFormat, NodeJson};
-use super::outcome::{Answer, Failure};
+use super::nodes::{self, NodeFormat, NodeJson, NodeWriter, WorkingDir};
+use super::outcome::{CommandResult, Failure};
 use super::shell;
 use crate::text::Escaped;
 use crate::tree::{Node, Tree, push_component};
@@ -32,41 +32,41 @@ pub(crate) struct FindArgs {
     pub(crate) compat: bool,
 
     #[command(flatten)]
-    pub(crate) at: At,
+    pub(crate) at: AtArg,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = NodeFormat::Text)]
     format: NodeFormat,
 }
 
-pub(crate) fn run(args: &FindArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &FindArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.compat {
-        return shell::batch(&args.path, "find", &args.nodes, common, console);
+        return shell::run_compat(&args.path, "find", &args.nodes, common, console);
     }
-    nodes::answer(&args.path, common, |here| show(args, here, console))
+    nodes::with_tree(&args.path, common, |cwd| show(args, cwd, console))
 }
 
 /// Returns true if part of the request failed; the error is already on stderr.
-pub(crate) fn show(args: &FindArgs, here: Here<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
-    let tree = here.tree;
-    let (found, failed) = here.resolve(&args.nodes, console);
+pub(crate) fn show(args: &FindArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+    let tree = cwd.tree;
+    let (matches, failed) = cwd.resolve(&args.nodes, console);
     if args.format == NodeFormat::Kafka {
-        for (argument, nodes) in &found {
+        for (argument, nodes) in &matches {
             for node in nodes {
                 // Kafka: paths begin with the argument as it was typed, wildcards included.
-                kafka_paths(&tree, node, &mut (*argument).to_owned(), console)?;
+                write_kafka_paths(&tree, node, &mut (*argument).to_owned(), console)?;
             }
         }
     } else {
         let mut json = match args.format {
             NodeFormat::Text => None,
-            format => Some(JsonNodes::begin(format, console.out)?),
+            format => Some(NodeWriter::begin(format, console.out)?),
         };
-        for node in found.iter().flat_map(|(_, nodes)| nodes) {
+        for node in matches.iter().flat_map(|(_, nodes)| nodes) {
             let mut path = tree.path(node);
-            below(&tree, node, &mut path, &mut |node, path| match &mut json {
+            walk(&tree, node, &mut path, &mut |node, path| match &mut json {
                 None => writeln!(console.out, "{path}"),
-                Some(json) => json.node(&NodeJson::of(&tree, node, path), console.out),
+                Some(json) => json.node(&NodeJson::new(&tree, node, path), console.out),
             })?;
         }
         if let Some(json) = json {
@@ -78,28 +78,28 @@ pub(crate) fn show(args: &FindArgs, here: Here<'_>, console: &mut Console<'_>) -
 
 /// Hands a node and all below it to `each`, with their paths, parents first. The path is built on the
 /// way down: asking the tree for each would cost a search among its siblings.
-fn below(
+fn walk(
     tree: &Tree<'_>,
     node: &Node,
     path: &mut String,
-    each: &mut dyn FnMut(&Node, &str) -> io::Result<()>,
+    visit: &mut dyn FnMut(&Node, &str) -> io::Result<()>,
 ) -> io::Result<()> {
-    each(node, path)?;
+    visit(node, path)?;
     if !node.is_directory() {
         return Ok(());
     }
     let length = path.len();
     for child in tree.children(node) {
         push_component(path, &child.name);
-        below(tree, &child.node, path, each)?;
+        walk(tree, &child.node, path, visit)?;
         path.truncate(length);
     }
     Ok(())
 }
 
 /// The same as Kafka's shell prints it: nothing is quoted.
-fn kafka_paths(tree: &Tree<'_>, node: &Node, path: &mut String, console: &mut Console<'_>) -> io::Result<()> {
-    if console.terminal {
+fn write_kafka_paths(tree: &Tree<'_>, node: &Node, path: &mut String, console: &mut Console<'_>) -> io::Result<()> {
+    if console.is_terminal {
         writeln!(console.out, "{}", Escaped(path))?;
     } else {
         writeln!(console.out, "{path}")?;
@@ -114,7 +114,7 @@ fn kafka_paths(tree: &Tree<'_>, node: &Node, path: &mut String, console: &mut Co
             path.push('/');
         }
         path.push_str(&child.name);
-        kafka_paths(tree, &child.node, path, console)?;
+        write_kafka_paths(tree, &child.node, path, console)?;
         path.truncate(length);
     }
     Ok(())

@@ -1,44 +1,44 @@
 //! `--follow`: polls a log until the user interrupts or stdout is closed.
 
-use super::common::Common;
+use super::common::GlobalArgs;
 use super::outcome::{Failure, usage};
 use crate::ids::Offset;
-use crate::image::{Followed, News};
-use crate::log::{Base, Diverged, Options};
+use crate::image::{LiveState, LiveUpdate};
+use crate::log::{BaseSnapshot, Divergence, LogOptions};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-pub(crate) struct Following {
-    pub(crate) followed: Followed,
+pub(crate) struct FollowSession {
+    pub(crate) followed: LiveState,
     /// Whether the user has asked to end.
-    ended: Arc<AtomicBool>,
+    interrupted: Arc<AtomicBool>,
 }
 
-impl Following {
+impl FollowSession {
     /// Opens a log, of which nothing is read yet.
-    pub(crate) fn open(path: &Path, common: &Common, base: Base) -> Result<Self, Failure> {
+    pub(crate) fn open(path: &Path, common: &GlobalArgs, base: BaseSnapshot) -> Result<Self, Failure> {
         if common.as_kafka {
-            let words = "--as-kafka simulates a restart and cannot be used with --follow";
-            return Err(usage(words));
+            let message = "--as-kafka simulates a restart and cannot be used with --follow";
+            return Err(usage(message));
         }
-        let options = Options { base, ..common.options() };
-        let followed = Followed::new(&common.one(path)?, options)?;
-        let ended = Arc::new(AtomicBool::new(false));
-        listen(&ended)?;
-        Ok(Self { followed, ended })
+        let options = LogOptions { base, ..common.options() };
+        let followed = LiveState::new(&common.resolve_copy(path)?, options)?;
+        let interrupted = Arc::new(AtomicBool::new(false));
+        register_signals(&interrupted)?;
+        Ok(Self { followed, interrupted })
     }
 
     /// Waits for new records; None when it is time to stop.
-    pub(crate) fn next(&mut self) -> Result<Option<News>, Failure> {
+    pub(crate) fn next_update(&mut self) -> Result<Option<LiveUpdate>, Failure> {
         loop {
-            if self.ended.load(Ordering::Relaxed) {
+            if self.interrupted.load(Ordering::Relaxed) {
                 return Ok(None);
             }
-            match self.followed.look()? {
-                Some(news) => return Ok(Some(news)),
-                None if is_read_for(Followed::PAUSE) => {}
+            match self.followed.poll()? {
+                Some(update) => return Ok(Some(update)),
+                None if wait_unless_stdout_closed(LiveState::POLL_INTERVAL) => {}
                 None => return Ok(None),
             }
         }
@@ -52,26 +52,26 @@ impl Following {
 }
 
 /// Describes a truncated or replaced log.
-pub(crate) fn cut_words(parted: &Diverged) -> String {
-    let at = parted.at;
-    match parted.begins {
-        None => format!("the node truncated its log at offset {at}: ignore the records shown from there on"),
-        Some(begins) => format!(
-            "the node replaced its log, probably after fetching a snapshot: offsets {at} to {} are only in the \
+pub(crate) fn describe_divergence(divergence: &Divergence) -> String {
+    let offset = divergence.offset;
+    match divergence.new_start {
+        None => format!("the node truncated its log at offset {offset}: ignore the records shown from there on"),
+        Some(new_start) => format!(
+            "the node replaced its log, probably after fetching a snapshot: offsets {offset} to {} are only in the \
              snapshot",
-            begins.plus(-1)
+            new_start.plus(-1)
         ),
     }
 }
 
 /// SIGINT or SIGTERM ends the loop; a second one ends the process.
-fn listen(ended: &Arc<AtomicBool>) -> std::io::Result<()> {
+fn register_signals(interrupted: &Arc<AtomicBool>) -> std::io::Result<()> {
     use signal_hook::consts::{SIGINT, SIGTERM};
     use signal_hook::flag;
     for signal in [SIGINT, SIGTERM] {
         let status = signal.saturating_add(128);
-        flag::register_conditional_shutdown(signal, status, Arc::clone(ended))?;
-        flag::register(signal, Arc::clone(ended))?;
+        flag::register_conditional_shutdown(signal, status, Arc::clone(interrupted))?;
+        flag::register(signal, Arc::clone(interrupted))?;
     }
     Ok(())
 }
@@ -79,7 +79,7 @@ fn listen(ended: &Arc<AtomicBool>) -> std::io::Result<()> {
 /// Sleeps until the timeout or a signal. Returns false if stdout was closed, as by `| head`: the next write, which
 /// would reveal that, may be hours away.
 #[cfg(unix)]
-fn is_read_for(pause: Duration) -> bool {
+fn wait_unless_stdout_closed(pause: Duration) -> bool {
     use rustix::event::{PollFd, PollFlags, Timespec, poll};
     let stdout = std::io::stdout();
     // poll reports errors and hang-ups without being asked.

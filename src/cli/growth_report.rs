@@ -1,6 +1,9 @@
 //! How the log grows.
 
-use crate::activity::{Election, Flapping, Growth, Kind, Process, Registrations, Silence, Snapshot, Step};
+use crate::activity::{
+    Flapping, LeaderElection, LogActivity, NodeProcess, NodeRegistrations, RecordType, Silence, SnapshotInfo,
+    TimeBucket,
+};
 use crate::diagnosis::PointInTime;
 use crate::ids::{Offset, Timestamp};
 use crate::image::TypeTally;
@@ -108,12 +111,12 @@ pub(crate) struct ProcessReport {
     pub(crate) registrations: u64,
 }
 
-fn types(log: &Log, types: &BTreeMap<Kind, TypeTally>) -> Vec<GrowthOfType> {
-    let of = |(kind, tally): (&Kind, &TypeTally)| {
+fn types(log: &Log, types: &BTreeMap<RecordType, TypeTally>) -> Vec<GrowthOfType> {
+    let convert = |(kind, tally): (&RecordType, &TypeTally)| {
         let (control, key) = match *kind {
-            Kind::Metadata(key) => (false, Some(key)),
-            Kind::Control(key) => (true, Some(key)),
-            Kind::Unknown => (false, None),
+            RecordType::Metadata(key) => (false, Some(key)),
+            RecordType::Control(key) => (true, Some(key)),
+            RecordType::Unknown => (false, None),
         };
         GrowthOfType {
             name: log.schemas().type_name(control, key),
@@ -123,32 +126,32 @@ fn types(log: &Log, types: &BTreeMap<Kind, TypeTally>) -> Vec<GrowthOfType> {
             bytes: tally.bytes,
         }
     };
-    let mut all: Vec<_> = types.iter().map(of).collect();
+    let mut all: Vec<_> = types.iter().map(convert).collect();
     all.sort_by(|a, b| b.bytes.cmp(&a.bytes).then_with(|| a.name.cmp(&b.name)));
     all
 }
 
 impl GrowthReport {
-    pub(crate) fn of(log: &Log) -> Self {
-        let growth = Growth::of(log);
+    pub(crate) fn new(log: &Log) -> Self {
+        let growth = LogActivity::from_log(log);
         let span = growth.span;
         let no_ops = growth.no_ops();
-        let step = |step: &Step| StepReport {
-            from: step.from,
-            batches: step.batches,
-            records: step.records(),
+        let step = |step: &TimeBucket| StepReport {
+            from: step.start,
+            batches: step.batch_count,
+            records: step.record_count(),
             bytes: step.bytes(),
             types: types(log, &step.types),
         };
         let silence =
             |silence: &Silence| SilenceReport { after_offset: silence.after.0, from: silence.from, to: silence.to };
-        let election = |election: &Election| ElectionReport {
+        let election = |election: &LeaderElection| ElectionReport {
             epoch: election.epoch.0,
             leader: election.leader.0,
             offset: election.offset.0,
             time: election.time,
         };
-        let snapshot = |snapshot: &Snapshot| SnapshotReport {
+        let snapshot = |snapshot: &SnapshotInfo| SnapshotReport {
             offset: snapshot.end.plus(-1),
             epoch: snapshot.epoch.0,
             bytes: snapshot.bytes,
@@ -157,38 +160,38 @@ impl GrowthReport {
         Self {
             first: span.map(|span| PointInTime { offset: span.first, time: span.from }),
             last: span.map(|span| PointInTime { offset: span.last, time: span.to }),
-            written_milliseconds: growth.written(),
-            batches: growth.batches,
-            records: growth.records(),
+            written_milliseconds: growth.active_ms(),
+            batches: growth.batch_count,
+            records: growth.record_count(),
             bytes: growth.bytes(),
-            bytes_a_day: growth.bytes_a_day(),
+            bytes_a_day: growth.bytes_per_day(),
             no_op_records: no_ops.records,
             no_op_bytes: no_ops.bytes,
             types: types(log, &growth.types),
-            step_milliseconds: growth.step,
-            steps: growth.steps.iter().map(step).collect(),
+            step_milliseconds: growth.bucket_ms,
+            steps: growth.buckets.iter().map(step).collect(),
             silences: growth.silences.iter().map(silence).collect(),
             elections: growth.elections.iter().map(election).collect(),
             snapshots: growth.snapshots.iter().map(snapshot).collect(),
-            flapping: growth.flapping().map(flapping).collect(),
+            flapping: growth.flapping_nodes().map(flapping).collect(),
         }
     }
 }
 
-fn flapping((node, flapping): (&Registrations, Flapping)) -> FlappingReport {
-    let process = |process: &Process| ProcessReport {
+fn flapping((node, flapping): (&NodeRegistrations, Flapping)) -> FlappingReport {
+    let process = |process: &NodeProcess| ProcessReport {
         incarnation: process.incarnation.to_string(),
         host: process.host.clone(),
-        registrations: process.times,
+        registrations: process.registration_count,
     };
     // One decimal is enough.
-    let per_minute = flapping.per_minute().map(|n| (n * 10.0).round() / 10.0);
+    let per_minute = flapping.restarts_per_minute().map(|n| (n * 10.0).round() / 10.0);
     FlappingReport {
         role: node.role.name(),
         id: node.id,
-        again: flapping.again,
+        again: flapping.restarts,
         per_minute,
-        returns: flapping.returns,
+        returns: flapping.reappearances,
         first: PointInTime { offset: flapping.first.offset, time: flapping.first.time },
         last: PointInTime { offset: flapping.last.offset, time: flapping.last.time },
         processes: node.processes.iter().map(process).collect(),

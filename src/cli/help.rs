@@ -1,9 +1,9 @@
 //! Help: a screen for the program, one for each command, and pages about what all commands share.
 
-use super::common::Common;
+use super::common::GlobalArgs;
 use super::console::Console;
-use super::outcome::{Answer, Outcome, usage};
-use crate::model::OBJECTS;
+use super::outcome::{CommandResult, Outcome, usage};
+use crate::model::SELECTOR_HELP;
 use clap::{Args, Command};
 
 /// Show help: on a command, options, objects, exit-status
@@ -21,7 +21,7 @@ const GROUPS: [(&str, &[&str]); 3] = [
     ("More", &["completions", "help"]),
 ];
 
-const PROGRAM: &str = "\
+const INTRODUCTION: &str = "\
 Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down.
 kraftlens needs no running Kafka and never changes a file that it reads.
 
@@ -34,7 +34,7 @@ Examples:
   kraftlens diff monday.checkpoint tuesday.checkpoint
 ";
 
-const MORE: &str = "
+const FOOTER: &str = "
 PATH is a log directory, its __cluster_metadata-0, a .log or .checkpoint file,
 a directory or archive (tar, tar.gz, tar.zst, zip) of these, or - for stdin.
 
@@ -65,16 +65,16 @@ results. A closed pipe (| head) does not change the status of a check. It gives
 ";
 
 /// Examples come before the options.
-const COMMAND: &str = "{about-with-newline}\n{usage-heading} {usage}{after-help}\n\n{all-args}\n
+const COMMAND_TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}{after-help}\n\n{all-args}\n
 Options of all commands: kraftlens help options\n";
 
-pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> CommandResult {
     let page = match args.topic.as_deref() {
-        None => program(),
-        Some("options") => options(),
-        Some("objects") => OBJECTS.to_owned() + "\n",
+        None => program_help(),
+        Some("options") => options_help(),
+        Some("objects") => SELECTOR_HELP.to_owned() + "\n",
         Some("exit-status") => EXIT_STATUS.to_owned(),
-        Some(name) => of(&super::command(), name, true)
+        Some(name) => command_help(&super::command(), name, true)
             .ok_or_else(|| usage(format!("there is no help on {name}; `kraftlens help` lists the commands")))?,
     };
     console.out.write_all(page.as_bytes())?;
@@ -82,9 +82,9 @@ pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> Answer {
 }
 
 /// The first screen.
-pub(super) fn program() -> String {
+pub(super) fn program_help() -> String {
     let all = super::command();
-    let mut page = PROGRAM.to_owned();
+    let mut page = INTRODUCTION.to_owned();
     for (group, names) in GROUPS {
         page.push_str(&format!("\n{group}:\n"));
         for name in names {
@@ -92,24 +92,24 @@ pub(super) fn program() -> String {
             page.push_str(&format!("  {name:<12} {}\n", about.map(ToString::to_string).unwrap_or_default()));
         }
     }
-    page + MORE
+    page + FOOTER
 }
 
 /// The help of one command: `-h` leaves the explanation out.
-pub(super) fn of(all: &Command, name: &str, is_long: bool) -> Option<String> {
+pub(super) fn command_help(all: &Command, name: &str, is_long: bool) -> Option<String> {
     // `help options` has what all commands take.
     let mut all = all.clone().mut_args(|arg| if arg.is_global_set() { arg.hide(true) } else { arg });
     all.build();
     let command = all.find_subcommand(name)?;
     let about = command.get_long_about().filter(|_| is_long).or(command.get_about()).cloned();
-    let mut page = command.clone().about(about.unwrap_or_default()).help_template(COMMAND);
+    let mut page = command.clone().about(about.unwrap_or_default()).help_template(COMMAND_TEMPLATE);
     // clap's long form gives each option a paragraph, which does not fit a screen.
     let page = page.render_help().to_string();
     Some(if is_long { page.replace(" (see more with '--help')", "") } else { page })
 }
 
-fn options() -> String {
-    let page = Common::augment_args(Command::new("kraftlens")).disable_help_flag(true).max_term_width(80);
+fn options_help() -> String {
+    let page = GlobalArgs::augment_args(Command::new("kraftlens")).disable_help_flag(true).max_term_width(80);
     let page = page.help_template("{all-args}\n").render_long_help().to_string();
     page.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
 }
@@ -117,12 +117,12 @@ fn options() -> String {
 /// All help pages, each with the command that prints it.
 pub fn pages() -> Vec<(String, String)> {
     let all = super::command();
-    let mut pages = vec![("kraftlens --help".to_owned(), program())];
+    let mut pages = vec![("kraftlens --help".to_owned(), program_help())];
     for name in GROUPS.iter().flat_map(|(_, names)| *names) {
-        pages.extend(of(&all, name, true).map(|page| (format!("kraftlens {name} --help"), page)));
+        pages.extend(command_help(&all, name, true).map(|page| (format!("kraftlens {name} --help"), page)));
     }
-    pages.push(("kraftlens help options".to_owned(), options()));
-    pages.push(("kraftlens help objects".to_owned(), OBJECTS.to_owned()));
+    pages.push(("kraftlens help options".to_owned(), options_help()));
+    pages.push(("kraftlens help objects".to_owned(), SELECTOR_HELP.to_owned()));
     pages.push(("kraftlens help exit-status".to_owned(), EXIT_STATUS.to_owned()));
     pages
 }
@@ -153,11 +153,11 @@ mod tests {
                 let Some(example) = line.strip_prefix("  kraftlens ") else { continue };
                 // Ignore pipes and redirections.
                 let example = example.split(['|', '>', '#']).next().unwrap().replace("yesterday", "2026-01-01");
-                let words = shlex::split(&example).unwrap();
-                let read =
-                    super::super::Cli::command().try_get_matches_from([vec!["kraftlens".to_owned()], words].concat());
-                let answered = |error: &clap::Error| error.kind() == clap::error::ErrorKind::DisplayHelp;
-                assert!(read.as_ref().err().is_none_or(answered), "{line}: {}", read.unwrap_err());
+                let args = shlex::split(&example).unwrap();
+                let parsed =
+                    super::super::Cli::command().try_get_matches_from([vec!["kraftlens".to_owned()], args].concat());
+                let is_help = |error: &clap::Error| error.kind() == clap::error::ErrorKind::DisplayHelp;
+                assert!(parsed.as_ref().err().is_none_or(is_help), "{line}: {}", parsed.unwrap_err());
                 examples += 1;
             }
         }

@@ -1,6 +1,6 @@
 //! The warning that precedes any answer from a state with unknown records.
 
-pub(crate) use crate::evidence::Incomplete;
+pub(crate) use crate::evidence::IncompleteState;
 use crate::image::State;
 use crate::text::Escaped;
 use std::io::{self, Write};
@@ -12,7 +12,7 @@ pub(crate) struct Warnings(Arc<Mutex<(Vec<String>, usize)>>);
 
 impl Warnings {
     pub(crate) fn add(&self, state: &State) {
-        let Some(incomplete) = Incomplete::of(state) else {
+        let Some(incomplete) = IncompleteState::from_state(state) else {
             return;
         };
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -27,22 +27,22 @@ impl Warnings {
     pub(crate) fn take(&self) -> Vec<String> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let count = all.0.len();
-        let said = std::mem::replace(&mut all.1, count);
-        all.0.get(said..).unwrap_or_default().to_vec()
+        let printed = std::mem::replace(&mut all.1, count);
+        all.0.get(printed..).unwrap_or_default().to_vec()
     }
 }
 
 /// A writer that prints the warnings before the first line of output.
-pub(crate) struct Headed<'a> {
+pub(crate) struct WarningWriter<'a> {
     pub(crate) out: &'a mut dyn Write,
     pub(crate) warnings: Warnings,
-    pub(crate) begun: bool,
+    pub(crate) has_started: bool,
 }
 
-impl Headed<'_> {
+impl WarningWriter<'_> {
     /// Prints the pending warnings, unless output has already begun.
-    pub(crate) fn begin(&mut self) -> io::Result<()> {
-        if !std::mem::replace(&mut self.begun, true) {
+    pub(crate) fn print_warnings(&mut self) -> io::Result<()> {
+        if !std::mem::replace(&mut self.has_started, true) {
             for line in self.warnings.take() {
                 writeln!(self.out, "{}", Escaped(&line))?;
             }
@@ -51,9 +51,9 @@ impl Headed<'_> {
     }
 }
 
-impl Write for Headed<'_> {
+impl Write for WarningWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.begin()?;
+        self.print_warnings()?;
         self.out.write(bytes)
     }
 

@@ -26,17 +26,17 @@ pub(crate) fn print(answer: &impl Serialize, console: &mut Console<'_>) -> Resul
 }
 
 /// Prints one line of `-o jsonl`.
-pub(crate) fn line(item: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
+pub(crate) fn write_line(item: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
     serde_json::to_writer(&mut *out, item)?;
     writeln!(out)
 }
 
 /// A document with a list that is too long to hold in memory. Each item is on its own line.
-pub(crate) struct Stream {
+pub(crate) struct JsonStream {
     separator: &'static str,
 }
 
-impl Stream {
+impl JsonStream {
     /// Writes the fields of `head`, and opens the list `key`.
     pub(crate) fn begin(head: &impl Serialize, key: &str, out: &mut dyn Write) -> io::Result<Self> {
         let head = serde_json::to_string(&Document { version: VERSION, answer: head })?;
@@ -62,7 +62,7 @@ impl Stream {
 #[derive(Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Origin {
+pub(crate) struct OriginJson {
     origin_file: String,
     /// The byte where it begins, or where its batch begins if that is compressed.
     origin_position: Position,
@@ -74,7 +74,7 @@ pub(crate) struct Origin {
     origin_leader: Option<NodeId>,
 }
 
-impl Origin {
+impl OriginJson {
     pub(crate) fn new(origin: &crate::log::Origin, leader: Option<NodeId>) -> Self {
         Self {
             origin_file: origin.file.to_string_lossy().into_owned(),
@@ -86,9 +86,9 @@ impl Origin {
         }
     }
 
-    pub(crate) fn of(image: &Image, at: RecordRef) -> Option<Self> {
-        let origin = image.log().origin(at)?;
-        let leader = image.quorum().leader_of(origin.epoch).filter(|_| !origin.in_checkpoint);
+    pub(crate) fn from_record(image: &Image, record: RecordRef) -> Option<Self> {
+        let origin = image.log().origin(record)?;
+        let leader = image.quorum().leader_of(origin.epoch).filter(|_| !origin.in_snapshot);
         Some(Self::new(&origin, leader.map(|leader| leader.leader)))
     }
 }
@@ -109,7 +109,7 @@ pub(crate) struct ChangedField<'a> {
 
 pub(crate) fn changed_fields(fields: &[FieldChange], reveal: bool) -> Vec<ChangedField<'_>> {
     let side = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });
-    let changed = fields.iter().map(|FieldChange { name, before, after, volatile }| ChangedField {
+    let changed = fields.iter().map(|FieldChange { name, before, after, is_volatile: volatile }| ChangedField {
         name,
         before: side(before),
         after: side(after),

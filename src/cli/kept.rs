@@ -4,19 +4,19 @@ use etcetera::BaseStrategy as _;
 use std::path::PathBuf;
 
 /// The path of a file in the user's state directory, if the user has one.
-pub(super) fn place(name: &str) -> Option<PathBuf> {
-    let folders = etcetera::choose_base_strategy().ok()?;
-    let folder = folders.state_dir().unwrap_or_else(|| folders.data_dir());
-    Some(folder.join("kraftlens").join(name))
+pub(super) fn state_path(name: &str) -> Option<PathBuf> {
+    let dirs = etcetera::choose_base_strategy().ok()?;
+    let dir = dirs.state_dir().unwrap_or_else(|| dirs.data_dir());
+    Some(dir.join("kraftlens").join(name))
 }
 
-/// Like [`place`], but creates the directory with private permissions.
-pub(super) fn file(name: &str) -> Option<PathBuf> {
-    let file = place(name)?;
+/// Like [`state_path`], but creates the directory with private permissions.
+pub(super) fn create_state_path(name: &str) -> Option<PathBuf> {
+    let path = state_path(name)?;
     let mut builder = std::fs::DirBuilder::new();
     builder.recursive(true);
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    builder.create(file.parent()?).ok()?;
-    Some(file)
+    builder.create(path.parent()?).ok()?;
+    Some(path)
 }

@@ -5,8 +5,8 @@ use std::io::{self, Write};
 
 /// Writes names one per line, or in as many columns as fit a width, column by column.
 // Kafka: LsCommandHandler.
-pub(crate) fn columns(names: &[impl AsRef<str>], width: Option<usize>, out: &mut dyn Write) -> io::Result<()> {
-    let layout = width.and_then(|width| Layout::widest(names, width));
+pub(crate) fn write_columns(names: &[impl AsRef<str>], width: Option<usize>, out: &mut dyn Write) -> io::Result<()> {
+    let layout = width.and_then(|width| ColumnLayout::widest(names, width));
     let Some(layout) = layout else {
         for name in names {
             writeln!(out, "{}", name.as_ref())?;
@@ -14,11 +14,11 @@ pub(crate) fn columns(names: &[impl AsRef<str>], width: Option<usize>, out: &mut
         return Ok(());
     };
     for row in 0..layout.rows {
-        for (column, wide) in layout.widths.iter().enumerate() {
-            let at = column.saturating_mul(layout.rows).saturating_add(row);
-            let Some(name) = names.get(at) else { break };
+        for (column, column_width) in layout.widths.iter().enumerate() {
+            let index = column.saturating_mul(layout.rows).saturating_add(row);
+            let Some(name) = names.get(index) else { break };
             let last = column.saturating_add(1) == layout.widths.len();
-            let pad = if last { 0 } else { wide.saturating_sub(display_width(name.as_ref())) };
+            let pad = if last { 0 } else { column_width.saturating_sub(display_width(name.as_ref())) };
             write!(out, "{}{:pad$}", name.as_ref(), "")?;
         }
         writeln!(out)?;
@@ -26,19 +26,19 @@ pub(crate) fn columns(names: &[impl AsRef<str>], width: Option<usize>, out: &mut
     Ok(())
 }
 
-struct Layout {
+struct ColumnLayout {
     rows: usize,
     /// The width of each column, the spaces after it counted.
     widths: Vec<usize>,
 }
 
-impl Layout {
+impl ColumnLayout {
     /// The most columns that fit.
     fn widest(names: &[impl AsRef<str>], width: usize) -> Option<Self> {
-        const NARROWEST: usize = 4;
+        const MIN_WIDTH: usize = 4;
         let lengths: Vec<usize> = names.iter().map(|name| display_width(name.as_ref())).collect();
-        let most = (width / NARROWEST).min(names.len());
-        (2..=most).rev().find_map(|count| {
+        let max_columns = (width / MIN_WIDTH).min(names.len());
+        (2..=max_columns).rev().find_map(|count| {
             let rows = lengths.len().div_ceil(count);
             let widths: Vec<usize> =
                 lengths.chunks(rows).map(|column| column.iter().max().map_or(0, |w| w.saturating_add(2))).collect();
@@ -53,9 +53,9 @@ impl Layout {
 mod tests {
     use super::*;
 
-    fn shown(names: &[&str], width: usize) -> String {
+    fn render(names: &[&str], width: usize) -> String {
         let mut out = Vec::new();
-        columns(names, Some(width), &mut out).unwrap();
+        write_columns(names, Some(width), &mut out).unwrap();
         String::from_utf8(out).unwrap()
     }
 
@@ -63,9 +63,9 @@ mod tests {
     #[test]
     fn columns_fill_downwards() {
         let names = ["acls", "clientQuotas", "cluster", "configs", "features"];
-        assert_eq!(shown(&names, 40), "acls          cluster  features\nclientQuotas  configs  \n");
-        assert_eq!(shown(&names, 7), "acls\nclientQuotas\ncluster\nconfigs\nfeatures\n");
-        assert_eq!(shown(&[], 80), "");
-        assert_eq!(shown(&["a", "b"], 80), "a  b\n");
+        assert_eq!(render(&names, 40), "acls          cluster  features\nclientQuotas  configs  \n");
+        assert_eq!(render(&names, 7), "acls\nclientQuotas\ncluster\nconfigs\nfeatures\n");
+        assert_eq!(render(&[], 80), "");
+        assert_eq!(render(&["a", "b"], 80), "a  b\n");
     }
 }

@@ -1,17 +1,17 @@
 //! `list`: tables for people and scripts.
 
-use super::common::{At, Common};
+use super::common::{AtArg, GlobalArgs};
 use super::console::{Console, Tone};
-use super::given::node_files;
-use super::outcome::{Answer, Outcome, usage};
-use super::sheet::{Column, Page, Sheet};
+use super::given::read_all_server_properties;
+use super::outcome::{CommandResult, Outcome, usage};
+use super::sheet::{Column, RowBuffer, TableWriter};
 use crate::audit::Acls;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::log::{Origin, ServerProperties};
-use crate::model::{Derived, Field, Kind, NoField, Query, Type, Value};
-use crate::page::{Page as Answered, Row as Line, stopped_cluster_note, wrapped};
+use crate::model::{DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value};
+use crate::page::{Page as Answered, Row as Line, stopped_cluster_note, wrap_text};
 use crate::table::{Filter, FilterError, Table, count, select, sort};
-use crate::text::{Escaped, Thousands, escape_sentence, listed};
+use crate::text::{Escaped, Thousands, escape_sentence, join_and};
 use crate::tree::Secrets;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::error::ErrorKind;
@@ -34,8 +34,8 @@ use std::sync::Arc;
 #[command(disable_help_flag = true, verbatim_doc_comment, override_usage = "kraftlens list KIND [PATH] [OPTIONS]", after_help = after_help())]
 pub(crate) struct ListArgs {
     /// A kind, or a subset such as acl:topic:payments
-    #[arg(required_unless_present = "help", value_parser = Objects, hide_possible_values = true)]
-    kind: Option<(Kind, Query)>,
+    #[arg(required_unless_present = "help", value_parser = KindParser, hide_possible_values = true)]
+    kind: Option<(Kind, Selector)>,
 
     /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
@@ -66,7 +66,7 @@ pub(crate) struct ListArgs {
     server_properties: Vec<PathBuf>,
 
     #[command(flatten)]
-    pub(crate) at: At,
+    pub(crate) at: AtArg,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = ListFormat::Text)]
@@ -79,7 +79,7 @@ pub(crate) struct ListArgs {
 
 fn after_help() -> String {
     let kinds: Vec<&str> = Kind::ALL.iter().map(|kind| kind.plural()).collect();
-    let kinds = wrapped(&format!("Kinds: {}", kinds.join(", ")), 78).join("\n");
+    let kinds = wrap_text(&format!("Kinds: {}", kinds.join(", ")), 78).join("\n");
     format!(
         "{kinds}\n\nExamples:\n  kraftlens list partitions /var/lib/kafka --where 'offline and topic !~ test-*'\n  \
          kraftlens list partitions /var/lib/kafka --count-by leader\n  \
@@ -101,20 +101,20 @@ pub(crate) enum ListFormat {
 
 /// Objects of one kind.
 #[derive(Clone)]
-struct Objects;
+struct KindParser;
 
-impl TypedValueParser for Objects {
-    type Value = (Kind, Query);
+impl TypedValueParser for KindParser {
+    type Value = (Kind, Selector);
 
     fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<Self::Value, clap::Error> {
         // Elsewhere a bare word is a topic name; here it is a mistyped kind.
-        let text = value.to_str().filter(|text| text.contains(':') || Kind::named(text).is_some());
-        let query = text.and_then(|text| text.parse::<Query>().ok());
-        let kind = Kind::ALL.iter().copied().find(|kind| query.as_ref().is_some_and(|query| query.is_only(*kind)));
+        let text = value.to_str().filter(|text| text.contains(':') || Kind::from_name(text).is_some());
+        let query = text.and_then(|text| text.parse::<Selector>().ok());
+        let kind = Kind::ALL.iter().copied().find(|kind| query.as_ref().is_some_and(|query| query.targets(*kind)));
         kind.zip(query).ok_or_else(|| {
             let known = PossibleValuesParser::new(Kind::ALL.iter().map(|kind| kind.plural()));
-            let wrong = known.parse_ref(command, arg, value).err();
-            wrong.unwrap_or_else(|| clap::Error::new(ErrorKind::InvalidValue).with_cmd(command))
+            let error = known.parse_ref(command, arg, value).err();
+            error.unwrap_or_else(|| clap::Error::new(ErrorKind::InvalidValue).with_cmd(command))
         })
     }
 
@@ -123,7 +123,7 @@ impl TypedValueParser for Objects {
     }
 }
 
-pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.help {
         return help(args, console);
     }
@@ -131,21 +131,21 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
         return Err(usage("KIND is missing"));
     };
     // Validate the arguments before reading the input.
-    let asked = match Asked::of(args, *kind) {
-        Ok(asked) => asked,
-        Err(wrong) => return wrong.print_error(console),
+    let request = match ListRequest::parse(args, *kind) {
+        Ok(request) => request,
+        Err(error) => return error.print_error(console),
     };
-    let files = node_files(&args.server_properties)?;
+    let files = read_all_server_properties(&args.server_properties)?;
     let (state, unlisted) = match kind {
         Kind::Problem => super::check::state_with_problems(&args.path, &files, common)?,
         _ => (common.read(&args.path)?, 0),
     };
-    let state = common.keep(state);
-    let derived = Derived::with_files(&state, &files).with_history();
+    let state = common.leak_on_exit(state);
+    let derived = DerivedState::with_files(&state, &files).with_history();
     let table = Table::from_derived(derived, *kind, common.secrets() == Secrets::Revealed);
-    let rows = print(&table, query, &asked, args, console)?;
-    if let (Query::Acls(resource, name), ListFormat::Text) = (query, args.format) {
-        console.show(&who_may(&Acls::of(state.image()), *resource, name))?;
+    let rows = print(&table, query, &request, args, console)?;
+    if let (Selector::Acls(resource, name), ListFormat::Text) = (query, args.format) {
+        console.show(&access_page(&Acls::from_image(state.image()), *resource, name))?;
     }
     console.out.flush()?;
     let shows_offline = args.format == ListFormat::Text || args.filters.iter().any(|filter| filter.contains("offline"));
@@ -155,24 +155,24 @@ pub(crate) fn run(args: &ListArgs, common: &Common, console: &mut Console<'_>) -
         }
         Kind::Topic | Kind::Partition | Kind::Broker if shows_offline => match stopped_cluster_note(state.image()) {
             Some(note) => format!("{note}; --at last-healthy shows the state before"),
-            None => return Ok(Outcome::of(state.defects())),
+            None => return Ok(Outcome::new(state.defects())),
         },
-        Kind::EffectiveConfig | Kind::ConfigDifference => match static_sources(table.derived(), &files) {
+        Kind::EffectiveConfig | Kind::ConfigDifference => match describe_static_sources(table.derived(), &files) {
             Some(note) => note,
-            None => return Ok(Outcome::of(state.defects())),
+            None => return Ok(Outcome::new(state.defects())),
         },
         Kind::Acl if rows == 0 && !args.filters.is_empty() => {
             "prefixed and wildcard ACLs may apply too: `kraftlens list acl:topic:NAME` shows all ACLs for a topic"
                 .to_owned()
         }
-        _ => return Ok(Outcome::of(state.defects())),
+        _ => return Ok(Outcome::new(state.defects())),
     };
     writeln!(console.err, "kraftlens: {}", escape_sentence(&note))?;
-    Ok(Outcome::of(state.defects()))
+    Ok(Outcome::new(state.defects()))
 }
 
 /// Says where static configs come from, unless all brokers reported theirs.
-fn static_sources(derived: &Derived<'_>, files: &[ServerProperties]) -> Option<String> {
+fn describe_static_sources(derived: &DerivedState<'_>, files: &[ServerProperties]) -> Option<String> {
     let brokers = derived.state().image().cluster().brokers();
     let mut notes = Vec::new();
     for file in files {
@@ -185,13 +185,13 @@ fn static_sources(derived: &Derived<'_>, files: &[ServerProperties]) -> Option<S
     let unknown: Vec<_> = brokers.keys().filter(|id| !derived.configs().knows_static_configs(**id)).collect();
     if !unknown.is_empty() {
         let brokers = if unknown.len() == 1 { "broker" } else { "brokers" };
-        notes.push(format!("unknown for {brokers} {}; add --server-properties FILE for each", listed(&unknown)));
+        notes.push(format!("unknown for {brokers} {}; add --server-properties FILE for each", join_and(&unknown)));
     }
     (!notes.is_empty()).then(|| format!("static configs: {}", notes.join("; ")))
 }
 
 /// Who may use a topic or a group, as far as the ACLs say.
-fn who_may(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Answered {
+fn access_page(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Answered {
     let mut page = Answered::default();
     let operations = match resource {
         AclResourceType::TOPIC => [("may read", AclOperation::READ), ("may write", AclOperation::WRITE)].as_slice(),
@@ -199,8 +199,8 @@ fn who_may(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Answered {
         _ => return page,
     };
     let row = |(label, operation): &(&str, AclOperation)| {
-        let who = acls.who_may(*operation, resource, name);
-        Line::new(*label, if who.is_empty() { "no ACL allows it".to_owned() } else { who.join(", ") })
+        let principals = acls.allowed_principals(*operation, resource, name);
+        Line::new(*label, if principals.is_empty() { "no ACL allows it".to_owned() } else { principals.join(", ") })
     };
     page.line("", None);
     page.rows(operations.iter().map(row).collect());
@@ -212,21 +212,23 @@ fn who_may(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Answered {
 }
 
 /// The validated request.
-struct Asked {
+struct ListRequest {
     filters: Vec<Filter>,
     sort: Vec<(&'static Field, bool)>,
     columns: Vec<&'static Field>,
     count_by: Option<&'static Field>,
 }
 
-enum Wrong {
+enum RequestError {
     Filter(FilterError),
-    Field(&'static str, NoField),
+    Field(&'static str, UnknownField),
 }
 
-impl Asked {
-    fn of(args: &ListArgs, kind: Kind) -> Result<Self, Wrong> {
-        let field = |flag: &'static str, name: &str| kind.field(name.trim()).map_err(|no| Wrong::Field(flag, no));
+impl ListRequest {
+    fn parse(args: &ListArgs, kind: Kind) -> Result<Self, RequestError> {
+        let field = |flag: &'static str, name: &str| {
+            kind.field(name.trim()).map_err(|missing| RequestError::Field(flag, missing))
+        };
         let filters = args.filters.iter().map(|text| Filter::parse(text, kind));
         let sort = args.sort.iter().map(|name| match name.trim().strip_prefix('-') {
             Some(name) => Ok((field("--sort", name)?, true)),
@@ -239,7 +241,7 @@ impl Asked {
             columns = kind.fields().filter(|field| all || field.usual).collect();
         }
         Ok(Self {
-            filters: filters.collect::<Result<_, _>>().map_err(Wrong::Filter)?,
+            filters: filters.collect::<Result<_, _>>().map_err(RequestError::Filter)?,
             sort: sort.collect::<Result<_, _>>()?,
             columns,
             count_by: args.count_by.as_deref().map(|name| field("--count-by", name)).transpose()?,
@@ -247,21 +249,21 @@ impl Asked {
     }
 }
 
-impl Wrong {
+impl RequestError {
     /// Prints a syntax error with a marker under it.
-    fn print_error(self, console: &mut Console<'_>) -> Answer {
+    fn print_error(self, console: &mut Console<'_>) -> CommandResult {
         let hint = match self {
             Self::Filter(error) => {
-                let (text, marks) = error.pointer();
+                let (text, marks) = error.underline();
                 writeln!(console.err, "kraftlens: --where: {}", Escaped(&error.message))?;
                 writeln!(console.err, "  {text}\n  {marks}")?;
                 error.hint
             }
-            Self::Field(flag, no) => {
-                writeln!(console.err, "kraftlens: {flag}: {}", Escaped(&no.to_string()))?;
-                Some(match no.nearest {
+            Self::Field(flag, missing) => {
+                writeln!(console.err, "kraftlens: {flag}: {}", Escaped(&missing.to_string()))?;
+                Some(match missing.nearest {
                     Some(name) => format!("did you mean {name}"),
-                    None => format!("`kraftlens list {} --help` shows the columns", no.kind.plural()),
+                    None => format!("`kraftlens list {} --help` shows the columns", missing.kind.plural()),
                 })
             }
         };
@@ -274,75 +276,80 @@ impl Wrong {
 
 fn print(
     table: &Table<'_>,
-    query: &Query,
-    asked: &Asked,
+    query: &Selector,
+    request: &ListRequest,
     args: &ListArgs,
     console: &mut Console<'_>,
 ) -> io::Result<usize> {
-    let go_on = |_| true;
+    let keep_going = |_| true;
     let limit = args.limit.unwrap_or(usize::MAX);
-    let mut rows = select(table, table.rows(), &asked.filters, &go_on).unwrap_or_default();
-    if !matches!(query, Query::Kind(_)) {
+    let mut rows = select(table, table.rows(), &request.filters, &keep_going).unwrap_or_default();
+    if !matches!(query, Selector::Kind(_)) {
         let mut cursor = table.cursor();
-        rows.retain(|row| cursor.at(*row).is_some_and(|object| query.fits(&object.about_as(object.id().clone()))));
+        rows.retain(|row| {
+            cursor.seek(*row).is_some_and(|object| query.matches(&object.subject_as(object.id().clone())))
+        });
     }
-    let sheet = |list, columns| Sheet {
+    let sheet = |list, columns| TableWriter {
         format: args.format,
         document: [table.kind().plural(), list],
         columns,
-        reveal: table.reveals(),
+        reveal: table.reveals_secrets(),
     };
-    if let Some(field) = asked.count_by {
-        let mut counts = count(table, &rows, field, &go_on).unwrap_or_default();
+    if let Some(field) = request.count_by {
+        let mut counts = count(table, &rows, field, &keep_going).unwrap_or_default();
         counts.truncate(limit);
-        let columns = [Column(field.name, field.kind.element().unwrap_or(field.kind)), Column("count", Type::Number)];
-        let write = |page: &mut Page<'_>| {
-            while let Some((value, count)) = page.next(&counts) {
+        let columns = [
+            Column(field.name, field.value_type.element().unwrap_or(field.value_type)),
+            Column("count", FieldType::Number),
+        ];
+        let write = |page: &mut RowBuffer<'_>| {
+            while let Some((value, count)) = page.next_row(&counts) {
                 page.cell(|to| to.put(value));
                 page.cell(|to| to.scalar(&Value::Count(*count)));
             }
         };
         return sheet("counts", &columns).print(counts.len(), &write, console).map(|()| counts.len());
     }
-    if !asked.sort.is_empty() {
-        rows = sort(table, rows, &asked.sort, &go_on).unwrap_or_default();
+    if !request.sort.is_empty() {
+        rows = sort(table, rows, &request.sort, &keep_going).unwrap_or_default();
     }
     rows.truncate(limit);
-    let columns: Vec<Column> = asked.columns.iter().map(|field| Column::from(*field)).collect();
-    let shared = |field: &Field| (field.of_topic, field.of_snapshot);
-    let runs: Vec<_> = asked.columns.chunk_by(|one, next| shared(one) == shared(next)).collect();
-    let of_snapshot = !table.derived().has_history() && asked.columns.iter().any(|field| field.of_snapshot);
-    let write = |page: &mut Page<'_>| {
+    let columns: Vec<Column> = request.columns.iter().map(|field| Column::from(*field)).collect();
+    let shared = |field: &Field| (field.same_per_topic, field.same_per_snapshot);
+    let runs: Vec<_> = request.columns.chunk_by(|one, next| shared(one) == shared(next)).collect();
+    let has_snapshot_fields =
+        !table.derived().has_history() && request.columns.iter().any(|field| field.same_per_snapshot);
+    let write = |page: &mut RowBuffer<'_>| {
         let mut cursor = table.cursor();
         let (mut topic, mut origin) = (None, None);
         let mut written = vec![Default::default(); runs.len()];
-        while let Some(row) = page.next(&rows) {
-            let Some(object) = cursor.at(*row) else { continue };
+        while let Some(row) = page.next_row(&rows) {
+            let Some(object) = cursor.seek(*row) else { continue };
             let same_topic = topic.is_some() && topic == object.id().topic();
             topic = object.id().topic();
-            let same_snapshot = of_snapshot && is_alike(origin.as_ref(), object.origin());
-            if of_snapshot && !same_snapshot {
+            let same_snapshot = has_snapshot_fields && is_same_snapshot(origin.as_ref(), object.origin());
+            if has_snapshot_fields && !same_snapshot {
                 origin = object.origin().cloned();
             }
-            if let Some(topic) = object.topic().filter(|_| !same_topic && asked.sort.is_empty()) {
+            if let Some(topic) = object.topic().filter(|_| !same_topic && request.sort.is_empty()) {
                 object.records().prefetch_partitions([topic]);
             }
             for (&run, written) in runs.iter().zip(&mut written) {
-                if run
-                    .first()
-                    .is_some_and(|field| (field.of_topic && same_topic) || (field.of_snapshot && same_snapshot))
-                {
-                    page.again(written);
+                if run.first().is_some_and(|field| {
+                    (field.same_per_topic && same_topic) || (field.same_per_snapshot && same_snapshot)
+                }) {
+                    page.repeat_cells(written);
                     continue;
                 }
-                written.start = page.mark();
+                written.start = page.position();
                 for field in run {
                     page.cell(
                         #[inline(always)]
                         |to| field.write(object, Some(table.derived()), to),
                     );
                 }
-                written.end = page.mark();
+                written.end = page.position();
             }
         }
     };
@@ -350,35 +357,34 @@ fn print(
 }
 
 /// Whether two records are in the same snapshot.
-fn is_alike(one: Option<&Origin>, other: Option<&Origin>) -> bool {
+fn is_same_snapshot(one: Option<&Origin>, other: Option<&Origin>) -> bool {
     one.zip(other).is_some_and(|(a, b)| {
-        (a.in_checkpoint, a.offset, a.epoch, a.time) == (true, b.offset, b.epoch, b.time)
-            && Arc::ptr_eq(&a.file, &b.file)
+        (a.in_snapshot, a.offset, a.epoch, a.time) == (true, b.offset, b.epoch, b.time) && Arc::ptr_eq(&a.file, &b.file)
     })
 }
 
 /// `list --help`, and `list KIND --help`.
-fn help(args: &ListArgs, console: &mut Console<'_>) -> Answer {
+fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
     let Some((kind, _)) = args.kind else {
-        let page = super::help::of(&super::command(), "list", true).unwrap_or_default();
+        let page = super::help::command_help(&super::command(), "list", true).unwrap_or_default();
         console.out.write_all(page.as_bytes())?;
         return Ok(Outcome::default());
     };
     writeln!(console.out, "{}: {}\n", kind.plural(), kind.about())?;
     let fields: Vec<&Field> = kind.fields().collect();
-    let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, Type::Text));
-    let sheet = Sheet { format: ListFormat::Text, document: ["", ""], columns: &columns, reveal: false };
-    let write = |page: &mut Page<'_>| {
-        while let Some(field) = page.next(&fields) {
+    let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, FieldType::Text));
+    let sheet = TableWriter { format: ListFormat::Text, document: ["", ""], columns: &columns, reveal: false };
+    let write = |page: &mut RowBuffer<'_>| {
+        while let Some(field) = page.next_row(&fields) {
             let star = if field.usual { "*" } else { "" };
             page.cell(|to| to.put(format!("{}{star}", field.name)));
-            page.cell(|to| to.put(field.kind.to_string()));
+            page.cell(|to| to.put(field.value_type.to_string()));
             page.cell(|to| to.put(field.unit));
-            page.cell(|to| to.put(field.about));
+            page.cell(|to| to.put(field.description));
         }
     };
     sheet.print(fields.len(), &write, console)?;
-    let usual = console.paint.text(Tone::Quiet, "* shown by default in text output");
-    writeln!(console.out, "\n{usual}")?;
+    let legend = console.paint.text(Tone::Dim, "* shown by default in text output");
+    writeln!(console.out, "\n{legend}")?;
     Ok(Outcome::default())
 }

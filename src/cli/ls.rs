@@ -1,9 +1,9 @@
 //! `ls`: the names in a directory of nodes.
 
-use super::common::{At, Common};
+use super::common::{AtArg, GlobalArgs};
 use super::console::{Console, Tone};
-use super::nodes::{self, Here, JsonNodes, NodeFormat, NodeJson};
-use super::outcome::{Answer, Failure};
+use super::nodes::{self, NodeFormat, NodeJson, NodeWriter, WorkingDir};
+use super::outcome::{CommandResult, Failure};
 use super::{layout, shell};
 use crate::text::{Escaped, PadRight, display_width, escape};
 use crate::tree::{Node, Tree, push_component, quote};
@@ -33,7 +33,7 @@ pub(crate) struct LsArgs {
     pub(crate) compat: bool,
 
     #[command(flatten)]
-    pub(crate) at: At,
+    pub(crate) at: AtArg,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = NodeFormat::Text)]
@@ -46,24 +46,24 @@ struct Entry {
     note: Option<(Tone, String)>,
 }
 
-pub(crate) fn run(args: &LsArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &LsArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.compat {
-        return shell::batch(&args.path, "ls", &args.nodes, common, console);
+        return shell::run_compat(&args.path, "ls", &args.nodes, common, console);
     }
-    nodes::answer(&args.path, common, |here| show(args, here, console))
+    nodes::with_tree(&args.path, common, |cwd| show(args, cwd, console))
 }
 
 /// Returns true if part of the request failed; the error is already on stderr.
-pub(crate) fn show(args: &LsArgs, here: Here<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
-    let tree = here.tree;
-    let (found, failed) = here.resolve(&args.nodes, console);
+pub(crate) fn show(args: &LsArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+    let tree = cwd.tree;
+    let (found, failed) = cwd.resolve(&args.nodes, console);
     let found: Vec<Node> = found.into_iter().flat_map(|(_, nodes)| nodes).collect();
     match args.format {
-        NodeFormat::Text | NodeFormat::Kafka => shell(&tree, &found, args.format, console)?,
+        NodeFormat::Text | NodeFormat::Kafka => write_listing(&tree, &found, args.format, console)?,
         NodeFormat::Json | NodeFormat::Jsonl => {
-            let mut json = JsonNodes::begin(args.format, console.out)?;
+            let mut json = NodeWriter::begin(args.format, console.out)?;
             for node in &found {
-                listing(&tree, node, &mut json, console)?;
+                write_json(&tree, node, &mut json, console)?;
             }
             json.end(console.out)?;
         }
@@ -72,19 +72,18 @@ pub(crate) fn show(args: &LsArgs, here: Here<'_>, console: &mut Console<'_>) -> 
 }
 
 /// The shell's batch layout (`LsCommandHandler`): leaves as one block, then a block for each directory.
-fn shell(tree: &Tree<'_>, found: &[Node], format: NodeFormat, console: &mut Console<'_>) -> io::Result<()> {
+fn write_listing(tree: &Tree<'_>, found: &[Node], format: NodeFormat, console: &mut Console<'_>) -> io::Result<()> {
     let entry = |name: String, node: &Node| Entry {
         note: nodes::note(tree, node).filter(|_| format == NodeFormat::Text),
         name,
     };
-    let (folders, leaves): (Vec<_>, Vec<_>) = found.iter().partition(|node| node.is_directory());
+    let (dirs, leaves): (Vec<_>, Vec<_>) = found.iter().partition(|node| node.is_directory());
     let leaves: Vec<Entry> = leaves.into_iter().map(|node| entry(tree.name(node), node)).collect();
-    let headings = !leaves.is_empty() || folders.len() > 1;
-    block(&leaves, format, console)?;
+    let headings = !leaves.is_empty() || dirs.len() > 1;
+    write_block(&leaves, format, console)?;
     let mut first = leaves.is_empty();
-    for folder in folders {
-        let children: Vec<Entry> =
-            tree.children(folder).into_iter().map(|child| entry(child.name, &child.node)).collect();
+    for dir in dirs {
+        let children: Vec<Entry> = tree.children(dir).into_iter().map(|child| entry(child.name, &child.node)).collect();
         // Kafka: an empty directory shows nothing, and yet the next one is no longer the first.
         let is_first = std::mem::take(&mut first);
         if children.is_empty() {
@@ -94,27 +93,28 @@ fn shell(tree: &Tree<'_>, found: &[Node], format: NodeFormat, console: &mut Cons
             if !is_first {
                 writeln!(console.out)?;
             }
-            let name = shown(&tree.name(folder), format, console.terminal);
+            let name = display_name(&tree.name(dir), format, console.is_terminal);
             writeln!(console.out, "{}:", console.paint.text(Tone::Heading, name))?;
         }
-        block(&children, format, console)?;
+        write_block(&children, format, console)?;
     }
     Ok(())
 }
 
-fn block(entries: &[Entry], format: NodeFormat, console: &mut Console<'_>) -> io::Result<()> {
-    const WIDEST: usize = 40;
+fn write_block(entries: &[Entry], format: NodeFormat, console: &mut Console<'_>) -> io::Result<()> {
+    const MAX_NAME_WIDTH: usize = 40;
     /// Columns are of no use to names of this length, and all of them at once may not fit in memory.
-    const ONE_A_LINE: usize = 4096;
-    let terminal = console.terminal;
-    let show = |entry: &Entry| shown(&entry.name, format, terminal);
-    let is_plain = |entry: &Entry| entry.note.is_none() && entry.name.len() < ONE_A_LINE;
+    const MAX_COLUMN_NAME_LEN: usize = 4096;
+    let terminal = console.is_terminal;
+    let show = |entry: &Entry| display_name(&entry.name, format, terminal);
+    let is_plain = |entry: &Entry| entry.note.is_none() && entry.name.len() < MAX_COLUMN_NAME_LEN;
     if entries.iter().all(is_plain) {
         let names: Vec<String> = entries.iter().map(show).collect();
-        return layout::columns(&names, console.columns, console.out);
+        return layout::write_columns(&names, console.columns, console.out);
     }
     let noted = entries.iter().filter(|entry| entry.note.is_some());
-    let width = noted.map(|entry| display_width(&show(entry))).filter(|width| *width <= WIDEST).max().unwrap_or(0);
+    let width =
+        noted.map(|entry| display_width(&show(entry))).filter(|width| *width <= MAX_NAME_WIDTH).max().unwrap_or(0);
     for entry in entries {
         let name = show(entry);
         match &entry.note {
@@ -129,7 +129,7 @@ fn block(entries: &[Entry], format: NodeFormat, console: &mut Console<'_>) -> io
 }
 
 /// A name as it can be typed after its directory's path; Kafka's form is the bare name.
-fn shown(name: &str, format: NodeFormat, terminal: bool) -> String {
+fn display_name(name: &str, format: NodeFormat, terminal: bool) -> String {
     match format {
         NodeFormat::Kafka if terminal => escape(name).into_owned(),
         NodeFormat::Kafka => name.to_owned(),
@@ -138,21 +138,21 @@ fn shown(name: &str, format: NodeFormat, terminal: bool) -> String {
     }
 }
 
-fn listing(tree: &Tree<'_>, node: &Node, json: &mut JsonNodes, console: &mut Console<'_>) -> io::Result<()> {
+fn write_json(tree: &Tree<'_>, node: &Node, json: &mut NodeWriter, console: &mut Console<'_>) -> io::Result<()> {
     let path = tree.path(node);
-    let mut one = NodeJson::of(tree, node, &path);
+    let mut entry = NodeJson::new(tree, node, &path);
     let children = if node.is_directory() { tree.children(node) } else { Vec::new() };
     let paths: Vec<String> = children
         .iter()
         .map(|child| {
-            let mut below = path.clone();
-            push_component(&mut below, &child.name);
-            below
+            let mut child_path = path.clone();
+            push_component(&mut child_path, &child.name);
+            child_path
         })
         .collect();
-    if one.directory {
+    if entry.directory {
         let all = children.iter().zip(&paths);
-        one.children = Some(all.map(|(child, path)| NodeJson::of(tree, &child.node, path)).collect());
+        entry.children = Some(all.map(|(child, path)| NodeJson::new(tree, &child.node, path)).collect());
     }
-    json.node(&one, console.out)
+    json.node(&entry, console.out)
 }

@@ -1,56 +1,56 @@
 //! Hints for a mistyped command, or arguments in the wrong order.
 
-use super::shell::words::is_awaited;
-use crate::text::{distance, shell_word};
+use super::shell::words::expects_value;
+use crate::text::{edit_distance, shell_quote};
 use clap::Command;
 use std::path::Path;
 
 /// Commands that take several paths, so that a second one is no mistake.
-const OF_SEVERAL: &[&str] = &["audit", "compare", "diff", "info", "verify"];
+const MULTI_PATH_COMMANDS: &[&str] = &["audit", "compare", "diff", "info", "verify"];
 
 /// A hint, for arguments without the program's own name.
-pub(super) fn hint(all: &Command, args: &[String]) -> Option<String> {
-    hint_where(all, args, &|word| Path::new(word).exists())
+pub(super) fn hint(program: &Command, args: &[String]) -> Option<String> {
+    hint_with(program, args, &|arg| Path::new(arg).exists())
 }
 
-fn hint_where(all: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) -> Option<String> {
-    let is_command = |word: &str| all.find_subcommand(word).is_some();
-    let of_commands = all.get_subcommands().flat_map(Command::get_arguments);
-    let flags: Vec<_> = all.get_arguments().chain(of_commands).collect();
-    let takes_value = |word: &String| flags.iter().any(|flag| is_awaited(flag, word));
+fn hint_with(program: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) -> Option<String> {
+    let is_command = |arg: &str| program.find_subcommand(arg).is_some();
+    let command_flags = program.get_subcommands().flat_map(Command::get_arguments);
+    let flags: Vec<_> = program.get_arguments().chain(command_flags).collect();
+    let takes_value = |arg: &String| flags.iter().any(|flag| expects_value(flag, arg));
     let before = std::iter::once(None).chain(args.iter().map(Some));
-    let mut words = args
+    let mut operands = args
         .iter()
         .zip(before)
-        .filter(|(word, before)| !word.starts_with('-') && !before.is_some_and(takes_value))
-        .map(|(word, _)| word);
-    let (first, second, third) = (words.next()?, words.next(), words.next());
+        .filter(|(arg, before)| !arg.starts_with('-') && !before.is_some_and(takes_value))
+        .map(|(arg, _)| arg);
+    let (first, second, third) = (operands.next()?, operands.next(), operands.next());
     if !is_command(first) {
         if let (Some(command), true) = (second.filter(|second| is_command(second)), exists(first)) {
-            let path = shell_word(first);
+            let path = shell_quote(first);
             return Some(format!("the command comes first: kraftlens {command} {path}"));
         }
-        let near = all.get_subcommands().filter_map(|command| {
+        let nearest = program.get_subcommands().filter_map(|command| {
             let name = command.get_name();
-            Some((distance(first, name)?, name))
+            Some((edit_distance(first, name)?, name))
         });
-        return match near.min() {
+        return match nearest.min() {
             _ if exists(first) => None,
-            Some((_, near)) => Some(format!("did you mean the command `{near}`?")),
+            Some((_, nearest)) => Some(format!("did you mean the command `{nearest}`?")),
             // A path alone is to be browsed.
             None => second.is_some().then(|| format!("there is no command {first}; `kraftlens --help` lists them")),
         };
     }
     if first == "list" {
         let (path, kind) = (second.filter(|second| exists(second))?, third?);
-        return Some(format!("KIND comes first: kraftlens list {kind} {}", shell_word(path)));
+        return Some(format!("KIND comes first: kraftlens list {kind} {}", shell_quote(path)));
     }
-    let (word, path) = (second?, third.filter(|third| exists(third))?);
-    if !exists(word) && first != "whatif" {
-        let (path, word) = (shell_word(path), shell_word(word));
-        return Some(format!("PATH comes first: kraftlens {first} {path} {word}"));
+    let (arg, path) = (second?, third.filter(|third| exists(third))?);
+    if !exists(arg) && first != "whatif" {
+        let (path, arg) = (shell_quote(path), shell_quote(arg));
+        return Some(format!("PATH comes first: kraftlens {first} {path} {arg}"));
     }
-    (!OF_SEVERAL.contains(&first.as_str())).then(|| format!("{first} takes one PATH; `compare` takes several"))
+    (!MULTI_PATH_COMMANDS.contains(&first.as_str())).then(|| format!("{first} takes one PATH; `compare` takes several"))
 }
 
 #[cfg(test)]
@@ -58,8 +58,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_may_have_been_meant_is_shown() {
-        for (args, wanted) in [
+    fn misplaced_arguments_get_hints() {
+        for (args, expected) in [
             ("inof DIR", "did you mean the command `info`?"),
             ("verfy", "did you mean the command `verify`?"),
             ("DIR info", "the command comes first: kraftlens info DIR"),
@@ -78,8 +78,8 @@ mod tests {
             ("/some/where/else", ""),
         ] {
             let args: Vec<String> = args.split(' ').map(str::to_owned).collect();
-            let found = hint_where(&super::super::command(), &args, &|word| word == "DIR");
-            assert_eq!(found.unwrap_or_default(), wanted, "{args:?}");
+            let found = hint_with(&super::super::command(), &args, &|arg| arg == "DIR");
+            assert_eq!(found.unwrap_or_default(), expected, "{args:?}");
         }
     }
 }

@@ -54,10 +54,10 @@ use crate::log::Moment;
 use crate::text::{Utc, escape_sentence};
 use clap::error::{ContextKind, ErrorKind as Unparsed};
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
-use common::{At, Common};
+use common::{AtArg, GlobalArgs};
 use console::Console;
-use incomplete::Headed;
-use outcome::{Answer, Failure, Outcome};
+use incomplete::WarningWriter;
+use outcome::{CommandResult, Failure, Outcome};
 use pager::Pager;
 use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
@@ -86,10 +86,10 @@ struct Cli {
     path: Vec<PathBuf>,
 
     #[command(flatten)]
-    at: At,
+    at: AtArg,
 
     #[command(flatten)]
-    common: Common,
+    common: GlobalArgs,
 }
 
 const LONG_VERSION: &str = concat!(
@@ -124,7 +124,7 @@ enum Command {
     #[command(hide = true)]
     Complete(completions::CompleteArgs),
     #[command(hide = true)]
-    Pages(completions::PagesArgs),
+    Pages(completions::ManPagesArgs),
 }
 
 impl Command {
@@ -160,16 +160,16 @@ fn command() -> clap::Command {
 }
 
 pub use help::pages as help_pages;
-pub use rehearsal::Rehearsal;
+pub use rehearsal::InProcessCommand;
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
-    signal::explain_sudden_ends();
+    signal::install_crash_handlers();
     let (stdout, mut stderr) = (std::io::stdout(), std::io::stderr());
     let terminal = stdout.is_terminal();
     // A pipe that holds whole pieces of an answer saves up to a third of the time. Anything else refuses.
     #[cfg(target_os = "linux")]
-    let _ = rustix::pipe::fcntl_setpipe_size(&stdout, 2 * pieces::LONG);
+    let _ = rustix::pipe::fcntl_setpipe_size(&stdout, 2 * pieces::CHUNK_BYTES);
     // Neither stream is locked: the browser's threads and the panic hook write to them too.
     let mut out = BufWriter::with_capacity(1 << 16, stdout);
     let mut console = Console::new(&mut out, &mut stderr, terminal);
@@ -178,46 +178,46 @@ pub fn main() -> ExitCode {
 
 fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u8 {
     let args: Vec<OsString> = args.into_iter().collect();
-    let name = named(&args);
-    let words = args.iter().skip(1);
-    let words: Vec<_> = words.map(|word| word.to_string_lossy().into()).collect();
+    let name = command_name(&args);
+    let tokens = args.iter().skip(1);
+    let tokens: Vec<_> = tokens.map(|token| token.to_string_lossy().into()).collect();
     let matches = Cli::command().try_get_matches_from(args);
-    let read = matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
-    let (mut cli, matches) = match read {
-        Ok(read) => read,
-        Err(error) => return not_run(error, &name, &words, console),
+    let parsed = matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
+    let (mut cli, matches) = match parsed {
+        Ok(parsed) => parsed,
+        Err(error) => return handle_parse_error(error, &name, &tokens, console),
     };
-    cli.common.is_last = true;
-    console.color(cli.common.color);
-    let is_before = cli.command.is_some() && cli.at.at.is_some();
-    let settled = cli.common.load().map_err(Failure::from).and_then(|()| cli.settle(path(&matches)));
+    cli.common.exits_afterwards = true;
+    console.set_color(cli.common.color);
+    let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
+    let resolved = cli.common.load_schemas().map_err(Failure::from).and_then(|()| cli.resolve_at(first_path(&matches)));
     let common = cli.common.clone();
-    let is_paged = console.terminal && !common.no_pager && has_end(&matches);
+    let is_paged = console.is_terminal && !common.no_pager && is_finite(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
-    let outlives_reader = pipe::has_verdict(&name) && has_end(&matches);
-    let mut out = pipe::Output::new(&mut pager, &common, outlives_reader);
+    let outlives_reader = pipe::has_verdict(&name) && is_finite(&matches);
+    let mut out = pipe::DiscardingWriter::new(&mut pager, &common, outlives_reader);
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
-    let answer = match settled {
-        Ok(()) if is_before => Err(outcome::usage("--at goes after the command")),
-        Ok(()) => headed(cli, is_text(&matches), &mut paged),
+    let answer = match resolved {
+        Ok(()) if is_at_misplaced => Err(outcome::usage("--at goes after the command")),
+        Ok(()) => run_with_warnings(cli, is_text(&matches), &mut paged),
         Err(error) => Err(error),
     };
-    let ended = pipe::ignore_closed(pager.end());
+    let ended = pipe::ignore_closed(pager.finish());
     let answer = answer.and_then(|outcome| Ok(ended.map(|()| outcome)?));
-    let makes_no_sense = |error: &Error| error.is_nowhere() || matches!(error.kind(), ErrorKind::Usage(_));
-    let is_misplaced = matches!(&answer, Err(Failure::Cannot(error)) if makes_no_sense(error));
+    let is_usage_error = |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
+    let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
     let status = outcome::finish(answer, &name, &common, console);
     if is_misplaced {
-        hint_misplaced(&words, console);
+        hint_misplaced(&tokens, console);
     }
     status
 }
 
 impl Cli {
     /// Resolves `--at`.
-    fn settle(&mut self, path: &Path) -> Result<(), Failure> {
+    fn resolve_at(&mut self, path: &Path) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
-        self.common.at = when.map(|when| when.moment(path, &self.common)).transpose()?;
+        self.common.at = when.map(|when| when.resolve(path, &self.common)).transpose()?;
         if let (Some(When::Relative(_)), Some(Moment::Time(time))) = (when, self.common.at) {
             self.common.note(format!("counted from the end of the log, the requested time is {}", Utc(time)));
         }
@@ -226,7 +226,7 @@ impl Cli {
 }
 
 /// The first input path.
-fn path(matches: &ArgMatches) -> &Path {
+fn first_path(matches: &ArgMatches) -> &Path {
     let command = matches.subcommand().map_or(matches, |(_, command)| command);
     let mut paths =
         ["path", "paths", "snapshot"].into_iter().filter_map(|id| command.try_get_many::<PathBuf>(id).ok().flatten());
@@ -234,38 +234,38 @@ fn path(matches: &ArgMatches) -> &Path {
 }
 
 /// Handles `--help`, `--version` and usage errors.
-fn not_run(mut error: clap::Error, name: &str, words: &[String], console: &mut Console<'_>) -> u8 {
+fn handle_parse_error(mut error: clap::Error, name: &str, tokens: &[String], console: &mut Console<'_>) -> u8 {
     let answer = match error.kind() {
         Unparsed::DisplayHelp => {
-            let is_long = words.iter().any(|word| word == "--help");
-            help::of(&command(), name, is_long).unwrap_or_else(help::program)
+            let is_long = tokens.iter().any(|token| token == "--help");
+            help::command_help(&command(), name, is_long).unwrap_or_else(help::program_help)
         }
         Unparsed::DisplayVersion => error.render().to_string(),
         Unparsed::DisplayHelpOnMissingArgumentOrSubcommand => {
-            let _ = console.err.write_all(help::program().as_bytes());
-            return outcome::CANNOT;
+            let _ = console.err.write_all(help::program_help().as_bytes());
+            return outcome::EXIT_ERROR;
         }
-        Unparsed::UnknownArgument if words.iter().any(|word| word.starts_with("--bootstrap-")) => {
+        Unparsed::UnknownArgument if tokens.iter().any(|token| token.starts_with("--bootstrap-")) => {
             let _ = writeln!(console.err, "kraftlens: it reads files, and does not connect to a cluster");
             let _ = writeln!(console.err, "hint: give a node's log directory, as in `kraftlens info /var/lib/kafka`");
-            return outcome::CANNOT;
+            return outcome::EXIT_ERROR;
         }
         _ => {
             // clap suggests passing an unknown option as a value, after `--`. Nobody has a file called --json.
             if error.get(ContextKind::InvalidArg).is_some_and(|arg| arg.to_string().starts_with("--")) {
                 error.remove(ContextKind::Suggested);
             }
-            outcome::refuse(&error, name, console.err);
-            hint_misplaced(words, console);
-            return outcome::CANNOT;
+            outcome::print_clap_error(&error, name, console.err);
+            hint_misplaced(tokens, console);
+            return outcome::EXIT_ERROR;
         }
     };
     let written = console.out.write_all(answer.as_bytes()).and_then(|()| console.out.flush());
-    written.map_or_else(|error| outcome::unwritten(&error, "help", console.err), |()| outcome::ANSWERED)
+    written.map_or_else(|error| outcome::write_error_status(&error, "help", console.err), |()| outcome::EXIT_OK)
 }
 
 /// Whether the output is finite, so that it can be paged.
-fn has_end(matches: &ArgMatches) -> bool {
+fn is_finite(matches: &ArgMatches) -> bool {
     let Some((name, command)) = matches.subcommand() else {
         return false;
     };
@@ -273,14 +273,14 @@ fn has_end(matches: &ArgMatches) -> bool {
 }
 
 /// Runs the command. Text output starts with any warning about an incomplete state.
-fn headed(cli: Cli, is_text: bool, console: &mut Console<'_>) -> Answer {
+fn run_with_warnings(cli: Cli, is_text: bool, console: &mut Console<'_>) -> CommandResult {
     if !is_text {
-        return answer(cli.command, cli.path, &cli.common, console);
+        return dispatch(cli.command, cli.path, &cli.common, console);
     }
-    let mut out = Headed { out: &mut *console.out, warnings: cli.common.warnings.clone(), begun: false };
+    let mut out = WarningWriter { out: &mut *console.out, warnings: cli.common.warnings.clone(), has_started: false };
     let mut inner = Console { out: &mut out, err: &mut *console.err, ..*console };
-    let answer = answer(cli.command, cli.path, &cli.common, &mut inner);
-    out.begin()?;
+    let answer = dispatch(cli.command, cli.path, &cli.common, &mut inner);
+    out.print_warnings()?;
     answer
 }
 
@@ -294,23 +294,23 @@ fn is_text(matches: &ArgMatches) -> bool {
     !is_compat && format.is_none_or(|format| format == "text")
 }
 
-fn hint_misplaced(words: &[String], console: &mut Console<'_>) {
-    if let Some(hint) = misplaced::hint(&Cli::command(), words) {
+fn hint_misplaced(tokens: &[String], console: &mut Console<'_>) {
+    if let Some(hint) = misplaced::hint(&Cli::command(), tokens) {
         let _ = writeln!(console.err, "hint: {}", escape_sentence(&hint));
     }
 }
 
 /// The command that arguments name, empty for none.
-fn named(args: &[OsString]) -> String {
+fn command_name(args: &[OsString]) -> String {
     let all = Cli::command();
-    let words = args.iter().skip(1).filter_map(|word| word.to_str());
-    let mut commands = words.filter_map(|word| all.find_subcommand(word));
+    let tokens = args.iter().skip(1).filter_map(|token| token.to_str());
+    let mut commands = tokens.filter_map(|token| all.find_subcommand(token));
     let found = commands.next().map(clap::Command::get_name);
     found.unwrap_or_default().to_owned()
 }
 
 /// Whether a command shows one moment and takes --at.
-fn has_moment(name: &str) -> bool {
+fn takes_at(name: &str) -> bool {
     let all = Cli::command();
     let command = all.find_subcommand(name);
     command.is_some_and(|command| command.get_arguments().any(|arg| arg.get_id() == "at"))
@@ -326,7 +326,12 @@ fn prompt_command() -> clap::Command {
     })
 }
 
-fn answer(command: Option<Command>, paths: Vec<PathBuf>, common: &Common, console: &mut Console<'_>) -> Answer {
+fn dispatch(
+    command: Option<Command>,
+    paths: Vec<PathBuf>,
+    common: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     match (command, paths.first()) {
         (Some(_), Some(path)) => {
             Err(outcome::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
@@ -351,10 +356,10 @@ fn answer(command: Option<Command>, paths: Vec<PathBuf>, common: &Common, consol
         (Some(Command::Completions(args)), None) => completions::run(&args, console),
         (Some(Command::Help(args)), None) => help::run(&args, console),
         (Some(Command::Complete(args)), None) => completions::complete(&args, common, console),
-        (Some(Command::Pages(args)), None) => completions::pages(&args),
+        (Some(Command::Pages(args)), None) => completions::write_man_pages(&args),
         (None, Some(_)) => browse::run(paths, common, console),
         (None, None) => {
-            console.err.write_all(help::program().as_bytes())?;
+            console.err.write_all(help::program_help().as_bytes())?;
             Ok(Outcome::failed())
         }
     }
@@ -366,8 +371,8 @@ mod tests {
 
     #[cfg(feature = "tui")]
     #[test]
-    fn flags_that_change_an_answer_are_named_again() {
-        for (given, words, flags) in [
+    fn state_flags_are_inherited_by_hints() {
+        for (args_text, tokens, flags) in [
             ("", "info", ""),
             ("--at 7 --no-mmap", "list topics", "--at 7"),
             // These have their own moments, or none.
@@ -379,16 +384,16 @@ mod tests {
             ("--untrusted --reveal", "cat /", "--untrusted --reveal"),
             ("--max-batch 64M", "info", "--max-batch 67108864"),
         ] {
-            let args = ["kraftlens"].into_iter().chain(given.split_whitespace());
+            let args = ["kraftlens"].into_iter().chain(args_text.split_whitespace());
             let mut cli = Cli::try_parse_from(args.chain(["path"])).unwrap();
-            assert!(cli.settle(Path::new("path")).is_ok());
-            let words: Vec<String> = words.split(' ').map(str::to_owned).collect();
-            assert_eq!(cli.common.flags_behind(&words).join(" "), flags, "{words:?}");
+            assert!(cli.resolve_at(Path::new("path")).is_ok());
+            let tokens: Vec<String> = tokens.split(' ').map(str::to_owned).collect();
+            assert_eq!(cli.common.inherited_flags(&tokens).join(" "), flags, "{tokens:?}");
         }
     }
 
     #[test]
-    fn arguments_make_sense_to_clap() {
+    fn clap_definition_is_valid() {
         command().debug_assert();
     }
 }

@@ -1,14 +1,14 @@
 //! Code shared by `ls`, `cat`, `find` and `tree`: ENTRY arguments, formats, and nodes as JSON.
 
-use super::common::Common;
+use super::common::GlobalArgs;
 use super::console::{Console, Tone};
 use super::json::VERSION;
-use super::outcome::{Answer, Failure, Outcome, complain};
-use super::suggest::complain_of_missing;
-use crate::error::{Error, ErrorKind, Place};
+use super::outcome::{CommandResult, Failure, Outcome, print_error};
+use super::suggest::report_missing;
+use crate::error::{Error, ErrorKind, Location};
 use crate::model::{Fields, Id};
 use crate::text::Escaped;
-use crate::tree::{Node, Sign, Tree};
+use crate::tree::{Node, StatusMark, Tree};
 use clap::ValueEnum;
 use serde::Serialize;
 use std::borrow::Cow;
@@ -51,7 +51,7 @@ pub(crate) struct NodeJson<'a> {
 }
 
 impl<'a> NodeJson<'a> {
-    pub(crate) fn of(tree: &Tree<'_>, node: &Node, path: &'a str) -> Self {
+    pub(crate) fn new(tree: &Tree<'_>, node: &Node, path: &'a str) -> Self {
         Self {
             path,
             kind: node.object().map(|id| id.kind().name()),
@@ -64,26 +64,26 @@ impl<'a> NodeJson<'a> {
 }
 
 /// Streams nodes as one JSON document or as JSON lines.
-pub(crate) struct JsonNodes {
+pub(crate) struct NodeWriter {
     document: bool,
-    any: bool,
+    has_nodes: bool,
 }
 
-impl JsonNodes {
+impl NodeWriter {
     /// Opens the enclosing document if the format is `json`.
     pub(crate) fn begin(format: NodeFormat, out: &mut dyn Write) -> io::Result<Self> {
         let document = format == NodeFormat::Json;
         if document {
             writeln!(out, "{{\"version\":{VERSION},\"nodes\":[")?;
         }
-        Ok(Self { document, any: false })
+        Ok(Self { document, has_nodes: false })
     }
 
     pub(crate) fn node(&mut self, node: &NodeJson<'_>, out: &mut dyn Write) -> io::Result<()> {
-        if self.document && self.any {
+        if self.document && self.has_nodes {
             out.write_all(b",\n")?;
         }
-        self.any = true;
+        self.has_nodes = true;
         serde_json::to_writer(&mut *out, node)?;
         if self.document {
             return Ok(());
@@ -92,7 +92,7 @@ impl JsonNodes {
     }
 
     pub(crate) fn end(self, out: &mut dyn Write) -> io::Result<()> {
-        match (self.document, self.any) {
+        match (self.document, self.has_nodes) {
             (true, true) => out.write_all(b"\n]}\n"),
             (true, false) => out.write_all(b"]}\n"),
             (false, _) => Ok(()),
@@ -102,28 +102,36 @@ impl JsonNodes {
 
 /// Reads the state at `path` and calls `show` at the root of its tree. `show` returns whether part of the request
 /// failed.
-pub(crate) fn answer(path: &Path, common: &Common, show: impl FnOnce(Here<'_>) -> Result<bool, Failure>) -> Answer {
-    let state = common.keep(common.read(path)?);
-    let failed = show(Here::root(Tree::new(&state, common.secrets())))?;
-    Ok(Outcome { failed, ..Outcome::of(state.defects()) })
+pub(crate) fn with_tree(
+    path: &Path,
+    common: &GlobalArgs,
+    show: impl FnOnce(WorkingDir<'_>) -> Result<bool, Failure>,
+) -> CommandResult {
+    let state = common.leak_on_exit(common.read(path)?);
+    let failed = show(WorkingDir::root(Tree::new(&state, common.secrets())))?;
+    Ok(Outcome { failed, ..Outcome::new(state.defects()) })
 }
 
 /// A tree and the working directory for relative paths.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Here<'a> {
+pub(crate) struct WorkingDir<'a> {
     pub(crate) tree: Tree<'a>,
     /// A path as [`Tree::path`] writes it.
-    pub(crate) at: &'a str,
+    pub(crate) path: &'a str,
 }
 
-impl<'a> Here<'a> {
+impl<'a> WorkingDir<'a> {
     pub(crate) fn root(tree: Tree<'a>) -> Self {
-        Self { tree, at: "/" }
+        Self { tree, path: "/" }
     }
 
     /// Resolves a typed path against the working directory.
     pub(crate) fn absolute<'p>(&self, typed: &'p str) -> Cow<'p, str> {
-        if typed.starts_with('/') { typed.into() } else { format!("{}/{typed}", self.at.trim_end_matches('/')).into() }
+        if typed.starts_with('/') {
+            typed.into()
+        } else {
+            format!("{}/{typed}", self.path.trim_end_matches('/')).into()
+        }
     }
 
     /// Resolves each argument, a path or object name, to its nodes. Arguments with no match are reported on stderr and
@@ -143,11 +151,11 @@ impl<'a> Here<'a> {
                 if !nodes.is_empty() {
                     break;
                 }
-                let paths = crate::model::paths(&query, self.tree.state());
+                let paths = crate::model::selected_paths(&query, self.tree.state());
                 nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
             }
             if nodes.is_empty() {
-                complain_of_missing(&self.tree, &path, console.err);
+                report_missing(&self.tree, &path, console.err);
                 missing = true;
             } else {
                 found.push((argument.as_str(), nodes));
@@ -157,24 +165,24 @@ impl<'a> Here<'a> {
     }
 }
 
-pub(crate) fn complain_of_directory(path: &str, console: &mut Console<'_>) {
+pub(crate) fn report_is_directory(path: &str, console: &mut Console<'_>) {
     let _ = writeln!(console.err, "kraftlens: {path}: is a directory");
     let _ = writeln!(console.err, "hint: `kraftlens ls` lists what is in it, `tree` shows all below it");
 }
 
-pub(crate) fn complain_of_no_folder(path: &str, console: &mut Console<'_>) {
+pub(crate) fn report_not_directory(path: &str, console: &mut Console<'_>) {
     let _ = writeln!(console.err, "kraftlens: {}: not a directory", Escaped(path));
 }
 
 /// Reports that a node is not in Kafka's tree.
-pub(crate) fn complain_of_no_kafka_text(path: &str, console: &mut Console<'_>) {
-    let what = format!("{path} is not in Kafka's tree, so it cannot be printed in Kafka's format");
-    complain(&Error::new(ErrorKind::Usage(what), Place::default()), console.err);
+pub(crate) fn report_no_kafka_text(path: &str, console: &mut Console<'_>) {
+    let message = format!("{path} is not in Kafka's tree, so it cannot be printed in Kafka's format");
+    print_error(&Error::new(ErrorKind::Usage(message), Location::default()), console.err);
 }
 
 /// Prints Kafka's text: verbatim to a file or pipe, and escaped line by line on a terminal.
-pub(crate) fn kafka_text(text: &str, console: &mut Console<'_>) -> io::Result<()> {
-    if !console.terminal {
+pub(crate) fn write_kafka_text(text: &str, console: &mut Console<'_>) -> io::Result<()> {
+    if !console.is_terminal {
         return writeln!(console.out, "{text}");
     }
     for line in text.split('\n') {
@@ -188,24 +196,24 @@ pub(crate) fn kafka_text(text: &str, console: &mut Console<'_>) -> io::Result<()
 pub(crate) fn note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String)> {
     // Skip plain directories, whose notes only count their contents.
     node.object()?;
-    let note = tree.note(node);
-    let tone = match note.sign {
-        Some(Sign::Error) => Tone::Bad,
-        Some(Sign::Warning | Sign::Decommissioned) => Tone::Notice,
-        Some(Sign::Good) => return None,
-        None if matches!(node, Node::Object(Id::IgnoredFile(_) | Id::Problem(_))) => Tone::Quiet,
+    let note = tree.annotation(node);
+    let tone = match note.status {
+        Some(StatusMark::Error) => Tone::Error,
+        Some(StatusMark::Warning | StatusMark::Decommissioned) => Tone::Warning,
+        Some(StatusMark::Good) => return None,
+        None if matches!(node, Node::Object(Id::IgnoredFile(_) | Id::Problem(_))) => Tone::Dim,
         None => return None,
     };
-    Some((tone, note.words))
+    Some((tone, note.text))
 }
 
 #[cfg(test)]
 #[test]
-fn the_schema_is_that_of_the_types() {
+fn schema_matches_types() {
     /// With --format jsonl each line is one of the nodes.
     #[derive(Serialize, schemars::JsonSchema)]
     struct Document {
         nodes: Vec<NodeJson<'static>>,
     }
-    crate::cli::schemas::held_for::<Document>("nodes", "ls, cat, find, tree");
+    crate::cli::schemas::check_shared_schema::<Document>("nodes", "ls, cat, find, tree");
 }

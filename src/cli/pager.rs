@@ -6,33 +6,34 @@ use std::process::{Child, Command, Stdio};
 /// Buffers output until it is complete, or longer than the screen.
 pub(crate) struct Pager<'a> {
     out: &'a mut dyn Write,
-    to: To,
+    destination: Destination,
 }
 
-enum To {
-    Out,
+enum Destination {
+    Direct,
     /// What was written so far, and how many lines fit.
-    Held(Vec<u8>, usize),
+    Buffer(Vec<u8>, usize),
     Pager(Child),
 }
 
 impl<'a> Pager<'a> {
     /// Passes output straight through unless `is_wanted`.
-    pub(crate) fn new(out: &'a mut dyn Write, is_wanted: bool) -> Self {
-        let size = terminal_size::terminal_size().filter(|_| is_wanted);
-        let to = size.map_or(To::Out, |(_, height)| To::Held(Vec::new(), usize::from(height.0)));
-        Self { out, to }
+    pub(crate) fn new(out: &'a mut dyn Write, is_enabled: bool) -> Self {
+        let size = terminal_size::terminal_size().filter(|_| is_enabled);
+        let destination =
+            size.map_or(Destination::Direct, |(_, height)| Destination::Buffer(Vec::new(), usize::from(height.0)));
+        Self { out, destination }
     }
 
     /// Waits until the user has read it all.
-    pub(crate) fn end(self) -> io::Result<()> {
-        match self.to {
-            To::Out => self.out.flush(),
-            To::Held(held, _) => {
-                self.out.write_all(&held)?;
+    pub(crate) fn finish(self) -> io::Result<()> {
+        match self.destination {
+            Destination::Direct => self.out.flush(),
+            Destination::Buffer(buffer, _) => {
+                self.out.write_all(&buffer)?;
                 self.out.flush()
             }
-            To::Pager(mut child) => {
+            Destination::Pager(mut child) => {
                 drop(child.stdin.take());
                 child.wait().map(drop)
             }
@@ -42,9 +43,9 @@ impl<'a> Pager<'a> {
 
 /// The pager of the user, or `less`; none when there is none.
 fn spawn() -> Option<Child> {
-    let wanted = std::env::var("PAGER").unwrap_or_else(|_| "less".to_owned());
-    let words = shlex::split(&wanted)?;
-    let (name, args) = words.split_first()?;
+    let pager = std::env::var("PAGER").unwrap_or_else(|_| "less".to_owned());
+    let args_with_name = shlex::split(&pager)?;
+    let (name, args) = args_with_name.split_first()?;
     let mut command = Command::new(name);
     if std::env::var_os("LESS").is_none() {
         // Ends by itself when all fits, keeps colors, and leaves the text on the screen.
@@ -59,18 +60,18 @@ fn spawn() -> Option<Child> {
 
 impl Write for Pager<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        match &mut self.to {
-            To::Out => self.out.write(bytes),
-            To::Pager(child) => match &mut child.stdin {
+        match &mut self.destination {
+            Destination::Direct => self.out.write(bytes),
+            Destination::Pager(child) => match &mut child.stdin {
                 Some(stdin) => stdin.write(bytes),
                 None => Err(io::ErrorKind::BrokenPipe.into()),
             },
-            To::Held(held, height) => {
-                held.extend_from_slice(bytes);
-                if held.iter().filter(|byte| **byte == b'\n').count() >= *height {
-                    let held = std::mem::take(held);
-                    self.to = spawn().map_or(To::Out, To::Pager);
-                    self.write_all(&held)?;
+            Destination::Buffer(buffer, height) => {
+                buffer.extend_from_slice(bytes);
+                if buffer.iter().filter(|byte| **byte == b'\n').count() >= *height {
+                    let buffer = std::mem::take(buffer);
+                    self.destination = spawn().map_or(Destination::Direct, Destination::Pager);
+                    self.write_all(&buffer)?;
                 }
                 Ok(bytes.len())
             }
@@ -78,10 +79,10 @@ impl Write for Pager<'_> {
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        match &mut self.to {
-            To::Out => self.out.flush(),
-            To::Held(..) => Ok(()),
-            To::Pager(child) => child.stdin.as_mut().map_or(Ok(()), Write::flush),
+        match &mut self.destination {
+            Destination::Direct => self.out.flush(),
+            Destination::Buffer(..) => Ok(()),
+            Destination::Pager(child) => child.stdin.as_mut().map_or(Ok(()), Write::flush),
         }
     }
 }

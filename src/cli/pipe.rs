@@ -1,7 +1,7 @@
 //! Output that nobody reads: `--quiet`, and a pipe that its reader has closed, as `head` does.
 
-use super::common::Common;
-use super::outcome::ANSWERED;
+use super::common::GlobalArgs;
+use super::outcome::EXIT_OK;
 use std::io::{self, ErrorKind, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -14,36 +14,36 @@ pub(super) fn has_verdict(command: &str) -> bool {
 pub(super) fn status_when_closed(command: &str) -> u8 {
     /// As if killed by SIGPIPE.
     const INTERRUPTED: u8 = 141;
-    const LOOK: &[&str] =
+    const VIEW_COMMANDS: &[&str] =
         &["", "list", "records", "history", "growth", "shell", "ls", "cat", "find", "tree", "explain", "help"];
-    if LOOK.contains(&command) { ANSWERED } else { INTERRUPTED }
+    if VIEW_COMMANDS.contains(&command) { EXIT_OK } else { INTERRUPTED }
 }
 
 pub(super) fn ignore_closed(result: io::Result<()>) -> io::Result<()> {
     result.or_else(|error| if error.kind() == ErrorKind::BrokenPipe { Ok(()) } else { Err(error) })
 }
 
-/// A writer that discards everything once [`Common::is_unread`] is set.
-pub(super) struct Output<'a> {
+/// A writer that discards everything once [`GlobalArgs::is_unread`] is set.
+pub(super) struct DiscardingWriter<'a> {
     out: &'a mut dyn Write,
-    is_unread: &'a AtomicBool,
+    is_discarded: &'a AtomicBool,
     /// Whether a closed pipe sets `is_unread`. Otherwise it is an error, which stops the command.
     outlives_reader: bool,
 }
 
-impl<'a> Output<'a> {
-    pub(super) fn new(out: &'a mut dyn Write, common: &'a Common, outlives_reader: bool) -> Self {
-        common.is_unread.store(common.quiet, Ordering::Relaxed);
-        Self { out, is_unread: &common.is_unread, outlives_reader }
+impl<'a> DiscardingWriter<'a> {
+    pub(super) fn new(out: &'a mut dyn Write, common: &'a GlobalArgs, outlives_reader: bool) -> Self {
+        common.is_output_discarded.store(common.quiet, Ordering::Relaxed);
+        Self { out, is_discarded: &common.is_output_discarded, outlives_reader }
     }
 
     fn attempt(&mut self, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
-        if self.is_unread.load(Ordering::Relaxed) {
+        if self.is_discarded.load(Ordering::Relaxed) {
             return Ok(());
         }
         match write(self.out) {
             Err(error) if error.kind() == ErrorKind::BrokenPipe && self.outlives_reader => {
-                self.is_unread.store(true, Ordering::Relaxed);
+                self.is_discarded.store(true, Ordering::Relaxed);
                 Ok(())
             }
             result => result,
@@ -51,7 +51,7 @@ impl<'a> Output<'a> {
     }
 }
 
-impl Write for Output<'_> {
+impl Write for DiscardingWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.attempt(|out| out.write_all(bytes)).map(|()| bytes.len())
     }

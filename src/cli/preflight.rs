@@ -1,10 +1,10 @@
 //! `preflight`: would an upgrade or the retirement of a controller work, and what blocks it.
 
-use super::common::{At, Common};
+use super::common::{AtArg, GlobalArgs};
 use super::console::Console;
-use super::given::{Voters, node_files, voters};
+use super::given::{Voters, parse_voters, read_all_server_properties};
 use super::json;
-use super::outcome::{Answer, Outcome, usage};
+use super::outcome::{CommandResult, Outcome, usage};
 use crate::error::Result;
 use crate::evidence::Subject;
 use crate::image::Image;
@@ -12,7 +12,7 @@ use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::log::{STATIC_VOTERS, ServerProperties};
 use crate::page;
-use crate::preflight::{Given, Kind, Preflight, Reading, Request, RetireKind, VoterSource, preflight};
+use crate::preflight::{KafkaVariant, Overrides, Preflight, Request, RetireKind, UpgradeType, VoterSource, preflight};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use std::path::PathBuf;
@@ -54,14 +54,14 @@ pub(crate) struct PreflightArgs {
 
     /// Answer only for stock or only for patched Kafka
     #[arg(long, value_enum, value_name = "KAFKA")]
-    reading: Option<ReadingArg>,
+    reading: Option<VariantArg>,
 
     /// Show each feature, who decides, and every node that blocks
     #[arg(short, long)]
     verbose: bool,
 
     /// Kafka release of the active controller, such as 4.4
-    #[arg(long, value_name = "RELEASE", value_parser = release)]
+    #[arg(long, value_name = "RELEASE", value_parser = parse_release)]
     release: Option<Release>,
 
     /// A node's file, to check its configs (once per node)
@@ -69,11 +69,11 @@ pub(crate) struct PreflightArgs {
     server_properties: Vec<PathBuf>,
 
     /// The ids in controller.quorum.voters; `none` when it is not set
-    #[arg(long, value_name = "ID,...", value_parser = voters)]
+    #[arg(long, value_name = "ID,...", value_parser = parse_voters)]
     voters: Option<Voters>,
 
     #[command(flatten)]
-    pub(crate) at: At,
+    pub(crate) at: AtArg,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = PreflightFormat::Text)]
@@ -89,7 +89,7 @@ struct Document<'a> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum ReadingArg {
+enum VariantArg {
     /// Kafka as it is released
     Stock,
     /// Kafka that ignores decommissioned controllers
@@ -105,43 +105,43 @@ enum PreflightFormat {
 }
 
 /// Reads a release whose ranges are known.
-pub(super) fn release(text: &str) -> std::result::Result<Release, String> {
+pub(super) fn parse_release(text: &str) -> std::result::Result<Release, String> {
     let release: Release = text.parse().map_err(|e| format!("{e}"))?;
     match levels::latest_production(release) {
         Some(_) => Ok(release),
         None => {
-            let newest = levels::with_next().last().map(|(r, _)| r.to_string());
+            let newest = levels::releases_with_next().last().map(|(r, _)| r.to_string());
             let newest = newest.unwrap_or_default();
             Err(format!("expected a release from 3.0 to {newest}"))
         }
     }
 }
 
-pub(crate) fn run(args: &PreflightArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let kind = match (args.downgrade, args.unsafe_downgrade) {
-        (false, _) => Kind::Upgrade,
-        (true, false) => Kind::SafeDowngrade,
-        (true, true) => Kind::UnsafeDowngrade,
+        (false, _) => UpgradeType::Upgrade,
+        (true, false) => UpgradeType::SafeDowngrade,
+        (true, true) => UpgradeType::UnsafeDowngrade,
     };
     let mut request = Request::parse(&args.wanted, kind).map_err(|e| usage(e.to_string()))?;
     request.retire.extend(args.decommission.iter().map(|id| (RetireKind::Decommission, *id)));
     request.retire.extend(args.unregister.iter().map(|id| (RetireKind::Unregister, *id)));
-    let readings: &[Reading] = match args.reading {
-        Some(ReadingArg::Stock) => &[Reading::Stock],
-        None if args.decommission.is_empty() => &[Reading::Stock, Reading::Patched],
-        Some(ReadingArg::Patched) | None => &[Reading::Patched],
+    let variants: &[KafkaVariant] = match args.reading {
+        Some(VariantArg::Stock) => &[KafkaVariant::Stock],
+        None if args.decommission.is_empty() => &[KafkaVariant::Stock, KafkaVariant::Patched],
+        Some(VariantArg::Patched) | None => &[KafkaVariant::Patched],
     };
-    let files = node_files(&args.server_properties)?;
+    let files = read_all_server_properties(&args.server_properties)?;
     let state = common.read(&args.path)?;
     let voters = match &args.voters {
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::Named)),
         None => static_voters(state.image(), &files)?,
     };
-    let given = Given { release: args.release, voters, earlier: common.at.is_some() };
-    let preflight = preflight(&state, &request, &given, readings, &files);
+    let overrides = Overrides { release: args.release, voters, is_past_state: common.at.is_some() };
+    let preflight = preflight(&state, &request, &overrides, variants, &files);
     match args.format {
         PreflightFormat::Json => {
-            json::print(&Document { copy: Subject::of(&state, &args.path), preflight: &preflight }, console)?;
+            json::print(&Document { copy: Subject::new(&state, &args.path), preflight: &preflight }, console)?;
         }
         PreflightFormat::Text => console.show(&page::preflight(&preflight, args.verbose))?,
     }
@@ -160,6 +160,6 @@ fn static_voters(image: &Image, files: &[ServerProperties]) -> Result<Option<(Ve
 
 #[cfg(test)]
 #[test]
-fn schema_matches_the_types() {
-    super::schemas::held::<Document<'_>>("preflight");
+fn schema_matches_types() {
+    super::schemas::check_schema::<Document<'_>>("preflight");
 }

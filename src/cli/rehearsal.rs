@@ -1,20 +1,20 @@
 //! Runs a command inside this process, for fuzzing.
 
 use super::console::Console;
-use super::{Cli, command, headed, is_text, outcome, path};
+use super::{Cli, command, first_path, is_text, outcome, run_with_warnings};
 use clap::{ArgMatches, FromArgMatches as _};
 
 /// A command line that is parsed once and run many times.
 #[derive(Debug)]
-pub struct Rehearsal(ArgMatches);
+pub struct InProcessCommand(ArgMatches);
 
-impl Rehearsal {
+impl InProcessCommand {
     /// Parses the words after the name of the program.
     ///
     /// # Errors
     /// When they are not a command line.
-    pub fn new<'a>(words: impl IntoIterator<Item = &'a str>) -> Result<Self, clap::Error> {
-        command().try_get_matches_from(std::iter::once("kraftlens").chain(words)).map(Self)
+    pub fn new<'a>(args: impl IntoIterator<Item = &'a str>) -> Result<Self, clap::Error> {
+        command().try_get_matches_from(std::iter::once("kraftlens").chain(args)).map(Self)
     }
 
     /// Returns stdout and stderr as a terminal without colors would get them.
@@ -26,7 +26,8 @@ impl Rehearsal {
         let (mut out, mut err) = (Vec::new(), Vec::new());
         let mut console = Console::new(&mut out, &mut err, true);
         let common = cli.common.clone();
-        let answer = cli.settle(path(&self.0)).and_then(|()| headed(cli, is_text(&self.0), &mut console));
+        let answer =
+            cli.resolve_at(first_path(&self.0)).and_then(|()| run_with_warnings(cli, is_text(&self.0), &mut console));
         outcome::finish(answer, self.0.subcommand_name().unwrap_or_default(), &common, &mut console);
         Ok([out, err])
     }

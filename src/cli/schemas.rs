@@ -13,12 +13,12 @@ fn generator() -> SchemaGenerator {
 }
 
 /// Checks that the published schema of a command matches its type.
-pub(super) fn held<T: JsonSchema>(command: &str) {
-    held_for::<T>(command, command);
+pub(super) fn check_schema<T: JsonSchema>(command: &str) {
+    check_shared_schema::<T>(command, command);
 }
 
 /// The same for several commands that share a schema.
-pub(super) fn held_for<T: JsonSchema>(name: &str, commands: &str) {
+pub(super) fn check_shared_schema<T: JsonSchema>(name: &str, commands: &str) {
     check_document(name, commands, generator().into_root_schema_for::<T>().to_value());
 }
 
@@ -68,16 +68,17 @@ fn tidy(schema: &mut Value) {
                 fields.insert("additionalProperties".to_owned(), false.into());
             }
             // Keys that are numbers.
-            if let Some(of_all) = fields.remove("patternProperties") {
-                let of_all = of_all.as_object().and_then(|all| all.values().next().cloned());
-                fields.insert("additionalProperties".to_owned(), of_all.unwrap_or(true.into()));
+            if let Some(value_schema) = fields.remove("patternProperties") {
+                let value_schema = value_schema.as_object().and_then(|all| all.values().next().cloned());
+                fields.insert("additionalProperties".to_owned(), value_schema.unwrap_or(true.into()));
             }
             let is_flat = fields.contains_key("properties");
             fields.values_mut().for_each(tidy);
             // What one of several forms adds to keys that all have.
-            for form in fields.get_mut("oneOf").and_then(Value::as_array_mut).into_iter().flatten().filter(|_| is_flat)
+            for variant in
+                fields.get_mut("oneOf").and_then(Value::as_array_mut).into_iter().flatten().filter(|_| is_flat)
             {
-                form.as_object_mut().and_then(|form| form.remove("additionalProperties"));
+                variant.as_object_mut().and_then(|variant| variant.remove("additionalProperties"));
             }
         }
         Value::Array(all) => all.iter_mut().for_each(tidy),

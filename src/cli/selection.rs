@@ -1,9 +1,9 @@
 //! `--only` and `--ignore`.
 
 use super::outcome::{Failure, usage};
-use crate::diff::{Selection, Term};
+use crate::diff::{Selection, SelectionTerm};
 use crate::image::Image;
-use crate::model::{Query, TopicNames, near};
+use crate::model::{Selector, TopicNames, suggestions};
 use crate::record::MetadataRecord;
 use clap::Args;
 
@@ -23,29 +23,33 @@ impl SelectionArgs {
     pub(crate) fn parse(&self) -> Result<Selection, Failure> {
         let terms = |flag: &str, values: &[String]| {
             let term = |text: &str| text.parse().map_err(|error| usage(format!("{flag}: {error}")));
-            values.iter().flat_map(|value| split(value)).map(term).collect::<Result<Vec<Term>, Failure>>()
+            values
+                .iter()
+                .flat_map(|value| split_terms(value))
+                .map(term)
+                .collect::<Result<Vec<SelectionTerm>, Failure>>()
         };
         let (only, ignore) = (terms("--only", &self.only)?, terms("--ignore", &self.ignore)?);
         Ok(Selection { only, ignore, ..Selection::default() })
     }
 
     /// Fails if `--only` names an object, without a wildcard, that none of the images has.
-    pub(crate) fn check(&self, images: &[&Image]) -> Result<(), Failure> {
-        self.check_or(images, |_| false)
+    pub(crate) fn check_names(&self, images: &[&Image]) -> Result<(), Failure> {
+        self.check_names_or(images, |_| false)
     }
 
     /// Like `check`, but also accepts the objects for which `existed` is true.
-    pub(crate) fn check_or(&self, images: &[&Image], existed: impl Fn(&Query) -> bool) -> Result<(), Failure> {
-        for text in self.only.iter().flat_map(|value| split(value)) {
-            let Ok(Term::Objects(query)) = text.parse() else { continue };
+    pub(crate) fn check_names_or(&self, images: &[&Image], existed: impl Fn(&Selector) -> bool) -> Result<(), Failure> {
+        for text in self.only.iter().flat_map(|value| split_terms(value)) {
+            let Ok(SelectionTerm::Objects(query)) = text.parse() else { continue };
             if !query.is_exact() || images.iter().any(|image| query.find(image).next().is_some()) || existed(&query) {
                 continue;
             }
             let similar = images.iter().find_map(|image| {
                 let mut names = TopicNames::default();
                 let topics = image.topics().iter().filter_map(|topic| image.records().read(topic.record()));
-                topics.for_each(|record: MetadataRecord<'_>| names.learn(&record));
-                near(&query, image, &names).into_iter().next()
+                topics.for_each(|record: MetadataRecord<'_>| names.insert(&record));
+                suggestions(&query, image, &names).into_iter().next()
             });
             let hint = match similar {
                 Some(name) => format!("did you mean {name}?"),
@@ -58,7 +62,7 @@ impl SelectionArgs {
 }
 
 /// Splits at commas, but not within `{a,b}`, a quoted name, or a name like `user=alice,client-id=app`.
-fn split(text: &str) -> Vec<&str> {
+fn split_terms(text: &str) -> Vec<&str> {
     let mut terms = Vec::new();
     let (mut from, mut braces, mut quoted, mut escaped) = (0, 0u32, false, false);
     for (index, c) in text.char_indices() {
@@ -84,12 +88,12 @@ fn split(text: &str) -> Vec<&str> {
 
 #[cfg(test)]
 mod tests {
-    use super::split;
+    use super::split_terms;
 
     #[test]
-    fn commas_within_names_stay() {
+    fn commas_within_names_do_not_split() {
         let terms =
             ["topic", "topic:{a,b}", "/image/scram/*/\"x,y\"", "quota:user=a,client-id=b", "user:CN=a,O=b", "isr"];
-        assert_eq!(split(&terms.join(",")), terms);
+        assert_eq!(split_terms(&terms.join(",")), terms);
     }
 }

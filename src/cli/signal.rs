@@ -2,7 +2,7 @@
 //! message, and leave the terminal in raw mode.
 
 #[cfg(unix)]
-const CUT: &[u8] =
+const TRUNCATED: &[u8] =
     b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n";
 
 #[cfg(all(unix, feature = "tui"))]
@@ -11,28 +11,29 @@ const ABORTED: &[u8] = b"kraftlens: killed, probably because memory ran out\n";
 /// Installs both handlers. SIGBUS exits with status 2.
 #[cfg(unix)]
 #[expect(unsafe_code, reason = "a signal handler cannot be installed otherwise")]
-pub(super) fn explain_sudden_ends() {
+pub(super) fn install_crash_handlers() {
     use signal_hook::consts::SIGBUS;
     // SAFETY: the handlers call dup(2), write(2), close(2), sigaction(2), nanosleep(2), _exit(2) and, when the
     // browser runs, tcsetattr(3), which are safe in a signal handler: no allocation, no return into the code
     // whose bytes are gone. Before tcsetattr crossterm takes a lock that is otherwise held only while the
     // screen is taken or given back. What may be lost is output that is still in the buffer.
-    let installed = unsafe { signal_hook::low_level::register(SIGBUS, report_cut_input) };
+    let installed = unsafe { signal_hook::low_level::register(SIGBUS, report_truncated_input) };
     // If this fails, only the message is lost.
     drop(installed);
     #[cfg(feature = "tui")]
     {
         // SAFETY: as above.
-        let installed = unsafe { signal_hook::low_level::register(signal_hook::consts::SIGABRT, give_screen_back) };
+        let installed =
+            unsafe { signal_hook::low_level::register(signal_hook::consts::SIGABRT, restore_terminal_on_abort) };
         drop(installed);
     }
 }
 
 #[cfg(unix)]
-fn report_cut_input() {
+fn report_truncated_input() {
     use std::sync::atomic::{AtomicBool, Ordering};
-    static ENDS: AtomicBool = AtomicBool::new(false);
-    if ENDS.swap(true, Ordering::SeqCst) {
+    static IS_EXITING: AtomicBool = AtomicBool::new(false);
+    if IS_EXITING.swap(true, Ordering::SeqCst) {
         // Another thread hit the same fault, and exits once it has restored the terminal.
         loop {
             std::thread::sleep(std::time::Duration::from_secs(1));
@@ -40,19 +41,19 @@ fn report_cut_input() {
     }
     #[cfg(feature = "tui")]
     {
-        hold_others();
-        crate::tui::end_frames();
-        crate::tui::give_back();
+        park_other_threads();
+        crate::tui::stop_drawing();
+        crate::tui::restore_terminal();
     }
-    write_stderr(CUT);
-    signal_hook::low_level::exit(i32::from(super::outcome::CANNOT));
+    write_stderr(TRUNCATED);
+    signal_hook::low_level::exit(i32::from(super::outcome::EXIT_ERROR));
 }
 
 /// Parks other threads that hit the same fault. Rust's own handler has restored the default action, so a second fault
 /// would kill the process halfway through.
 #[cfg(all(unix, feature = "tui"))]
 #[expect(unsafe_code, reason = "signal-hook has no way to take its place again")]
-fn hold_others() {
+fn park_other_threads() {
     extern "C" fn wait(_: libc::c_int) {
         loop {
             std::thread::sleep(std::time::Duration::from_secs(1));
@@ -68,8 +69,8 @@ fn hold_others() {
 
 /// Anything printed before the abort vanishes with the alternate screen.
 #[cfg(all(unix, feature = "tui"))]
-fn give_screen_back() {
-    if crate::tui::give_back() {
+fn restore_terminal_on_abort() {
+    if crate::tui::restore_terminal() {
         write_stderr(ABORTED);
     }
     let _ = signal_hook::low_level::emulate_default_handler(signal_hook::consts::SIGABRT);
@@ -77,13 +78,13 @@ fn give_screen_back() {
 
 #[cfg(unix)]
 #[expect(unsafe_code, reason = "stderr without its lock is a bare descriptor")]
-fn write_stderr(words: &[u8]) {
+fn write_stderr(message: &[u8]) {
     use std::io::Write as _;
     use std::mem::ManuallyDrop;
     use std::os::fd::FromRawFd as _;
     // SAFETY: descriptor 2 is not owned here and is not closed: the file is never dropped.
     let mut stderr = ManuallyDrop::new(unsafe { std::fs::File::from_raw_fd(2) });
-    let _ = stderr.write_all(words);
+    let _ = stderr.write_all(message);
 }
 
 #[cfg(not(unix))]

@@ -1,29 +1,29 @@
 //! Suggestions for a tree path that does not exist.
 
-use super::outcome::complain;
-use crate::error::{Error, ErrorKind, Place};
-use crate::text::{distance, shell_word};
+use super::outcome::print_error;
+use crate::error::{Error, ErrorKind, Location};
+use crate::text::{edit_distance, shell_quote};
 use crate::tree::{Component, Node, Tree, push_component, split};
 use std::io::Write;
 
 /// Reports a missing entry, with a suggestion.
-pub(crate) fn complain_of_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
-    let error = Error::new(ErrorKind::NoSuchNode(path.to_owned()), Place::default());
-    complain(&error, err);
-    if let Some((pattern, found)) = by_name(tree, path) {
+pub(crate) fn report_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
+    let error = Error::new(ErrorKind::NoSuchNode(path.to_owned()), Location::default());
+    print_error(&error, err);
+    if let Some((pattern, found)) = search_by_name(tree, path) {
         let _ = match found.as_slice() {
             [one] => writeln!(err, "hint: did you mean {}", tree.path(one)),
             all => {
-                let (count, pattern) = (all.len(), shell_word(&pattern));
+                let (count, pattern) = (all.len(), shell_quote(&pattern));
                 writeln!(err, "hint: {count} names contain it: {pattern}")
             }
         };
         return;
     }
     let input = tree.state().image().log().path().to_string_lossy();
-    let input = shell_word(&input);
+    let input = shell_quote(&input);
     if let Some(topic) = path.strip_prefix("/image/topics/byName/") {
-        let topic = shell_word(topic.split('/').next().unwrap_or(topic));
+        let topic = shell_quote(topic.split('/').next().unwrap_or(topic));
         let _ = writeln!(err, "hint: `kraftlens history {input} {topic}` shows whether it existed earlier");
     }
     let _ = match nearest(tree, path) {
@@ -34,12 +34,12 @@ pub(crate) fn complain_of_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Wri
 }
 
 /// A pattern for the entries whose names contain a word, and its matches.
-fn by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
+fn search_by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
     let word = path.strip_prefix('/')?;
     let plain = |c: char| c.is_alphanumeric() || "._-".contains(c);
     // `nearest` handles the children of /image.
-    let known = tree.find(&format!("/image/{word}")).is_empty();
-    if word.is_empty() || !word.chars().all(plain) || !known {
+    let is_unknown = tree.find(&format!("/image/{word}")).is_empty();
+    if word.is_empty() || !word.chars().all(plain) || !is_unknown {
         return None;
     }
     let patterns = [
@@ -61,19 +61,19 @@ fn nearest(tree: &Tree<'_>, path: &str) -> Option<String> {
     if let Some(node) = tree.find(&below_image).first() {
         return Some(tree.path(node));
     }
-    let mut at = Node::Root;
+    let mut parent = Node::Root;
     for component in split(path) {
-        let (Component::Exact(name) | Component::Typed(name)) = component;
-        if let Some(child) = tree.child(&at, &name) {
-            at = child;
+        let (Component::Quoted(name) | Component::Unquoted(name)) = component;
+        if let Some(child) = tree.child(&parent, &name) {
+            parent = child;
             continue;
         }
         let near = tree
-            .children(&at)
+            .children(&parent)
             .into_iter()
-            .filter_map(|child| Some((distance(&name, &child.name)?, child.name)))
+            .filter_map(|child| Some((edit_distance(&name, &child.name)?, child.name)))
             .min()?;
-        let mut found = tree.path(&at);
+        let mut found = tree.path(&parent);
         push_component(&mut found, &near.1);
         return Some(found);
     }

@@ -1,18 +1,18 @@
 //! `tree`: prints nodes recursively.
 
-use super::common::{At, Common};
+use super::common::{AtArg, GlobalArgs};
 use super::console::{Console, Paint, Tone};
-use super::nodes::{self, Here, JsonNodes, NodeFormat, NodeJson};
-use super::outcome::{Answer, Failure, usage};
-use super::pieces::{LONG, in_order};
+use super::nodes::{self, NodeFormat, NodeJson, NodeWriter, WorkingDir};
+use super::outcome::{CommandResult, Failure, usage};
+use super::pieces::{CHUNK_BYTES, format_in_order};
 use super::selection::SelectionArgs;
 use super::shell;
-use crate::diff::{damage, facts};
+use crate::diff::{damage_problems, write_state_lines};
 use crate::image::Topic;
 use crate::log::Trust;
-use crate::model::{Derived, Field, Form, Id, Kind, Line, Object, Part};
+use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter};
 use crate::text::{Append as _, Escaped, escape};
-use crate::tree::{Child, Node, TopicsBy, Tree, partitions, push_component, quote, topic_fields};
+use crate::tree::{Child, Node, TopicsBy, Tree, partitions_by_name, push_component, quote, topic_fields};
 use clap::{Args, ValueEnum};
 use std::io::{self, Write};
 use std::ops::Range;
@@ -47,10 +47,10 @@ pub(crate) struct TreeArgs {
     selection: SelectionArgs,
 
     #[command(flatten)]
-    pub(crate) at: At,
+    pub(crate) at: AtArg,
 
     /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = TreeFormat::Text)]
+    #[arg(short = 'o', long, value_enum, default_value_t = TreeFormat::TextWriter)]
     format: TreeFormat,
 }
 
@@ -58,7 +58,7 @@ pub(crate) struct TreeArgs {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum TreeFormat {
     /// Readable text, laid out as in Kafka's metadata shell; may change
-    Text,
+    TextWriter,
     /// One JSON document: {"version": 2, "nodes": [...]}
     Json,
     /// One JSON object a line, without the document around them
@@ -71,41 +71,41 @@ enum TreeFormat {
     KafkaJsonl,
 }
 
-pub(crate) fn run(args: &TreeArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &TreeArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.compat {
-        return shell::batch(&args.path, "tree", &args.nodes, common, console);
+        return shell::run_compat(&args.path, "tree", &args.nodes, common, console);
     }
     if args.format == TreeFormat::KafkaJsonl && !args.nodes.is_empty() {
         return Err(usage("--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY"));
     }
-    nodes::answer(&args.path, common, |here| show(args, here, console))
+    nodes::with_tree(&args.path, common, |cwd| show(args, cwd, console))
 }
 
 /// Returns true if part of the request failed; the error is already on stderr.
-pub(crate) fn show(args: &TreeArgs, here: Here<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
-    let tree = here.tree;
+pub(crate) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+    let tree = cwd.tree;
     if args.format == TreeFormat::Lines {
-        return lines(args, tree, console);
+        return write_facts(args, tree, console);
     } else if !args.selection.parse()?.is_everything() {
         return Err(usage("--only and --ignore need -o lines; other formats take an ENTRY"));
     }
-    let usual = [if here.at == "/" { "/image" } else { "." }.to_owned()];
-    let wanted = if args.nodes.is_empty() { usual.as_slice() } else { &args.nodes };
-    let (found, failed) = here.resolve(wanted, console);
+    let default_entry = [if cwd.path == "/" { "/image" } else { "." }.to_owned()];
+    let entries = if args.nodes.is_empty() { default_entry.as_slice() } else { &args.nodes };
+    let (found, failed) = cwd.resolve(entries, console);
     let found: Vec<Node> = found.into_iter().flat_map(|(_, nodes)| nodes).collect();
     match args.format {
         TreeFormat::KafkaJsonl => tree.kafka_lines(&mut |line| {
             writeln!(console.out, "{line}")?;
             Ok::<_, Failure>(())
         })?,
-        TreeFormat::Text | TreeFormat::Lines => {
+        TreeFormat::TextWriter | TreeFormat::Lines => {
             for node in &found {
-                Text { tree, paint: console.paint }.write(node, 0, console.out)?;
+                TextWriter { tree, paint: console.paint }.write(node, 0, console.out)?;
             }
         }
         TreeFormat::Kafka => {
             for node in &found {
-                kafka(&tree, node, 0, console)?;
+                write_kafka(&tree, node, 0, console)?;
             }
         }
         TreeFormat::Json | TreeFormat::Jsonl => {
@@ -113,11 +113,11 @@ pub(crate) fn show(args: &TreeArgs, here: Here<'_>, console: &mut Console<'_>) -
                 TreeFormat::Json => NodeFormat::Json,
                 _ => NodeFormat::Jsonl,
             };
-            let mut json = JsonNodes::begin(format, console.out)?;
-            let derived = Derived::of(tree.state());
+            let mut json = NodeWriter::begin(format, console.out)?;
+            let derived = DerivedState::new(tree.state());
             for node in &found {
                 let mut path = tree.path(node);
-                as_json(&tree, &derived, node, &mut path, &mut json, console)?;
+                write_json(&tree, &derived, node, &mut path, &mut json, console)?;
             }
             json.end(console.out)?;
         }
@@ -126,18 +126,18 @@ pub(crate) fn show(args: &TreeArgs, here: Here<'_>, console: &mut Console<'_>) -
 }
 
 /// Returns true if the input is damaged: in git, whatever it lacks would look deleted.
-fn lines(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+fn write_facts(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
     if !args.nodes.is_empty() {
         return Err(usage("-o lines takes no ENTRY; use --only"));
     }
     let (selection, image) = (args.selection.parse()?, tree.state().image());
-    let is_damaged = damage(tree.state()).next().is_some();
+    let is_damaged = damage_problems(tree.state()).next().is_some();
     if is_damaged && image.log().trust() != Trust::Untrusted {
         writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
         return Ok(true);
     }
-    args.selection.check(&[image])?;
-    facts(image, &selection, tree.reveals(), &mut |lines| console.out.write_all(lines.as_bytes()))?;
+    args.selection.check_names(&[image])?;
+    write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| console.out.write_all(lines.as_bytes()))?;
     Ok(is_damaged)
 }
 
@@ -147,16 +147,16 @@ const GAP: &str = "  ";
 
 /// Kafka's layout with readable values. An object's fields follow its name. Empty fields are omitted, except for a
 /// partition's default columns, where a missing leader matters.
-struct Text<'a> {
+struct TextWriter<'a> {
     tree: Tree<'a>,
     paint: Paint,
 }
 
-impl<'a> Text<'a> {
+impl<'a> TextWriter<'a> {
     /// Writes a leaf, or everything below a directory. Children are formatted in parallel.
     fn write(&self, node: &Node, depth: usize, out: &mut dyn Write) -> io::Result<()> {
         /// Topics with up to this many partitions are formatted in one piece.
-        const AT_ONCE: usize = 4096;
+        const MAX_INLINE_PARTITIONS: usize = 4096;
         if !node.is_directory() {
             let mut text = String::new();
             self.leaf(node, depth, 0, &mut text);
@@ -165,14 +165,14 @@ impl<'a> Text<'a> {
         let is_small = |node: &Node| match node {
             Node::Topic(_, id) => {
                 let topic = self.tree.state().image().topics().by_id(*id);
-                topic.is_some_and(|topic| topic.partitions().len() <= AT_ONCE)
+                topic.is_some_and(|topic| topic.partitions().len() <= MAX_INLINE_PARTITIONS)
             }
             node => !node.is_directory(),
         };
         let children = self.tree.children(node);
         let make = |range: Range<usize>| {
             // Preallocate: a topic takes many lines, and growing the buffer costs more than filling it.
-            let (mut text, mut end) = (String::with_capacity(LONG.saturating_mul(2)), range.start);
+            let (mut text, mut end) = (String::with_capacity(CHUNK_BYTES.saturating_mul(2)), range.start);
             for child in children.get(range).unwrap_or_default() {
                 end = end.saturating_add(1);
                 if !is_small(&child.node) {
@@ -181,13 +181,13 @@ impl<'a> Text<'a> {
                     break;
                 }
                 self.object(child, depth, &mut text);
-                if text.len() > LONG {
+                if text.len() > CHUNK_BYTES {
                     break;
                 }
             }
             (text, end)
         };
-        in_order(0..children.len(), &make, &mut |text, end| {
+        format_in_order(0..children.len(), &make, &mut |text, end| {
             out.write_all(text.as_bytes())?;
             match children.get(end.saturating_sub(1)) {
                 Some(child) if !is_small(&child.node) => self.write(&child.node, depth.saturating_add(1), out),
@@ -212,12 +212,12 @@ impl<'a> Text<'a> {
     }
 
     fn object(&self, child: &Child, depth: usize, out: &mut String) {
-        let begin = out.len();
+        let line_start = out.len();
         self.heading(child, depth, out);
         let depth = depth.saturating_add(1);
         if !child.node.is_directory() {
             out.push(' ');
-            return self.leaf(&child.node, depth, begin, out);
+            return self.leaf(&child.node, depth, line_start, out);
         }
         out.push('\n');
         if let Node::Topic(by, id) = child.node
@@ -236,20 +236,21 @@ impl<'a> Text<'a> {
         let fields: Vec<_> = Kind::Partition.compared_fields().collect();
         self.tree.state().image().records().prefetch_partitions([topic]);
         let mut object = None;
-        for partition in partitions(topic) {
+        for partition in partitions_by_name(topic) {
             let object = object.get_or_insert_with(|| {
-                let (id, part) = (Id::Partition(topic.id(), partition.id()), Part::Partition(Some(topic), partition));
+                let (id, part) =
+                    (Id::Partition(topic.id(), partition.id()), ObjectData::Partition(Some(topic), partition));
                 Object::new(self.tree.state().image().log(), id, part)
             });
-            object.turn(partition);
-            let begin = out.len();
+            object.set_partition(partition);
+            let line_start = out.len();
             indent(depth, out);
             match self.paint.is_on() {
                 true => out.push_str(&self.paint.text(Tone::Heading, partition.id())),
                 false => _ = out.number(partition.id()),
             }
             out.push_str(": ");
-            self.fields(object, &fields, depth.saturating_add(1), begin, out);
+            self.fields(object, &fields, depth.saturating_add(1), line_start, out);
         }
         for field in topic_fields(topic) {
             let node = Node::TopicField(by, topic.id(), field);
@@ -258,18 +259,18 @@ impl<'a> Text<'a> {
     }
 
     /// Appends a leaf's contents and a newline. The current line starts at `begin`.
-    fn leaf(&self, node: &Node, depth: usize, begin: usize, out: &mut String) {
+    fn leaf(&self, node: &Node, depth: usize, line_start: usize, out: &mut String) {
         match (self.tree.object(node), node) {
             (Some(object), Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_)) => {
-                self.fields(&object, &Vec::from_iter(object.id().kind().compared_fields()), depth, begin, out);
+                self.fields(&object, &Vec::from_iter(object.id().kind().compared_fields()), depth, line_start, out);
             }
             // The name or the id of a topic, or our version.
-            _ => out.add(&escape(&self.tree.note(node).words)).push('\n'),
+            _ => out.add(&escape(&self.tree.annotation(node).text)).push('\n'),
         }
     }
 
     /// Appends an object's fields, wrapping as needed, and a newline.
-    fn fields(&self, object: &Object<'_>, fields: &[&Field], depth: usize, mut begin: usize, out: &mut String) {
+    fn fields(&self, object: &Object<'_>, fields: &[&Field], depth: usize, mut line_start: usize, out: &mut String) {
         const WIDTH: usize = 100;
         let is_single = fields.len() < 2;
         let is_partition = object.partition().is_some();
@@ -277,7 +278,11 @@ impl<'a> Text<'a> {
         let mut value = String::with_capacity(WIDTH);
         for field in fields {
             value.clear();
-            field.write(object, None, &mut Line::new(&mut value, Form::Cell, self.tree.reveals()));
+            field.write(
+                object,
+                None,
+                &mut ValueWriter::new(&mut value, ValueFormat::Cell, self.tree.reveals_secrets()),
+            );
             if value == "-" && !is_single && !(is_partition && field.usual) {
                 continue;
             }
@@ -285,9 +290,9 @@ impl<'a> Text<'a> {
             let length = [out.len(), GAP.len(), name.len(), usize::from(!is_single), value.len()].iter().sum::<usize>();
             if is_first {
                 is_first = false;
-            } else if length.saturating_sub(begin) > WIDTH {
+            } else if length.saturating_sub(line_start) > WIDTH {
                 out.push('\n');
-                begin = out.len();
+                line_start = out.len();
                 indent(depth, out);
             } else {
                 out.push_str(GAP);
@@ -306,40 +311,40 @@ fn indent(depth: usize, out: &mut String) {
 }
 
 /// Prints in the shell's format (`TreeCommandHandler`), with each leaf's text indented below its name.
-fn kafka(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
+fn write_kafka(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
     let blanks = INDENT.repeat(depth);
     if !node.is_directory() {
         let text = tree.kafka_text(node).unwrap_or_default();
         for line in text.split('\n') {
-            nodes::kafka_text(&format!("{blanks}{line}"), console)?;
+            nodes::write_kafka_text(&format!("{blanks}{line}"), console)?;
         }
         return Ok(());
     }
     for child in tree.children(node) {
-        nodes::kafka_text(&format!("{blanks}{}:", child.name), console)?;
-        kafka(tree, &child.node, depth.saturating_add(1), console)?;
+        nodes::write_kafka_text(&format!("{blanks}{}:", child.name), console)?;
+        write_kafka(tree, &child.node, depth.saturating_add(1), console)?;
     }
     Ok(())
 }
 
-fn as_json<'a>(
+fn write_json<'a>(
     tree: &Tree<'a>,
-    derived: &Derived<'a>,
+    derived: &DerivedState<'a>,
     node: &Node,
     path: &mut String,
-    json: &mut JsonNodes,
+    json: &mut NodeWriter,
     console: &mut Console<'_>,
 ) -> io::Result<()> {
-    let mut one = NodeJson::of(tree, node, path);
-    if !one.directory {
-        one.fields = Some(tree.fields(node, derived));
-        return json.node(&one, console.out);
+    let mut entry = NodeJson::new(tree, node, path);
+    if !entry.directory {
+        entry.fields = Some(tree.fields(node, derived));
+        return json.node(&entry, console.out);
     }
-    json.node(&one, console.out)?;
+    json.node(&entry, console.out)?;
     let length = path.len();
     for child in tree.children(node) {
         push_component(path, &child.name);
-        as_json(tree, derived, &child.node, path, json, console)?;
+        write_json(tree, derived, &child.node, path, json, console)?;
         path.truncate(length);
     }
     Ok(())

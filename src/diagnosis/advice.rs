@@ -1,6 +1,6 @@
 //! Turns what the readers found into problems, with advice where the general help of a code is not specific enough.
 
-use crate::error::Denied;
+use crate::error::PermissionDenied;
 use crate::problem::{Circumstance, Code, Defect, Fix, Problem, Severity};
 
 impl From<Defect> for Problem {
@@ -41,9 +41,9 @@ fn advise_on_circumstance(circumstance: &Circumstance, defect: &Defect) -> Strin
 }
 
 fn advise_on_code(defect: &Defect) -> Option<&'static str> {
-    let is_meta_properties = defect.place.file.as_ref().is_some_and(|file| file.ends_with("meta.properties"));
+    let is_meta_properties = defect.location.file.as_ref().is_some_and(|file| file.ends_with("meta.properties"));
     Some(match defect.code {
-        Code::NotPermitted => Denied::ADVICE,
+        Code::NotPermitted => PermissionDenied::ADVICE,
         Code::BadArchive => "copy the files again: the originals may be complete",
         Code::BadSideFile | Code::NoIdentity if is_meta_properties || defect.code == Code::NoIdentity => {
             "recreate meta.properties with version=1, this node's node.id, the cluster.id of another node, and the \
@@ -52,7 +52,7 @@ fn advise_on_code(defect: &Defect) -> Option<&'static str> {
         Code::NoMetadataVersion if defect.severity == Severity::Error => {
             "look for a copy that has the record; going through Kafka 3.9 does not help"
         }
-        Code::MarkedVoter => {
+        Code::DecommissionedVoter => {
             "do not raise any feature; restart the controller, so that it registers again, or remove it from the \
              quorum with kafka-metadata-quorum.sh"
         }

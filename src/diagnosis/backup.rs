@@ -5,14 +5,14 @@ use crate::image::State;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::is_secret_config;
 use crate::problem::{Code, Defect, Severity};
-use crate::text::{counted, listed};
+use crate::text::{counted, join_and};
 use serde::Serialize;
 
 /// How usable a copy is as a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct Backup {
+pub struct BackupStatus {
     /// No record is missing up to this offset; null if the beginning is missing.
     pub complete_up_to: Option<Offset>,
     /// What a node needs in addition to start from it.
@@ -22,16 +22,16 @@ pub struct Backup {
     pub scram_credentials: usize,
 }
 
-impl Backup {
-    pub fn of(state: &State) -> Self {
+impl BackupStatus {
+    pub fn from_state(state: &State) -> Self {
         let (image, log) = (state.image(), state.image().log());
         let is_in_snapshot =
-            |problem: &&Defect| log.checkpoint().is_some_and(|file| problem.place.file.as_ref() == Some(file.path()));
-        let gap = log.missing().filter(|problem| problem.code != Code::MissingEnd);
+            |problem: &&Defect| log.snapshot().is_some_and(|file| problem.location.file.as_ref() == Some(file.path()));
+        let gap = log.find_missing_records().filter(|problem| problem.code != Code::MissingEnd);
         let lacks_start = gap.is_some_and(|gap| matches!(gap.code, Code::HistoryMissing | Code::StateBeforeUnknown))
-            || log.defects().kept().iter().filter(is_in_snapshot).any(|problem| problem.severity == Severity::Error);
+            || log.defects().stored().iter().filter(is_in_snapshot).any(|problem| problem.severity == Severity::Error);
         let first_lost =
-            gap.and_then(|gap| gap.lost.as_ref().and_then(|lost| Some(lost.offsets?.0)).or(gap.place.offset));
+            gap.and_then(|gap| gap.lost.as_ref().and_then(|lost| Some(lost.offsets?.0)).or(gap.location.offset));
         let end = first_lost.map(|first| first.plus(-1)).into_iter().fold(image.provenance().offset, Offset::min);
         let needed = [
             (log.side_files().meta_properties.is_none(), "meta.properties"),
@@ -40,8 +40,8 @@ impl Backup {
         ];
         let configs =
             image.configs().iter().flat_map(|(resource, all)| all.iter().map(|config| (resource.kind, config)));
-        let secrets = configs.filter(|(kind, (key, at))| {
-            image.config_value(**at).is_some_and(|value| is_secret_config(ConfigResourceType(*kind), key, &value))
+        let secrets = configs.filter(|(kind, (key, record))| {
+            image.config_value(**record).is_some_and(|value| is_secret_config(ConfigResourceType(*kind), key, &value))
         });
         Self {
             complete_up_to: (!lacks_start && end >= Offset(0)).then_some(end),
@@ -51,13 +51,13 @@ impl Backup {
         }
     }
 
-    pub fn words(&self) -> String {
+    pub fn describe(&self) -> String {
         let mut parts = vec![
             self.complete_up_to
                 .map_or_else(|| "no complete state".to_owned(), |end| format!("complete up to offset {end}")),
         ];
         if !self.missing.is_empty() {
-            parts.push(format!("a start also needs {}", listed(&self.missing)));
+            parts.push(format!("a start also needs {}", join_and(&self.missing)));
         }
         parts.push(match (self.secret_configs, self.scram_credentials) {
             (0, 0) => "the current state holds no secrets".to_owned(),

@@ -1,6 +1,6 @@
 //! Groups problems under their causes, so that one fault raises one alarm.
 
-use crate::error::Place;
+use crate::error::Location;
 use crate::evidence::{Cluster, NodeRef};
 use crate::log::FileKind;
 use crate::problem::{Code, ConsequenceKind, Problem, Severity};
@@ -32,12 +32,12 @@ pub struct Cause {
     /// Problems that follow from it, or repeat it in another place.
     pub symptoms: Vec<Problem>,
     /// How many more problems of its code were counted, but not kept.
-    pub uncounted: u64,
+    pub omitted: u64,
 }
 
 impl Cause {
     pub(super) fn new(problem: Problem, scope: Scope, nodes: impl IntoIterator<Item = NodeRef>) -> Self {
-        Self { problem, scope, nodes: nodes.into_iter().collect(), symptoms: Vec::new(), uncounted: 0 }
+        Self { problem, scope, nodes: nodes.into_iter().collect(), symptoms: Vec::new(), omitted: 0 }
     }
 
     /// Whether it is a warning or an error.
@@ -81,27 +81,28 @@ impl Cause {
     fn explains(&self, other: &Problem) -> bool {
         let own = &self.problem;
         // Many problems have no place, so that alone does not identify a cause.
-        let is_named =
-            |(place, why): &(Place, String)| *place == own.place && (place.file.is_some() || *why == own.summary);
+        let is_named = |(location, why): &(Location, String)| {
+            *location == own.location && (location.file.is_some() || *why == own.summary)
+        };
         if other.because.as_ref().is_some_and(is_named) && self.needs_action() {
             return own.because.is_none() || own.code == other.code;
         }
         // A rule reports all its objects in one problem, and what needs no action explains nothing that does.
-        if own.evidence.is_some()
-            || other.evidence.is_some()
+        if own.affected.is_some()
+            || other.affected.is_some()
             || self.needs_action() != (other.severity > Severity::Info)
         {
             return false;
         }
         // The fix for one small file may lose data if applied to another.
-        let has_same_fix = own.place == other.place || !own.fixes.is_empty() && own.fixes == other.fixes;
+        let has_same_fix = own.location == other.location || !own.fixes.is_empty() && own.fixes == other.fixes;
         let is_same_kind = own.code == other.code && (own.code != Code::BadSideFile || has_same_fix);
-        let is_same_file = own.place.file.as_ref().is_some_and(|file| {
-            let kind = FileKind::of_name(&file.file_name().unwrap_or_default().to_string_lossy());
-            own.place.file == other.place.file
-                && (own.place == other.place || kind.is_some_and(FileKind::is_checkpoint))
+        let is_same_file = own.location.file.as_ref().is_some_and(|file| {
+            let kind = FileKind::from_name(&file.file_name().unwrap_or_default().to_string_lossy());
+            own.location.file == other.location.file
+                && (own.location == other.location || kind.is_some_and(FileKind::is_snapshot))
         });
-        let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::CutBatch | Code::ZeroTail)
+        let is_same_cut = own.code == Code::MissingEnd && matches!(other.code, Code::TruncatedBatch | Code::ZeroTail)
             || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingEnd);
         let lacks_history = own.code == Code::HistoryMissing && other.kafka.is_none();
         is_same_kind || self.needs_action() && (is_same_file || is_same_cut || lacks_history)

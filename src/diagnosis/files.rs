@@ -1,26 +1,26 @@
 //! The problems of one node's metadata files, ranked by what they do to its next start.
 
 use super::DiagnoseOptions;
-use crate::error::Place;
+use crate::error::Location;
 use crate::evidence::{Node, NodeRef};
 use crate::ids::Offset;
 use crate::image::State;
-use crate::log::{Base, Log};
+use crate::log::{BaseSnapshot, Log};
 use crate::predict::{Election, StartupEvent, lost_objects};
-use crate::problem::{Code, Defect, Defects, Fix, Lost, Problem, Problems, Severity, StartupEffect};
+use crate::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect};
 use crate::source::EntryKind;
-use crate::text::listed;
+use crate::text::join_and;
 use crate::verify::{check_every_record, check_snapshot};
 use std::cmp::Reverse;
 use std::sync::Arc;
 
 /// Reopens a log from an earlier snapshot or from its beginning, if it has one and that part is undamaged.
 pub(super) fn open_earliest(log: &Log) -> Option<Arc<Log>> {
-    if log.folder().is_none() || log.is_earliest() || has_damaged_records(log.defects()) {
+    if log.dir().is_none() || log.has_earliest_base() || has_damaged_records(log.defects()) {
         return None;
     }
-    let base = |log: &Log| log.checkpoint().map(|file| Arc::clone(file.path()));
-    let earliest = log.again(log.until(), Base::Earliest).ok()?;
+    let base = |log: &Log| log.snapshot().map(|file| Arc::clone(file.path()));
+    let earliest = log.reopen(log.until(), BaseSnapshot::Earliest).ok()?;
     (base(&earliest) != base(log) && !has_damaged_records(earliest.defects())).then(|| Arc::new(earliest))
 }
 
@@ -31,24 +31,24 @@ pub(super) fn has_damaged_records(problems: &Defects) -> bool {
 }
 
 /// Runs all checks of a node's metadata directory. `replayed` is its state as read from [`open_earliest`].
-pub(super) fn check(node: &Node, replayed: Option<&State>, options: &DiagnoseOptions) -> Problems {
+pub(super) fn check_files(node: &Node, replayed: Option<&State>, options: &DiagnoseOptions) -> Problems {
     let mut problems = node.defects().clone();
     if let Some(replayed) = replayed.filter(|state| !has_damaged_records(state.defects())) {
-        let mut earlier = replayed.defects().clone().beyond(&problems);
+        let mut earlier = replayed.defects().clone().without(&problems);
         // A controller rewrites only the state that it loads.
         earlier.retain_codes(|code| code != Code::UnwritableState);
         problems.extend(earlier);
         problems.extend(check_snapshot(replayed, node.state()));
     }
     if options.reads_every_record(node) {
-        problems.extend(check_every_record(&node.log).beyond(&problems));
+        problems.extend(check_every_record(&node.log).without(&problems));
     }
     if let Some(problem) = check_access(&node.log) {
-        problems.retain(|other| other.code != Code::NotPermitted || other.place != problem.place);
+        problems.retain(|other| other.code != Code::NotPermitted || other.location != problem.location);
         problems.push(problem);
     }
     // Repairing such files one by one would only let Kafka start an empty cluster.
-    if let Some(missing) = node.log.missing().filter(|_| has_only_empty_files(&node.log)) {
+    if let Some(missing) = node.log.find_missing_records().filter(|_| has_only_empty_files(&node.log)) {
         let summary = "every file in the metadata directory is empty, so this copy is useless".to_owned();
         let fix = Fix::new("find another copy; do not repair these files");
         let defect = Defect { summary, kafka: None, ..missing.clone() };
@@ -58,7 +58,7 @@ pub(super) fn check(node: &Node, replayed: Option<&State>, options: &DiagnoseOpt
 }
 
 fn has_only_empty_files(log: &Log) -> bool {
-    let entries = log.folder().and_then(|dir| log.storage().entries(dir).ok()).unwrap_or_default();
+    let entries = log.dir().and_then(|dir| log.storage().entries(dir).ok()).unwrap_or_default();
     let mut files = entries.iter().filter(|entry| entry.kind == EntryKind::File);
     files.clone().any(|entry| entry.path.ends_with("quorum-state"))
         && files.all(|entry| log.storage().size(&entry.path) == Some(0))
@@ -67,13 +67,13 @@ fn has_only_empty_files(log: &Log) -> bool {
 /// Finds a file that Kafka's user, taken to be the owner of the metadata directory, may not open.
 // Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it never loads.
 fn check_access(log: &Log) -> Option<Defect> {
-    let (files, dir) = (log.storage(), log.folder()?);
-    let user = files.access(dir).filter(|user| user.uid != 0)?;
+    let (files, dir) = (log.storage(), log.dir()?);
+    let user = files.permissions(dir).filter(|user| user.uid != 0)?;
     let mut entries = files.entries(dir).ok()?;
     entries.retain(|entry| entry.kind == EntryKind::File);
     entries.sort_by(|a, b| a.path.cmp(&b.path));
     let (path, access) = entries.into_iter().find_map(|entry| {
-        let access = files.access(&entry.path).filter(|access| access.uid != user.uid)?;
+        let access = files.permissions(&entry.path).filter(|access| access.uid != user.uid)?;
         let granted = if access.gid == user.gid { access.mode >> 3 } else { access.mode };
         // Segments are opened for writing too.
         let needed = if entry.path.extension().is_some_and(|extension| extension == "log") { 0o6 } else { 0o4 };
@@ -86,34 +86,40 @@ fn check_access(log: &Log) -> Option<Defect> {
         access.mode,
         user.uid
     );
-    let problem = Defect::new(Code::WrongOwner, Place::file(path), summary);
-    Some(problem.at_start(StartupEffect::Refuses, format!("refuses to start as user {}; no byte is damaged", user.uid)))
+    let problem = Defect::new(Code::WrongOwner, Location::file(path), summary);
+    Some(
+        problem.startup_effect(
+            StartupEffect::Refuses,
+            format!("refuses to start as user {}; no byte is damaged", user.uid),
+        ),
+    )
 }
 
 /// Orders a node's problems, and gives those that affect its start their effect and their final severity.
-pub(super) fn rank(problems: &Problems, election: &Election<'_>, node: NodeRef) -> Vec<Problem> {
-    let mut all = problems.kept().to_vec();
+pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: NodeRef) -> Vec<Problem> {
+    let mut all = problems.stored().to_vec();
     all.sort_by_key(|problem| Reverse(problem.severity));
     // A file that is damaged in the archive may be fine on the node.
     let in_archive: Vec<Problem> = all.iter().filter(|problem| problem.code == Code::BadArchive).cloned().collect();
     let mut first: Vec<Problem> = Vec::new();
-    for event in election.startups[node].blockers(problems.kept()) {
-        let here = all.iter().enumerate().filter(|(_, problem)| problem.place == event.place);
+    for event in election.startups[node].blockers(problems.stored()) {
+        let here = all.iter().enumerate().filter(|(_, problem)| problem.location == event.location);
         let worst =
             here.max_by_key(|(index, problem)| (problem.code.severity(), Reverse(*index))).map(|(index, _)| index);
         let Some(index) = worst.or_else(|| all.iter().position(|problem| problem.code == event.code)) else { continue };
-        let mut problem = all.remove(index).severity(Severity::Error).at_start(event.effect, &event.description);
+        let mut problem = all.remove(index).severity(Severity::Error).startup_effect(event.effect, &event.description);
         problem.lost = problem.lost.take().or_else(|| event.lost.clone());
         for other in all.iter_mut().filter(|other| is_hidden_by(other, &problem, event)) {
-            other.because = Some((problem.place.clone(), problem.summary.clone()));
+            other.because = Some((problem.location.clone(), problem.summary.clone()));
         }
         first.push(problem);
     }
     first.extend(all);
     for problem in &mut first {
-        let damage = in_archive.iter().find(|damage| damage.place.file == problem.place.file && *damage != problem);
+        let damage =
+            in_archive.iter().find(|damage| damage.location.file == problem.location.file && *damage != problem);
         if let Some(damage) = damage.filter(|_| problem.code != Code::BadArchive) {
-            problem.because = Some((damage.place.clone(), damage.summary.clone()));
+            problem.because = Some((damage.location.clone(), damage.summary.clone()));
         }
         allow_for_refetch(problem, election, node);
         let is_truncated = problem.effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
@@ -128,20 +134,20 @@ pub(super) fn rank(problems: &Problems, election: &Election<'_>, node: NodeRef) 
 /// A detail row with what administrators set in a node's records from an offset on.
 pub(super) fn objects_at_risk(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
     let objects: Vec<String> = lost_objects(node, from, other).into_iter().rev().collect();
-    (!objects.is_empty()).then(|| ("at risk".to_owned(), listed(&objects)))
+    (!objects.is_empty()).then(|| ("at risk".to_owned(), join_and(&objects)))
 }
 
 /// Whether `other` is only what the damage of `problem` looks like from further on.
 fn is_hidden_by(other: &Problem, problem: &Problem, event: &StartupEvent) -> bool {
-    let last = |lost: &Option<Lost>| Some(lost.as_ref()?.offsets?.1);
+    let last = |lost: &Option<DataLoss>| Some(lost.as_ref()?.offsets?.1);
     match (problem.code, other.code) {
-        (Code::CrcMismatch | Code::NotABatch, Code::NotABatch) => other.place.file == problem.place.file,
+        (Code::CrcMismatch | Code::NotABatch, Code::NotABatch) => other.location.file == problem.location.file,
         (Code::CrcMismatch | Code::NotABatch, Code::MissingEnd) => {
             last(&other.lost).is_some_and(|end| Some(end) <= last(&event.lost))
         }
         (Code::NoFooter, Code::StateBeforeUnknown) => true,
         (Code::MisnamedFile, Code::MissingEnd) => {
-            other.rename.as_ref().is_some_and(|(from, _)| Some(from.as_path()) == problem.place.file.as_deref())
+            other.rename.as_ref().is_some_and(|(from, _)| Some(from.as_path()) == problem.location.file.as_deref())
         }
         _ => false,
     }
@@ -160,7 +166,7 @@ fn allow_for_refetch(problem: &mut Problem, election: &Election<'_>, node: NodeR
         other != node && election.has_usable_log(other) && last.map_or(!cluster.is_damaged(other), |last| end > last)
     };
     let is_observer = own.id().is_some_and(|id| !election.voters.ids.is_empty() && !election.voters.ids.contains(&id));
-    let is_covered = election.voting().into_iter().filter(has_them).count() >= election.voters.majority();
+    let is_covered = election.voting_nodes().into_iter().filter(has_them).count() >= election.voters.majority();
     if is_truncated && is_observer && (is_covered || !cluster.absent_voters().is_empty()) || is_covered && !is_truncated
     {
         problem.severity = problem.severity.min(Severity::Warning);

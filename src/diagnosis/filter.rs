@@ -36,8 +36,9 @@ impl Filter {
 
     /// Whether the baseline has the cause with all its symptoms.
     pub fn accepts(&self, cause: &Cause, cluster: &Cluster) -> bool {
-        let is_listed = |problem: &Problem| self.baseline.contains(problem.code, &key(problem, cause, cluster));
-        cause.problem.evidence.is_none() && cause.problems().filter(|problem| problem.evidence.is_none()).all(is_listed)
+        let is_listed =
+            |problem: &Problem| self.baseline.contains(problem.code, &baseline_key(problem, cause, cluster));
+        cause.problem.affected.is_none() && cause.problems().filter(|problem| problem.affected.is_none()).all(is_listed)
     }
 }
 
@@ -46,9 +47,9 @@ pub fn to_baseline<'a>(causes: impl IntoIterator<Item = (&'a Cluster, &'a Cause)
     let mut baseline = Baseline::default();
     for (cluster, cause) in causes {
         for problem in cause.problems() {
-            match &problem.evidence {
+            match &problem.affected {
                 Some(evidence) => baseline.add_objects(problem.code, evidence),
-                None => baseline.add(problem.code, key(problem, cause, cluster)),
+                None => baseline.add(problem.code, baseline_key(problem, cause, cluster)),
             }
         }
     }
@@ -56,15 +57,15 @@ pub fn to_baseline<'a>(causes: impl IntoIterator<Item = (&'a Cluster, &'a Cause)
 }
 
 /// What identifies a problem on another machine and another day. The same damage on another node is a new problem.
-fn key(problem: &Problem, cause: &Cause, cluster: &Cluster) -> String {
-    let mut place = problem.place.clone();
-    place.file = place.file.and_then(|file| Some(Path::new(file.file_name()?).into()));
+fn baseline_key(problem: &Problem, cause: &Cause, cluster: &Cluster) -> String {
+    let mut location = problem.location.clone();
+    location.file = location.file.and_then(|file| Some(Path::new(file.file_name()?).into()));
     let ids: Vec<String> = cause.nodes.iter().filter_map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
-    if cause.scope == Scope::Quorum || place.file.is_none() {
+    if cause.scope == Scope::Quorum || location.file.is_none() {
         problem.summary.clone()
     } else if problem.code.is_damage() && !ids.is_empty() {
-        format!("node {}, {place}", ids.join(" and "))
+        format!("node {}, {location}", ids.join(" and "))
     } else {
-        place.to_string()
+        location.to_string()
     }
 }

@@ -13,21 +13,21 @@ mod quorum;
 mod schema;
 mod situation;
 
-pub use backup::Backup;
+pub use backup::BackupStatus;
 pub use cause::{Cause, Scope};
 pub use filter::{Filter, to_baseline};
-pub use log_dirs::load_known;
+pub use log_dirs::load_reference_state;
 pub use quorum::name_voters;
 pub use situation::Situation;
 
-use crate::audit::{self, Audit, Parameters};
+use crate::audit::{self, Audit, AuditOptions};
 use crate::evidence::{Cluster, Node, NodeRef};
 use crate::ids::{Offset, Timestamp};
 use crate::image::{Progress, State};
-use crate::log_dirs::Disks;
+use crate::log_dirs::DiskReport;
 use crate::predict::{Election, Startup};
 use crate::problem::{Code, Problems, Severity};
-use crate::text::{Thousands, counted, listed};
+use crate::text::{Thousands, counted, join_and};
 use crate::verify::{check_snapshot, total_size};
 use serde::Serialize;
 use std::cmp::Reverse;
@@ -36,7 +36,7 @@ use std::cmp::Reverse;
 #[derive(Clone, Debug, Default)]
 pub struct DiagnoseOptions {
     /// For the rules about the state. Each node's own `server.properties` takes the place of `properties`.
-    pub rules: Parameters,
+    pub rules: AuditOptions,
     /// Whether to decode the records and snapshots that Kafka never loads, however large they are. This cannot change
     /// the plan.
     pub exhaustive: bool,
@@ -45,8 +45,8 @@ pub struct DiagnoseOptions {
 impl DiagnoseOptions {
     fn reads_every_record(&self, node: &Node) -> bool {
         /// About 250,000 partitions.
-        const SMALL: u64 = 32 << 20;
-        self.exhaustive || total_size(&node.log) <= SMALL
+        const MAX_QUICK_BYTES: u64 = 32 << 20;
+        self.exhaustive || total_size(&node.log) <= MAX_QUICK_BYTES
     }
 }
 
@@ -62,9 +62,9 @@ pub struct Diagnosis {
     /// How each node would start, by [`NodeRef`].
     pub startups: Vec<Startup>,
     /// What is in each node's log directories, by [`NodeRef`].
-    pub disks: Vec<Disks>,
+    pub disks: Vec<DiskReport>,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they were before.
-    pub judged: State,
+    pub audited_state: State,
     /// How many objects the baseline of the rules accepted.
     pub accepted: u64,
 }
@@ -76,54 +76,55 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let best = cluster.best_node();
     let (mut audit, replayed) = audit_state(best, &parameters_for(best, options), progress)?;
     let election = Election::new(cluster);
-    let known = load_known(best.state(), cluster);
+    let metadata = load_reference_state(best.state(), cluster);
     let (mut causes, mut disks) = (Vec::new(), Vec::new());
     for (index, node) in cluster.nodes.iter().enumerate() {
         let own = (index != cluster.best).then(|| files::open_earliest(&node.log).map(State::read));
-        let in_files = files::check(node, own.as_ref().map_or(replayed.as_ref(), Option::as_ref), options);
-        let (found, mut in_dirs) = log_dirs::check(cluster, index, &known);
+        let file_problems = files::check_files(node, own.as_ref().map_or(replayed.as_ref(), Option::as_ref), options);
+        let (report, mut dir_problems) = log_dirs::check_log_dirs(cluster, index, &metadata);
         if index == cluster.best {
-            audit.read = in_files.clone();
-            audit.read.extend(in_dirs.clone());
-        } else if node.config.is_some() && cluster.current().contains(&index) {
-            in_dirs.extend(audit::check_config(node.state(), &parameters_for(node, options)).into_iter().collect());
+            audit.read_problems = file_problems.clone();
+            audit.read_problems.extend(dir_problems.clone());
+        } else if node.config.is_some() && cluster.current_nodes().contains(&index) {
+            dir_problems
+                .extend(audit::check_config(node.state(), &parameters_for(node, options)).into_iter().collect());
         }
-        causes.extend(node_causes(&election, index, &in_files, &in_dirs));
-        disks.push(found);
+        causes.extend(node_causes(&election, index, &file_problems, &dir_problems));
+        disks.push(report);
     }
-    let situation = Situation::of(&audit);
-    causes.extend(audit.ruled.iter().cloned().map(|problem| {
+    let situation = Situation::from_audit(&audit);
+    causes.extend(audit.rule_problems.iter().cloned().map(|problem| {
         let node = audit::is_about_node(problem.code).then_some(cluster.best);
         Cause::new(problem, if node.is_some() { Scope::Node } else { Scope::State }, node)
     }));
     let mut causes = cause::merge_nodes(cause::group(causes));
-    causes.splice(0..0, quorum::check(&election));
-    let mut causes = link(causes, cluster);
+    causes.splice(0..0, quorum::check_quorum(&election));
+    let mut causes = link_causes(causes, cluster);
     causes.sort_by_key(|cause| (Reverse(urgency(cause)), rank(cause)));
     let mut not_seen = not_seen(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         not_seen.push("the records that Kafka does not load, which `verify` reads".to_owned());
     }
-    let (judged, accepted) = (audit.judged().clone(), audit.accepted);
-    Some(Diagnosis { situation, causes, not_seen, startups: election.startups, disks, judged, accepted })
+    let (audited_state, accepted) = (audit.effective_state().clone(), audit.accepted_count);
+    Some(Diagnosis { situation, causes, not_seen, startups: election.startups, disks, audited_state, accepted })
 }
 
-fn parameters_for(node: &Node, options: &DiagnoseOptions) -> Parameters {
+fn parameters_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
     let mut parameters = options.rules.clone();
-    parameters.given.earlier |= node.log.until().is_some();
+    parameters.overrides.is_past_state |= node.log.until().is_some();
     parameters.use_config(node.config.clone());
     parameters
 }
 
 /// Runs the rules on a node's state. They see as much of its history as is there, unless the newest snapshot tells
 /// another story. Also returns the state from that longer replay, if there was one.
-fn audit_state(node: &Node, parameters: &Parameters, progress: &dyn Progress) -> Option<(Audit, Option<State>)> {
+fn audit_state(node: &Node, parameters: &AuditOptions, progress: &dyn Progress) -> Option<(Audit, Option<State>)> {
     let mut replayed = None;
     if let Some(earliest) = files::open_earliest(&node.log) {
         let audit = audit::audit_with_progress(&earliest, parameters, progress)?;
         let state = replayed.insert(audit.state.clone());
         let has_same_end = state.image().provenance().offset == node.state().image().provenance().offset;
-        let agrees = || check_snapshot(state, node.state()).worst() <= Some(Severity::Info);
+        let agrees = || check_snapshot(state, node.state()).max_severity() <= Some(Severity::Info);
         if has_same_end && !files::has_damaged_records(state.defects()) && agrees() {
             return Some((audit, replayed));
         }
@@ -133,15 +134,22 @@ fn audit_state(node: &Node, parameters: &Parameters, progress: &dyn Progress) ->
     Some((audit, replayed))
 }
 
-fn node_causes(election: &Election<'_>, node: NodeRef, in_files: &Problems, in_dirs: &Problems) -> Vec<Cause> {
-    let mut of_dirs = in_dirs.kept().to_vec();
-    of_dirs.sort_by_key(|problem| Reverse(problem.severity));
-    let of_files = files::rank(in_files, election, node).into_iter().map(|p| Cause::new(p, Scope::Files, [node]));
-    let mut causes = cause::group(of_files.chain(of_dirs.into_iter().map(|p| Cause::new(p, Scope::Node, [node]))));
-    for problems in [in_files, in_dirs] {
+fn node_causes(
+    election: &Election<'_>,
+    node: NodeRef,
+    file_problems: &Problems,
+    dir_problems: &Problems,
+) -> Vec<Cause> {
+    let mut sorted_dir_problems = dir_problems.stored().to_vec();
+    sorted_dir_problems.sort_by_key(|problem| Reverse(problem.severity));
+    let file_causes =
+        files::rank_problems(file_problems, election, node).into_iter().map(|p| Cause::new(p, Scope::Files, [node]));
+    let mut causes =
+        cause::group(file_causes.chain(sorted_dir_problems.into_iter().map(|p| Cause::new(p, Scope::Node, [node]))));
+    for problems in [file_problems, dir_problems] {
         for (code, severity, _) in problems.counts() {
             if let Some(cause) = causes.iter_mut().find(|cause| cause.problems().any(|problem| problem.code == code)) {
-                cause.uncounted += problems.not_kept((code, severity));
+                cause.omitted += problems.unstored_count((code, severity));
             }
         }
     }
@@ -192,7 +200,7 @@ fn follows_from(symptom: &Cause, cause: &Cause) -> bool {
 }
 
 /// Moves problems under causes that were found by another check.
-fn link(mut causes: Vec<Cause>, cluster: &Cluster) -> Vec<Cause> {
+fn link_causes(mut causes: Vec<Cause>, cluster: &Cluster) -> Vec<Cause> {
     for index in (0..causes.len()).rev() {
         let mut symptom = causes.remove(index);
         // A removed controller that is not started harms no other node.
@@ -236,7 +244,7 @@ fn rank(cause: &Cause) -> u8 {
 }
 
 fn not_seen(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
-    let image = audit.judged().image();
+    let image = audit.effective_state().image();
     let mut phrases = Vec::new();
     if cluster.best_node().log.until().is_some() {
         phrases.push("the other nodes and the partition directories at that time".to_owned());
@@ -248,16 +256,16 @@ fn not_seen(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
     }
     let has_partitions = |id: i32| {
         let mut nodes = cluster.nodes.iter().filter(|node| node.id().is_some_and(|own| own.0 == id));
-        nodes.any(|node| node.log_dirs.iter().any(|dir| !dir.folders.is_empty()))
+        nodes.any(|node| node.log_dirs.iter().any(|dir| !dir.partitions.is_empty()))
     };
     let brokers: Vec<i32> = image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
     if !brokers.is_empty() && !image.topics().is_empty() {
         let noun = if brokers.len() == 1 { "broker" } else { "brokers" };
-        phrases.push(format!("the partitions on {noun} {}", listed(&brokers)));
+        phrases.push(format!("the partitions on {noun} {}", join_and(&brokers)));
     } else if causes.iter().any(|cause| cause.problem.code == Code::AbsentDirectory) {
         phrases.push("some log directories".to_owned());
     }
-    if cluster.nodes.iter().any(|node| node.log.folder().is_some() && node.identity().is_none()) {
+    if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none()) {
         phrases.push("meta.properties".to_owned());
     }
     if cluster.nodes.iter().all(|node| node.config.is_none()) {
@@ -273,33 +281,33 @@ impl Diagnosis {
     }
 
     /// The highest severity among the problems.
-    pub fn worst(&self) -> Option<Severity> {
+    pub fn worst_severity(&self) -> Option<Severity> {
         self.problems().map(|cause| cause.problem.severity).max()
     }
 
     /// Whether a problem with this code was found, as a cause or as a symptom.
-    pub fn has(&self, code: Code) -> bool {
+    pub fn has_code(&self, code: Code) -> bool {
         self.causes.iter().flat_map(Cause::problems).any(|problem| problem.code == code)
     }
 
     /// The number of partitions without a leader, not counting those of a shutdown.
-    pub fn offline(&self) -> u64 {
-        self.judged.image().topics().sums().offline as u64
+    pub fn offline_count(&self) -> u64 {
+        self.audited_state.image().topics().partition_counts().offline as u64
     }
 
     /// The first line of an answer: the worst problem, or the situation.
     pub fn headline(&self, cluster: &Cluster) -> String {
-        let situation = self.situation.words();
+        let situation = self.situation.describe();
         let Some(first) = self.problems().next() else {
             return match self.situation {
-                _ if self.has(Code::ZookeeperDirectory) => {
+                _ if self.has_code(Code::ZookeeperDirectory) => {
                     "This is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper.".to_owned()
                 }
                 Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile => situation,
                 _ => format!("{situation} {}", self.caveat().unwrap_or_else(|| "No problem found.".to_owned())),
             };
         };
-        let problem = first.describe(cluster, self.offline());
+        let problem = first.describe(cluster, self.offline_count());
         match self.situation {
             Situation::Stopped { .. } if first.scope == Scope::State => format!("{situation} {problem}"),
             _ => problem,
@@ -309,7 +317,7 @@ impl Diagnosis {
     /// What is worth saying instead of "No problem found", although no action is needed.
     pub fn caveat(&self) -> Option<String> {
         let mut events = self.startups.iter().flat_map(|startup| &startup.events);
-        let all_down = self.judged.image().cluster().brokers().values().all(|broker| broker.fenced);
+        let all_down = self.audited_state.image().cluster().brokers().values().all(|broker| broker.fenced);
         match events.find(|event| matches!(event.code, Code::DraftVersion | Code::UnsupportedLevel)) {
             Some(event) if event.code == Code::DraftVersion => {
                 Some("Only a development build can start on this log: controllers up to Kafka 4.4 stop.".to_owned())
@@ -317,7 +325,7 @@ impl Diagnosis {
             Some(_) => {
                 Some("Kafka 4.x cannot start on this log until a snapshot covers its old metadata.version.".to_owned())
             }
-            None if self.offline() == 0 => self.has(Code::MIGRATION_DUAL_WRITE).then(|| {
+            None if self.offline_count() == 0 => self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| {
                 "The metadata was copied from ZooKeeper; the migration can be finished or rolled back.".to_owned()
             }),
             None if all_down && matches!(self.situation, Situation::Stopped { .. }) => {
@@ -325,7 +333,7 @@ impl Diagnosis {
             }
             None => Some(format!(
                 "{} waiting for a broker.",
-                counted(Thousands(self.offline()), "partition was", "partitions were")
+                counted(Thousands(self.offline_count()), "partition was", "partitions were")
             )),
         }
     }

@@ -2,13 +2,13 @@
 
 use super::files::objects_at_risk;
 use super::{Cause, Scope};
-use crate::error::Place;
+use crate::error::Location;
 use crate::evidence::{Cluster, Fork, ForkKind, NodeRef, compare_snapshots, overlap};
 use crate::ids::{NodeId, Offset};
-use crate::log_dirs::registered;
+use crate::log_dirs::registered_dirs;
 use crate::predict::Election;
-use crate::problem::{Code, Defect, Fix, Lost, Problem, Severity, StartupEffect};
-use crate::text::{Thousands, Utc, counted, listed};
+use crate::problem::{Code, DataLoss, Defect, Fix, Problem, Severity, StartupEffect};
+use crate::text::{Thousands, Utc, counted, join_and};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -29,20 +29,20 @@ const CHECKS: &[Check] = &[
     differing_snapshots,
     stuck_followers,
     missing_identities,
-    remarks,
+    notes,
 ];
 
-pub(super) fn check(election: &Election<'_>) -> Vec<Cause> {
+pub(super) fn check_quorum(election: &Election<'_>) -> Vec<Cause> {
     if election.cluster.nodes.len() == 1 {
         return Vec::new();
     }
-    CHECKS.iter().flat_map(|check| check(election)).collect()
+    CHECKS.iter().flat_map(|check_quorum| check_quorum(election)).collect()
 }
 
 /// A problem between nodes, located at the first of them.
 fn cause(cluster: &Cluster, code: Code, nodes: &[NodeRef], summary: String) -> Cause {
-    let place = nodes.first().map_or_else(Place::default, |&node| Place::file(cluster.nodes[node].path()));
-    Cause::new(Problem::new(code, place, summary), Scope::Quorum, nodes.iter().copied())
+    let location = nodes.first().map_or_else(Location::default, |&node| Location::file(cluster.nodes[node].path()));
+    Cause::new(Problem::new(code, location, summary), Scope::Quorum, nodes.iter().copied())
 }
 
 impl Cause {
@@ -57,15 +57,15 @@ fn verb<'a>(nodes: &[NodeRef], one: &'a str, many: &'a str) -> &'a str {
 
 /// `voter 3`, or `voters 4 and 5`.
 pub fn name_voters(ids: &[NodeId]) -> String {
-    format!("{} {}", if ids.len() == 1 { "voter" } else { "voters" }, listed(ids))
+    format!("{} {}", if ids.len() == 1 { "voter" } else { "voters" }, join_and(ids))
 }
 
 fn damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
-    let report = |(&node, place): (&NodeRef, &Place)| {
+    let report = |(&node, location): (&NodeRef, &Location)| {
         let summary = format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.name(node));
         let kafka = "may take this log for the newest, and then truncates the intact ones";
         cause(cluster, Code::DamagedHeader, &[node], summary)
-            .with(|p| Problem { defect: Defect { place: place.clone(), ..p.defect }, ..p }.kafka(kafka))
+            .with(|p| Problem { defect: Defect { location: location.clone(), ..p.defect }, ..p }.kafka(kafka))
     };
     cluster.damaged_headers.iter().map(report).collect()
 }
@@ -77,35 +77,36 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         nodes.filter(|&node| cluster.nodes[node].log_end().1 > fork.offset).collect()
     };
     let report = |fork: &Fork| {
-        let [mut kept, mut other] = fork.nodes.map(|node| side(fork, node));
+        let [mut winning, mut other] = fork.nodes.map(|node| side(fork, node));
         if cluster.agrees_with_best(fork.nodes[1]) {
-            std::mem::swap(&mut kept, &mut other);
+            std::mem::swap(&mut winning, &mut other);
         }
-        if [&kept, &other].iter().any(|side| side.iter().all(|node| cluster.damaged_headers.contains_key(node))) {
+        if [&winning, &other].iter().any(|side| side.iter().all(|node| cluster.damaged_headers.contains_key(node))) {
             return None;
         }
-        let (kept_names, names) = (cluster.names(&kept), cluster.names(&other));
-        let batch = cluster.nodes[kept[0]].log.batch_with(fork.offset);
+        let (winning_names, names) = (cluster.names(&winning), cluster.names(&other));
+        let batch = cluster.nodes[winning[0]].log.batch_at_offset(fork.offset);
         let time = batch.map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header().base_timestamp)));
         let (code, summary) = match (fork.kind, fork.last_common) {
             (ForkKind::SplitBrain, Some(last)) => (
                 Code::SplitBrain,
-                format!("split brain: {kept_names} and {names} each continued alone after offset {last}{time}"),
+                format!("split brain: {winning_names} and {names} each continued alone after offset {last}{time}"),
             ),
-            (ForkKind::SplitBrain, None) => {
-                (Code::SplitBrain, format!("split brain: {kept_names} and {names} began different logs for one quorum"))
-            }
+            (ForkKind::SplitBrain, None) => (
+                Code::SplitBrain,
+                format!("split brain: {winning_names} and {names} began different logs for one quorum"),
+            ),
             (ForkKind::Reformatted, _) => (
                 Code::ReformattedVoter,
                 format!(
-                    "{names} {} formatted again and lost the metadata, which is still on {kept_names}",
+                    "{names} {} formatted again and lost the metadata, which is still on {winning_names}",
                     verb(&other, "was", "were")
                 ),
             ),
             (ForkKind::Reset, _) => (
                 Code::NodeReset,
                 format!(
-                    "this node was reset to offset {}: {kept_names} is the current copy, not {names}",
+                    "this node was reset to offset {}: {winning_names} is the current copy, not {names}",
                     fork.offset.plus(-1)
                 ),
             ),
@@ -120,7 +121,7 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         let mut cause = cause(cluster, code, &other, summary);
         cause.problem.details.extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
         for (nodes, rest) in
-            [(&kept, &other), (&other, &kept)].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail)
+            [(&winning, &other), (&other, &winning)].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail)
         {
             let objects = objects_at_risk(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
             cause.problem.details.extend(objects.map(|(_, text)| (format!("only on {}", cluster.names(nodes)), text)));
@@ -148,14 +149,14 @@ fn standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
         let kafka = "lets it elect itself with an empty log, and other nodes may follow it";
         cause(cluster, Code::StandaloneVoter, &[node], summary).with(|problem| problem.kafka(kafka))
     };
-    cluster.current().into_iter().filter(is_standalone).map(report).collect()
+    cluster.current_nodes().into_iter().filter(is_standalone).map(report).collect()
 }
 
 fn cluster_ids(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
-    let Some(right) = cluster.id() else { return Vec::new() };
+    let Some(cluster_id) = cluster.id() else { return Vec::new() };
     let mut by_id: BTreeMap<&str, Vec<NodeRef>> = BTreeMap::new();
     for (index, node) in cluster.nodes.iter().enumerate() {
-        if let Some(id) = node.cluster_id().filter(|id| *id != right) {
+        if let Some(id) = node.cluster_id().filter(|id| *id != cluster_id) {
             by_id.entry(id).or_default().push(index);
         }
     }
@@ -164,7 +165,7 @@ fn cluster_ids(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
             format!("{} {} another cluster.id than the rest", cluster.names(&nodes), verb(&nodes, "has", "have"));
         let fix = "mount the right disks; if these are right, write the cluster.id of the running nodes into every meta.properties";
         cause(cluster, Code::ClusterIdMismatch, &nodes, summary).with(|problem| {
-            let problem = problem.values(format!("cluster.id={right}"), format!("cluster.id={id}"));
+            let problem = problem.values(format!("cluster.id={cluster_id}"), format!("cluster.id={id}"));
             problem.kafka("refuses all votes and fetches between them").fix(Fix::new(fix))
         })
     };
@@ -173,7 +174,7 @@ fn cluster_ids(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
 
 /// Several disks with one node id, unless they are that node at different times.
 fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
-    let current = cluster.current();
+    let current = cluster.current_nodes();
     let report = |older: NodeRef| {
         let node = &cluster.nodes[older];
         let id = node.id().filter(|_| cluster.agrees_with_best(older))?;
@@ -185,35 +186,38 @@ fn repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cau
             let absent = cluster.absent_voters();
             let voting = cluster.nodes.iter().filter(|node| voters.contains(node)).count();
             let summary =
-                format!("both {} claim to be node {id}, and {} is not here", listed(&labels), name_voters(&absent));
+                format!("both {} claim to be node {id}, and {} is not here", join_and(&labels), name_voters(&absent));
             let fix = "start only one of them, and look for the missing disk: a clone lacks its records and partitions";
             return (is_as_long && absent.len() == 1 && voting == voters.ids.len()).then(|| {
                 cause(cluster, Code::DuplicateNodeId, &[older, newer], summary)
                     .with(|problem| problem.severity(Severity::Warning).fix(Fix::new(fix)))
             });
         }
-        let disks = registered(other.state().image(), id.0);
+        let disks = registered_dirs(other.state().image(), id.0);
         // Kafka goes by the name, so an empty metadata directory stops it too.
         if current.len() == 1 && node.has_records() || disks.contains(&own_dir) && disks.contains(&other_dir) {
             let summary = format!("node {id} has two metadata directories, and that in {} is the newer one", labels[1]);
             let fix = Fix::new(format!("make sure that metadata.log.dir points to {}", other.path().display()));
             return Some(cause(cluster, Code::TwoMetadataLogs, &[older], summary).with(|problem| {
                 problem
-                    .at_start(StartupEffect::Refuses, "refuses to start with a metadata log outside metadata.log.dir")
+                    .startup_effect(
+                        StartupEffect::Refuses,
+                        "refuses to start with a metadata log outside metadata.log.dir",
+                    )
                     .fix(fix)
             }));
         }
-        let summary = format!("{} are different disks, but both claim to be node {id}", listed(&labels));
+        let summary = format!("{} are different disks, but both claim to be node {id}", join_and(&labels));
         let fix = Fix::new("find out whose disk each is, and correct node.id in the meta.properties of the wrong one");
         is_as_long.then(|| cause(cluster, Code::DuplicateNodeId, &[older, newer], summary).with(|p| p.fix(fix)))
     };
-    cluster.refs().filter(|node| !current.contains(node)).filter_map(report).collect()
+    cluster.node_refs().filter(|node| !current.contains(node)).filter_map(report).collect()
 }
 
 // Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in quorum-state.
 fn voter_lists(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
     let mut lists: BTreeMap<Vec<NodeId>, Vec<NodeRef>> = BTreeMap::new();
-    for node in cluster.current().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
+    for node in cluster.current_nodes().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
         let file = cluster.nodes[node].log.side_files().quorum_state.as_ref();
         let mut ids = file.and_then(|file| file.current_voters.clone()).unwrap_or_default();
         ids.sort_unstable();
@@ -225,7 +229,7 @@ fn voter_lists(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
         return Vec::new();
     }
     let describe = |(ids, nodes): (&Vec<NodeId>, &Vec<NodeRef>)| {
-        format!("{} {} {}", cluster.names(nodes), verb(nodes, "has", "have"), listed(ids))
+        format!("{} {} {}", cluster.names(nodes), verb(nodes, "has", "have"), join_and(ids))
     };
     let each: Vec<String> = lists.iter().map(describe).collect();
     let summary = format!("the nodes do not agree on who votes: {}", each.join(", but "));
@@ -239,13 +243,13 @@ fn voter_lists(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
 /// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
 fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, startups } = election;
-    let Some(source) = election.newest() else { return Vec::new() };
+    let Some(source) = election.newest_usable() else { return Vec::new() };
     if cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail) {
         return Vec::new();
     }
-    let voting = election.voting();
+    let voting = election.voting_nodes();
     let mut lacking: Vec<(Offset, NodeRef)> =
-        voting.iter().filter_map(|&node| Some((election.lacks_from(node, source)?, node))).collect();
+        voting.iter().filter_map(|&node| Some((election.first_missing_offset(node, source)?, node))).collect();
     lacking.sort_unstable();
     // At worst the majority with the shortest logs elects the longest of them.
     let Some(&(from, _)) = lacking.get(voters.majority() - 1) else { return Vec::new() };
@@ -254,11 +258,12 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     if is_uncertain && cluster.history_of(source).committed_below <= from {
         return Vec::new();
     }
-    let is_holder = |&node: &NodeRef| election.has_usable_log(node) && election.lacks_from(node, source).is_none();
+    let is_holder =
+        |&node: &NodeRef| election.has_usable_log(node) && election.first_missing_offset(node, source).is_none();
     let mut holders: Vec<NodeRef> = voting.iter().copied().filter(is_holder).collect();
     let mut vote = "";
     if holders.is_empty() {
-        holders.extend(cluster.refs().filter(|node| is_holder(node) && cluster.agrees_with_best(*node)));
+        holders.extend(cluster.node_refs().filter(|node| is_holder(node) && cluster.agrees_with_best(*node)));
         vote = verb(&holders, ", which has no vote", ", which have no vote");
     }
     let last = startups[source].log_end.1.plus(-1);
@@ -269,13 +274,13 @@ fn records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     vec![cause(cluster, Code::RecordsAtRisk, &nodes, summary).with(|mut problem| {
         problem.details.extend(objects_at_risk(&cluster.nodes[source], from, None));
         let records = u64::try_from(last.0.saturating_sub(from.0).saturating_add(1)).ok();
-        problem.kafka(kafka).lost(Lost { records, offsets: Some((from, last)), bytes: None })
+        problem.kafka(kafka).lost(DataLoss { records, offsets: Some((from, last)), bytes: None })
     })]
 }
 
 fn too_few_voters(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, .. } = election;
-    let (current, voting) = (cluster.current(), election.voting());
+    let (current, voting) = (cluster.current_nodes(), election.voting_nodes());
     let is_unnamed = cluster.nodes.iter().any(|node| node.id().is_none());
     if voters.ids.is_empty() || voting.len() >= voters.majority() || current.len() < 2 || is_unnamed {
         return Vec::new();
@@ -299,8 +304,9 @@ fn too_few_voters(election: &Election<'_>) -> Vec<Cause> {
 
 fn empty_voters(election: &Election<'_>) -> Vec<Cause> {
     let cluster = election.cluster;
-    let mut nodes = election.voting();
-    nodes.retain(|&node| !cluster.nodes[node].has_records() && cluster.nodes[node].log.missing().is_none());
+    let mut nodes = election.voting_nodes();
+    nodes
+        .retain(|&node| !cluster.nodes[node].has_records() && cluster.nodes[node].log.find_missing_records().is_none());
     if nodes.is_empty() || !cluster.best_node().has_records() {
         return Vec::new();
     }
@@ -320,7 +326,7 @@ fn empty_voters(election: &Election<'_>) -> Vec<Cause> {
 /// A new quorum whose voters ran without finding each other. From 4.0 on, pre-votes keep the epoch at 0 meanwhile.
 fn never_elected(election: &Election<'_>) -> Vec<Cause> {
     let cluster = election.cluster;
-    let mut nodes = election.voting();
+    let mut nodes = election.voting_nodes();
     nodes.retain(|&node| cluster.nodes[node].log.side_files().quorum_state.as_ref().is_some_and(|f| f.leader_id.0 < 0));
     if cluster.nodes.iter().any(|node| node.has_records()) || nodes.len() < election.voters.majority().max(2) {
         return Vec::new();
@@ -340,8 +346,8 @@ fn differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
             counted(Thousands(mismatch.objects), "object", "objects")
         );
         cause(cluster, Code::SnapshotsDisagree, &[*one, *other], summary).with(|mut problem| {
-            problem.place = Place::file(Arc::clone(path));
-            problem.details.push(("differs".to_owned(), listed(&mismatch.paths)));
+            problem.location = Location::file(Arc::clone(path));
+            problem.details.push(("differs".to_owned(), join_and(&mismatch.paths)));
             problem.kafka("does not notice, and nodes that load them disagree permanently")
         })
     });
@@ -349,28 +355,29 @@ fn differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
 }
 
 fn stuck_followers(election: &Election<'_>) -> Vec<Cause> {
-    let (cluster, Some(leader)) = (election.cluster, election.newest()) else { return Vec::new() };
+    let (cluster, Some(leader)) = (election.cluster, election.newest_usable()) else { return Vec::new() };
     let is_stuck = |&node: &NodeRef| election.has_usable_log(node) && election.cannot_follow(node, leader);
     let report = |node| {
         let summary = format!("the log of {} ends inside a batch of {}", cluster.name(node), cluster.name(leader));
         cause(cluster, Code::LogEndsInsideBatch, &[node], summary)
             .with(|problem| problem.kafka("stops it at its first fetch"))
     };
-    cluster.current().into_iter().filter(is_stuck).map(report).collect()
+    cluster.current_nodes().into_iter().filter(is_stuck).map(report).collect()
 }
 
 /// A log without meta.properties beside nodes that have one, while a voter is missing. On its own such a log looks
 /// exactly like a copy of only the metadata directory.
 fn missing_identities(election: &Election<'_>) -> Vec<Cause> {
     let Election { cluster, voters, .. } = election;
-    let (absent, voting) = (cluster.absent_voters(), election.voting());
+    let (absent, voting) = (cluster.absent_voters(), election.voting_nodes());
     let report = |node: NodeRef| {
         let own = &cluster.nodes[node];
         let is_sibling = voting.iter().any(|&voter| cluster.nodes[voter].path().parent() == own.path().parent());
         // Two copies may just as well be a node and its backup.
-        let is_voter = own.id().is_none() && own.log.folder().is_some_and(|dir| dir != own.path()) && is_sibling;
-        let voter =
-            absent.first().filter(|_| is_voter && cluster.nodes.len() >= voters.ids.len() && own.damage().0 == 0)?;
+        let is_voter = own.id().is_none() && own.log.dir().is_some_and(|dir| dir != own.path()) && is_sibling;
+        let voter = absent
+            .first()
+            .filter(|_| is_voter && cluster.nodes.len() >= voters.ids.len() && own.damage_counts().0 == 0)?;
         let directory = voters.directories.get(voter).map_or_else(String::new, |id| format!(", directory.id={id}"));
         let summary =
             format!("there is no meta.properties in {}, and a node cannot start without it", cluster.label(node));
@@ -383,17 +390,17 @@ fn missing_identities(election: &Election<'_>) -> Vec<Cause> {
                 .with(|p| p.severity(Severity::Warning).fix(Fix::new(fix))),
         )
     };
-    cluster.refs().filter_map(report).collect()
+    cluster.node_refs().filter_map(report).collect()
 }
 
-fn remarks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn notes(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let unconnected = cluster.unconnected.iter().map(|&(one, other)| {
         let summary =
             format!("the logs of {} have no offset in common, and cannot be compared", cluster.names(&[one, other]));
         cause(cluster, Code::UnconnectedLogs, &[other], summary)
     });
-    let two_leaders = cluster.refs().filter(|&node| node != cluster.best).find_map(|node| {
-        let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).harmless?;
+    let two_leaders = cluster.node_refs().filter(|&node| node != cluster.best).find_map(|node| {
+        let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).harmless_difference?;
         let summary = format!(
             "{} differ at offset {offset}, but not in their state: an epoch had two leaders when the voters were changed",
             cluster.names(&[cluster.best, node])

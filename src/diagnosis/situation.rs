@@ -1,10 +1,10 @@
 //! What state a cluster was in when its log ended.
 
 use super::PointInTime;
-use crate::activity::{Exit, Stop};
+use crate::activity::{NodeExit, Stop};
 use crate::audit::Audit;
 use crate::ids::{Offset, Timestamp};
-use crate::log::{FileKind, Log, LogFile, METADATA_FOLDER};
+use crate::log::{FileKind, Log, LogFile, METADATA_DIR};
 use crate::problem::Code;
 use crate::text::{Utc, counted};
 use serde::Serialize;
@@ -63,30 +63,29 @@ pub enum Situation {
         closed: bool,
         /// Whether the log continues past `last`, because an earlier state was requested.
         #[serde(skip)]
-        goes_on: bool,
+        has_later_records: bool,
     },
 }
 
 impl Situation {
     /// Derives the situation from the end of the log and the files beside it.
-    pub fn of(audit: &Audit) -> Self {
+    pub fn from_audit(audit: &Audit) -> Self {
         let image = audit.state.image();
-        let (log, at) = (image.log(), image.provenance());
-        let last = PointInTime { offset: at.offset, time: at.time };
-        let mut found = audit.state.defects().counts().chain(audit.read.counts());
+        let (log, provenance) = (image.log(), image.provenance());
+        let last = PointInTime { offset: provenance.offset, time: provenance.time };
+        let mut counts = audit.state.defects().counts().chain(audit.read_problems.counts());
         let known = Some(last).filter(|last| last.offset >= Offset(0));
-        if found.any(|(code, ..)| code == Code::MissingEnd) && !log.goes_on() {
+        if counts.any(|(code, ..)| code == Code::MissingEnd) && !log.has_later_records() {
             return known.map_or(Self::LogGone, |last| Self::LogCut { last });
         }
-        if audit.ruled.iter().any(|problem| crate::audit::means_no_leader(problem.code)) {
+        if audit.rule_problems.iter().any(|problem| crate::audit::means_no_leader(problem.code)) {
             return Self::NoLeader { last: known };
         }
         // The end offset of a renamed snapshot is unknown.
-        let is_unnamed = matches!(log.checkpoint().map(LogFile::kind), Some(FileKind::UnnamedCheckpoint { .. }));
-        if at.offset < Offset(0) && !is_unnamed {
-            let has_log =
-                |dir: &Path| dir.ends_with(METADATA_FOLDER) || log.storage().is_dir(&dir.join(METADATA_FOLDER));
-            if log.folder().is_none() && log.segments().is_empty() && log.path().parent().is_some_and(has_log) {
+        let is_unnamed = matches!(log.snapshot().map(LogFile::kind), Some(FileKind::UnnamedSnapshot { .. }));
+        if provenance.offset < Offset(0) && !is_unnamed {
+            let has_log = |dir: &Path| dir.ends_with(METADATA_DIR) || log.storage().is_dir(&dir.join(METADATA_DIR));
+            if log.dir().is_none() && log.segments().is_empty() && log.path().parent().is_some_and(has_log) {
                 return Self::FormatFile;
             }
             // Formatting writes neither a segment nor quorum-state.
@@ -96,37 +95,42 @@ impl Situation {
         let last = last_record(log).filter(|end| end.offset > last.offset).unwrap_or(last);
         if let Some((shutdown, _)) = &audit.shutdown {
             let since = PointInTime { offset: shutdown.offset, time: shutdown.time };
-            let controllers_until = shutdown.left_controllers().then_some(last);
+            let controllers_until = shutdown.controllers_kept_running().then_some(last);
             return match shutdown.restart {
-                _ if shutdown.is_over() => Self::Starting { since },
+                _ if shutdown.has_restarted() => Self::Starting { since },
                 Some((offset, time)) if controllers_until.is_none() => {
                     Self::Starting { since: PointInTime { offset, time } }
                 }
-                _ => Self::Stopped { since, how: shutdown.stop(log), controllers_until },
+                _ => Self::Stopped { since, how: shutdown.stop_kind(log), controllers_until },
             };
         }
-        if log.folder().is_none() || log.segments().is_empty() {
+        if log.dir().is_none() || log.segments().is_empty() {
             return Self::PartOfIt { last };
         }
         let brokers = image.cluster().brokers().values().filter(|broker| !broker.fenced).count();
-        Self::Running { last, brokers, closed: Exit::detect(log) == Exit::Closed, goes_on: log.goes_on() }
+        Self::Running {
+            last,
+            brokers,
+            closed: NodeExit::detect(log) == NodeExit::Closed,
+            has_later_records: log.has_later_records(),
+        }
     }
 
     /// The heading for a list of problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
-    pub fn with(&self, problems: usize) -> String {
+    pub fn heading(&self, problems: usize) -> String {
         let count = counted(problems, "problem", "problems");
         match self {
-            Self::Running { last, .. } | Self::PartOfIt { last } => format!("{count} {}", on(last.time)),
+            Self::Running { last, .. } | Self::PartOfIt { last } => format!("{count} {}", format_time(last.time)),
             Self::LogGone | Self::NeverStarted => count,
-            _ => format!("{count}. {}", self.words()),
+            _ => format!("{count}. {}", self.describe()),
         }
     }
 
     /// Describes the situation in a sentence.
-    pub fn words(&self) -> String {
+    pub fn describe(&self) -> String {
         match self {
             Self::LogGone => "The metadata log is gone.".to_owned(),
-            Self::LogCut { last } => format!("What is left of the log ends {}.", on(last.time)),
+            Self::LogCut { last } => format!("What is left of the log ends {}.", format_time(last.time)),
             Self::NoLeader { last: None } => {
                 "This node was started, but has never had an active controller.".to_owned()
             }
@@ -140,35 +144,41 @@ impl Situation {
             Self::AwaitingLeader => {
                 "Started, but it has seen no leader yet: there is no cluster state here.".to_owned()
             }
-            Self::PartOfIt { last } if last.offset < Offset(0) => format!("This is the state {}.", on(last.time)),
+            Self::PartOfIt { last } if last.offset < Offset(0) => {
+                format!("This is the state {}.", format_time(last.time))
+            }
             Self::PartOfIt { last } => {
-                format!("This is the state {} (up to offset {}).", on(last.time), last.offset)
+                format!("This is the state {} (up to offset {}).", format_time(last.time), last.offset)
             }
             Self::Stopped { since, how: Stop::Unfinished, .. } => format!(
                 "A shutdown began {}, but this node was killed or copied before it ended. Kafka recovers its logs at \
                  the next start.",
-                on(since.time)
+                format_time(since.time)
             ),
             Self::Stopped { since, controllers_until: Some(last), .. } => format!(
                 "All brokers were stopped {}, and the controllers kept running until {}.",
-                on(since.time),
+                format_time(since.time),
                 Utc(last.time)
             ),
-            Self::Stopped { since, how: Stop::Clean, .. } => format!("Shut down cleanly {}.", on(since.time)),
-            Self::Stopped { since, how: Stop::Unknown, .. } => format!("Stopped {}.", on(since.time)),
+            Self::Stopped { since, how: Stop::Clean, .. } => format!("Shut down cleanly {}.", format_time(since.time)),
+            Self::Stopped { since, how: Stop::Unknown, .. } => format!("Stopped {}.", format_time(since.time)),
             Self::Starting { since } => {
-                format!("The cluster was starting {}: no broker was serving clients yet.", on(since.time))
+                format!("The cluster was starting {}: no broker was serving clients yet.", format_time(since.time))
             }
-            Self::Running { last, brokers: 0, goes_on: false, .. } => format!("The log ends {}.", on(last.time)),
-            Self::Running { last, brokers: 0, goes_on: true, .. } => format!("No broker was up {}.", on(last.time)),
-            Self::Running { last, brokers, closed, goes_on } => {
+            Self::Running { last, brokers: 0, has_later_records: false, .. } => {
+                format!("The log ends {}.", format_time(last.time))
+            }
+            Self::Running { last, brokers: 0, has_later_records: true, .. } => {
+                format!("No broker was up {}.", format_time(last.time))
+            }
+            Self::Running { last, brokers, closed, has_later_records } => {
                 let were = counted(brokers, "broker was", "brokers were");
-                let when = match (goes_on, closed) {
+                let when = match (has_later_records, closed) {
                     (true, _) => "",
                     (_, true) => "when this node was stopped ",
                     _ => "when this node was copied or killed ",
                 };
-                format!("{were} up {when}{}.", on(last.time))
+                format!("{were} up {when}{}.", format_time(last.time))
             }
         }
     }
@@ -176,13 +186,14 @@ impl Situation {
 
 /// The last record of any kind. The provenance of an image ignores elections.
 fn last_record(log: &Log) -> Option<PointInTime> {
-    let batch = log.batches().rev().find(|batch| batch.counts() && log.reaches(batch.header().last_offset()))?;
+    let batch =
+        log.batches().rev().find(|batch| batch.is_applicable() && log.includes_offset(batch.header().last_offset()))?;
     let header = batch.header();
-    (!batch.in_checkpoint()).then_some(PointInTime { offset: header.last_offset(), time: header.max_timestamp })
+    (!batch.in_snapshot()).then_some(PointInTime { offset: header.last_offset(), time: header.max_timestamp })
 }
 
 /// `on 2026-01-01 at 00:30:05 UTC`.
-fn on(time: Timestamp) -> String {
+fn format_time(time: Timestamp) -> String {
     if time.0 < 0 {
         return "at an unknown time".to_owned();
     }

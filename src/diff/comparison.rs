@@ -1,9 +1,9 @@
 //! A diff as people and scripts get it: with risks and totals, and without the artifacts of damage.
 
-use super::damage::Losses;
+use super::damage::RecordLosses;
 use super::describe::Describer;
-use super::summary::{Summary, SummaryRow};
-use super::{Action, Danger, Difference, Risk, RiskCode, Risks, Selection, for_each_difference};
+use super::summary::{SummaryBuilder, SummaryRow};
+use super::{Action, Difference, Risk, RiskAssessor, RiskCode, RiskLevel, Selection, for_each_difference};
 use crate::image::State;
 use crate::model::{Kind, Object};
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ pub struct Change {
 
 impl Change {
     /// The danger of its worst risk.
-    pub fn danger(&self) -> Option<Danger> {
+    pub fn risk_level(&self) -> Option<RiskLevel> {
         self.risks.first().map(|risk| risk.code.danger())
     }
 }
@@ -28,9 +28,9 @@ pub struct Totals {
     pub changes: u64,
     pub by_kind: BTreeMap<(Kind, Action), u64>,
     /// A change counts once, by its worst risk.
-    pub by_danger: BTreeMap<Danger, u64>,
+    pub by_risk_level: BTreeMap<RiskLevel, u64>,
     /// A change counts once for each of its risks.
-    pub by_risk: BTreeMap<RiskCode, u64>,
+    pub by_risk_code: BTreeMap<RiskCode, u64>,
     /// Changes outside the selection.
     pub unselected: u64,
     /// Selected differences that were left out because unreadable records may have caused them.
@@ -39,18 +39,18 @@ pub struct Totals {
 
 impl Totals {
     #[allow(clippy::arithmetic_side_effects, reason = "counts of objects in memory")]
-    fn add(&mut self, finding: &Finding) {
-        match finding {
-            Finding::Unselected => self.unselected += 1,
-            Finding::Withheld => self.withheld += 1,
-            Finding::Change(change) => {
+    fn add(&mut self, verdict: &Verdict) {
+        match verdict {
+            Verdict::Unselected => self.unselected += 1,
+            Verdict::Withheld => self.withheld += 1,
+            Verdict::Change(change) => {
                 self.changes += 1;
                 *self.by_kind.entry((change.difference.kind(), change.difference.action)).or_default() += 1;
-                if let Some(danger) = change.danger() {
-                    *self.by_danger.entry(danger).or_default() += 1;
+                if let Some(level) = change.risk_level() {
+                    *self.by_risk_level.entry(level).or_default() += 1;
                 }
                 for same in change.risks.chunk_by(|a, b| a.code == b.code).filter_map(<[Risk]>::first) {
-                    *self.by_risk.entry(same.code).or_default() += 1;
+                    *self.by_risk_code.entry(same.code).or_default() += 1;
                 }
             }
         }
@@ -58,7 +58,7 @@ impl Totals {
 }
 
 #[allow(clippy::large_enum_variant, reason = "most are changes, and only a thousand exist at a time")]
-enum Finding {
+enum Verdict {
     Change(Change),
     Unselected,
     Withheld,
@@ -70,18 +70,18 @@ pub struct Comparison<'a> {
     before: &'a State,
     after: &'a State,
     selection: &'a Selection,
-    risks: Risks<'a>,
-    losses: Option<Losses>,
+    assessor: RiskAssessor<'a>,
+    losses: Option<RecordLosses>,
 }
 
 impl<'a> Comparison<'a> {
     pub fn new(before: &'a State, after: &'a State, selection: &'a Selection) -> Self {
-        let losses = Some(Losses::assess(before, after, !selection.by_name));
-        Self { before, after, selection, risks: Risks::between(before, after), losses }
+        let losses = Some(RecordLosses::assess(before, after, !selection.by_name));
+        Self { before, after, selection, assessor: RiskAssessor::new(before, after), losses }
     }
 
     /// Also reports the differences that unreadable records may have caused.
-    pub fn withholding_nothing(self) -> Self {
+    pub fn include_doubtful(self) -> Self {
         Self { losses: None, ..self }
     }
 
@@ -89,38 +89,40 @@ impl<'a> Comparison<'a> {
     ///
     /// # Errors
     /// Stops at the first error from `found` and returns it.
-    pub fn run<E>(&self, found: &mut dyn FnMut(Change) -> Result<(), E>) -> Result<Totals, E> {
+    pub fn run<E>(&self, emit: &mut dyn FnMut(Change) -> Result<(), E>) -> Result<Totals, E> {
         let assess = |difference: Difference, object: &Object<'_>| {
-            let is_change = self.selection.volatile || !difference.is_volatile();
+            let is_change = self.selection.include_volatile || !difference.is_volatile();
             let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
             match self.selection.narrow(difference, object) {
-                None => (is_change && !is_doubtful).then_some(Finding::Unselected),
-                Some(_) if is_doubtful => Some(Finding::Withheld),
-                Some(difference) => Some(Finding::Change(Change { risks: self.risks.of(&difference), difference })),
+                None => (is_change && !is_doubtful).then_some(Verdict::Unselected),
+                Some(_) if is_doubtful => Some(Verdict::Withheld),
+                Some(difference) => {
+                    Some(Verdict::Change(Change { risks: self.assessor.assess(&difference), difference }))
+                }
             }
         };
         let mut totals = Totals::default();
-        for_each_difference(self.before, self.after, self.selection.by_name, |_| true, assess, &mut |finding| {
-            totals.add(&finding);
-            if let Finding::Change(change) = finding { found(change) } else { Ok(()) }
+        for_each_difference(self.before, self.after, self.selection.by_name, |_| true, assess, &mut |verdict| {
+            totals.add(&verdict);
+            if let Verdict::Change(change) = verdict { emit(change) } else { Ok(()) }
         })?;
         Ok(totals)
     }
 
     /// The changes in a few rows, ordered by kind, with identical changes grouped. No change of high risk is left out.
     /// Returns `None` if `go_on`, which is asked after every change, returns false.
-    pub fn summary(&self, reveal: bool, go_on: &dyn Fn() -> bool) -> Option<(Vec<SummaryRow>, Totals)> {
-        let mut summary = Summary::new(self.describer(reveal));
+    pub fn summary(&self, reveal: bool, should_continue: &dyn Fn() -> bool) -> Option<(Vec<SummaryRow>, Totals)> {
+        let mut summary = SummaryBuilder::new(self.describer(reveal));
         let totals = self.run(&mut |change| {
             summary.add(&change);
-            if go_on() { Ok(()) } else { Err(()) }
+            if should_continue() { Ok(()) } else { Err(()) }
         });
         Some((summary.finish(), totals.ok()?))
     }
 
     /// The row of a single change, as in a summary without grouping.
     pub fn row(&self, change: Change, reveal: bool) -> SummaryRow {
-        SummaryRow::single(change, self.describer(reveal))
+        SummaryRow::from_change(change, self.describer(reveal))
     }
 
     fn describer(&self, reveal: bool) -> Describer<'a> {

@@ -1,12 +1,12 @@
 //! Describes changes in plain language.
 
-use super::{Action, Change, Danger, Difference, RiskCode};
+use super::{Action, Change, Difference, RiskCode, RiskLevel};
 use crate::ids::Uuid;
 use crate::image::{Broker, Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::{self, METADATA_VERSION};
-use crate::model::{FieldChange, Id, Kind, Object, Part, Value, entity_name};
-use crate::text::{Thousands, counted, in_unit, listed};
+use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, entity_name};
+use crate::text::{Thousands, counted, format_config_unit, join_and};
 
 /// Describes the changes between two images. Equal changes get equal messages, so that they can be grouped.
 #[derive(Clone, Copy, Debug)]
@@ -23,14 +23,17 @@ impl Describer<'_> {
     pub(super) fn describe(self, change: &Change) -> (String, String) {
         let difference = &change.difference;
         let message = match (&difference.id, difference.action) {
-            (Id::Topic(id), _) => self.topic(*id, difference),
-            (Id::Partition(..), Action::Changed) if difference.former.is_some() && !self.by_name => {
+            (Id::Topic(id), _) => self.describe_topic(*id, difference),
+            (Id::Partition(..), Action::Changed) if difference.former_id.is_some() && !self.by_name => {
                 "created again with its topic".to_owned()
             }
-            (Id::Partition(..), Action::Changed) => {
-                self.partition(change, true).into_iter().map(|(_, message)| message).collect::<Vec<_>>().join("; ")
-            }
-            (Id::Partition(..), action) => self.presence(action).to_owned(),
+            (Id::Partition(..), Action::Changed) => self
+                .describe_partition(change, true)
+                .into_iter()
+                .map(|(_, message)| message)
+                .collect::<Vec<_>>()
+                .join("; "),
+            (Id::Partition(..), action) => self.presence_text(action).to_owned(),
             (Id::Voter(_), Action::Added | Action::Removed) if self.by_name => "in the quorum".to_owned(),
             (_, Action::Removed) if self.by_name => {
                 let swapped =
@@ -49,7 +52,7 @@ impl Describer<'_> {
     }
 
     /// What it means that a partition is in one image only.
-    pub(super) fn presence(self, action: Action) -> &'static str {
+    pub(super) fn presence_text(self, action: Action) -> &'static str {
         match (self.by_name, action) {
             (true, Action::Added) => "only in the second",
             (true, _) => "only in the first",
@@ -57,32 +60,35 @@ impl Describer<'_> {
         }
     }
 
-    fn topic(self, id: Uuid, difference: &Difference) -> String {
+    fn describe_topic(self, id: Uuid, difference: &Difference) -> String {
         let size =
             |image: &Image, id| Thousands(image.topics().by_id(id).map_or(0, |topic| topic.partitions().len() as u64));
-        let former = difference.former.as_ref().and_then(Id::topic).unwrap_or(id);
-        let had = counted(size(self.before, former), "partition", "partitions");
+        let former = difference.former_id.as_ref().and_then(Id::topic).unwrap_or(id);
+        let former_size = counted(size(self.before, former), "partition", "partitions");
         match difference.action {
-            Action::Added => self.whole_topic(self.after, id),
-            Action::Removed if self.by_name => self.whole_topic(self.before, id),
-            Action::Removed => format!("deleted, with {had}"),
+            Action::Added => self.topic_overview(self.after, id),
+            Action::Removed if self.by_name => self.topic_overview(self.before, id),
+            Action::Removed => format!("deleted, with {former_size}"),
             Action::Recreated => {
-                format!("deleted and created again: {had} before, {} now; its records are lost", size(self.after, id))
+                format!(
+                    "deleted and created again: {former_size} before, {} now; its records are lost",
+                    size(self.after, id)
+                )
             }
-            Action::Changed if difference.former.is_some() => "the name now belongs to a different topic".to_owned(),
-            Action::Changed | Action::Renumbered => changed_fields(difference, self.reveal),
+            Action::Changed if difference.former_id.is_some() => "the name now belongs to a different topic".to_owned(),
+            Action::Changed | Action::Renumbered => describe_fields(difference, self.reveal),
         }
     }
 
     /// A topic's partition count, replicas and first few configs.
-    fn whole_topic(self, image: &Image, id: Uuid) -> String {
+    fn topic_overview(self, image: &Image, id: Uuid) -> String {
         const MAX_CONFIGS: usize = 3;
         let Some(topic) = image.topics().by_id(id) else {
             return "created".to_owned();
         };
         let mut message = counted(Thousands(topic.partitions().len() as u64), "partition", "partitions");
         match topic.partitions() {
-            [one] => message += &format!(" on {}", brokers(&Vec::from_iter(image.partition(one).replicas.iter()))),
+            [one] => message += &format!(" on {}", broker_list(&Vec::from_iter(image.partition(one).replicas.iter()))),
             [first, ..] => message += &format!(", {} each", counted(first.replica_count(), "replica", "replicas")),
             [] => {}
         }
@@ -91,9 +97,10 @@ impl Describer<'_> {
         let Some(configs) = image.configs().get(&resource).filter(|_| !topic.name().starts_with("__")) else {
             return message;
         };
-        for (key, at) in configs.iter().take(MAX_CONFIGS) {
-            let config = Object::new(image.log(), Id::Config(resource.clone(), key.clone()), Part::Record(*at));
-            message += &format!(", {key}={}", shown(&config.get("value").unwrap_or(Value::Null), self.reveal));
+        for (key, record) in configs.iter().take(MAX_CONFIGS) {
+            let config =
+                Object::new(image.log(), Id::Config(resource.clone(), key.clone()), ObjectData::Record(*record));
+            message += &format!(", {key}={}", value_text(&config.get("value").unwrap_or(Value::Null), self.reveal));
         }
         match configs.len().saturating_sub(MAX_CONFIGS) {
             0 => message,
@@ -103,15 +110,15 @@ impl Describer<'_> {
 
     /// Each thing that happened to a partition, with its worst risk. Without `is_continued`, as for a partition of a new
     /// topic, only the high risks.
-    pub(super) fn partition(
+    pub(super) fn describe_partition(
         self,
         Change { difference, risks }: &Change,
-        is_continued: bool,
+        is_in_both: bool,
     ) -> Vec<(Option<RiskCode>, String)> {
-        let events = if is_continued { self.partition_events(difference) } else { Vec::new() };
+        let events = if is_in_both { self.partition_events(difference) } else { Vec::new() };
         let worst = |codes: &[RiskCode]| risks.iter().map(|risk| risk.code).find(|code| codes.contains(code));
         let mut all: Vec<_> = events.into_iter().map(|(codes, message)| (worst(codes), message)).collect();
-        for risk in risks.iter().filter(|risk| risk.code.danger() == Danger::High) {
+        for risk in risks.iter().filter(|risk| risk.code.danger() == RiskLevel::High) {
             // The topic's row has removed partitions.
             if risk.code != RiskCode::PartitionRemoved && all.iter().all(|(code, _)| *code != Some(risk.code)) {
                 let message = match risk.code {
@@ -122,9 +129,9 @@ impl Describer<'_> {
                 all.push((Some(risk.code), message.to_owned()));
             }
         }
-        if all.is_empty() && is_continued {
+        if all.is_empty() && is_in_both {
             let names: Vec<&str> = difference.fields.iter().map(|field| &*field.name).collect();
-            all.push((risks.first().map(|risk| risk.code), format!("{} changed", listed(&names))));
+            all.push((risks.first().map(|risk| risk.code), format!("{} changed", join_and(&names))));
         }
         all
     }
@@ -135,34 +142,38 @@ impl Describer<'_> {
         let mut events: Vec<(&[R], String)> = Vec::new();
         let mut is_offline = false;
         if let Some(field) = difference.field("leader") {
-            let leader = |value: &Option<Value>| value.as_ref().and_then(Value::number);
+            let leader = |value: &Option<Value>| value.as_ref().and_then(Value::as_i64);
             let message = match (leader(&field.before), leader(&field.after)) {
-                (Some(old), Some(new)) => format!("leader {old} -> {new}{}", self.cause(old)),
-                (Some(old), None) => format!("offline{}", self.cause(old)),
+                (Some(old), Some(new)) => format!("leader {old} -> {new}{}", self.leader_loss_cause(old)),
+                (Some(old), None) => format!("offline{}", self.leader_loss_cause(old)),
                 (None, new) => format!("online again, leader {}", new.unwrap_or(-1)),
             };
             is_offline = leader(&field.after).is_none();
             events.push((&[R::PartitionOffline], message));
         }
         if let Some(field) = difference.field("replicas") {
-            let message = match left_and_joined(field) {
+            let message = match removed_and_added(field) {
                 // Placement is not comparable across clusters.
                 _ if self.by_name => {
-                    format!("replication factor {} -> {}", ids(&field.before).len(), ids(&field.after).len())
+                    format!(
+                        "replication factor {} -> {}",
+                        sorted_ids(&field.before).len(),
+                        sorted_ids(&field.after).len()
+                    )
                 }
                 (old, new) if old.is_empty() && new.is_empty() => "replicas reordered".to_owned(),
-                (old, new) if old.is_empty() => format!("also on {}", brokers(&new)),
-                (old, new) if new.is_empty() => format!("no longer on {}", brokers(&old)),
-                (old, new) => format!("moved from {} to {}", brokers(&old), brokers(&new)),
+                (old, new) if old.is_empty() => format!("also on {}", broker_list(&new)),
+                (old, new) if new.is_empty() => format!("no longer on {}", broker_list(&old)),
+                (old, new) => format!("moved from {} to {}", broker_list(&old), broker_list(&new)),
             };
             events.push((&[R::ReplicasLost, R::ReplicasReplaced, R::IsrShrunk], message));
         } else {
-            let (old, new) = difference.field("isr").filter(|_| !is_offline).map(left_and_joined).unwrap_or_default();
+            let (old, new) = difference.field("isr").filter(|_| !is_offline).map(removed_and_added).unwrap_or_default();
             if !old.is_empty() {
-                events.push((&[R::IsrShrunk], format!("out of sync on {}", brokers(&old))));
+                events.push((&[R::IsrShrunk], format!("out of sync on {}", broker_list(&old))));
             }
             if !new.is_empty() {
-                events.push((&[], format!("in sync again on {}", brokers(&new))));
+                events.push((&[], format!("in sync again on {}", broker_list(&new))));
             }
             if let Some(field) = difference.field("directories") {
                 let is_lost =
@@ -171,9 +182,9 @@ impl Describer<'_> {
                 events.push((&[R::ReplicaDirectoryLost], message.to_owned()));
             }
         }
-        let adding = difference.field("addingReplicas").map(|field| ids(&field.after)).unwrap_or_default();
+        let adding = difference.field("addingReplicas").map(|field| sorted_ids(&field.after)).unwrap_or_default();
         if !adding.is_empty() {
-            events.push((&[], format!("being copied to {}", brokers(&adding))));
+            events.push((&[], format!("being copied to {}", broker_list(&adding))));
         }
         let recovery = difference.field("leaderRecoveryState").and_then(|field| field.after.as_ref()?.as_text());
         if recovery == Some("RECOVERING") {
@@ -183,14 +194,14 @@ impl Describer<'_> {
     }
 
     /// Why a broker no longer leads, if the second image shows that.
-    fn cause(self, leader: i64) -> String {
+    fn leader_loss_cause(self, leader: i64) -> String {
         let broker = i32::try_from(leader).ok().and_then(|id| self.after.cluster().brokers().get(&id));
         match broker {
             Some(broker) if broker.fenced && broker.in_controlled_shutdown => {
                 format!(", because broker {leader} has shut down")
             }
             Some(broker) if broker.fenced || broker.in_controlled_shutdown => {
-                format!(", because broker {leader} is {}", standing(broker))
+                format!(", because broker {leader} is {}", broker_status(broker))
             }
             Some(_) => String::new(),
             None => format!(", because broker {leader} is no longer registered"),
@@ -198,28 +209,28 @@ impl Describer<'_> {
     }
 }
 
-fn brokers(ids: &[impl std::fmt::Display]) -> String {
-    format!("{} {}", if ids.len() == 1 { "broker" } else { "brokers" }, listed(ids))
+fn broker_list(ids: &[impl std::fmt::Display]) -> String {
+    format!("{} {}", if ids.len() == 1 { "broker" } else { "brokers" }, join_and(ids))
 }
 
 /// The ids in a list, sorted and distinct.
-fn ids(value: &Option<Value>) -> Vec<i64> {
+fn sorted_ids(value: &Option<Value>) -> Vec<i64> {
     let Some(Value::List(all)) = value else { return Vec::new() };
-    let mut ids: Vec<i64> = all.iter().filter_map(Value::number).collect();
+    let mut ids: Vec<i64> = all.iter().filter_map(Value::as_i64).collect();
     ids.sort_unstable();
     ids.dedup();
     ids
 }
 
 /// The ids that are only in the old list, and those only in the new one.
-fn left_and_joined(field: &FieldChange) -> (Vec<i64>, Vec<i64>) {
-    let (old, new) = (ids(&field.before), ids(&field.after));
+fn removed_and_added(field: &FieldChange) -> (Vec<i64>, Vec<i64>) {
+    let (old, new) = (sorted_ids(&field.before), sorted_ids(&field.after));
     let only = |a: &[i64], b: &[i64]| a.iter().copied().filter(|id| b.binary_search(id).is_err()).collect();
     (only(&old, &new), only(&new, &old))
 }
 
 /// The singular and plural nouns that precede object names.
-pub(super) fn nouns(kind: Kind) -> (&'static str, &'static str) {
+pub(super) fn kind_nouns(kind: Kind) -> (&'static str, &'static str) {
     match kind {
         Kind::Feature => ("", "features"),
         Kind::Scram => ("user", "users"),
@@ -234,11 +245,11 @@ pub(super) fn nouns(kind: Kind) -> (&'static str, &'static str) {
 
 /// `topic orders`, `ACL`, `metadata.version`.
 pub(super) fn subject(kind: Kind, name: &str) -> String {
-    format!("{} {name}", nouns(kind).0).trim().to_owned()
+    format!("{} {name}", kind_nouns(kind).0).trim().to_owned()
 }
 
 /// Describes a change in one sentence, without a full stop. Not for topics or partitions.
-pub fn sentence(difference: &Difference, image: &Image, reveal: bool) -> String {
+pub fn describe_change(difference: &Difference, image: &Image, reveal: bool) -> String {
     let (name, message) = describe_object(difference, image, image, reveal);
     let subject = subject(difference.kind(), &name);
     match (difference.kind(), difference.action) {
@@ -257,7 +268,7 @@ fn describe_object(difference: &Difference, before: &Image, after: &Image, revea
     let field = |name: &str| difference.field(name);
     let sides = |name: &str| {
         let field = field(name);
-        let side = |value: Option<&Value>| value.map(|value| shown(value, reveal));
+        let side = |value: Option<&Value>| value.map(|value| value_text(value, reveal));
         (side(field.and_then(|f| f.before.as_ref())), side(field.and_then(|f| f.after.as_ref())))
     };
     let text = |name: &str| {
@@ -267,27 +278,28 @@ fn describe_object(difference: &Difference, before: &Image, after: &Image, revea
     match &difference.id {
         Id::Feature(feature) => {
             let level = |value: Option<&Value>| {
-                let level = value.and_then(Value::number).and_then(|n| i16::try_from(n).ok()).unwrap_or(0);
+                let level = value.and_then(Value::as_i64).and_then(|n| i16::try_from(n).ok()).unwrap_or(0);
                 let known = levels::level(level).filter(|_| **feature == *METADATA_VERSION);
                 known.map_or_else(|| level.to_string(), |known| known.name.to_owned())
             };
             let (old, new) = field("level").map_or((None, None), |f| (f.before.as_ref(), f.after.as_ref()));
-            let had_none = old.and_then(Value::number).is_none_or(|level| level == 0);
-            (name, if had_none { level(new) } else { format!("{} -> {}", level(old), level(new)) })
+            let was_unset = old.and_then(Value::as_i64).is_none_or(|level| level == 0);
+            (name, if was_unset { level(new) } else { format!("{} -> {}", level(old), level(new)) })
         }
         Id::Broker(id) => {
             let message = match action {
-                Action::Added => format!("registered{}", release(difference, "features")),
+                Action::Added => format!("registered{}", release_suffix(difference, "features")),
                 Action::Removed => "unregistered".to_owned(),
                 _ => {
-                    let standing = |image: &Image| image.cluster().brokers().get(id).map(|broker| standing(broker));
-                    let (was, is) = (standing(before), standing(after));
+                    let broker_status =
+                        |image: &Image| image.cluster().brokers().get(id).map(|broker| broker_status(broker));
+                    let (old_status, is) = (broker_status(before), broker_status(after));
                     let is_shown = field("fenced").is_some() || field("inControlledShutdown").is_some();
-                    let message = is.filter(|is| is_shown && Some(*is) != was).map(|is| match is {
+                    let message = is.filter(|is| is_shown && Some(*is) != old_status).map(|is| match is {
                         "up" => "up again".to_owned(),
                         is => is.to_owned(),
                     });
-                    let others = node_changes(difference, reveal);
+                    let others = describe_node_changes(difference, reveal);
                     message.into_iter().chain(others).collect::<Vec<_>>().join(", ")
                 }
             };
@@ -295,14 +307,14 @@ fn describe_object(difference: &Difference, before: &Image, after: &Image, revea
         }
         Id::Controller(_) => {
             let message = match action {
-                Action::Added => format!("registered{}", release(difference, "features")),
+                Action::Added => format!("registered{}", release_suffix(difference, "features")),
                 Action::Removed => "unregistered".to_owned(),
                 _ => {
                     let message = field("decommissioned").map(|field| match field.after {
                         Some(Value::Bool(true)) => "decommissioned".to_owned(),
                         _ => "no longer decommissioned".to_owned(),
                     });
-                    message.into_iter().chain(node_changes(difference, reveal)).collect::<Vec<_>>().join(", ")
+                    message.into_iter().chain(describe_node_changes(difference, reveal)).collect::<Vec<_>>().join(", ")
                 }
             };
             (name, message)
@@ -311,10 +323,10 @@ fn describe_object(difference: &Difference, before: &Image, after: &Image, revea
             Action::Added => (name, "added to the quorum".to_owned()),
             Action::Removed => (name, "removed from the quorum".to_owned()),
             _ if field("directoryId").is_some() => (name, "has a different metadata directory".to_owned()),
-            _ => (name, node_changes(difference, reveal).join(", ")),
+            _ => (name, describe_node_changes(difference, reveal).join(", ")),
         },
         Id::Config(resource, key) => {
-            let whose = match ConfigResourceType(resource.kind) {
+            let resource_name = match ConfigResourceType(resource.kind) {
                 ConfigResourceType::TOPIC => resource.name.to_string(),
                 kind => {
                     let kind = kind.readable().to_string().to_lowercase().replace('_', " ");
@@ -324,17 +336,19 @@ fn describe_object(difference: &Difference, before: &Image, after: &Image, revea
                     }
                 }
             };
-            (whose, setting(key, sides("value")))
+            (resource_name, describe_setting(key, sides("value")))
         }
         Id::StaticConfig(broker, key) => {
-            (broker.to_string(), format!("in its configuration file: {}", setting(key, sides("value"))))
+            (broker.to_string(), format!("in its configuration file: {}", describe_setting(key, sides("value"))))
         }
-        Id::Quota(entity, key) => (String::new(), format!("{}: {}", entity_name(entity), setting(key, sides("value")))),
+        Id::Quota(entity, key) => {
+            (String::new(), format!("{}: {}", entity_name(entity), describe_setting(key, sides("value"))))
+        }
         Id::ProducerIds => (String::new(), format!("allocated up to {}", text("nextProducerId"))),
         Id::Acl(_) if action == Action::Renumbered => (name, "unchanged except for its id".to_owned()),
-        Id::Acl(_) if action == Action::Changed => (name, changed_fields(difference, reveal)),
+        Id::Acl(_) if action == Action::Changed => (name, describe_fields(difference, reveal)),
         Id::Acl(_) => {
-            let may = if text("permissionType") == "DENY" { "is denied" } else { "is allowed" };
+            let permission = if text("permissionType") == "DENY" { "is denied" } else { "is allowed" };
             let name = match &*text("patternType") {
                 "PREFIXED" => format!("{}*", text("resourceName")),
                 _ => text("resourceName"),
@@ -343,33 +357,36 @@ fn describe_object(difference: &Difference, before: &Image, after: &Image, revea
                 "*" => String::new(),
                 host => format!(" from {host}"),
             };
-            let on = text("resourceType").to_lowercase();
-            (String::new(), format!("{} {may} {} on {on} {name}{from}", text("principal"), text("operation")))
+            let resource_type = text("resourceType").to_lowercase();
+            (
+                String::new(),
+                format!("{} {permission} {} on {resource_type} {name}{from}", text("principal"), text("operation")),
+            )
         }
         Id::Scram(mechanism, user) => {
             let mechanism = crate::kafka::codes::ScramMechanism(*mechanism).readable().to_string();
-            let what = match action {
+            let verb = match action {
                 Action::Added => "can log in with",
                 Action::Removed => "can no longer log in with",
                 _ => "has a new password for",
             };
-            (user.to_string(), format!("{what} {mechanism}"))
+            (user.to_string(), format!("{verb} {mechanism}"))
         }
         Id::Token(_) => match action {
             Action::Added => (name, format!("issued to {}", text("owner"))),
             Action::Removed => (name, format!("removed; it was issued to {}", text("owner"))),
-            _ => (name, changed_fields(difference, reveal)),
+            _ => (name, describe_fields(difference, reveal)),
         },
         Id::ZkMigration => {
             let (old, new) = sides("state");
             (name, [old, new].into_iter().flatten().collect::<Vec<_>>().join(" -> "))
         }
-        _ => (name, changed_fields(difference, reveal)),
+        _ => (name, describe_fields(difference, reveal)),
     }
 }
 
 /// A broker's status in words.
-fn standing(broker: &Broker) -> &'static str {
+fn broker_status(broker: &Broker) -> &'static str {
     match (broker.fenced, broker.in_controlled_shutdown) {
         (false, false) => "up",
         (false, true) => "shutting down",
@@ -379,8 +396,8 @@ fn standing(broker: &Broker) -> &'static str {
 }
 
 /// `retention.ms 604800000 (7 days) -> 86400000 (1 day)`.
-fn setting(key: &str, (old, new): (Option<String>, Option<String>)) -> String {
-    let value = |value: String| match in_unit(key, &value) {
+fn describe_setting(key: &str, (old, new): (Option<String>, Option<String>)) -> String {
+    let value = |value: String| match format_config_unit(key, &value) {
         Some(readable) => format!("{value} ({readable})"),
         None if value.is_empty() => "\"\"".to_owned(),
         None => value,
@@ -393,38 +410,39 @@ fn setting(key: &str, (old, new): (Option<String>, Option<String>)) -> String {
     }
 }
 
-fn shown(value: &Value, reveal: bool) -> String {
+fn value_text(value: &Value, reveal: bool) -> String {
     if reveal { value.clone().revealed().inline() } else { value.inline() }
 }
 
-fn changed_fields(difference: &Difference, reveal: bool) -> String {
-    let fields = difference.fields.iter().filter(|field| !field.is_nothing());
-    fields.map(|field| changed_field(field, reveal)).collect::<Vec<_>>().join(", ")
+fn describe_fields(difference: &Difference, reveal: bool) -> String {
+    let fields = difference.fields.iter().filter(|field| !field.is_empty());
+    fields.map(|field| describe_field(field, reveal)).collect::<Vec<_>>().join(", ")
 }
 
-fn changed_field(field: &FieldChange, reveal: bool) -> String {
-    let side = |value: &Option<Value>| value.as_ref().map(|value| shown(value, reveal));
-    setting(&field.name, (side(&field.before), side(&field.after)))
+fn describe_field(field: &FieldChange, reveal: bool) -> String {
+    let side = |value: &Option<Value>| value.as_ref().map(|value| value_text(value, reveal));
+    describe_setting(&field.name, (side(&field.before), side(&field.after)))
 }
 
 /// `, Kafka 4.4`: a node's release, inferred from its supported levels.
-fn release(difference: &Difference, features: &str) -> String {
+fn release_suffix(difference: &Difference, features: &str) -> String {
     let field = difference.field(&format!("{features}.{METADATA_VERSION}"));
-    let release = field.and_then(|field| release_of(field.after.as_ref()));
-    release.map_or_else(String::new, |release| format!(", Kafka {release}"))
+    let release_suffix = field.and_then(|field| release_from_range(field.after.as_ref()));
+    release_suffix.map_or_else(String::new, |release_suffix| format!(", Kafka {release_suffix}"))
 }
 
-fn release_of(range: Option<&Value>) -> Option<String> {
+fn release_from_range(range: Option<&Value>) -> Option<String> {
     match range {
-        Some(Value::Range(_, max)) => levels::first_release(*max).map(|release| release.to_string()),
+        Some(Value::Range(_, max)) => levels::first_release(*max).map(|release_suffix| release_suffix.to_string()),
         _ => None,
     }
 }
 
 /// Describes the remaining changes to a broker, controller or voter.
-fn node_changes(difference: &Difference, reveal: bool) -> Vec<String> {
+fn describe_node_changes(difference: &Difference, reveal: bool) -> Vec<String> {
     let version = difference.field(&format!("features.{METADATA_VERSION}"));
-    let releases = version.map(|field| (release_of(field.before.as_ref()), release_of(field.after.as_ref())));
+    let releases =
+        version.map(|field| (release_from_range(field.before.as_ref()), release_from_range(field.after.as_ref())));
     let mut message = Vec::new();
     if let Some((Some(old), Some(new))) = &releases {
         message.push(if old == new { format!("Kafka {new}") } else { format!("Kafka {old} -> {new}") });
@@ -436,10 +454,10 @@ fn node_changes(difference: &Difference, reveal: bool) -> Vec<String> {
             "logDirs" => message.push("different log directories".to_owned()),
             name => match name.strip_prefix("endpoints.") {
                 Some(listener) => {
-                    let side = |value: &Option<Value>| value.as_ref().map(|value| shown(value, reveal));
-                    message.push(setting(listener, (side(&field.before), side(&field.after))));
+                    let side = |value: &Option<Value>| value.as_ref().map(|value| value_text(value, reveal));
+                    message.push(describe_setting(listener, (side(&field.before), side(&field.after))));
                 }
-                None => message.push(changed_field(field, reveal)),
+                None => message.push(describe_field(field, reveal)),
             },
         }
     }

@@ -3,7 +3,10 @@
 use super::pairs::is_unset_kraft_version;
 use super::{Action, Difference, Selection};
 use crate::image::Image;
-use crate::model::{FieldChange, Form, Id, Kind, Line, Object, Put as _, Value, compare, find_in, ids_in};
+use crate::model::{
+    FieldChange, Id, Kind, Object, Value, ValueFormat, ValueWriter, WriteValue as _, diff_fields, find_data_in_image,
+    ids_in_image,
+};
 use crate::text::escape;
 use rayon::prelude::*;
 
@@ -15,27 +18,27 @@ use rayon::prelude::*;
 ///
 /// # Errors
 /// Stops at the first error from `write` and returns it.
-pub fn facts<E>(
+pub fn write_state_lines<E>(
     image: &Image,
     selection: &Selection,
     reveal: bool,
     write: &mut dyn FnMut(&str) -> Result<(), E>,
 ) -> Result<(), E> {
     /// Objects per round.
-    const AT_ONCE: usize = 1 << 12;
+    const OBJECTS_PER_ROUND: usize = 1 << 12;
     let mut kinds: Vec<Kind> =
         Kind::ALL.iter().copied().filter(|kind| kind.is_compared() && selection.can_select(*kind)).collect();
     kinds.sort_by_key(|kind| kind.name());
     for kind in kinds {
         // Labels have no spaces or control characters, so their order is that of their lines.
         let mut objects: Vec<(Box<str>, Id)> =
-            ids_in(image, kind).into_par_iter().map(|id| (label(image, &id).into(), id)).collect();
+            ids_in_image(image, kind).into_par_iter().map(|id| (label(image, &id).into(), id)).collect();
         objects.par_sort_unstable();
         let mut runs = objects.chunk_by(|(a, _), (b, _)| a == b).peekable();
         while runs.peek().is_some() {
-            let round: Vec<_> = runs.by_ref().take(AT_ONCE).collect();
+            let round: Vec<_> = runs.by_ref().take(OBJECTS_PER_ROUND).collect();
             let text = round.into_par_iter().map(|run| {
-                let objects = run.iter().filter_map(|(label, id)| lines(image, label, id, selection, reveal));
+                let objects = run.iter().filter_map(|(label, id)| object_lines(image, label, id, selection, reveal));
                 let mut lines: Vec<String> = objects.flatten().collect();
                 lines.sort_unstable();
                 lines.into_iter().map(|line| line + "\n").collect::<String>()
@@ -47,7 +50,7 @@ pub fn facts<E>(
 }
 
 fn label(image: &Image, id: &Id) -> String {
-    let label = match (id, find_in(image, id)) {
+    let label = match (id, find_data_in_image(image, id)) {
         (Id::Acl(_), Some(part)) => {
             let acl = Object::new(image.log(), id.clone(), part);
             let text = |field| acl.get(field).as_ref().and_then(Value::as_text).unwrap_or_default().to_owned();
@@ -58,26 +61,26 @@ fn label(image: &Image, id: &Id) -> String {
     escape(&label).replace(' ', "\\x20")
 }
 
-fn lines(image: &Image, label: &str, id: &Id, selection: &Selection, reveal: bool) -> Option<Vec<String>> {
-    let part = find_in(image, id).filter(|part| !is_unset_kraft_version(id, Some(*part)))?;
+fn object_lines(image: &Image, label: &str, id: &Id, selection: &Selection, reveal: bool) -> Option<Vec<String>> {
+    let part = find_data_in_image(image, id).filter(|part| !is_unset_kraft_version(id, Some(*part)))?;
     let object = Object::new(image.log(), id.clone(), part);
-    let fields = || compare(id.kind(), None, Some(&object));
+    let fields = || diff_fields(id.kind(), None, Some(&object));
     let added = Difference {
         id: id.clone(),
-        former: None,
+        former_id: None,
         topic: None,
         action: Action::Added,
-        before: None,
-        after: None,
+        before_record: None,
+        after_record: None,
         fields: fields(),
     };
     let selected = selection.narrow(added, &object)?.fields;
     let fact = |field: &FieldChange| {
         // The lists of a partition are never null, and most are empty.
-        let is_unset = |value: &&Value| **value == Value::Null || (id.kind() == Kind::Partition && value.is_nothing());
+        let is_unset = |value: &&Value| **value == Value::Null || (id.kind() == Kind::Partition && value.is_empty());
         let value = field.after.as_ref().filter(|value| !is_unset(value))?;
         let mut fact = format!(" {}=", escape(&field.name));
-        value.put(&mut Line::new(&mut fact, Form::Plain, reveal));
+        value.put(&mut ValueWriter::new(&mut fact, ValueFormat::Plain, reveal));
         Some(fact)
     };
     let facts: Vec<String> = match id {

@@ -2,7 +2,7 @@
 
 use crate::ids::Uuid;
 use crate::image::{Image, KRAFT_VERSION, Topic};
-use crate::model::{Id, Kind, Object, Part, compare, find_in, ids_in};
+use crate::model::{Id, Kind, Object, ObjectData, diff_fields, find_data_in_image, ids_in_image};
 use crate::record::MetadataRecord;
 use itertools::merge_join_by;
 use rayon::prelude::*;
@@ -13,42 +13,42 @@ use std::sync::Arc;
 pub(super) struct Pair<'a> {
     pub(super) id: Id,
     /// Its id in the first state, if different.
-    pub(super) former: Option<Id>,
-    pub(super) before: Option<Part<'a>>,
-    pub(super) after: Option<Part<'a>>,
+    pub(super) former_id: Option<Id>,
+    pub(super) before: Option<ObjectData<'a>>,
+    pub(super) after: Option<ObjectData<'a>>,
 }
 
 /// Two states side by side.
 #[derive(Clone, Copy)]
-pub(super) struct States<'a> {
+pub(super) struct ImagePair<'a> {
     pub(super) before: &'a Image,
     pub(super) after: &'a Image,
 }
 
-type Topics<'a> = (Option<&'a Arc<Topic>>, Option<&'a Arc<Topic>>);
+type TopicPair<'a> = (Option<&'a Arc<Topic>>, Option<&'a Arc<Topic>>);
 
 impl<'a> Pair<'a> {
-    fn of(before: Option<(Id, Part<'a>)>, after: Option<(Id, Part<'a>)>) -> Option<Self> {
+    fn from_sides(before: Option<(Id, ObjectData<'a>)>, after: Option<(Id, ObjectData<'a>)>) -> Option<Self> {
         let (old, before) = before.unzip();
         let (new, after) = after.unzip();
         Some(match new {
-            Some(id) => Self { former: old.filter(|old| *old != id), id, before, after },
-            None => Self { id: old?, former: None, before, after },
+            Some(id) => Self { former_id: old.filter(|old| *old != id), id, before, after },
+            None => Self { id: old?, former_id: None, before, after },
         })
     }
 
-    fn of_topics((old, new): Topics<'a>) -> Option<Self> {
-        let topic = |topic: &'a Arc<Topic>| (Id::Topic(topic.id()), Part::Topic(topic));
-        Self::of(old.map(topic), new.map(topic))
+    fn from_topics((old, new): TopicPair<'a>) -> Option<Self> {
+        let topic = |topic: &'a Arc<Topic>| (Id::Topic(topic.id()), ObjectData::Topic(topic));
+        Self::from_sides(old.map(topic), new.map(topic))
     }
 }
 
 /// A static quorum may or may not have a record that sets kraft.version to 0, and that is no difference.
-pub(super) fn is_unset_kraft_version(id: &Id, part: Option<Part<'_>>) -> bool {
-    matches!((id, part), (Id::Feature(name), Some(Part::Level(None | Some(0), _))) if **name == *KRAFT_VERSION)
+pub(super) fn is_unset_kraft_version(id: &Id, part: Option<ObjectData<'_>>) -> bool {
+    matches!((id, part), (Id::Feature(name), Some(ObjectData::Level(None | Some(0), _))) if **name == *KRAFT_VERSION)
 }
 
-impl<'a> States<'a> {
+impl<'a> ImagePair<'a> {
     /// The pairs of these kinds that may differ, ordered by kind and id. Partitions follow their topic.
     pub(super) fn pairs(self, kinds: Vec<Kind>) -> impl Iterator<Item = Pair<'a>> {
         let has = |kind| kinds.contains(&kind);
@@ -59,28 +59,29 @@ impl<'a> States<'a> {
                 Kind::Partition if topics => Box::new(std::iter::empty()),
                 Kind::Partition => Box::new(self.topics(false, true)),
                 Kind::Acl => Box::new(self.acls()),
-                kind => Box::new(self.of_kind(kind)),
+                kind => Box::new(self.pairs_of_kind(kind)),
             }
         })
     }
 
     /// Whether a single record defines the object in each state, and the two records are byte-identical.
     #[inline(always)]
-    pub(super) fn have_same_record(self, before: Part<'_>, after: Part<'_>) -> bool {
+    pub(super) fn have_same_record(self, before: ObjectData<'_>, after: ObjectData<'_>) -> bool {
         let (Some(old), Some(new)) = (before.only_record(), after.only_record()) else { return false };
         let old = self.before.log().value(old);
         old.is_some() && old == self.after.log().value(new)
     }
 
-    fn of_kind(self, kind: Kind) -> impl Iterator<Item = Pair<'a>> {
+    fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = Pair<'a>> {
         let parts = |image: &'a Image| {
-            let ids = ids_in(image, kind).into_par_iter();
-            let mut parts: Vec<_> = ids.filter_map(|id| find_in(image, &id).map(|part| (id, part))).collect();
+            let ids = ids_in_image(image, kind).into_par_iter();
+            let mut parts: Vec<_> =
+                ids.filter_map(|id| find_data_in_image(image, &id).map(|part| (id, part))).collect();
             parts.sort_by(|(a, _), (b, _)| a.cmp(b));
             parts.into_iter()
         };
         let pairs = merge_join_by(parts(self.before), parts(self.after), |(a, _), (b, _)| a.cmp(b));
-        let pairs = pairs.map(|sides| sides.left_and_right()).filter_map(|(old, new)| Pair::of(old, new));
+        let pairs = pairs.map(|sides| sides.left_and_right()).filter_map(|(old, new)| Pair::from_sides(old, new));
         pairs.filter(|pair| {
             !(is_unset_kraft_version(&pair.id, pair.before) && is_unset_kraft_version(&pair.id, pair.after))
         })
@@ -88,26 +89,27 @@ impl<'a> States<'a> {
 
     /// Pairs ACLs by id, then pairs removed and added ACLs that have the same rule.
     fn acls(self) -> impl Iterator<Item = Pair<'a>> {
-        let rule = |image: &'a Image, part: Option<Part<'a>>| match image.records().read(part?.only_record()?)? {
+        let rule = |image: &'a Image, part: Option<ObjectData<'a>>| match image.records().read(part?.only_record()?)? {
             MetadataRecord::AccessControlEntry(r) => Some((
                 (r.resource_type, r.resource_name, r.pattern_type),
                 (r.principal, r.host, r.operation, r.permission_type),
             )),
             _ => None,
         };
-        let mut pairs: Vec<Pair<'a>> = self.of_kind(Kind::Acl).collect();
-        let mut gone: HashMap<_, Vec<usize>> = HashMap::new();
-        for (at, pair) in pairs.iter().enumerate().rev().filter(|(_, pair)| pair.after.is_none()) {
+        let mut pairs: Vec<Pair<'a>> = self.pairs_of_kind(Kind::Acl).collect();
+        let mut removed: HashMap<_, Vec<usize>> = HashMap::new();
+        for (index, pair) in pairs.iter().enumerate().rev().filter(|(_, pair)| pair.after.is_none()) {
             if let Some(rule) = rule(self.before, pair.before) {
-                gone.entry(rule).or_default().push(at);
+                removed.entry(rule).or_default().push(index);
             }
         }
         let new = pairs.iter().enumerate().filter(|(_, pair)| pair.before.is_none());
-        let same = new.filter_map(|(at, pair)| Some((gone.get_mut(&rule(self.after, pair.after)?)?.pop()?, at)));
+        let same =
+            new.filter_map(|(index, pair)| Some((removed.get_mut(&rule(self.after, pair.after)?)?.pop()?, index)));
         for (old, new) in same.collect::<Vec<_>>() {
             let old = pairs.get_mut(old).map(|old| (old.id.clone(), old.before.take()));
             if let Some((new, (id, before))) = pairs.get_mut(new).zip(old) {
-                (new.former, new.before) = (Some(id), before);
+                (new.former_id, new.before) = (Some(id), before);
             }
         }
         pairs.into_iter()
@@ -118,70 +120,76 @@ impl<'a> States<'a> {
         let (before, after) = (self.before.topics(), self.after.topics());
         let old = before.iter().map(|topic| (Some(topic), after.by_id(topic.id())));
         let new = after.iter().filter(|topic| before.by_id(topic.id()).is_none()).map(|topic| (None, Some(topic)));
-        let all: Vec<Topics<'a>> = old.chain(new).collect();
-        let mut all: Vec<Topics<'a>> = all.into_par_iter().filter(|pair| !self.is_same_topic(*pair)).collect();
+        let all: Vec<TopicPair<'a>> = old.chain(new).collect();
+        let mut all: Vec<TopicPair<'a>> = all.into_par_iter().filter(|pair| !self.is_same_topic(*pair)).collect();
         // A removed and an added topic with the same name are one recreated topic.
-        let gone = all.iter().filter(|(_, new)| new.is_none()).filter_map(|(old, _)| *old);
-        let mut gone: HashMap<&str, &Arc<Topic>> = gone.map(|topic| (&**topic.name(), topic)).collect();
-        let mut again: HashSet<Uuid> = HashSet::new();
+        let removed = all.iter().filter(|(_, new)| new.is_none()).filter_map(|(old, _)| *old);
+        let mut removed: HashMap<&str, &Arc<Topic>> = removed.map(|topic| (&**topic.name(), topic)).collect();
+        let mut recreated: HashSet<Uuid> = HashSet::new();
         for (old, new) in &mut all {
             if let (None, Some(topic)) = (&old, new) {
-                *old = gone.remove(&**topic.name());
-                again.extend(old.map(|old| old.id()));
+                *old = removed.remove(&**topic.name());
+                recreated.extend(old.map(|old| old.id()));
             }
         }
-        all.retain(|(old, new)| new.is_some() || old.is_none_or(|old| !again.contains(&old.id())));
+        all.retain(|(old, new)| new.is_some() || old.is_none_or(|old| !recreated.contains(&old.id())));
         all.sort_by_key(|(old, new)| new.or(*old).map(|topic| (topic.name(), topic.id())));
-        let contested = if topics { self.contested_names(&all) } else { Vec::new() };
-        let numbered = move |topic: Option<&'a Arc<Topic>>| {
+        let reassigned = if topics { self.reassigned_names(&all) } else { Vec::new() };
+        let partitions_of = move |topic: Option<&'a Arc<Topic>>| {
             let topic = topic.filter(|_| partitions).into_iter();
             topic.flat_map(|topic| {
                 let id = topic.id();
                 let partitions = topic.partitions().iter();
-                partitions
-                    .map(move |partition| (Id::Partition(id, partition.id()), Part::Partition(Some(topic), partition)))
+                partitions.map(move |partition| {
+                    (Id::Partition(id, partition.id()), ObjectData::Partition(Some(topic), partition))
+                })
             })
         };
         let number = |id: &Id| if let Id::Partition(_, number) = id { *number } else { -1 };
-        let own = all.into_iter().flat_map(move |pair| {
+        let regular = all.into_iter().flat_map(move |pair| {
+            let partitions = merge_join_by(partitions_of(pair.0), partitions_of(pair.1), move |(a, _), (b, _)| {
+                number(a).cmp(&number(b))
+            });
             let partitions =
-                merge_join_by(numbered(pair.0), numbered(pair.1), move |(a, _), (b, _)| number(a).cmp(&number(b)));
-            let partitions = partitions.map(|sides| sides.left_and_right()).filter_map(|(old, new)| Pair::of(old, new));
-            Pair::of_topics(pair).filter(|_| topics).into_iter().chain(partitions)
+                partitions.map(|sides| sides.left_and_right()).filter_map(|(old, new)| Pair::from_sides(old, new));
+            Pair::from_topics(pair).filter(|_| topics).into_iter().chain(partitions)
         });
-        contested.into_iter().chain(own)
+        reassigned.into_iter().chain(regular)
     }
 
-    fn is_same_topic(self, pair: Topics<'a>) -> bool {
+    fn is_same_topic(self, pair: TopicPair<'a>) -> bool {
         let (Some(old), Some(new)) = pair else {
             return false;
         };
-        let object = |image: &'a Image, topic| Object::new(image.log(), Id::Topic(old.id()), Part::Topic(topic));
+        let object = |image: &'a Image, topic| Object::new(image.log(), Id::Topic(old.id()), ObjectData::Topic(topic));
         let is_same = || {
             (old.mirror().or(new.mirror()).is_none()
-                && self.have_same_record(Part::Record(old.record()), Part::Record(new.record())))
-                || compare(Kind::Topic, Some(&object(self.before, old)), Some(&object(self.after, new))).is_empty()
+                && self.have_same_record(ObjectData::Record(old.record()), ObjectData::Record(new.record())))
+                || diff_fields(Kind::Topic, Some(&object(self.before, old)), Some(&object(self.after, new))).is_empty()
         };
         let mut partitions = old.partitions().iter().zip(new.partitions());
         Arc::ptr_eq(old, new)
             || (old.partitions().len() == new.partitions().len()
                 && partitions.all(|(a, b)| {
-                    a.id() == b.id() && self.have_same_record(Part::Partition(None, a), Part::Partition(None, b))
+                    a.id() == b.id()
+                        && self.have_same_record(ObjectData::Partition(None, a), ObjectData::Partition(None, b))
                 })
                 && is_same())
     }
 
     /// Names that now resolve to a different topic, although neither topic was added or removed.
-    fn contested_names(self, differing: &[Topics<'a>]) -> Vec<Pair<'a>> {
+    fn reassigned_names(self, differing: &[TopicPair<'a>]) -> Vec<Pair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
-        if [before, after].iter().all(|topics| topics.len() == topics.named().count()) {
+        if [before, after].iter().all(|topics| topics.len() == topics.reachable_by_name().count()) {
             return Vec::new();
         }
-        let came_or_went = differing.iter().filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id()));
-        let known: HashSet<_> = came_or_went.filter_map(|(old, new)| new.or(*old)).map(|topic| topic.name()).collect();
-        let names: BTreeSet<_> = before.named().chain(after.named()).map(|(name, _)| name).collect();
-        let pairs = names.into_iter().filter(|name| !known.contains(name));
+        let added_or_removed = differing.iter().filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id()));
+        let handled: HashSet<_> =
+            added_or_removed.filter_map(|(old, new)| new.or(*old)).map(|topic| topic.name()).collect();
+        let names: BTreeSet<_> =
+            before.reachable_by_name().chain(after.reachable_by_name()).map(|(name, _)| name).collect();
+        let pairs = names.into_iter().filter(|name| !handled.contains(name));
         let pairs = pairs.map(|name| (before.by_name(name), after.by_name(name)));
-        pairs.filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id())).filter_map(Pair::of_topics).collect()
+        pairs.filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id())).filter_map(Pair::from_topics).collect()
     }
 }

@@ -1,19 +1,19 @@
 //! Selections of objects and fields: the meaning of `--only` and `--ignore`.
 
 use super::{Action, Difference};
-use crate::model::{About, FieldChange, Id, Kind, Object, Query};
-use crate::text::distance;
+use crate::model::{FieldChange, Id, Kind, Object, Selector, Subject};
+use crate::text::edit_distance;
 use std::str::FromStr;
 
 /// One term of a selection.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Term {
+pub enum SelectionTerm {
     /// `settings`: what an administrator sets. Topics, partitions and their replicas, dynamic and static configs,
     /// quotas, ACLs, SCRAM credentials and feature levels.
     Settings,
     /// `image`: every field of the objects in Kafka's image tree, except the provenance.
     Image,
-    Objects(Query),
+    Objects(Selector),
     /// A field of any object, or a part of one: `isr`, `features.metadata.version`.
     Field(String),
 }
@@ -23,7 +23,7 @@ fn compared_kinds() -> impl Iterator<Item = Kind> {
 }
 
 /// Fails for a term that can match nothing in any cluster.
-impl FromStr for Term {
+impl FromStr for SelectionTerm {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -33,9 +33,9 @@ impl FromStr for Term {
             "image" => return Ok(Self::Image),
             _ => {}
         }
-        match text.parse::<Query>().map_err(|error| error.to_string())? {
+        match text.parse::<Selector>().map_err(|error| error.to_string())? {
             // Elsewhere a bare word is a topic name, but here it is a field name.
-            Query::Named(Kind::Topic, name) if *name == *text => {}
+            Selector::Named(Kind::Topic, name) if *name == *text => {}
             query if compared_kinds().any(|kind| query.can_match(kind)) => return Ok(Self::Objects(query)),
             _ => return Err(format!("{text} has no object of a cluster; `kraftlens help objects` lists them")),
         }
@@ -46,18 +46,18 @@ impl FromStr for Term {
         let kinds = compared_kinds().flat_map(|kind| [kind.name(), kind.plural()]);
         let fields = compared_kinds().flat_map(Kind::compared_fields).map(|field| field.name);
         let known = kinds.chain(fields).chain(["settings", "image"]);
-        let nearest = known.filter_map(|known| Some((distance(text, known)?, known))).min();
+        let nearest = known.filter_map(|known| Some((edit_distance(text, known)?, known))).min();
         let hint = nearest.map_or_else(String::new, |(_, known)| format!("; did you mean {known}?"));
         Err(format!("{text} is neither a kind nor a compared field{hint}; a topic is topic:NAME"))
     }
 }
 
 /// Whether `name` is the field `whole`, or one of its parts.
-fn is_within(name: &str, whole: &str) -> bool {
-    name.strip_prefix(whole).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '#']))
+fn is_field_or_part(name: &str, parent: &str) -> bool {
+    name.strip_prefix(parent).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '#']))
 }
 
-impl Term {
+impl SelectionTerm {
     fn can_match(&self, kind: Kind) -> bool {
         match self {
             Self::Settings => matches!(
@@ -71,20 +71,20 @@ impl Term {
                     | Kind::Acl
                     | Kind::Scram
             ),
-            Self::Image => kind.is_in_kafkas_tree(),
+            Self::Image => kind.is_in_kafka_tree(),
             Self::Objects(query) => query.can_match(kind),
             Self::Field(name) => kind
                 .compared_fields()
-                .any(|field| name == field.name || (field.has_parts() && is_within(name, field.name))),
+                .any(|field| name == field.name || (field.has_subfields() && is_field_or_part(name, field.name))),
         }
     }
 
     /// Whether the term covers the object itself, which includes its creation and removal.
-    fn covers(&self, about: &About<'_>) -> bool {
+    fn covers(&self, about: &Subject<'_>) -> bool {
         match self {
             Self::Settings => about.kind.is_some_and(|kind| self.can_match(kind)),
-            Self::Image => about.id.as_ref().is_some_and(Id::is_in_kafkas_tree),
-            Self::Objects(query) => query.fits(about),
+            Self::Image => about.id.as_ref().is_some_and(Id::is_in_kafka_tree),
+            Self::Objects(query) => query.matches(about),
             Self::Field(_) => false,
         }
     }
@@ -92,7 +92,7 @@ impl Term {
     /// Whether the term covers a field of an object. `covers_object` is the result of `covers`.
     fn covers_field(&self, kind: Kind, field: &FieldChange, covers_object: bool) -> bool {
         match self {
-            Self::Field(name) => is_within(&field.name, name),
+            Self::Field(name) => is_field_or_part(&field.name, name),
             // The controller decides the rest.
             Self::Settings if kind == Kind::Partition => {
                 matches!(&*field.name, "replicas" | "addingReplicas" | "removingReplicas")
@@ -102,10 +102,10 @@ impl Term {
     }
 
     /// Whether the term asks for volatile objects of this kind, and does not just happen to include them.
-    fn targets(&self, kind: Kind) -> bool {
+    fn explicitly_targets(&self, kind: Kind) -> bool {
         match self {
-            Self::Objects(Query::Path(path)) => path.len() > 1 && self.can_match(kind),
-            Self::Objects(query) => query.is_only(kind),
+            Self::Objects(Selector::Path(path)) => path.len() > 1 && self.can_match(kind),
+            Self::Objects(query) => query.targets(kind),
             Self::Settings | Self::Image | Self::Field(_) => false,
         }
     }
@@ -115,11 +115,11 @@ impl Term {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Selection {
     /// Empty means everything.
-    pub only: Vec<Term>,
-    pub ignore: Vec<Term>,
+    pub only: Vec<SelectionTerm>,
+    pub ignore: Vec<SelectionTerm>,
     /// Includes values that change on their own: epochs, incarnation ids, the provenance, epoch leaders and ACL ids.
     /// Without it they are included only if a term of `only` names them.
-    pub volatile: bool,
+    pub include_volatile: bool,
     /// Compares by name, as for two different clusters, ignoring ids, epochs and addresses.
     pub by_name: bool,
 }
@@ -127,10 +127,14 @@ pub struct Selection {
 impl Selection {
     /// Selects everything a snapshot stores: the whole image, the state from its control records, and static broker
     /// configs.
-    pub(crate) fn of_snapshot() -> Self {
+    pub(crate) fn snapshot_contents() -> Self {
         let kinds = [Kind::Quota, Kind::Scram, Kind::Feature, Kind::Voter, Kind::StaticConfig];
-        let kinds = kinds.into_iter().map(|kind| Term::Objects(Query::Kind(kind)));
-        Self { only: [Term::Image].into_iter().chain(kinds).collect(), volatile: true, ..Self::default() }
+        let kinds = kinds.into_iter().map(|kind| SelectionTerm::Objects(Selector::Kind(kind)));
+        Self {
+            only: [SelectionTerm::Image].into_iter().chain(kinds).collect(),
+            include_volatile: true,
+            ..Self::default()
+        }
     }
 
     /// Whether it has no terms.
@@ -141,52 +145,55 @@ impl Selection {
     /// Whether it can include anything of an object of this kind.
     pub fn can_select(&self, kind: Kind) -> bool {
         (self.only.is_empty() || self.only.iter().any(|term| term.can_match(kind)))
-            && !self.ignore.contains(&Term::Objects(Query::Kind(kind)))
+            && !self.ignore.contains(&SelectionTerm::Objects(Selector::Kind(kind)))
     }
 
     /// Whether it includes the object itself. Fields are not considered: see [`Self::selects_field`].
-    pub fn selects(&self, about: &About<'_>) -> bool {
+    pub fn selects(&self, about: &Subject<'_>) -> bool {
         (self.only.is_empty() || self.only.iter().any(|term| term.covers(about)))
             && !self.ignore.iter().any(|term| term.covers(about))
     }
 
     /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's `replicas`, but not
     /// its `leader`.
-    pub fn selects_field(&self, about: &About<'_>, field: &FieldChange) -> bool {
-        let covers = |term: &Term| about.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers(about)));
+    pub fn selects_field(&self, about: &Subject<'_>, field: &FieldChange) -> bool {
+        let covers =
+            |term: &SelectionTerm| about.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers(about)));
         (self.only.is_empty() || self.only.iter().any(covers)) && !self.ignore.iter().any(covers)
     }
 
     /// Reduces a difference to its selected parts, or `None` if nothing remains. `object` may be from either state.
     pub(super) fn narrow(&self, mut difference: Difference, object: &Object<'_>) -> Option<Difference> {
         let kind = difference.kind();
-        let covers = |term: &Term| {
-            [Some(&difference.id), difference.former.as_ref()]
+        let covers = |term: &SelectionTerm| {
+            [Some(&difference.id), difference.former_id.as_ref()]
                 .into_iter()
                 .flatten()
-                .any(|id| term.covers(&object.about_as(id.clone())))
+                .any(|id| term.covers(&object.subject_as(id.clone())))
         };
         let [only, ignore] =
             [&self.only, &self.ignore].map(|terms| Vec::from_iter(terms.iter().map(|term| (term, covers(term)))));
-        let volatile = self.volatile
-            || only.contains(&(&Term::Image, true))
-            || (kind.is_volatile() && only.iter().any(|(term, covers)| *covers && term.targets(kind)));
+        let volatile = self.include_volatile
+            || only.contains(&(&SelectionTerm::Image, true))
+            || (kind.is_volatile() && only.iter().any(|(term, covers)| *covers && term.explicitly_targets(kind)));
         // An object that comes or goes is one change, whichever of its fields are selected.
-        let is_whole = difference.action != Action::Changed;
+        let is_added_or_removed = difference.action != Action::Changed;
         if (!volatile && (kind.is_volatile() || difference.action == Action::Renumbered))
-            || (is_whole && ignore.iter().any(|(_, covers)| *covers))
+            || (is_added_or_removed && ignore.iter().any(|(_, covers)| *covers))
         {
             return None;
         }
         difference.fields.retain(|field| {
-            let covers = |(term, covers): &(&Term, bool)| term.covers_field(kind, field, *covers);
-            let is_named =
-                || only.iter().any(|(term, _)| matches!(term, Term::Field(name) if is_within(&field.name, name)));
+            let covers = |(term, covers): &(&SelectionTerm, bool)| term.covers_field(kind, field, *covers);
+            let is_named = || {
+                only.iter()
+                    .any(|(term, _)| matches!(term, SelectionTerm::Field(name) if is_field_or_part(&field.name, name)))
+            };
             (only.is_empty() || only.iter().any(covers))
-                && (volatile || !field.volatile || is_named())
+                && (volatile || !field.is_volatile || is_named())
                 && !ignore.iter().any(covers)
         });
         let is_selected = only.is_empty() || only.iter().any(|(_, covers)| *covers);
-        ((is_whole && is_selected) || !difference.fields.is_empty()).then_some(difference)
+        ((is_added_or_removed && is_selected) || !difference.fields.is_empty()).then_some(difference)
     }
 }

@@ -2,11 +2,11 @@
 
 #![allow(clippy::arithmetic_side_effects, reason = "counts of objects in memory")]
 
-use super::describe::{Describer, nouns, subject};
-use super::{Action, Change, Danger, RiskCode};
+use super::describe::{Describer, kind_nouns, subject};
+use super::{Action, Change, RiskCode, RiskLevel};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
-use crate::text::{Thousands, listed};
+use crate::text::{Thousands, join_and};
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 
@@ -27,11 +27,11 @@ pub struct SummaryRow {
 }
 
 impl SummaryRow {
-    pub fn danger(&self) -> Option<Danger> {
+    pub fn risk_level(&self) -> Option<RiskLevel> {
         self.risk.map(RiskCode::danger)
     }
 
-    pub(super) fn single(change: Change, describer: Describer<'_>) -> Self {
+    pub(super) fn from_change(change: Change, describer: Describer<'_>) -> Self {
         let (name, message) = describer.describe(&change);
         Self {
             action: change.difference.action,
@@ -51,15 +51,15 @@ const MAX_GROUPS: usize = 1000;
 
 /// Changes that compete for rows. Routine changes cannot crowd out risky ones, which are in a different class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Class {
+struct GroupClass {
     kind: Kind,
     action: Action,
     risk: Option<RiskCode>,
 }
 
-impl Class {
+impl GroupClass {
     fn is_high_risk(self) -> bool {
-        self.risk.is_some_and(|risk| risk.danger() == Danger::High)
+        self.risk.is_some_and(|risk| risk.danger() == RiskLevel::High)
     }
 
     /// Whether every object gets a row of its own. Partitions can be millions, so they never do.
@@ -71,16 +71,16 @@ impl Class {
 /// Objects with the same change.
 #[derive(Debug)]
 struct Group {
-    class: Class,
+    class: GroupClass,
     /// `None` for the group that takes what its class has no rows for.
     message: Option<String>,
     count: u64,
-    members: Vec<Member>,
+    members: Vec<GroupMember>,
 }
 
 /// An object of a group, or a run of partitions of one topic.
 #[derive(Debug)]
-struct Member {
+struct GroupMember {
     name: String,
     count: u64,
     first: Change,
@@ -88,31 +88,31 @@ struct Member {
 
 /// The partitions that were added to a topic, or removed from it.
 #[derive(Debug)]
-struct Resize {
+struct TopicResize {
     first: Change,
     numbers: Vec<i32>,
 }
 
 /// Condenses changes, added in diff order, into rows.
 #[derive(Debug)]
-pub(super) struct Summary<'a> {
+pub(super) struct SummaryBuilder<'a> {
     describer: Describer<'a>,
     /// Topics that were created or deleted. Their partitions and configs get rows only for their risks.
-    whole_topics: HashSet<String>,
-    resize: Option<Resize>,
+    created_or_deleted_topics: HashSet<String>,
+    resize: Option<TopicResize>,
     groups: Vec<Group>,
-    indexes: HashMap<(Class, Option<String>), usize>,
-    group_counts: HashMap<Class, usize>,
+    group_indexes: HashMap<(GroupClass, Option<String>), usize>,
+    group_counts: HashMap<GroupClass, usize>,
 }
 
-impl<'a> Summary<'a> {
+impl<'a> SummaryBuilder<'a> {
     pub(super) fn new(describer: Describer<'a>) -> Self {
         Self {
             describer,
-            whole_topics: HashSet::new(),
+            created_or_deleted_topics: HashSet::new(),
             resize: None,
             groups: Vec::new(),
-            indexes: HashMap::new(),
+            group_indexes: HashMap::new(),
             group_counts: HashMap::new(),
         }
     }
@@ -124,22 +124,24 @@ impl<'a> Summary<'a> {
         let topic = || difference.id.topic().map(|id| Id::Topic(id).name(difference.topic.as_deref()));
         match &difference.id {
             Id::Partition(_, number) => {
-                let is_implied =
-                    !self.whole_topics.is_empty() && topic().is_some_and(|name| self.whole_topics.contains(&name));
+                let is_implied = !self.created_or_deleted_topics.is_empty()
+                    && topic().is_some_and(|name| self.created_or_deleted_topics.contains(&name));
                 if !is_implied && action != Action::Changed {
-                    self.resize(change, *number);
+                    self.track_resize(change, *number);
                 }
-                for (risk, message) in self.describer.partition(change, !is_implied && action == Action::Changed) {
-                    let class = Class { kind, action: Action::Changed, risk };
-                    self.group(class, message, change, || difference.id.name(difference.topic.as_deref()));
+                for (risk, message) in
+                    self.describer.describe_partition(change, !is_implied && action == Action::Changed)
+                {
+                    let class = GroupClass { kind, action: Action::Changed, risk };
+                    self.add_to_group(class, message, change, || difference.id.name(difference.topic.as_deref()));
                 }
                 return;
             }
-            Id::Topic(_) if action != Action::Changed => self.whole_topics.extend(topic()),
+            Id::Topic(_) if action != Action::Changed => self.created_or_deleted_topics.extend(topic()),
             Id::Config(resource, _)
                 if change.risks.is_empty()
                     && resource.kind == ConfigResourceType::TOPIC.0
-                    && self.whole_topics.contains(&*resource.name) =>
+                    && self.created_or_deleted_topics.contains(&*resource.name) =>
             {
                 return;
             }
@@ -147,38 +149,46 @@ impl<'a> Summary<'a> {
         }
         self.end_resize();
         let (name, message) = self.describer.describe(change);
-        self.group(Class { kind, action, risk: change.risks.first().map(|risk| risk.code) }, message, change, || name);
+        self.add_to_group(
+            GroupClass { kind, action, risk: change.risks.first().map(|risk| risk.code) },
+            message,
+            change,
+            || name,
+        );
     }
 
-    fn resize(&mut self, change: &Change, number: i32) {
+    fn track_resize(&mut self, change: &Change, number: i32) {
         let key = |change: &Change| (change.difference.id.topic(), change.difference.action);
         if self.resize.as_ref().is_some_and(|resize| key(&resize.first) != key(change)) {
             self.end_resize();
         }
-        self.resize.get_or_insert_with(|| Resize { first: change.clone(), numbers: Vec::new() }).numbers.push(number);
+        self.resize
+            .get_or_insert_with(|| TopicResize { first: change.clone(), numbers: Vec::new() })
+            .numbers
+            .push(number);
     }
 
     fn end_resize(&mut self) {
-        let Some(Resize { first, numbers }) = self.resize.take() else { return };
+        let Some(TopicResize { first, numbers }) = self.resize.take() else { return };
         let action = first.difference.action;
         let risk = first.risks.iter().map(|risk| risk.code).find(|code| *code == RiskCode::PartitionRemoved);
         let noun = if numbers.len() == 1 { "partition" } else { "partitions" };
-        let message = format!("{noun} {} {}", listed(&numbers), self.describer.presence(action));
+        let message = format!("{noun} {} {}", join_and(&numbers), self.describer.presence_text(action));
         let name = first.difference.id.topic().map(|id| Id::Topic(id).name(first.difference.topic.as_deref()));
-        self.group(Class { kind: Kind::Topic, action, risk }, message, &first, || name.unwrap_or_default());
+        self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first, || name.unwrap_or_default());
     }
 
     /// Adds an object to its group. `name` is lazy because there can be millions of objects.
-    fn group(&mut self, class: Class, message: String, change: &Change, name: impl FnOnce() -> String) {
+    fn add_to_group(&mut self, class: GroupClass, message: String, change: &Change, name: impl FnOnce() -> String) {
         let mut key = (class, Some(message));
-        if !self.indexes.contains_key(&key) && !class.is_unlimited() {
+        if !self.group_indexes.contains_key(&key) && !class.is_unlimited() {
             let groups = self.group_counts.entry(class).or_default();
             *groups += 1;
             if *groups > MAX_GROUPS {
                 key.1 = None;
             }
         }
-        let index = *self.indexes.entry(key).or_insert_with_key(|(_, message)| {
+        let index = *self.group_indexes.entry(key).or_insert_with_key(|(_, message)| {
             self.groups.push(Group { class, message: message.clone(), count: 0, members: Vec::new() });
             self.groups.len() - 1
         });
@@ -192,7 +202,7 @@ impl<'a> Summary<'a> {
             {
                 last.count += 1;
             }
-            _ if has_room => group.members.push(Member { name: name(), count: 1, first: change.clone() }),
+            _ if has_room => group.members.push(GroupMember { name: name(), count: 1, first: change.clone() }),
             _ => {}
         }
     }
@@ -211,7 +221,7 @@ impl<'a> Summary<'a> {
         });
         let mut listed: Vec<Group> = Vec::new();
         // Of each class: its rows so far, and the index of the group for the rest.
-        let mut classes: HashMap<Class, (usize, Option<usize>)> = HashMap::new();
+        let mut classes: HashMap<GroupClass, (usize, Option<usize>)> = HashMap::new();
         for group in self.groups {
             let (rows, rest) = classes.entry(group.class).or_default();
             if group.class.is_unlimited() || (*rows < MAX_LISTED && group.message.is_some()) {
@@ -234,39 +244,39 @@ impl Group {
         self.count == self.members.len() as u64
     }
 
-    fn is_of_nodes(&self) -> bool {
+    fn is_about_nodes(&self) -> bool {
         matches!(self.class.kind, Kind::Broker | Kind::Controller | Kind::Voter | Kind::StaticConfig)
     }
 
     fn is_listed_singly(&self) -> bool {
-        let is_grouped = self.class.kind == Kind::Partition || (self.is_of_nodes() && !self.class.is_unlimited());
+        let is_grouped = self.class.kind == Kind::Partition || (self.is_about_nodes() && !self.class.is_unlimited());
         self.message.is_some() && self.is_complete() && (self.count == 1 || !is_grouped)
     }
 
     fn into_rows(self) -> Vec<SummaryRow> {
         /// A longer subject would push all messages to the right.
         const MAX_SUBJECT: usize = 26;
-        let Class { kind, action, risk } = self.class;
+        let GroupClass { kind, action, risk } = self.class;
         let row = |subject, message, count, changes| SummaryRow { action, risk, subject, message, count, changes };
         if self.is_listed_singly() {
             let message = self.message.unwrap_or_default();
-            let single = |member: Member| row(subject(kind, &member.name), message.clone(), 1, vec![member.first]);
+            let single = |member: GroupMember| row(subject(kind, &member.name), message.clone(), 1, vec![member.first]);
             return self.members.into_iter().map(single).collect();
         }
-        let (one, many) = nouns(kind);
-        let names = self.names(if self.class.is_high_risk() || self.is_of_nodes() { MAX_LISTED } else { 3 });
+        let (singular, plural) = kind_nouns(kind);
+        let names = self.names(if self.class.is_high_risk() || self.is_about_nodes() { MAX_LISTED } else { 3 });
         let with_names =
             |message: &str| if names.is_empty() { message.to_owned() } else { format!("{message}: {names}") };
-        let (subject, message) = match (&self.message, format!("{many} {names}")) {
-            (Some(message), subject) if self.is_of_nodes() && subject.len() <= MAX_SUBJECT => {
+        let (subject, message) = match (&self.message, format!("{plural} {names}")) {
+            (Some(message), subject) if self.is_about_nodes() && subject.len() <= MAX_SUBJECT => {
                 (subject, message.clone())
             }
-            (Some(message), _) => (format!("{} {many}", Thousands(self.count)), with_names(message)),
+            (Some(message), _) => (format!("{} {plural}", Thousands(self.count)), with_names(message)),
             (None, _) => {
                 let risk = risk.map_or_else(String::new, |risk| format!(" ({})", risk.name()));
                 (
                     format!("{} more", Thousands(self.count)),
-                    with_names(&format!("{one} changes{risk}")).trim().to_owned(),
+                    with_names(&format!("{singular} changes{risk}")).trim().to_owned(),
                 )
             }
         };
@@ -274,10 +284,10 @@ impl Group {
     }
 
     /// `orders (6), pinned-0 and 12 more`. Empty for objects without names, such as ACLs.
-    fn names(&self, most: usize) -> String {
-        let members = self.members.iter().filter(|member| !member.name.is_empty()).take(most);
+    fn names(&self, max_names: usize) -> String {
+        let members = self.members.iter().filter(|member| !member.name.is_empty()).take(max_names);
         let named: u64 = members.clone().map(|member| member.count).sum();
-        let name = |member: &Member| match &member.first.difference.topic {
+        let name = |member: &GroupMember| match &member.first.difference.topic {
             Some(topic) if member.count > 1 => format!("{topic} ({})", Thousands(member.count)),
             _ => member.name.clone(),
         };

@@ -5,9 +5,9 @@ use std::{fmt, io};
 
 /// The current user was denied access to a file or directory. Other users, including Kafka's, may still have access.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Denied {
+pub struct PermissionDenied {
     /// The ancestor directory that blocks access; `None` if the path itself does.
-    above: Option<PathBuf>,
+    ancestor: Option<PathBuf>,
     /// Owner and mode.
     owner: Option<(Owner, u32)>,
 }
@@ -28,22 +28,22 @@ impl fmt::Display for Owner {
     }
 }
 
-impl Denied {
+impl PermissionDenied {
     /// Returns `None` unless the error is a permission error.
-    pub fn of(error: &io::Error, path: &Path) -> Option<Self> {
-        (error.kind() == io::ErrorKind::PermissionDenied).then(|| Self::at(path))
+    pub fn from_io_error(error: &io::Error, path: &Path) -> Option<Self> {
+        (error.kind() == io::ErrorKind::PermissionDenied).then(|| Self::inspect(path))
     }
 
     /// Finds the path component that denies access.
-    fn at(path: &Path) -> Self {
+    fn inspect(path: &Path) -> Self {
         let found = path
             .ancestors()
             .find_map(|part| Some((part, owner(&part.metadata().ok()?))))
             .filter(|(part, _)| !part.as_os_str().is_empty());
         let Some((part, owner)) = found else {
-            return Self { above: None, owner: None };
+            return Self { ancestor: None, owner: None };
         };
-        Self { above: (part != path).then(|| part.to_owned()), owner }
+        Self { ancestor: (part != path).then(|| part.to_owned()), owner }
     }
 
     /// What to do about it.
@@ -51,10 +51,10 @@ impl Denied {
          that you make yourself would miss this file";
 }
 
-impl fmt::Display for Denied {
+impl fmt::Display for PermissionDenied {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.above {
-            Some(above) => write!(f, "permission denied at {}", above.display())?,
+        match &self.ancestor {
+            Some(ancestor) => write!(f, "permission denied at {}", ancestor.display())?,
             None => f.write_str("permission denied")?,
         }
         match &self.owner {
@@ -69,7 +69,7 @@ fn owner(metadata: &std::fs::Metadata) -> Option<(Owner, u32)> {
     use std::os::unix::fs::MetadataExt as _;
     let uid = metadata.uid();
     let users = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
-    let name = name_of(uid, &users);
+    let name = user_name(uid, &users);
     Some((Owner { uid, name }, metadata.mode() & 0o7777))
 }
 
@@ -80,7 +80,7 @@ fn owner(_: &std::fs::Metadata) -> Option<(Owner, u32)> {
 
 /// Looks up a user name in the contents of `/etc/passwd`.
 #[cfg(unix)]
-fn name_of(uid: u32, users: &str) -> Option<String> {
+fn user_name(uid: u32, users: &str) -> Option<String> {
     users.lines().find_map(|line| {
         let mut fields = line.split(':');
         let name = fields.next().filter(|name| !name.is_empty())?;
@@ -93,24 +93,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn users_are_named_where_the_system_knows_them() {
+    fn uid_is_resolved_from_passwd() {
         let users = "root:x:0:0:root:/root:/bin/bash\n# a note\n\nkafka:x:1000:1000::/opt/kafka:\n";
-        assert_eq!(name_of(1000, users).as_deref(), Some("kafka"));
-        assert_eq!(name_of(1001, users), None);
+        assert_eq!(user_name(1000, users).as_deref(), Some("kafka"));
+        assert_eq!(user_name(1001, users), None);
     }
 
     #[test]
-    fn it_says_what_refuses_and_whose_it_is() {
+    fn message_names_blocking_path_and_owner() {
         use std::os::unix::fs::PermissionsExt as _;
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("a.checkpoint");
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("a.checkpoint");
         std::fs::write(&file, "").unwrap();
         std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o600)).unwrap();
-        let words = Denied::at(&file).to_string();
-        assert!(words.starts_with("permission denied (owner "), "{words}");
-        assert!(words.ends_with(", mode 0600)"), "{words}");
-        let below = Denied::at(&folder.path().join("gone/b.log")).to_string();
-        let above = format!("permission denied at {} (owner ", folder.path().display());
-        assert!(below.starts_with(&above), "{below}");
+        let message = PermissionDenied::inspect(&file).to_string();
+        assert!(message.starts_with("permission denied (owner "), "{message}");
+        assert!(message.ends_with(", mode 0600)"), "{message}");
+        let below = PermissionDenied::inspect(&dir.path().join("gone/b.log")).to_string();
+        let ancestor = format!("permission denied at {} (owner ", dir.path().display());
+        assert!(below.starts_with(&ancestor), "{below}");
     }
 }

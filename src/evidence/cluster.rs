@@ -9,7 +9,7 @@ use super::fork::{Fork, find_fork};
 use super::header::find_damaged_header;
 use super::lineage::normalize_id;
 use super::overlap::overlap;
-use crate::error::Place;
+use crate::error::Location;
 use crate::ids::{NodeId, Offset, Uuid};
 use serde::Serialize;
 use std::cmp::Reverse;
@@ -31,7 +31,7 @@ pub struct Cluster {
     /// Pairs of nodes with no offset in common, so that a shared history is assumed and not proven.
     pub unconnected: Vec<(NodeRef, NodeRef)>,
     /// Batches whose offset or epoch is damaged, as another copy shows. The CRC covers neither.
-    pub damaged_headers: BTreeMap<NodeRef, Place>,
+    pub damaged_headers: BTreeMap<NodeRef, Location>,
     /// The copy to keep: the newest intact one of the history that has the best claim.
     pub best: NodeRef,
 }
@@ -73,7 +73,7 @@ pub struct Voters {
 
 impl Voters {
     /// The voters according to one node.
-    pub fn known_to(node: &Node) -> Self {
+    pub fn from_node(node: &Node) -> Self {
         let voters = node.state().image().quorum().voters().into_iter().flat_map(|set| &set.voters);
         let directories = voters.filter(|voter| voter.directory != Uuid::ZERO).map(|voter| (voter.id, voter.directory));
         Self { ids: node.voter_ids(), directories: directories.collect() }
@@ -104,14 +104,14 @@ impl Cluster {
         if cluster.nodes.len() == 1 {
             return cluster;
         }
-        let headers = cluster.refs().filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));
+        let headers = cluster.node_refs().filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));
         cluster.damaged_headers = headers.collect();
         for (index, left) in cluster.histories.iter().enumerate() {
             let later = cluster.histories[index + 1..].iter();
             cluster.forks.extend(later.filter_map(|right| find_fork(&cluster.nodes, &left.nodes, &right.nodes)));
         }
         for index in 0..cluster.histories.len() {
-            if let Some((end, proof)) = cluster.find_committed(&cluster.histories[index]) {
+            if let Some((end, proof)) = cluster.find_commit_point(&cluster.histories[index]) {
                 let history = &mut cluster.histories[index];
                 (history.committed_below, history.commit_proof) = (end, Some(proof));
             }
@@ -120,7 +120,7 @@ impl Cluster {
         cluster
     }
 
-    pub fn refs(&self) -> std::ops::Range<NodeRef> {
+    pub fn node_refs(&self) -> std::ops::Range<NodeRef> {
         0..self.nodes.len()
     }
 
@@ -138,13 +138,13 @@ impl Cluster {
     /// The voters, according to the copy to keep. If it does not know them, according to any node that does.
     pub fn voters(&self) -> Voters {
         let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
-        nodes.map(Voters::known_to).find(|voters| !voters.ids.is_empty()).unwrap_or_default()
+        nodes.map(Voters::from_node).find(|voters| !voters.ids.is_empty()).unwrap_or_default()
     }
 
     /// The nodes that a start would run: of several copies of a node only the best, and no single files.
-    pub fn current(&self) -> Vec<NodeRef> {
+    pub fn current_nodes(&self) -> Vec<NodeRef> {
         let mut by_id: BTreeMap<Option<NodeId>, NodeRef> = BTreeMap::new();
-        for node in self.refs().filter(|&node| self.nodes[node].metadata_dir().is_some()) {
+        for node in self.node_refs().filter(|&node| self.nodes[node].metadata_dir().is_some()) {
             let rank = |node: NodeRef| (node == self.best, self.agrees_with_best(node), self.nodes[node].log_end());
             let chosen = by_id.entry(self.nodes[node].id()).or_insert(node);
             if rank(node) > rank(*chosen) {
@@ -177,7 +177,7 @@ impl Cluster {
 
     /// Whether a node's files have errors, or another copy shows that they do.
     pub fn is_damaged(&self, node: NodeRef) -> bool {
-        self.nodes[node].damage().0 > 0 || self.damaged_headers.contains_key(&node)
+        self.nodes[node].damage_counts().0 > 0 || self.damaged_headers.contains_key(&node)
     }
 
     /// The offsets at which other histories leave this one.
@@ -187,14 +187,14 @@ impl Cluster {
     }
 
     /// The offset below which a history is known to be committed.
-    fn find_committed(&self, history: &History) -> Option<(Offset, CommitProof)> {
+    fn find_commit_point(&self, history: &History) -> Option<(Offset, CommitProof)> {
         let newest = &self.nodes[history.nodes[0]];
         let snapshots = history.nodes.iter().filter_map(|&node| self.nodes[node].snapshot_end());
         let mut proofs: Vec<_> = snapshots.map(|end| (end, CommitProof::Snapshot)).collect();
         // Damage may hide a change of the voters.
         let is_current =
             |node: &&NodeRef| !self.is_damaged(**node) && self.nodes[**node].log_end().0 == newest.log_end().0;
-        let voters = Voters::known_to(history.nodes.iter().find(is_current).map_or(newest, |&node| &self.nodes[node]));
+        let voters = Voters::from_node(history.nodes.iter().find(is_current).map_or(newest, |&node| &self.nodes[node]));
         let mut ends: BTreeMap<Option<NodeId>, Offset> = BTreeMap::new();
         for (index, node) in self.nodes.iter().enumerate().filter(|(_, node)| voters.contains(node)) {
             let mut end = node.contiguous_end();
@@ -209,7 +209,7 @@ impl Cluster {
             proofs.extend(ends.last().map(|end| (*end, CommitProof::AllVoters)));
         }
         let is_of_last_epoch = |end: &&Offset| {
-            newest.log.batch_with(end.plus(-1)).is_some_and(|batch| batch.header().epoch == newest.log_end().0)
+            newest.log.batch_at_offset(end.plus(-1)).is_some_and(|batch| batch.header().epoch == newest.log_end().0)
         };
         proofs
             .extend(ends.get(voters.majority() - 1).filter(is_of_last_epoch).map(|end| (*end, CommitProof::Majority)));
@@ -217,7 +217,7 @@ impl Cluster {
     }
 
     fn choose_best(&self) -> NodeRef {
-        let claim = |history: &&History| {
+        let priority = |history: &&History| {
             let is_rejected = self.forks.iter().any(|fork| fork.rejected == Some(history.nodes[0]));
             let has_intact = history.nodes.iter().any(|&node| !self.is_damaged(node));
             // A majority of the voters has records that another history lacks.
@@ -226,13 +226,13 @@ impl Cluster {
             (has_intact, !is_rejected, if is_committed { history.nodes.len() } else { 0 })
         };
         // Of equal ones `max_by_key` takes the last, and the newest come first.
-        let history = self.histories.iter().rev().max_by_key(claim).unwrap_or(&self.histories[0]);
-        let voters = Voters::known_to(&self.nodes[history.nodes[0]]);
+        let history = self.histories.iter().rev().max_by_key(priority).unwrap_or(&self.histories[0]);
+        let voters = Voters::from_node(&self.nodes[history.nodes[0]]);
         let rank = |&index: &NodeRef| {
             let node = &self.nodes[index];
             let start = node.batches().next().map_or(node.log_end().1, |batch| batch.header().base_offset);
             let extent = (node.has_records(), !self.is_damaged(index), node.log_end());
-            (extent, Reverse(node.damage()), Reverse(start), voters.contains(node))
+            (extent, Reverse(node.damage_counts()), Reverse(start), voters.contains(node))
         };
         history.nodes.iter().rev().copied().max_by_key(rank).unwrap_or(0)
     }
@@ -250,11 +250,11 @@ pub(super) fn split_histories(nodes: &[Arc<Node>]) -> (Vec<Vec<NodeRef>>, Vec<(N
     for node in sorted {
         let agrees = |history: &mut Vec<NodeRef>| {
             let shared = overlap(&nodes[history[0]].log, &nodes[node].log);
-            let is_connected = |other: &NodeRef| overlap(&nodes[*other].log, &nodes[node].log).same > 0;
+            let is_connected = |other: &NodeRef| overlap(&nodes[*other].log, &nodes[node].log).common_records > 0;
             if shared.difference.is_some() {
                 return false;
             }
-            if shared.same == 0 && nodes[node].has_records() && !history[1..].iter().any(is_connected) {
+            if shared.common_records == 0 && nodes[node].has_records() && !history[1..].iter().any(is_connected) {
                 unconnected.push((history[0], node));
             }
             history.push(node);

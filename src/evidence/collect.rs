@@ -3,8 +3,8 @@
 use super::lineage::{IdCollision, find_collisions, group};
 use super::{Cluster, Node};
 use crate::error::{Error, ErrorKind};
-use crate::log::{Discovery, Log, Options, ServerProperties, discover};
-use crate::log_dirs::{LogDir, registered};
+use crate::log::{DiscoveredDirs, Log, LogOptions, ServerProperties, discover};
+use crate::log_dirs::{LogDir, registered_dirs};
 use crate::source::Files;
 use std::collections::BTreeSet;
 use std::io;
@@ -37,8 +37,8 @@ impl Evidence {
 
 /// Finds all nodes in directories, files and archives, and groups them by cluster. `configs` are `server.properties`
 /// files that were given; they take the place of those that are found. Nothing is replayed for a single node.
-pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &Options) -> Evidence {
-    let mut collector = Collector { options, found: Discovery::default(), evidence: Evidence::default() };
+pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Evidence {
+    let mut collector = Collector { options, discovery: DiscoveredDirs::default(), evidence: Evidence::default() };
     for path in paths {
         collector.search(path);
     }
@@ -58,8 +58,8 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &Option
 }
 
 struct Collector<'a> {
-    options: &'a Options,
-    found: Discovery,
+    options: &'a LogOptions,
+    discovery: DiscoveredDirs,
     evidence: Evidence,
 }
 
@@ -70,12 +70,12 @@ impl Collector<'_> {
             Err(error) => return self.evidence.unreadable.push(error),
         };
         if !files.is_dir(path) && path.ends_with("server.properties") {
-            return self.found.configs.push(path.to_owned());
+            return self.discovery.configs.push(path.to_owned());
         }
         let mut found = match files.is_dir(path).then(|| discover(&files, path)) {
             Some(Ok(found)) => found,
             Some(Err(error)) => return self.evidence.unreadable.push(error),
-            None => Discovery::default(),
+            None => DiscoveredDirs::default(),
         };
         for archive in std::mem::take(&mut found.archives) {
             // Most archives near a Kafka installation are something else.
@@ -84,32 +84,33 @@ impl Collector<'_> {
                 Err(error) => self.evidence.unreadable.push(error),
             }
         }
-        if found.has_nodes() || !found.denied.is_empty() {
-            return self.found.append(found);
+        if found.has_nodes() || !found.unreadable_dirs.is_empty() {
+            return self.discovery.append(found);
         }
-        self.found.configs.append(&mut found.configs);
+        self.discovery.configs.append(&mut found.configs);
         // A single file, or an error that says what it is instead.
         match Log::open(path, self.options) {
-            Ok(log) => self.found.files.push(log.files().first().map_or(path, |file| file.path()).to_owned()),
+            Ok(log) => self.discovery.files.push(log.files().first().map_or(path, |file| file.path()).to_owned()),
             Err(error) if is_unrelated(&error, &files, path) => self.evidence.ignored.push(error),
             Err(error) => self.evidence.unreadable.push(error),
         }
     }
 
     fn load_nodes(&mut self) -> Vec<Node> {
-        let Discovery { metadata_dirs, emptied_dirs, files, mut log_dirs, configs, denied, .. } =
-            std::mem::take(&mut self.found);
+        let DiscoveredDirs {
+            metadata_dirs, emptied_dirs, files, mut log_dirs, configs, unreadable_dirs: denied, ..
+        } = std::mem::take(&mut self.discovery);
         let denied = denied.iter().map(|dir| Error::io(io::ErrorKind::PermissionDenied.into(), dir));
         self.evidence.unreadable.extend(denied);
-        let mut logs = self.distinct([metadata_dirs, emptied_dirs, files].concat());
+        let mut logs = self.deduplicate([metadata_dirs, emptied_dirs, files].concat());
         if let Some(first) = logs.get(MAX_NODES) {
             let message = format!("more than {MAX_NODES} copies of the metadata; give a subdirectory to see the rest");
             self.evidence.unreadable.push(Error::io(io::Error::other(message), first));
             logs.truncate(MAX_NODES);
         }
-        log_dirs.extend(logs.iter().filter_map(|path| self.home(path)));
+        log_dirs.extend(logs.iter().filter_map(|path| self.parent_log_dir(path)));
         let mut dirs: Vec<LogDir> = Vec::new();
-        for path in self.distinct(log_dirs) {
+        for path in self.deduplicate(log_dirs) {
             match LogDir::read(&path, self.options) {
                 Ok(dir) => dirs.push(dir),
                 Err(error) => self.evidence.unreadable.push(error),
@@ -117,17 +118,20 @@ impl Collector<'_> {
         }
         let mut nodes = Vec::new();
         for path in &logs {
-            let home = self.home(path).and_then(|home| dirs.iter().position(|dir| *dir.path == home));
+            let parent_log_dir = self
+                .parent_log_dir(path)
+                .and_then(|parent_log_dir| dirs.iter().position(|dir| *dir.path == parent_log_dir));
             // A second copy of the metadata inside a log directory is only a copy.
-            let home = home
-                .filter(|&index| dirs[index].metadata.as_ref().is_none_or(|own| own.file_name() == path.file_name()));
-            let home = home.map(|index| dirs.remove(index));
-            match Node::load(Some(path), home.into_iter().collect(), self.options) {
+            let parent_log_dir = parent_log_dir.filter(|&index| {
+                dirs[index].metadata_dir.as_ref().is_none_or(|own| own.file_name() == path.file_name())
+            });
+            let parent_log_dir = parent_log_dir.map(|index| dirs.remove(index));
+            match Node::load(Some(path), parent_log_dir.into_iter().collect(), self.options) {
                 Ok(node) => nodes.push(node),
                 Err(error) => self.evidence.unreadable.push(error),
             }
         }
-        dirs.retain(|dir| dir.properties().is_some() || dir.metadata.is_none());
+        dirs.retain(|dir| dir.properties().is_some() || dir.metadata_dir.is_none());
         dirs.sort_by_key(|dir| dir.properties().is_none());
         for dir in dirs {
             match find_owner(&nodes, &dir) {
@@ -140,7 +144,7 @@ impl Collector<'_> {
             self.add_sibling_disks(node);
         }
         for node in &mut nodes {
-            node.config = self.config_beside(node);
+            node.config = self.find_config(node);
         }
         for path in configs {
             self.add_unformatted(&path, &mut nodes);
@@ -151,15 +155,15 @@ impl Collector<'_> {
     /// Takes given paths that look like empty log directories for the disks that a broker has registered, and that are not here.
     fn add_empty_disks(&mut self, node: &mut Node, paths: &[PathBuf]) {
         let Some(id) = node.id().filter(|_| !node.log_dirs.is_empty()) else { return };
-        let is_trace =
+        let is_disk_marker =
             |entry: &PathBuf| ["lost+found", "remote-log-index-cache"].iter().any(|name| entry.ends_with(name));
         for path in paths {
-            if self.evidence.ignored.iter().any(|error| error.place().file.as_deref() == Some(path))
-                && self.files(path).list(path).is_ok_and(|all| all.is_empty() || all.iter().any(is_trace))
-                && registered(node.state().image(), id.0).len() > node.log_dirs.len()
+            if self.evidence.ignored.iter().any(|error| error.location().file.as_deref() == Some(path))
+                && self.files(path).list(path).is_ok_and(|all| all.is_empty() || all.iter().any(is_disk_marker))
+                && registered_dirs(node.state().image(), id.0).len() > node.log_dirs.len()
             {
                 node.log_dirs.extend(LogDir::read(path, self.options));
-                self.evidence.ignored.retain(|error| error.place().file.as_deref() != Some(path));
+                self.evidence.ignored.retain(|error| error.location().file.as_deref() != Some(path));
             }
         }
     }
@@ -172,7 +176,7 @@ impl Collector<'_> {
     }
 
     /// Sorts paths, and keeps one of those that lead to the same place.
-    fn distinct(&self, mut paths: Vec<PathBuf>) -> Vec<PathBuf> {
+    fn deduplicate(&self, mut paths: Vec<PathBuf>) -> Vec<PathBuf> {
         let mut seen = BTreeSet::new();
         paths.retain(|path| seen.insert(self.files(path).canonical(path)));
         paths.sort();
@@ -184,21 +188,21 @@ impl Collector<'_> {
     }
 
     /// The log directory around a metadata directory, unless that is only a copy of the metadata.
-    fn home(&self, metadata: &Path) -> Option<PathBuf> {
+    fn parent_log_dir(&self, metadata: &Path) -> Option<PathBuf> {
         let files = self.files(metadata);
-        let above = files.above(metadata).filter(|_| files.is_dir(metadata))?;
-        let above = if above == Path::new("") { PathBuf::from(".") } else { above };
+        let parent = files.parent(metadata).filter(|_| files.is_dir(metadata))?;
+        let parent = if parent == Path::new("") { PathBuf::from(".") } else { parent };
         let is_named = metadata.file_name().is_none_or(|name| name.to_string_lossy().starts_with("__cluster_metadata"));
-        (is_named && files.is_file(&above.join("meta.properties"))).then_some(above)
+        (is_named && files.is_file(&parent.join("meta.properties"))).then_some(parent)
     }
 
     /// The log directories in the same directory as `dir`.
     fn siblings(&self, dir: &Path) -> Vec<PathBuf> {
         let files = self.files(dir);
-        let real = files.canonical(dir);
-        let above = files.above(dir).map(|above| if above == Path::new("") { PathBuf::from(".") } else { above });
-        let mut paths = above.and_then(|above| files.list(&above).ok()).unwrap_or_default();
-        paths.retain(|path| files.is_file(&path.join("meta.properties")) && files.canonical(path) != real);
+        let canonical = files.canonical(dir);
+        let parent = files.parent(dir).map(|parent| if parent == Path::new("") { PathBuf::from(".") } else { parent });
+        let mut paths = parent.and_then(|parent| files.list(&parent).ok()).unwrap_or_default();
+        paths.retain(|path| files.is_file(&path.join("meta.properties")) && files.canonical(path) != canonical);
         paths.sort();
         paths
     }
@@ -215,11 +219,11 @@ impl Collector<'_> {
         };
         let siblings = self.siblings(&own.path).into_iter().filter(is_same_node);
         let siblings = siblings.filter_map(|path| LogDir::read(&path, self.options).ok());
-        let (with_log, data): (Vec<_>, Vec<_>) = siblings.partition(|dir| dir.metadata.is_some());
-        if node.log.folder().is_none() {
+        let (with_log, data): (Vec<_>, Vec<_>) = siblings.partition(|dir| dir.metadata_dir.is_some());
+        if node.log.dir().is_none() {
             let owner = with_log.into_iter().find_map(|dir| {
-                let owner = Node::load(dir.metadata.clone().as_deref(), vec![dir], self.options).ok()?;
-                registered(owner.state().image(), own.node()?).contains(&own.id()?).then_some(owner)
+                let owner = Node::load(dir.metadata_dir.clone().as_deref(), vec![dir], self.options).ok()?;
+                registered_dirs(owner.state().image(), own.node_id()?).contains(&own.directory_id()?).then_some(owner)
             });
             let Some(mut owner) = owner else { return };
             owner.log_dirs.append(&mut node.log_dirs);
@@ -232,12 +236,12 @@ impl Collector<'_> {
     }
 
     /// The `server.properties` in or beside a node's log directory. One that other nodes share must name this node.
-    fn config_beside(&self, node: &Node) -> Option<ServerProperties> {
+    fn find_config(&self, node: &Node) -> Option<ServerProperties> {
         let dir = &node.log_dirs.first()?.path;
         let files = self.files(dir);
-        let above = files.above(dir);
-        let places = [Some(dir.to_path_buf()), above.clone(), above.map(|above| above.join("config"))];
-        let mut paths = places.into_iter().flatten().map(|place| place.join("server.properties"));
+        let parent = files.parent(dir);
+        let candidates = [Some(dir.to_path_buf()), parent.clone(), parent.map(|parent| parent.join("config"))];
+        let mut paths = candidates.into_iter().flatten().map(|place| place.join("server.properties"));
         let config = paths.find_map(|path| ServerProperties::load(&files, &path).ok())?;
         let is_own = |path: &PathBuf| node.log_dirs.iter().any(|dir| dir.path.file_name() == path.file_name());
         let is_named = config.log_dirs().iter().any(|named| named.file_name() == files.canonical(dir).file_name());
@@ -273,7 +277,7 @@ fn find_owner(nodes: &[Node], dir: &LogDir) -> Option<usize> {
     let cluster_id = dir.properties().and_then(|file| file.cluster_id.as_deref());
     let is_sibling = |node: &Node| node.path().parent() == dir.path.parent();
     let is_same_machine = |node: &Node| is_sibling(node) && nodes.iter().filter(|other| is_sibling(other)).count() == 1;
-    let fits = |node: &Node| match dir.node() {
+    let matches = |node: &Node| match dir.node_id() {
         // A disk of another cluster in the same machine stops the node, so it belongs to it.
         Some(id) => {
             node.id().is_some_and(|own| own.0 == id)
@@ -281,20 +285,20 @@ fn find_owner(nodes: &[Node], dir: &LogDir) -> Option<usize> {
         }
         None => is_same_machine(node),
     };
-    let nearness = |node: &Node| node.path().iter().zip(dir.path.iter()).take_while(|(a, b)| a == b).count();
-    let candidates = || nodes.iter().enumerate().filter(|(_, node)| !node.log_dirs.is_empty() && fits(node));
-    let (index, nearest) = candidates().max_by_key(|(_, node)| nearness(node))?;
-    (candidates().filter(|(_, node)| nearness(node) == nearness(nearest)).count() == 1).then_some(index)
+    let shared_depth = |node: &Node| node.path().iter().zip(dir.path.iter()).take_while(|(a, b)| a == b).count();
+    let candidates = || nodes.iter().enumerate().filter(|(_, node)| !node.log_dirs.is_empty() && matches(node));
+    let (index, nearest) = candidates().max_by_key(|(_, node)| shared_depth(node))?;
+    (candidates().filter(|(_, node)| shared_depth(node) == shared_depth(nearest)).count() == 1).then_some(index)
 }
 
 /// Gives each file to the nodes that it names. The only file belongs to the only node, whatever it says.
 fn assign_configs(nodes: &mut [Node], configs: &[ServerProperties]) {
     let is_only = nodes.len() == 1 && configs.len() == 1;
     for node in nodes {
-        let fits = |config: &&ServerProperties| {
+        let matches = |config: &&ServerProperties| {
             is_only || config.node_id().is_none_or(|id| node.id().is_some_and(|own| own.0 == id))
         };
-        if let Some(config) = configs.iter().find(fits) {
+        if let Some(config) = configs.iter().find(matches) {
             node.config = Some(config.clone());
         }
     }

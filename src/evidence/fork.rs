@@ -1,10 +1,10 @@
 //! Finds where two histories diverge, and why.
 
-use super::overlap::{Difference, overlap};
+use super::overlap::{RecordDifference, overlap};
 use super::{Node, NodeRef};
 use crate::ids::{NodeId, Offset};
 use crate::image::EpochLeader;
-use crate::text::listed;
+use crate::text::join_and;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -46,30 +46,33 @@ pub enum ForkKind {
 /// extends it, so one history must have started from a copy of the other.
 pub(super) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
     /// An isolated leader resigns well within this many milliseconds.
-    const RESIGNATION: i64 = 60_000;
-    let (l, r) = (&left[0], &right[0]);
-    let Some(difference) = overlap(&l.log, &r.log).difference else { return false };
+    const MAX_RESIGNATION_MS: i64 = 60_000;
+    let (left_node, right_node) = (&left[0], &right[0]);
+    let Some(difference) = overlap(&left_node.log, &right_node.log).difference else { return false };
     let ids = |side: &[Arc<Node>]| -> BTreeSet<Option<NodeId>> {
         side.iter().filter(|node| node.log_end().1 > difference.offset).map(|node| node.id()).collect()
     };
     let shared: Vec<_> = ids(left).intersection(&ids(right)).copied().collect();
-    let leaders = first_leader(l, difference.offset).zip(first_leader(r, difference.offset));
+    let leaders = first_leader(left_node, difference.offset).zip(first_leader(right_node, difference.offset));
     let is_split = shared == [None] && leaders.is_some_and(|(one, other)| are_disjoint(one, other));
     // A copy without meta.properties may be of any node, and one leader does not write an offset twice.
     let may_be_same = difference.left.1 == difference.right.1 && ids(left).union(&ids(right)).any(Option::is_none);
-    if shared.is_empty() && !may_be_same || is_split || is_reset(l, r, &difference) {
+    if shared.is_empty() && !may_be_same || is_split || is_reset(left_node, right_node, &difference) {
         return false;
     }
-    let is_alone = [l, r].iter().all(|node| node.voter_ids().len() == 1);
-    let (old, (begun, _), new) =
-        if difference.left.1 < difference.right.1 { (l, difference.right, r) } else { (r, difference.left, l) };
+    let is_alone = [left_node, right_node].iter().all(|node| node.voter_ids().len() == 1);
+    let (old, (begun, _), new) = if difference.left.1 < difference.right.1 {
+        (left_node, difference.right, right_node)
+    } else {
+        (right_node, difference.left, left_node)
+    };
     let begun = new.log.origin(begun).map_or(i64::MAX, |origin| origin.time.0);
     let ended = old.state().image().provenance().time.0;
-    difference.left.1 == difference.right.1 || is_alone || ended > begun.saturating_add(RESIGNATION)
+    difference.left.1 == difference.right.1 || is_alone || ended > begun.saturating_add(MAX_RESIGNATION_MS)
 }
 
 /// Which of two nodes had written its last record before the other wrote the first that differs: 0 or 1.
-fn ended_first(left: &Node, right: &Node, difference: &Difference) -> Option<usize> {
+fn older_side(left: &Node, right: &Node, difference: &RecordDifference) -> Option<usize> {
     let ends_before = |old: &Node, new: &Node, record| {
         new.log.origin(record).is_some_and(|origin| old.state().image().provenance().time < origin.time)
     };
@@ -79,24 +82,26 @@ fn ended_first(left: &Node, right: &Node, difference: &Difference) -> Option<usi
 }
 
 /// Whether these are two lives of the only voter's disk, one after the other.
-fn is_reset(left: &Node, right: &Node, difference: &Difference) -> bool {
+fn is_reset(left: &Node, right: &Node, difference: &RecordDifference) -> bool {
     let is_same_disk = left.directory_id().is_some() && left.directory_id() == right.directory_id();
-    is_same_disk && left.voter_ids().len() == 1 && ended_first(left, right, difference).is_some()
+    is_same_disk && left.voter_ids().len() == 1 && older_side(left, right, difference).is_some()
 }
 
 /// Compares two histories, each given by its nodes, newest first. `left` is the one further ahead.
-pub(super) fn find_fork(all: &[Arc<Node>], left: &[NodeRef], right: &[NodeRef]) -> Option<Fork> {
+pub(super) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeRef], right: &[NodeRef]) -> Option<Fork> {
     let nodes = [left[0], right[0]];
-    let (l, r) = (&all[left[0]], &all[right[0]]);
-    let shared = overlap(&l.log, &r.log);
+    let (left_node, right_node) = (&all_nodes[left[0]], &all_nodes[right[0]]);
+    let shared = overlap(&left_node.log, &right_node.log);
     let difference = shared.difference?;
     let (offset, last_common) = (difference.offset, shared.last_common.map(|(offset, _)| offset));
     let fork = |kind, rejected, reasons| Some(Fork { nodes, offset, last_common, kind, rejected, reasons });
-    match ended_first(l, r, &difference) {
-        Some(old) if is_reset(l, r, &difference) => return fork(ForkKind::Reset, Some(nodes[old]), Vec::new()),
+    match older_side(left_node, right_node, &difference) {
+        Some(old) if is_reset(left_node, right_node, &difference) => {
+            return fork(ForkKind::Reset, Some(nodes[old]), Vec::new());
+        }
         Some(old) if offset == Offset(0) && !shared.converges => {
-            let is_voter = |id| all[nodes[old]].voter_ids().contains(&id);
-            if all[nodes[1 - old]].voter_ids().into_iter().all(is_voter) {
+            let is_voter = |id| all_nodes[nodes[old]].voter_ids().contains(&id);
+            if all_nodes[nodes[1 - old]].voter_ids().into_iter().all(is_voter) {
                 return fork(ForkKind::Reformatted, Some(nodes[1 - old]), Vec::new());
             }
         }
@@ -114,27 +119,32 @@ pub(super) fn find_fork(all: &[Arc<Node>], left: &[NodeRef], right: &[NodeRef]) 
         ));
     }
     // Later elections prove nothing: the voters may have been replaced one by one.
-    let leaders = [first_leader(l, offset), first_leader(r, offset)];
-    let votes = |leader: &EpochLeader| {
-        format!("leader {} of epoch {} got votes only from {}", leader.leader, leader.epoch, listed(&leader.granting))
+    let leaders = [first_leader(left_node, offset), first_leader(right_node, offset)];
+    let describe_votes = |leader: &EpochLeader| {
+        format!("leader {} of epoch {} got votes only from {}", leader.leader, leader.epoch, join_and(&leader.granting))
     };
     if let [Some(one), Some(other)] = leaders
         && are_disjoint(one, other)
     {
-        proofs.push(format!("{}, and {}", votes(one), votes(other)));
+        proofs.push(format!("{}, and {}", describe_votes(one), describe_votes(other)));
     }
     // The typical case is a node that was started with a different voter list and elected itself.
     let mut minorities = nodes.into_iter().zip(leaders).filter_map(|(node, leader)| {
         let leader = leader.filter(|leader| !leader.granting.is_empty())?;
-        let voters = voters_before(&all[node], offset)?;
+        let voters = voters_before(&all_nodes[node], offset)?;
         let granted = leader.granting.iter().filter(|id| voters.contains(id)).count();
         (granted <= voters.len() / 2).then_some((node, leader, voters))
     });
     let minority = minorities.next().filter(|_| minorities.next().is_none());
     if let Some((_, leader, voters)) = minority {
-        proofs.push(format!("{}, which is not a majority of the earlier voters {}", votes(leader), listed(voters)));
+        proofs.push(format!(
+            "{}, which is not a majority of the earlier voters {}",
+            describe_votes(leader),
+            join_and(voters)
+        ));
     }
-    if let Some(end) = right.iter().filter_map(|&node| all[node].snapshot_end()).max().filter(|end| *end > offset) {
+    if let Some(end) = right.iter().filter_map(|&node| all_nodes[node].snapshot_end()).max().filter(|end| *end > offset)
+    {
         let last = end.plus(-1);
         proofs.push(format!(
             "the older side has a snapshot up to offset {last}, and snapshots have only committed records"
@@ -143,7 +153,7 @@ pub(super) fn find_fork(all: &[Arc<Node>], left: &[NodeRef], right: &[NodeRef]) 
     if !proofs.is_empty() {
         return fork(ForkKind::SplitBrain, minority.map(|(node, ..)| node), proofs);
     }
-    let (last, older) = (r.log_end().1.plus(-1), difference.right.1);
+    let (last, older) = (right_node.log_end().1.plus(-1), difference.right.1);
     let reason = format!("nothing proves that offsets {offset} to {last} of epoch {older} were committed");
     fork(ForkKind::UncommittedTail, None, vec![reason])
 }
@@ -153,17 +163,17 @@ fn first_leader(node: &Node, from: Offset) -> Option<&Arc<EpochLeader>> {
     let mut leaders = node.state().image().quorum().leaders().iter();
     leaders.find(|leader| {
         let origin = node.log.origin(leader.record);
-        origin.is_some_and(|origin| !origin.in_checkpoint && origin.offset >= from)
+        origin.is_some_and(|origin| !origin.in_snapshot && origin.offset >= from)
     })
 }
 
 /// The voters of a static quorum before offset `at`. `None` for a dynamic quorum, whose voters may have changed since
 /// the last election.
-fn voters_before(node: &Node, at: Offset) -> Option<&[NodeId]> {
+fn voters_before(node: &Node, offset: Offset) -> Option<&[NodeId]> {
     let quorum = node.state().image().quorum();
     let earlier = |leader: &&Arc<EpochLeader>| {
         let origin = node.log.origin(leader.record);
-        origin.is_some_and(|origin| origin.in_checkpoint || origin.offset < at)
+        origin.is_some_and(|origin| origin.in_snapshot || origin.offset < offset)
     };
     let last = quorum.leaders().iter().rev().find(earlier);
     let known = last.filter(|last| quorum.voters().is_none() && !last.voters.is_empty())?;

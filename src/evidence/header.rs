@@ -2,50 +2,51 @@
 //! history. Another copy of the same batch shows what they were.
 
 use super::{Node, NodeRef};
-use crate::error::Place;
+use crate::error::Location;
 use crate::log::{Batch, FileKind};
 use crate::problem::Code;
 use std::sync::Arc;
 
 /// The bytes of baseOffset, batchLength and partitionLeaderEpoch.
-const UNCHECKED: usize = 16;
+const UNCHECKED_BYTES: usize = 16;
 
 /// The first batch of a node that is out of sequence, and that another node has with the right offset and epoch. The
 /// place has the right offset.
-pub(super) fn find_damaged_header(node: NodeRef, all: &[Arc<Node>]) -> Option<Place> {
-    let log = &all[node].log;
-    suspects(&all[node]).into_iter().filter_map(|index| log.batch(index)).find_map(|batch| {
-        let beside =
+pub(super) fn find_damaged_header(node: NodeRef, all_nodes: &[Arc<Node>]) -> Option<Location> {
+    let log = &all_nodes[node].log;
+    suspect_batches(&all_nodes[node]).into_iter().filter_map(|index| log.batch(index)).find_map(|batch| {
+        let neighbor =
             |step| batch.index().checked_add_signed(step).filter(|index| batch.file().batches().contains(index));
-        let [before, after] = [-1, 1].map(|step| log.batch(beside(step)?));
+        let [before, after] = [-1, 1].map(|step| log.batch(neighbor(step)?));
         let FileKind::Segment { base } = batch.file().kind() else { return None };
         let offset = before.map_or(base, |before| before.header().next_offset());
-        let is_same = |a: &Batch<'_>, b: &Batch<'_>| a.bytes().get(UNCHECKED..) == b.bytes().get(UNCHECKED..);
+        let is_same =
+            |a: &Batch<'_>, b: &Batch<'_>| a.bytes().get(UNCHECKED_BYTES..) == b.bytes().get(UNCHECKED_BYTES..);
         // If the log continued from the wrong header, the histories really differ.
         let is_followed = |intact: &Batch<'_>, after: Batch<'_>| {
-            let right = intact.log().batch_with(intact.header().next_offset());
+            let right = intact.log().batch_at_offset(intact.header().next_offset());
             let follows = after.header().base_offset == intact.header().next_offset()
                 && right.is_none_or(|right| right.header().epoch == after.header().epoch);
             follows || right.is_some_and(|right| is_same(&right, &after))
         };
         let has_intact = |other: &Arc<Node>| {
-            other.log.batch_with(offset).is_some_and(|intact| {
+            other.log.batch_at_offset(offset).is_some_and(|intact| {
                 intact.bytes() != batch.bytes()
                     && is_same(&intact, &batch)
                     && after.is_none_or(|after| is_followed(&intact, after))
-                    && !suspects(other).contains(&intact.index())
+                    && !suspect_batches(other).contains(&intact.index())
             })
         };
-        all.iter().any(has_intact).then(|| batch.place().offset(offset))
+        all_nodes.iter().any(has_intact).then(|| batch.location().with_offset(offset))
     })
 }
 
 /// The indexes of the batches on both sides of each break in the sequence of offsets or epochs.
-fn suspects(node: &Node) -> Vec<usize> {
-    use Code::{EpochFalls, LeaderChangeMismatch, MisnumberedBatch, OffsetGap, OffsetOverlap};
-    let breaks = node.state().defects().kept().iter().filter(|defect| {
-        matches!(defect.code, EpochFalls | LeaderChangeMismatch | MisnumberedBatch | OffsetGap | OffsetOverlap)
+fn suspect_batches(node: &Node) -> Vec<usize> {
+    use Code::{EpochDecreases, LeaderChangeMismatch, MisnumberedBatch, OffsetGap, OffsetOverlap};
+    let breaks = node.state().defects().stored().iter().filter(|defect| {
+        matches!(defect.code, EpochDecreases | LeaderChangeMismatch | MisnumberedBatch | OffsetGap | OffsetOverlap)
     });
-    let batches = breaks.filter_map(|defect| Some(node.log.at_place(&defect.place)?.0.index()));
+    let batches = breaks.filter_map(|defect| Some(node.log.locate(&defect.location)?.0.index()));
     batches.flat_map(|index| [index.saturating_sub(1), index]).collect()
 }

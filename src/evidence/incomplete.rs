@@ -4,7 +4,7 @@ use crate::ids::Offset;
 use crate::image::{DecodedRecord, State};
 use crate::log::Log;
 use crate::model::TopicNames;
-use crate::record::{self, Frame, as_built_in, by_newest};
+use crate::record::{self, Frame, decode_as_newest, reencode_as_builtin};
 use crate::source::RecordRef;
 use crate::text::{Thousands, counted};
 use serde::Serialize;
@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct Incomplete {
+pub struct IncompleteState {
     /// How many records could not be applied.
     records: u64,
     first_offset: Option<Offset>,
@@ -26,19 +26,19 @@ pub struct Incomplete {
     pub summary: Vec<String>,
 }
 
-impl Incomplete {
+impl IncompleteState {
     /// None for a complete state.
-    pub fn of(state: &State) -> Option<Self> {
-        const NAMED: usize = 3;
-        let lacks = state.unapplied();
-        if lacks.records == 0 {
+    pub fn from_state(state: &State) -> Option<Self> {
+        const MAX_LISTED: usize = 3;
+        let unapplied = state.unapplied();
+        if unapplied.records == 0 {
             return None;
         }
         let log = state.image().log();
         let mut objects = BTreeSet::new();
-        let mut all_read = lacks.first.len() as u64 == lacks.records;
-        for &at in &lacks.first {
-            match object(state, log, at) {
+        let mut all_read = unapplied.first.len() as u64 == unapplied.records;
+        for &reference in &unapplied.first {
+            match describe_object(state, log, reference) {
                 Some(name) => {
                     objects.insert(name);
                 }
@@ -46,14 +46,14 @@ impl Incomplete {
             }
         }
         let objects: Vec<String> = objects.into_iter().collect();
-        let count = counted(Thousands(lacks.records), "unknown record", "unknown records");
-        let level = lacks.level.map_or_else(String::new, |level| format!(" at metadata.version {level}"));
-        let mut named: Vec<&str> = objects.iter().take(NAMED).map(String::as_str).collect();
-        let more = format!("{} more", objects.len().saturating_sub(NAMED));
-        if objects.len() > NAMED {
+        let count = counted(Thousands(unapplied.records), "unknown record", "unknown records");
+        let level = unapplied.level.map_or_else(String::new, |level| format!(" at metadata.version {level}"));
+        let mut named: Vec<&str> = objects.iter().take(MAX_LISTED).map(String::as_str).collect();
+        let more = format!("{} more", objects.len().saturating_sub(MAX_LISTED));
+        if objects.len() > MAX_LISTED {
             named.push(&more);
         }
-        let (changes, them, last) = match lacks.records {
+        let (changes, them, last) = match unapplied.records {
             1 => ("It changes", "it", "it"),
             _ => ("They change", "them", "the last"),
         };
@@ -62,12 +62,12 @@ impl Incomplete {
             Some((last, [])) => format!("{changes} {last}"),
             Some((last, others)) => format!("{changes} {} and {last}", others.join(", ")),
         };
-        let is_named = |&at: &RecordRef| {
-            let record = log.record(at);
-            record.is_some_and(|record| matches!(DecodedRecord::of(log, &record), DecodedRecord::Named(_)))
+        let is_named = |&reference: &RecordRef| {
+            let record = log.record(reference);
+            record.is_some_and(|record| matches!(DecodedRecord::decode(log, &record), DecodedRecord::SuppliedOnly(_)))
         };
-        let mut help = match log.schemas().given() {
-            _ if lacks.first.iter().any(is_named) => {
+        let mut help = match log.schemas().supplied() {
+            _ if unapplied.first.iter().any(is_named) => {
                 format!("The given schemas describe {them}, but this version of kraftlens does not know what they do")
             }
             [] => format!("To read {them}, add --schema with the kafka-metadata jar of that Kafka"),
@@ -81,22 +81,23 @@ impl Incomplete {
             format!("{changes}; {last} was written{level}."),
             help + ".",
         ];
-        let first_offset = lacks.first.first().and_then(|&at| log.origin(at)).map(|origin| origin.offset);
-        Some(Self { records: lacks.records, first_offset, metadata_version: lacks.level, objects, summary })
+        let first_offset =
+            unapplied.first.first().and_then(|&reference| log.origin(reference)).map(|origin| origin.offset);
+        Some(Self { records: unapplied.records, first_offset, metadata_version: unapplied.level, objects, summary })
     }
 }
 
 /// What a record of an unknown version is about, when the newest known layout reads it.
-fn object(state: &State, log: &Log, at: RecordRef) -> Option<String> {
-    let value = log.value(at)?;
+fn describe_object(state: &State, log: &Log, reference: RecordRef) -> Option<String> {
+    let value = log.value(reference)?;
     let schemas = log.schemas();
-    let decoded = by_newest(schemas, Frame::parse(value).ok()?, value).ok()?;
-    let known = as_built_in(schemas, &decoded).ok()??;
-    let reading = record::read(&known).ok()?;
-    let about = TopicNames::of(state.image()).of_record(&reading.record);
-    let topic = about.topic.map(|name| name.to_str());
-    match about.id {
-        Some(id) => Some(id.words(topic.as_deref())),
+    let decoded = decode_as_newest(schemas, Frame::parse(value).ok()?, value).ok()?;
+    let known = reencode_as_builtin(schemas, &decoded).ok()??;
+    let parsed = record::read(&known).ok()?;
+    let subject = TopicNames::from_image(state.image()).record_subject(&parsed.record);
+    let topic = subject.topic.map(|name| name.to_str());
+    match subject.id {
+        Some(id) => Some(id.describe(topic.as_deref())),
         None => topic.map(|name| format!("topic {name}")),
     }
 }

@@ -3,7 +3,7 @@
 use crate::error::Result;
 use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::image::State;
-use crate::log::{Batch, FileKind, Log, METADATA_FOLDER, MetaProperties, Options, Record, ServerProperties};
+use crate::log::{Batch, FileKind, Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
 use crate::log_dirs::LogDir;
 use crate::problem::{Code, Defects, Severity};
 use crate::record::{Frame, NoOpRecord};
@@ -34,10 +34,10 @@ impl Node {
     }
 
     /// Opens the metadata at `metadata`, or else what formatting left in the first log directory.
-    pub(super) fn load(metadata: Option<&Path>, log_dirs: Vec<LogDir>, options: &Options) -> Result<Self> {
+    pub(super) fn load(metadata: Option<&Path>, log_dirs: Vec<LogDir>, options: &LogOptions) -> Result<Self> {
         let log = match metadata {
             Some(path) => Log::open(path, options)?,
-            None => Log::open_formatted(log_dirs.first().map_or(Path::new(""), |dir| &dir.path), options)?,
+            None => Log::open_log_dir(log_dirs.first().map_or(Path::new(""), |dir| &dir.path), options)?,
         };
         Ok(Self { log_dirs, ..Self::from_log(Arc::new(log)) })
     }
@@ -46,22 +46,22 @@ impl Node {
     ///
     /// # Errors
     /// As [`Log::open`].
-    pub fn reload(&self, options: &Options) -> Result<Self> {
+    pub fn reload(&self, options: &LogOptions) -> Result<Self> {
         let log_dirs = self.log_dirs.iter().map(|dir| LogDir::read(&dir.path, options)).collect::<Result<Vec<_>>>()?;
         let own = self.metadata_dir().or_else(|| Some(self.log.path().to_owned()));
         let exists = |path: &PathBuf| options.storage(path).is_ok_and(|files| files.is_dir(path));
-        let metadata = log_dirs.first().and_then(|dir| dir.metadata.clone()).or(own.filter(exists));
+        let metadata = log_dirs.first().and_then(|dir| dir.metadata_dir.clone()).or(own.filter(exists));
         if metadata.is_none() && log_dirs.is_empty() {
-            return Ok(Self::from_log(Arc::new(Log::open_formatted(self.path(), options)?)));
+            return Ok(Self::from_log(Arc::new(Log::open_log_dir(self.path(), options)?)));
         }
         Ok(Self { config: self.config.clone(), ..Self::load(metadata.as_deref(), log_dirs, options)? })
     }
 
     /// Its log directory, or its metadata directory or file if that is all there is.
     pub fn path(&self) -> &Path {
-        match (self.log_dirs.first(), self.log.folder()) {
+        match (self.log_dirs.first(), self.log.dir()) {
             (Some(dir), _) => &dir.path,
-            (None, Some(dir)) if dir.ends_with(METADATA_FOLDER) => {
+            (None, Some(dir)) if dir.ends_with(METADATA_DIR) => {
                 dir.parent().filter(|parent| *parent != Path::new("")).unwrap_or(dir)
             }
             (None, dir) => dir.unwrap_or(self.log.path()),
@@ -70,8 +70,8 @@ impl Node {
 
     /// Where its metadata log is, or would be. `None` for a single file, on which no node can start.
     pub fn metadata_dir(&self) -> Option<PathBuf> {
-        let expected = || Some(self.log_dirs.first()?.path.join(METADATA_FOLDER));
-        self.log.folder().map(Path::to_owned).or_else(expected)
+        let expected = || Some(self.log_dirs.first()?.path.join(METADATA_DIR));
+        self.log.dir().map(Path::to_owned).or_else(expected)
     }
 
     /// The state that its newest complete snapshot and its log give. It is read on first use.
@@ -98,13 +98,13 @@ impl Node {
     }
 
     /// The `meta.properties` that belongs to its metadata.
-    pub fn identity(&self) -> Option<&MetaProperties> {
+    pub fn meta_properties(&self) -> Option<&MetaProperties> {
         self.log.side_files().meta_properties.as_ref()
     }
 
     /// `node.id`, from `meta.properties`, or from `server.properties` if the disk is not formatted.
     pub fn id(&self) -> Option<NodeId> {
-        self.identity().and_then(|file| file.node_id).or_else(|| self.config.as_ref()?.node_id().map(NodeId))
+        self.meta_properties().and_then(|file| file.node_id).or_else(|| self.config.as_ref()?.node_id().map(NodeId))
     }
 
     pub fn cluster_id(&self) -> Option<&str> {
@@ -112,12 +112,12 @@ impl Node {
     }
 
     pub fn directory_id(&self) -> Option<Uuid> {
-        self.identity()?.directory_id
+        self.meta_properties()?.directory_id
     }
 
     /// Whether it is a broker in ZooKeeper mode, which has no metadata log.
     pub fn uses_zookeeper(&self) -> bool {
-        self.identity().is_some_and(|file| file.version == 0) && self.log.folder().is_none()
+        self.meta_properties().is_some_and(|file| file.version == 0) && self.log.dir().is_none()
     }
 
     /// Whether its `server.properties` is here, and starts it in KRaft mode.
@@ -127,18 +127,18 @@ impl Node {
 
     /// Whether it has any record of a cluster, as opposed to what formatting wrote.
     pub fn has_records(&self) -> bool {
-        self.log.end().map_or(self.log.checkpoint().is_some(), |end| end > Offset(0))
+        self.log.end().map_or(self.log.snapshot().is_some(), |end| end > Offset(0))
     }
 
     /// Whether it has neither records nor partitions, like a node that is new.
     pub fn is_blank(&self) -> bool {
-        !self.has_records() && self.log_dirs.iter().all(|dir| dir.folders.is_empty())
+        !self.has_records() && self.log_dirs.iter().all(|dir| dir.partitions.is_empty())
     }
 
     /// The end of its readable records, damage notwithstanding.
     pub fn log_end(&self) -> LogEnd {
         let last = self.batches().next_back().map(|batch| batch.header().epoch);
-        let snapshot = self.log.checkpoint().and_then(|file| file.kind().epoch());
+        let snapshot = self.log.snapshot().and_then(|file| file.kind().epoch());
         (last.max(snapshot).unwrap_or(Epoch(-1)), self.log.end().unwrap_or(Offset(0)))
     }
 
@@ -160,11 +160,11 @@ impl Node {
 
     /// Where its newest complete snapshot ends.
     pub fn snapshot_end(&self) -> Option<Offset> {
-        self.log.checkpoint()?.kind().end()
+        self.log.snapshot()?.kind().end()
     }
 
     /// The number of errors and of warnings about damaged files.
-    pub fn damage(&self) -> (u64, u64) {
+    pub fn damage_counts(&self) -> (u64, u64) {
         let (mut errors, mut warnings) = (0, 0);
         for (code, severity, count) in self.defects().counts().filter(|(code, ..)| code.is_damage()) {
             // A snapshot with a wrong end offset in its name makes the copy seem further ahead.
@@ -190,22 +190,23 @@ impl Node {
     }
 
     /// When its first and its last record were written.
-    pub fn times(&self) -> Option<(Timestamp, Timestamp)> {
+    pub fn time_span(&self) -> Option<(Timestamp, Timestamp)> {
         let first = self.batches().next()?.header().base_timestamp;
         Some((first, self.state().image().provenance().time.max(first)))
     }
 
     /// The applicable batches of its segments.
     pub(super) fn batches(&self) -> impl DoubleEndedIterator<Item = Batch<'_>> {
-        self.log.segments().iter().flat_map(|file| self.log.batches_of(file)).filter(Batch::counts)
+        self.log.segments().iter().flat_map(|file| self.log.file_batches(file)).filter(Batch::is_applicable)
     }
 }
 
 /// The records from offset `from` on that change the state: all but control records and `NoOpRecord`s.
-pub fn changes(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
-    let batches = log.segments().iter().flat_map(|file| log.batches_of(file));
+pub fn state_changes(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
+    let batches = log.segments().iter().flat_map(|file| log.file_batches(file));
     let batches = batches.filter(move |batch| batch.header().next_offset() > from && !batch.header().is_control());
-    let records = batches.filter(Batch::counts).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
+    let records =
+        batches.filter(Batch::is_applicable).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
     records.filter(move |record| record.offset() >= from && !is_no_op(record))
 }
 

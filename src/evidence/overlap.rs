@@ -9,21 +9,21 @@ use crate::source::RecordRef;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overlap {
     /// The number of identical records.
-    pub same: u64,
+    pub common_records: u64,
     /// Offset and epoch of the last of them.
     pub last_common: Option<(Offset, Epoch)>,
     /// The first record that differs.
-    pub difference: Option<Difference>,
+    pub difference: Option<RecordDifference>,
     /// The first of some differing records that change no state, and after which the logs agree again. That is no
     /// `difference`: it happens when the voter list of a static quorum is changed early in its life.
-    pub harmless: Option<Offset>,
+    pub harmless_difference: Option<Offset>,
     /// Whether the logs end in the same batches despite a `difference`. They then follow one leader.
     pub converges: bool,
 }
 
 /// The first offset at which two logs hold different records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Difference {
+pub struct RecordDifference {
     pub offset: Offset,
     /// The record in the left log, and its epoch.
     pub left: (RecordRef, Epoch),
@@ -37,7 +37,7 @@ pub struct Difference {
 /// copied record by record, another codec), records are compared by epoch, control flag, timestamp, key and value.
 // Kafka: the fetching replica appends the leader's batches as they are (KafkaRaftClient).
 pub fn overlap(left: &Log, right: &Log) -> Overlap {
-    let (mut a, mut b) = (Side::new(left), Side::new(right));
+    let (mut a, mut b) = (LogCursor::new(left), LogCursor::new(right));
     let mut overlap = Overlap::default();
     loop {
         if a.records.is_none()
@@ -64,15 +64,19 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
             continue;
         }
         let epochs = (batch_x.header().epoch, batch_y.header().epoch);
-        if same(&x, &batch_x, &y, &batch_y) {
+        if records_equal(&x, &batch_x, &y, &batch_y) {
             overlap.add_common(1, x.offset(), epochs.0);
         } else {
             let (left_record, right_record) = ((x.reference(), epochs.0), (y.reference(), epochs.1));
-            overlap.difference.get_or_insert(Difference { offset: x.offset(), left: left_record, right: right_record });
+            overlap.difference.get_or_insert(RecordDifference {
+                offset: x.offset(),
+                left: left_record,
+                right: right_record,
+            });
             let is_idle = |record, batch: &Batch<'_>| batch.header().is_control() || is_no_op(record);
             if epochs.0 != epochs.1 || !is_idle(&x, &batch_x) || !is_idle(&y, &batch_y) {
                 let last = left.log_end().min(right.log_end()).unwrap_or_default().plus(-1);
-                let batches = left.batch_with(last).zip(right.batch_with(last));
+                let batches = left.batch_at_offset(last).zip(right.batch_at_offset(last));
                 overlap.converges = batches.is_some_and(|(x, y)| x.bytes() == y.bytes());
                 return overlap;
             }
@@ -84,8 +88,9 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
 
 impl Overlap {
     fn add_common(&mut self, count: u64, last: Offset, epoch: Epoch) {
-        self.harmless = self.harmless.or(self.difference.take().map(|difference| difference.offset));
-        self.same += count;
+        self.harmless_difference =
+            self.harmless_difference.or(self.difference.take().map(|difference| difference.offset));
+        self.common_records += count;
         self.last_common = Some((last, epoch));
     }
 }
@@ -95,27 +100,27 @@ pub fn first_difference(left: &Log, right: &Log) -> Option<Offset> {
     Some(overlap(left, right).difference?.offset)
 }
 
-fn same(x: &Record<'_>, in_x: &Batch<'_>, y: &Record<'_>, in_y: &Batch<'_>) -> bool {
-    in_x.header().epoch == in_y.header().epoch
-        && in_x.header().is_control() == in_y.header().is_control()
+fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &Batch<'_>) -> bool {
+    batch_x.header().epoch == batch_y.header().epoch
+        && batch_x.header().is_control() == batch_y.header().is_control()
         && x.timestamp() == y.timestamp()
         && x.key() == y.key()
         && x.value() == y.value()
 }
 
 /// A cursor over one log that advances by batch, or by record within a batch.
-struct Side<'a> {
+struct LogCursor<'a> {
     batches: Box<dyn Iterator<Item = Batch<'a>> + 'a>,
     batch: Option<Batch<'a>>,
     records: Option<Records<'a>>,
     record: Option<Record<'a>>,
 }
 
-impl<'a> Side<'a> {
+impl<'a> LogCursor<'a> {
     fn new(log: &'a Log) -> Self {
-        let batches = log.segments().iter().flat_map(|file| log.batches_of(file));
+        let batches = log.segments().iter().flat_map(|file| log.file_batches(file));
         let mut side =
-            Self { batches: Box::new(batches.filter(Batch::counts)), batch: None, records: None, record: None };
+            Self { batches: Box::new(batches.filter(Batch::is_applicable)), batch: None, records: None, record: None };
         side.next_batch();
         side
     }

@@ -33,7 +33,7 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
     for (index, node) in cluster.nodes.iter().enumerate() {
         for path in node.log.snapshot_paths() {
             // format writes the 0-0 snapshot independently on each node.
-            if let Some(FileKind::Checkpoint { end, epoch }) = FileKind::of_finished_checkpoint(path)
+            if let Some(FileKind::Snapshot { end, epoch }) = FileKind::from_finished_snapshot_path(path)
                 && end > Offset(0)
             {
                 let history = cluster.history_of(index).nodes[0];
@@ -45,21 +45,21 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
         let state = State::read(Arc::new(Log::open(&path, cluster.nodes[node].log.options()).ok()?));
         (!state.defects().is_damaged()).then_some(((node, path), state))
     };
-    let mut found = Vec::new();
+    let mut mismatches = Vec::new();
     for files in by_id.into_values().filter(|files| files.len() > 1) {
         let mut readable = files.into_iter().filter_map(read);
         let Some((first, expected)) = readable.next() else { continue };
         for (other, state) in readable {
             let mut mismatch = SnapshotMismatch { files: [first.clone(), other], objects: 0, paths: Vec::new() };
-            let Ok(()) = diff(&expected, &state, &Selection::of_snapshot(), &mut |difference: Difference| {
+            let Ok(()) = diff(&expected, &state, &Selection::snapshot_contents(), &mut |difference: Difference| {
                 mismatch.objects += 1;
                 if mismatch.paths.len() < MAX_LISTED {
                     mismatch.paths.push(difference.path());
                 }
                 Ok::<_, Infallible>(())
             });
-            found.extend((mismatch.objects > 0).then_some(mismatch));
+            mismatches.extend((mismatch.objects > 0).then_some(mismatch));
         }
     }
-    found
+    mismatches
 }

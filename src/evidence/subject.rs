@@ -1,6 +1,6 @@
 //! What an answer is about: the same in the JSON of every command.
 
-use super::incomplete::Incomplete;
+use super::incomplete::IncompleteState;
 use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::image::State;
 use serde::Serialize;
@@ -23,23 +23,23 @@ pub struct Subject {
     pub time: Timestamp,
     /// Records of a newer Kafka that could not be applied: this is not the state of the cluster. Absent when there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub incomplete: Option<Incomplete>,
+    pub incomplete: Option<IncompleteState>,
 }
 
 impl Subject {
     /// `path` is what was asked about.
-    pub fn of(state: &State, path: &Path) -> Self {
-        let (log, at) = (state.image().log(), state.image().provenance());
+    pub fn new(state: &State, path: &Path) -> Self {
+        let (log, provenance) = (state.image().log(), state.image().provenance());
         let meta = log.side_files().meta_properties.as_ref();
         Self {
-            path: log.folder().unwrap_or(path).to_string_lossy().into_owned(),
+            path: log.dir().unwrap_or(path).to_string_lossy().into_owned(),
             cluster_id: meta.and_then(|meta| meta.cluster_id.clone()),
             node_id: meta.and_then(|meta| meta.node_id),
             directory_id: meta.and_then(|meta| meta.directory_id),
-            offset: at.offset,
-            epoch: at.epoch,
-            time: at.time,
-            incomplete: Incomplete::of(state),
+            offset: provenance.offset,
+            epoch: provenance.epoch,
+            time: provenance.time,
+            incomplete: IncompleteState::from_state(state),
         }
     }
 }

@@ -1,10 +1,10 @@
 //! The history of a whole cluster: its events, and the intervals between them.
 
-use super::{Bounds, ClusterEvent, Lasted, Point, Recorder};
+use super::{ClusterEvent, Elapsed, HistoryBounds, HistoryRecorder, LogPoint};
 use crate::diff::Selection;
 use crate::ids::{Epoch, NodeId, Offset};
 use crate::image::{Pass, Progress};
-use crate::log::{Base, Log};
+use crate::log::{BaseSnapshot, Log};
 use crate::problem::Severity;
 use crate::text::named;
 use std::sync::Arc;
@@ -17,15 +17,15 @@ pub struct ClusterHistory {
     /// Ordered by their start.
     pub intervals: Vec<Interval>,
     /// How many partitions are offline from each point on.
-    pub offline: Vec<(Point, u64)>,
+    pub offline_counts: Vec<(LogPoint, u64)>,
     /// The first and the last record that was replayed. `None` for a snapshot without a log.
-    pub range: Option<(Point, Point)>,
+    pub range: Option<(LogPoint, LogPoint)>,
 }
 
 /// What to include in a [`ClusterHistory`].
 #[derive(Clone, Debug, Default)]
 pub struct HistoryOptions {
-    pub bounds: Bounds,
+    pub bounds: HistoryBounds,
     /// If it selects partitions, only these are counted, and the broker events that affected them are included.
     pub selection: Selection,
     /// Whether secrets are shown.
@@ -37,9 +37,9 @@ pub struct HistoryOptions {
 pub struct Interval {
     pub kind: IntervalKind,
     /// The first record of the event that caused it.
-    pub start: Point,
+    pub start: LogPoint,
     /// The first record of the event that ended it, or the last record of the log.
-    pub end: Point,
+    pub end: LogPoint,
     /// Whether it was already the case where the log begins.
     pub began_earlier: bool,
     /// Whether it is still the case where the log ends.
@@ -54,7 +54,7 @@ pub enum IntervalKind {
     /// No leader wrote a record, although an idle one writes two a second (KIP-835).
     NoLeader,
     /// A broker's intervals follow each other without a gap for as long as it is registered.
-    Broker { id: i32, state: BrokerState },
+    Broker { id: i32, state: BrokerPhase },
     /// Partitions that went offline for one cause, until the last of them has a leader. These may overlap.
     Offline {
         partitions: u64,
@@ -70,7 +70,7 @@ pub enum IntervalKind {
 named! {
     /// What a broker is doing.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum BrokerState {
+    pub enum BrokerPhase {
         Up = "up",
         ShuttingDown = "shutting down",
         /// Fenced after a controlled shutdown.
@@ -83,8 +83,8 @@ named! {
 }
 
 impl Interval {
-    pub fn lasted(&self) -> Lasted {
-        Lasted { ms: self.end.since(self.start), ongoing: self.ongoing }
+    pub fn duration(&self) -> Elapsed {
+        Elapsed { ms: self.end.millis_since(self.start), ongoing: self.ongoing }
     }
 
     /// The name of its kind in JSON and CSV.
@@ -93,11 +93,11 @@ impl Interval {
             IntervalKind::Leader { .. } => "leader",
             IntervalKind::NoLeader => "no-leader",
             IntervalKind::Broker { state, .. } => match state {
-                BrokerState::Up => "broker-up",
-                BrokerState::ShuttingDown => "broker-shutting-down",
-                BrokerState::Stopped => "broker-stopped",
-                BrokerState::Down => "broker-down",
-                BrokerState::Starting => "broker-starting",
+                BrokerPhase::Up => "broker-up",
+                BrokerPhase::ShuttingDown => "broker-shutting-down",
+                BrokerPhase::Stopped => "broker-stopped",
+                BrokerPhase::Down => "broker-down",
+                BrokerPhase::Starting => "broker-starting",
             },
             IntervalKind::Offline { .. } => "offline",
             IntervalKind::OutOfSync { .. } => "out-of-sync",
@@ -109,7 +109,7 @@ impl Interval {
     pub fn severity(&self) -> Option<Severity> {
         match self.kind {
             IntervalKind::Offline { .. } => Some(Severity::Error),
-            IntervalKind::Broker { state: BrokerState::Down, .. }
+            IntervalKind::Broker { state: BrokerPhase::Down, .. }
             | IntervalKind::NoLeader
             | IntervalKind::OutOfSync { .. }
             | IntervalKind::Unknown => Some(Severity::Warning),
@@ -118,14 +118,14 @@ impl Interval {
     }
 
     /// Whether it is about partitions that are offline or out of sync.
-    pub fn is_of_partitions(&self) -> bool {
+    pub fn is_partition_problem(&self) -> bool {
         matches!(self.kind, IntervalKind::Offline { .. } | IntervalKind::OutOfSync { .. })
     }
 
     /// Whether a broker was not up, or a partition was offline.
     fn is_outage(&self) -> bool {
         match self.kind {
-            IntervalKind::Broker { state, .. } => state != BrokerState::Up,
+            IntervalKind::Broker { state, .. } => state != BrokerPhase::Up,
             IntervalKind::Offline { .. } => true,
             _ => false,
         }
@@ -138,20 +138,20 @@ impl Interval {
 
 /// The answer to "when did the problems at the end of the log begin".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Onset<'a> {
+pub enum ProblemOnset<'a> {
     /// No broker is down, and no partition is offline or out of sync.
     NoProblem,
     /// They began with this interval.
-    In(&'a Interval),
+    StartedWith(&'a Interval),
     /// They began before the log does, like this one, or the cluster never ran.
-    Earlier(&'a Interval),
+    BeforeLog(&'a Interval),
 }
 
 impl ClusterHistory {
-    /// Replays `log`. Open it with [`Base::History`] for the longest history. Returns `None` if canceled.
-    pub fn read(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
-        let mut pass = Pass::new(log, Recorder::new(log, options.clone()));
-        pass.read_with_progress(0..log.batch_count(), progress).then(|| pass.finish_with().1.finish())
+    /// Replays `log`. Open it with [`BaseSnapshot::History`] for the longest history. Returns `None` if canceled.
+    pub fn replay(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
+        let mut pass = Pass::new(log, HistoryRecorder::new(log, options.clone()));
+        pass.read_with_progress(0..log.batch_count(), progress).then(|| pass.finish_with_observer().1.finish())
     }
 
     /// The events with all folds opened, in log order.
@@ -171,8 +171,8 @@ impl ClusterHistory {
     /// The event with which an interval began, if the history has it.
     pub fn cause(&self, interval: &Interval) -> Option<&ClusterEvent> {
         fn containing(events: &[ClusterEvent], offset: Offset) -> Option<&ClusterEvent> {
-            let begun = events.get(..events.partition_point(|event| event.start.offset <= offset))?;
-            let mut spanning = begun.iter().rev().filter(|event| offset <= event.end.offset);
+            let started = events.get(..events.partition_point(|event| event.start.offset <= offset))?;
+            let mut spanning = started.iter().rev().filter(|event| offset <= event.end.offset);
             spanning.find_map(|event| if event.is_fold() { containing(&event.children, offset) } else { Some(event) })
         }
         let has_cause = !interval.began_earlier && interval.kind != IntervalKind::NoLeader;
@@ -182,40 +182,47 @@ impl ClusterHistory {
     /// Finds the beginning of the problems that last until the end of the log: brokers that are not up and offline
     /// partitions, or else replicas out of sync. A problem that overlaps one of these belongs to the same incident. One
     /// that is older than the log is a standing problem, and is ignored if there are others.
-    pub fn onset(&self) -> Onset<'_> {
-        let begun_in_log = || self.intervals.iter().filter(|interval| !interval.began_earlier);
+    pub fn problem_onset(&self) -> ProblemOnset<'_> {
+        let started_in_log = || self.intervals.iter().filter(|interval| !interval.began_earlier);
         for is_problem in [Interval::is_outage, Interval::is_out_of_sync] {
-            let Some(mut first) = begun_in_log().find(|interval| interval.ongoing && is_problem(interval)) else {
+            let Some(mut first) = started_in_log().find(|interval| interval.ongoing && is_problem(interval)) else {
                 continue;
             };
-            for earlier in begun_in_log().rev().filter(|interval| is_problem(interval)) {
+            for earlier in started_in_log().rev().filter(|interval| is_problem(interval)) {
                 if earlier.start.offset <= first.start.offset && first.start.offset <= earlier.end.offset {
                     first = earlier;
                 }
             }
             let was_up = |other: &Interval| {
-                matches!(other.kind, IntervalKind::Broker { state: BrokerState::Up, .. })
+                matches!(other.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. })
                     && (other.began_earlier || other.start.offset < first.start.offset)
             };
-            return if self.intervals.iter().any(was_up) { Onset::In(first) } else { Onset::Earlier(first) };
+            return if self.intervals.iter().any(was_up) {
+                ProblemOnset::StartedWith(first)
+            } else {
+                ProblemOnset::BeforeLog(first)
+            };
         }
-        let standing = self.intervals.iter().find(|one| one.ongoing && (one.is_outage() || one.is_out_of_sync()));
-        standing.map_or(Onset::NoProblem, Onset::Earlier)
+        let preexisting = self
+            .intervals
+            .iter()
+            .find(|interval| interval.ongoing && (interval.is_outage() || interval.is_out_of_sync()));
+        preexisting.map_or(ProblemOnset::NoProblem, ProblemOnset::BeforeLog)
     }
 
-    /// The last offset before the [`onset`](Self::onset) of the problems, or the end of `log` if there are none.
-    pub fn last_healthy(&self, log: &Log) -> Option<Offset> {
-        match self.onset() {
-            Onset::NoProblem => log.until().or(log.end().map(|end| end.plus(-1))),
-            Onset::In(first) => Some(first.start.offset.plus(-1)),
-            Onset::Earlier(_) => None,
+    /// The last offset before the [`problem_onset`](Self::problem_onset) of the problems, or the end of `log` if there are none.
+    pub fn last_healthy_offset(&self, log: &Log) -> Option<Offset> {
+        match self.problem_onset() {
+            ProblemOnset::NoProblem => log.until().or(log.end().map(|end| end.plus(-1))),
+            ProblemOnset::StartedWith(first) => Some(first.start.offset.plus(-1)),
+            ProblemOnset::BeforeLog(_) => None,
         }
     }
 }
 
 /// Reads the longest history of the directory of `log` and returns [`ClusterHistory::last_healthy`]. Also `None` if it
 /// is canceled, or the files can no longer be read.
-pub fn last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
-    let log = Arc::new(log.again(log.until(), Base::History).ok()?);
-    ClusterHistory::read(&log, &HistoryOptions::default(), progress)?.last_healthy(&log)
+pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
+    let log = Arc::new(log.reopen(log.until(), BaseSnapshot::History).ok()?);
+    ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
 }

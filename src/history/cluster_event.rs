@@ -9,22 +9,22 @@ use std::sync::Arc;
 
 /// A record's place in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Point {
+pub struct LogPoint {
     pub offset: Offset,
     /// The clock of the leader that wrote it. A new leader's clock may be behind, so only offsets are ordered.
     pub time: Timestamp,
 }
 
-impl Point {
+impl LogPoint {
     /// Milliseconds from `earlier` to this point, never negative.
-    pub fn since(self, earlier: Self) -> i64 {
+    pub fn millis_since(self, earlier: Self) -> i64 {
         self.time.0.saturating_sub(earlier.time.0).max(0)
     }
 }
 
 /// How long something lasted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Lasted {
+pub struct Elapsed {
     /// Whether it had not ended when the log ends, so that `ms` is a lower bound.
     pub ongoing: bool,
     pub ms: i64,
@@ -35,12 +35,12 @@ pub struct Lasted {
 pub struct ClusterEvent {
     pub kind: ClusterEventKind,
     /// Its first record. The state before the event is at the preceding offset.
-    pub start: Point,
+    pub start: LogPoint,
     /// Its last record.
-    pub end: Point,
+    pub end: LogPoint,
     pub effects: PartitionEffects,
     /// How long the broker stayed down, the leader led, or the restart took. `None` for events without a duration.
-    pub lasted: Option<Lasted>,
+    pub duration: Option<Elapsed>,
     /// What it unfolds to, in log order: the steps of a restart, the members of a group, the configs of a topic.
     pub children: Vec<Self>,
 }
@@ -154,12 +154,12 @@ pub enum ControllerChange {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DecommissionForm {
     /// The registration as it was, with the entry `__decommissioned_controller`.
-    Entry,
+    Marked,
     /// The entry without any feature ranges, which blocks every upgrade on stock Kafka.
-    EntryAlone,
+    MarkedWithoutRanges,
     /// Permissive feature ranges, without the entry.
-    OpenRanges,
-    Both,
+    PermissiveRanges,
+    MarkedAndPermissive,
 }
 
 /// The Kafka releases of a node before and after it restarted, inferred from the levels that it supports.
@@ -185,7 +185,7 @@ pub struct ObjectUpdate {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PartitionEffects {
     /// Got another leader.
-    pub moved: u64,
+    pub leader_changes: u64,
     /// Lost their leader.
     pub offline: u64,
     /// Got a leader after they had been offline.
@@ -201,7 +201,7 @@ pub struct PartitionEffects {
     /// The first few of those that went offline: `orders-3`.
     pub offline_names: Vec<String>,
     /// How long it took until none of those that went offline was offline any more.
-    pub offline_for: Option<Lasted>,
+    pub offline_duration: Option<Elapsed>,
 }
 
 /// How many names an event or an interval keeps.
@@ -213,14 +213,14 @@ impl PartitionEffects {
     }
 
     fn add(&mut self, other: &Self) {
-        self.moved += other.moved;
+        self.leader_changes += other.leader_changes;
         self.offline += other.offline;
         self.online += other.online;
         self.unclean += other.unclean;
         self.out_of_sync += other.out_of_sync;
         self.reassigning += other.reassigning;
         self.reassigned += other.reassigned;
-        self.offline_for = self.offline_for.max(other.offline_for);
+        self.offline_duration = self.offline_duration.max(other.offline_duration);
         for name in &other.offline_names {
             if self.offline_names.len() < MAX_NAMES && !self.offline_names.contains(name) {
                 self.offline_names.push(name.clone());
@@ -230,19 +230,26 @@ impl PartitionEffects {
 }
 
 impl ClusterEvent {
-    pub(super) fn new(kind: ClusterEventKind, at: Point) -> Self {
-        Self { kind, start: at, end: at, effects: PartitionEffects::default(), lasted: None, children: Vec::new() }
+    pub(super) fn new(kind: ClusterEventKind, point: LogPoint) -> Self {
+        Self {
+            kind,
+            start: point,
+            end: point,
+            effects: PartitionEffects::default(),
+            duration: None,
+            children: Vec::new(),
+        }
     }
 
     /// Adds a child, with its records and its effects.
-    pub(super) fn adopt(&mut self, child: Self) {
-        self.cover(child.start, child.end);
+    pub(super) fn add_child(&mut self, child: Self) {
+        self.extend_to(child.start, child.end);
         self.effects.add(&child.effects);
         self.children.push(child);
     }
 
     /// Extends the event to these records.
-    pub(super) fn cover(&mut self, first: Point, last: Point) {
+    pub(super) fn extend_to(&mut self, first: LogPoint, last: LogPoint) {
         (self.start, self.end) = (self.start.min(first), self.end.max(last));
     }
 
@@ -303,7 +310,7 @@ impl ClusterEvent {
     }
 
     /// That object in the notation of [`Query`](crate::model::Query), unescaped: `broker:2`.
-    pub fn object(&self) -> Option<String> {
+    pub fn notation(&self) -> Option<String> {
         self.key().map(|key| key.object)
     }
 

@@ -1,64 +1,64 @@
 //! Events and intervals in words. All texts are unescaped.
 
 use super::cluster_event::MAX_NAMES;
-use super::fold::node;
+use super::fold::node_id;
 use super::{
-    BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, DecommissionForm, Interval, IntervalKind,
-    Lasted, ObjectUpdate, PartitionEffects, ReleaseChange,
+    BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, DecommissionForm, Elapsed, Interval,
+    IntervalKind, ObjectUpdate, PartitionEffects, ReleaseChange,
 };
 use crate::model::{self, Id, Value};
-use crate::text::{Clock, Span, Thousands, counted, listed};
+use crate::text::{Clock, HumanDuration, Thousands, counted, join_and};
 use std::collections::BTreeSet;
 use std::fmt;
 
 /// Durations of a second or more are shown without milliseconds.
-fn duration(ms: i64) -> Span {
-    Span(if ms < 1000 { ms } else { ms - ms % 1000 })
+fn rounded_span(ms: i64) -> HumanDuration {
+    HumanDuration(if ms < 1000 { ms } else { ms - ms % 1000 })
 }
 
 /// `for 6m`, or `until the log ends (48m)`; with `{:#}` the duration alone.
-impl fmt::Display for Lasted {
+impl fmt::Display for Elapsed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match duration(self.ms) {
+        match rounded_span(self.ms) {
             span if f.alternate() => write!(f, "{span}"),
-            Span(..1000) if self.ongoing => write!(f, "until the log ends"),
+            HumanDuration(..1000) if self.ongoing => write!(f, "until the log ends"),
             span if self.ongoing => write!(f, "until the log ends ({span})"),
             span => write!(f, "for {span}"),
         }
     }
 }
 
-fn partitions(count: u64) -> String {
+fn partition_count(count: u64) -> String {
     counted(Thousands(count), "partition", "partitions")
 }
 
 /// `a, b, c and 4 more`, where `count` includes the names.
-fn first_of(names: &[String], count: usize) -> String {
+fn list_with_more(names: &[String], count: usize) -> String {
     match count.saturating_sub(names.len()) {
-        0 => listed(names),
+        0 => join_and(names),
         more => format!("{} and {} more", names.join(", "), Thousands(more as u64)),
     }
 }
 
 /// The names of a few partitions, or the number of many.
 fn named_partitions(names: &[String], count: u64) -> String {
-    if count <= MAX_NAMES as u64 { listed(names) } else { partitions(count) }
+    if count <= MAX_NAMES as u64 { join_and(names) } else { partition_count(count) }
 }
 
 /// `broker 2`, `brokers 1 and 3` or `brokers 1 to 50`.
-fn nodes<'a>(role: &str, events: impl IntoIterator<Item = &'a ClusterEvent>) -> String {
-    let ids = Vec::from_iter(events.into_iter().filter_map(node).collect::<BTreeSet<_>>());
+fn describe_nodes<'a>(role: &str, events: impl IntoIterator<Item = &'a ClusterEvent>) -> String {
+    let ids = Vec::from_iter(events.into_iter().filter_map(node_id).collect::<BTreeSet<_>>());
     match ids.as_slice() {
         [id] => format!("{role} {id}"),
         [first, _, _, .., last] if last.abs_diff(*first) as usize == ids.len() - 1 => {
             format!("{role}s {first} to {last}")
         }
-        _ => format!("{role}s {}", listed(&ids)),
+        _ => format!("{role}s {}", join_and(&ids)),
     }
 }
 
 /// `key 8 -> 2`, for a static config or the config of a deleted topic.
-pub(super) fn setting(key: &str, before: Option<&Value>, after: Option<&Value>) -> String {
+pub(super) fn describe_setting(key: &str, before: Option<&Value>, after: Option<&Value>) -> String {
     let text = |value: &Value| match value {
         Value::Null => "null".to_owned(),
         Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
@@ -97,10 +97,16 @@ impl ControllerChange {
             Self::Restarted => "restarted",
             Self::VoterAdded => "added to the voters",
             Self::VoterRemoved => "removed from the voters",
-            Self::Decommissioned(DecommissionForm::Entry) => "decommissioned (marked, feature ranges kept)",
-            Self::Decommissioned(DecommissionForm::EntryAlone) => "decommissioned (marked, without feature ranges)",
-            Self::Decommissioned(DecommissionForm::OpenRanges) => "decommissioned (permissive ranges, not marked)",
-            Self::Decommissioned(DecommissionForm::Both) => "decommissioned (marked, with permissive ranges)",
+            Self::Decommissioned(DecommissionForm::Marked) => "decommissioned (marked, feature ranges kept)",
+            Self::Decommissioned(DecommissionForm::MarkedWithoutRanges) => {
+                "decommissioned (marked, without feature ranges)"
+            }
+            Self::Decommissioned(DecommissionForm::PermissiveRanges) => {
+                "decommissioned (permissive ranges, not marked)"
+            }
+            Self::Decommissioned(DecommissionForm::MarkedAndPermissive) => {
+                "decommissioned (marked, with permissive ranges)"
+            }
             Self::Returned => "back in service after being decommissioned",
             Self::Unregistered => "unregistered",
             Self::UnregisteredUnknown => "unregistered, but had no registration",
@@ -114,7 +120,7 @@ impl ClusterEvent {
         // A controlled shutdown normally takes seconds.
         let is_shutdown = matches!(self.kind, Kind::Broker { change: BrokerChange::ShuttingDown, .. });
         let shortest = if is_shutdown { 30_000 } else { 1_000 };
-        self.title_with(self.lasted.filter(|lasted| lasted.ms >= shortest || lasted.ongoing))
+        self.title_with(self.duration.filter(|elapsed| elapsed.ms >= shortest || elapsed.ongoing))
     }
 
     /// The title without a duration: `broker 2 down`.
@@ -122,25 +128,25 @@ impl ClusterEvent {
         self.title_with(None)
     }
 
-    fn title_with(&self, lasted: Option<Lasted>) -> String {
-        let took = lasted.map_or_else(String::new, |lasted| format!(" in {lasted:#}"));
-        let lasted = lasted.map_or_else(String::new, |lasted| format!(" {lasted}"));
+    fn title_with(&self, elapsed: Option<Elapsed>) -> String {
+        let took = elapsed.map_or_else(String::new, |elapsed| format!(" in {elapsed:#}"));
+        let elapsed = elapsed.map_or_else(String::new, |elapsed| format!(" {elapsed}"));
         match &self.kind {
             Kind::Election { leader, epoch, previous, .. } => {
                 let again = if *previous == Some(*leader) { " again" } else { "" };
-                format!("controller {leader} becomes leader{again} (epoch {epoch}){lasted}")
+                format!("controller {leader} becomes leader{again} (epoch {epoch}){elapsed}")
             }
             Kind::Broker { .. } | Kind::Controller { .. } | Kind::StaticConfigs { .. } => {
-                self.node_title(std::slice::from_ref(self)) + &lasted
+                self.node_title(std::slice::from_ref(self)) + &elapsed
             }
             Kind::TopicCreated { name, partitions: count, .. } => {
-                format!("topic {name} created ({})", partitions(*count))
+                format!("topic {name} created ({})", partition_count(*count))
             }
             Kind::TopicDeleted { name, partitions: count, .. } => {
-                format!("topic {name} deleted ({})", partitions(*count))
+                format!("topic {name} deleted ({})", partition_count(*count))
             }
             Kind::PartitionsAdded { name, partitions: count, .. } => {
-                format!("{} added to topic {name}", partitions(*count))
+                format!("{} added to topic {name}", partition_count(*count))
             }
             Kind::Partitions => self.effects.describe(None).join("; "),
             Kind::Object(update) => update.description.clone(),
@@ -150,7 +156,7 @@ impl ClusterEvent {
                 let restarts = || self.children.iter().filter(|child| child.kind != Kind::Partitions);
                 let are_together = restarts().map(|one| one.start).max() < restarts().map(|one| one.end).min();
                 let how = if are_together { "simultaneous" } else { "rolling" };
-                format!("{how} restart of {}{took}", nodes("broker", restarts()))
+                format!("{how} restart of {}{took}", describe_nodes("broker", restarts()))
             }
             Kind::Group => self.children.first().map(|first| first.group_title(self)).unwrap_or_default(),
         }
@@ -163,7 +169,7 @@ impl ClusterEvent {
             Kind::Controller { change, .. } => ("controller", change.phrase()),
             _ => ("broker", "restarted with different static configs"),
         };
-        format!("{} {phrase}", nodes(role, members))
+        format!("{} {phrase}", describe_nodes(role, members))
     }
 
     /// The title of a `group` of events like this one.
@@ -172,8 +178,8 @@ impl ClusterEvent {
         match &self.kind {
             Kind::Broker { .. } | Kind::Controller { .. } | Kind::StaticConfigs { .. } => {
                 let title = self.node_title(&group.children);
-                let is_repeated = group.children.iter().all(|other| node(other) == node(self));
-                let same_duration = group.children.iter().map(|other| other.lasted).max().flatten();
+                let is_repeated = group.children.iter().all(|other| node_id(other) == node_id(self));
+                let same_duration = group.children.iter().map(|other| other.duration).max().flatten();
                 match same_duration.filter(|longest| longest.ms >= 1000 || longest.ongoing) {
                     _ if is_repeated => format!("{title} {count} times, until {until}"),
                     Some(longest) if longest.ongoing && group.children.iter().all(Self::is_ongoing) => {
@@ -184,7 +190,7 @@ impl ClusterEvent {
                 }
             }
             Kind::Election { .. } => {
-                format!("{count} elections among {}, until {until}", nodes("controller", &group.children))
+                format!("{count} elections among {}, until {until}", describe_nodes("controller", &group.children))
             }
             Kind::TopicCreated { .. } => format!("{count} topics created"),
             Kind::TopicDeleted { .. } => format!("{count} topics deleted"),
@@ -199,7 +205,7 @@ impl ClusterEvent {
     }
 
     fn is_ongoing(&self) -> bool {
-        self.lasted.is_some_and(|lasted| lasted.ongoing)
+        self.duration.is_some_and(|elapsed| elapsed.ongoing)
     }
 
     /// The releases that its nodes changed between, if any did.
@@ -213,17 +219,17 @@ impl ClusterEvent {
     /// The first few children, as `describe` names them.
     fn first_children(&self, describe: impl Fn(&Self) -> Option<String>) -> Option<String> {
         let names: Vec<String> = self.children.iter().take(MAX_NAMES).filter_map(describe).collect();
-        (!names.is_empty()).then(|| first_of(&names, self.children.len()))
+        (!names.is_empty()).then(|| list_with_more(&names, self.children.len()))
     }
 
-    fn settings(&self) -> Option<String> {
+    fn describe_settings(&self) -> Option<String> {
         self.first_children(|child| {
             let ObjectUpdate { id: Id::Config(_, key) | Id::StaticConfig(_, key), before, after, .. } =
                 child.update()?
             else {
                 return None;
             };
-            Some(setting(key, before.as_ref(), after.as_ref()))
+            Some(describe_setting(key, before.as_ref(), after.as_ref()))
         })
     }
 
@@ -233,22 +239,22 @@ impl ClusterEvent {
         let mut details = Vec::from_iter(release);
         match &self.kind {
             Kind::Election { silence_ms, .. } => {
-                details.extend(silence_ms.map(|ms| format!("there was none for up to {}", duration(ms))));
+                details.extend(silence_ms.map(|ms| format!("there was none for up to {}", rounded_span(ms))));
             }
             // Internal topics have the same configs everywhere.
             Kind::TopicCreated { name, .. } if name.starts_with("__") => {}
             Kind::TopicCreated { .. } | Kind::TopicDeleted { .. } | Kind::StaticConfigs { .. } => {
-                details.extend(self.settings());
+                details.extend(self.describe_settings());
             }
             Kind::Missing { .. } => details.push("what happened there is unknown".to_owned()),
             Kind::Restart { .. } | Kind::RollingRestart => {
-                details.push(self.restart_outage());
+                details.push(self.describe_restart_outage());
                 details.extend(self.effects.describe_unclean());
                 return details;
             }
             Kind::Partitions => return details,
             Kind::Group => details.extend(match self.children.first() {
-                Some(first) if matches!(first.kind, Kind::StaticConfigs { .. }) => first.settings(),
+                Some(first) if matches!(first.kind, Kind::StaticConfigs { .. }) => first.describe_settings(),
                 _ => self.first_children(|child| match &child.kind {
                     Kind::TopicCreated { name, .. }
                     | Kind::TopicDeleted { name, .. }
@@ -259,26 +265,26 @@ impl ClusterEvent {
             }),
             _ => {}
         }
-        details.extend(self.effects.describe(self.lasted));
+        details.extend(self.effects.describe(self.duration));
         details
     }
 
-    fn restart_outage(&self) -> String {
-        let PartitionEffects { offline, offline_names, offline_for, .. } = &self.effects;
+    fn describe_restart_outage(&self) -> String {
+        let PartitionEffects { offline, offline_names, offline_duration: offline_for, .. } = &self.effects;
         // A partition may have gone offline with several brokers, and for different times.
         let is_sum = self.children.iter().filter(|child| child.effects.offline > 0).count() > 1;
         let subject = match offline_names.len() {
             few @ ..MAX_NAMES => named_partitions(offline_names, few as u64),
-            _ if is_sum && *offline > MAX_NAMES as u64 => format!("up to {}", partitions(*offline)),
+            _ if is_sum && *offline > MAX_NAMES as u64 => format!("up to {}", partition_count(*offline)),
             _ => named_partitions(offline_names, *offline),
         };
         let verb = if offline_names.len() == 1 { "was" } else { "were" };
         match offline_for {
             _ if *offline == 0 => "it took no partition offline".to_owned(),
-            Some(lasted) if is_sum && !lasted.ongoing => {
-                format!("{subject} {verb} offline, at most {lasted} at a time")
+            Some(elapsed) if is_sum && !elapsed.ongoing => {
+                format!("{subject} {verb} offline, at most {elapsed} at a time")
             }
-            Some(lasted) => format!("{subject} {verb} offline {lasted}"),
+            Some(elapsed) => format!("{subject} {verb} offline {elapsed}"),
             None => format!("{subject} went offline"),
         }
     }
@@ -294,18 +300,18 @@ impl ClusterEvent {
 
 impl PartitionEffects {
     /// One phrase for each effect. If the cause `lasted` until the log ends, that is not repeated.
-    fn describe(&self, lasted: Option<Lasted>) -> Vec<String> {
+    fn describe(&self, elapsed: Option<Elapsed>) -> Vec<String> {
         let phrase = |subject: String, count: u64, one: &str, many: &str| {
             (count > 0).then(|| format!("{subject} {}", if count == 1 { one } else { many }))
         };
-        let count = |count: u64, one, many| phrase(partitions(count), count, one, many);
-        let offline_for = self.offline_for.filter(|own| !own.ongoing || Some(*own) != lasted);
+        let count = |count: u64, one, many| phrase(partition_count(count), count, one, many);
+        let offline_for = self.offline_duration.filter(|own| !own.ongoing || Some(*own) != elapsed);
         let offline = named_partitions(&self.offline_names, self.offline);
         let offline = phrase(offline, self.offline, "goes offline", "go offline");
         let phrases = [
-            offline.map(|text| offline_for.map_or_else(|| text.clone(), |lasted| format!("{text} {lasted}"))),
+            offline.map(|text| offline_for.map_or_else(|| text.clone(), |elapsed| format!("{text} {elapsed}"))),
             count(self.online, "is online again", "are online again"),
-            count(self.moved, "gets a new leader", "get a new leader"),
+            count(self.leader_changes, "gets a new leader", "get a new leader"),
             self.describe_unclean(),
             count(self.out_of_sync, "loses an in-sync replica", "lose an in-sync replica"),
             count(self.reassigning, "begins a reassignment", "begin a reassignment"),
@@ -315,7 +321,8 @@ impl PartitionEffects {
     }
 
     fn describe_unclean(&self) -> Option<String> {
-        (self.unclean > 0).then(|| format!("unclean election in {}, so records may be lost", partitions(self.unclean)))
+        (self.unclean > 0)
+            .then(|| format!("unclean election in {}, so records may be lost", partition_count(self.unclean)))
     }
 }
 
@@ -328,7 +335,7 @@ impl Interval {
             IntervalKind::NoLeader => "no leader".to_owned(),
             IntervalKind::Broker { id, state } => format!("broker {id} {state}"),
             IntervalKind::Offline { partitions, names } => format!("{} offline", named_partitions(names, *partitions)),
-            IntervalKind::OutOfSync { peak } => format!("replicas out of sync in up to {}", partitions(*peak)),
+            IntervalKind::OutOfSync { peak } => format!("replicas out of sync in up to {}", partition_count(*peak)),
             IntervalKind::Unknown => "unknown state".to_owned(),
         }
     }

@@ -1,6 +1,6 @@
 //! Folds events that belong together into one. The events of one node never change their order.
 
-use super::{BrokerChange, ClusterEvent, ClusterEventKind as Kind, Lasted};
+use super::{BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed};
 use crate::image::METADATA_VERSION;
 use crate::model::{self, Id};
 use std::collections::{HashMap, HashSet};
@@ -8,30 +8,30 @@ use std::collections::{HashMap, HashSet};
 const SECOND: i64 = 1_000;
 const MINUTE: i64 = 60 * SECOND;
 /// The longest time that a restart takes, and the longest pause within a rolling restart.
-const RESTART_MS: i64 = 30 * MINUTE;
+const MAX_RESTART_MS: i64 = 30 * MINUTE;
 /// Twice the default of `leader.imbalance.check.interval.seconds`, after which leaders return to a restarted broker.
 const REBALANCE_MS: i64 = 10 * MINUTE;
 /// How many events may lie between two that are folded.
-const LOOK_BACK: usize = 20;
+const MAX_FOLD_DISTANCE: usize = 20;
 
 /// Folds `events`, which are in log order.
 pub(super) fn fold(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     fold_bursts(fold_nodes(fold_rolling_restarts(fold_restarts(events))))
 }
 
-fn parent(kind: Kind, first: ClusterEvent) -> ClusterEvent {
+fn new_parent(kind: Kind, first: ClusterEvent) -> ClusterEvent {
     let mut parent = ClusterEvent::new(kind, first.start);
-    parent.adopt(first);
+    parent.add_child(first);
     parent
 }
 
 /// Replaces the events at `members`, which must be in ascending order, by one of `kind`.
 fn fold_into(kind: Kind, members: &[usize], slots: &mut [Option<ClusterEvent>]) {
     let mut children = members.iter().filter_map(|index| slots.get_mut(*index)?.take());
-    let Some(mut folded) = children.next().map(|first| parent(kind, first)) else { return };
-    children.for_each(|child| folded.adopt(child));
+    let Some(mut folded) = children.next().map(|first| new_parent(kind, first)) else { return };
+    children.for_each(|child| folded.add_child(child));
     let last = folded.children.iter().filter(|child| child.kind != Kind::Partitions).map(|child| child.end).max();
-    folded.lasted = last.map(|last| Lasted { ms: last.since(folded.start), ongoing: false });
+    folded.duration = last.map(|last| Elapsed { ms: last.millis_since(folded.start), ongoing: false });
     if let Some(slot) = members.first().and_then(|index| slots.get_mut(*index)) {
         *slot = Some(folded);
     }
@@ -40,17 +40,17 @@ fn fold_into(kind: Kind, members: &[usize], slots: &mut [Option<ClusterEvent>]) 
 /// A restart is a controlled shutdown, a new registration and the unfencing. A crash is never hidden in one.
 fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     use BrokerChange as B;
-    let mut begun: HashMap<i32, (&ClusterEvent, Vec<usize>)> = HashMap::new();
+    let mut in_progress: HashMap<i32, (&ClusterEvent, Vec<usize>)> = HashMap::new();
     let mut restarts = Vec::new();
     for (index, event) in events.iter().enumerate() {
         let Kind::Broker { id, change, .. } = event.kind else { continue };
-        match (change, begun.remove(&id)) {
-            (B::ShuttingDown, _) => drop(begun.insert(id, (event, vec![index]))),
+        match (change, in_progress.remove(&id)) {
+            (B::ShuttingDown, _) => drop(in_progress.insert(id, (event, vec![index]))),
             (B::Stopped | B::Started, Some((first, mut steps))) => {
                 steps.push(index);
-                begun.insert(id, (first, steps));
+                in_progress.insert(id, (first, steps));
             }
-            (B::UpAgain, Some((first, mut steps))) if event.start.since(first.start) <= RESTART_MS => {
+            (B::UpAgain, Some((first, mut steps))) if event.start.millis_since(first.start) <= MAX_RESTART_MS => {
                 steps.push(index);
                 restarts.push((id, steps));
             }
@@ -69,12 +69,12 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     let mut rounds: Vec<(HashSet<i32>, Vec<usize>)> = Vec::new();
     let mut latest: Option<&ClusterEvent> = None;
     for (index, event) in events.iter().enumerate() {
-        let is_within = |ms| latest.is_some_and(|latest| event.start.since(latest.end) <= ms);
-        let is_rebalance =
-            event.effects == super::PartitionEffects { moved: event.effects.moved, ..Default::default() };
+        let is_within = |ms| latest.is_some_and(|latest| event.start.millis_since(latest.end) <= ms);
+        let is_rebalance = event.effects
+            == super::PartitionEffects { leader_changes: event.effects.leader_changes, ..Default::default() };
         match (&event.kind, rounds.last_mut()) {
             (Kind::Restart { broker }, Some((brokers, members)))
-                if is_within(RESTART_MS) && !brokers.contains(broker) =>
+                if is_within(MAX_RESTART_MS) && !brokers.contains(broker) =>
             {
                 brokers.insert(*broker);
                 members.push(index);
@@ -101,7 +101,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
 }
 
 /// The node that an event is about. A combined node has one id for both of its roles.
-pub(super) fn node(event: &ClusterEvent) -> Option<i32> {
+pub(super) fn node_id(event: &ClusterEvent) -> Option<i32> {
     match event.kind {
         Kind::Broker { id, .. } | Kind::Controller { id, .. } => Some(id),
         Kind::StaticConfigs { broker } | Kind::Restart { broker } => Some(broker),
@@ -117,13 +117,13 @@ fn members(event: &ClusterEvent) -> &[ClusterEvent] {
 
 /// Whether the same thing happened to the nodes of both events, close enough in time to share a line.
 fn is_same_step(a: &ClusterEvent, b: &ClusterEvent) -> bool {
-    let is_close = |ms| b.start.since(a.start) <= ms && a.effects.is_empty() && b.effects.is_empty();
+    let is_close = |ms| b.start.millis_since(a.start) <= ms && a.effects.is_empty() && b.effects.is_empty();
     match (&a.kind, &b.kind) {
-        (Kind::Broker { change, release, .. }, Kind::Broker { change: other, release: its, .. }) => {
-            (change, release) == (other, its) && is_close(SECOND)
+        (Kind::Broker { change, release, .. }, Kind::Broker { change: other, release: other_release, .. }) => {
+            (change, release) == (other, other_release) && is_close(SECOND)
         }
-        (Kind::Controller { change, release, .. }, Kind::Controller { change: other, release: its, .. }) => {
-            (change, release) == (other, its) && is_close(SECOND)
+        (Kind::Controller { change, release, .. }, Kind::Controller { change: other, release: other_release, .. }) => {
+            (change, release) == (other, other_release) && is_close(SECOND)
         }
         (Kind::StaticConfigs { .. }, Kind::StaticConfigs { .. }) => {
             fn setting(key: &ClusterEvent) -> Option<impl PartialEq> {
@@ -131,18 +131,18 @@ fn is_same_step(a: &ClusterEvent, b: &ClusterEvent) -> bool {
                 let Id::StaticConfig(_, name) = &update.id else { return None };
                 Some((name, &update.before, &update.after))
             }
-            is_close(RESTART_MS) && a.children.iter().map(setting).eq(b.children.iter().map(setting))
+            is_close(MAX_RESTART_MS) && a.children.iter().map(setting).eq(b.children.iter().map(setting))
         }
         _ => false,
     }
 }
 
-fn join(group: &mut ClusterEvent, event: ClusterEvent) {
+fn join_group(group: &mut ClusterEvent, event: ClusterEvent) {
     if group.kind != Kind::Group {
         let first = std::mem::replace(group, ClusterEvent::new(Kind::Group, group.start));
-        group.adopt(first);
+        group.add_child(first);
     }
-    group.adopt(event);
+    group.add_child(event);
 }
 
 /// Folds the same step of several nodes: `brokers 1, 2 and 3 up`.
@@ -151,13 +151,13 @@ fn fold_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     // For each node, the first line that comes after all of its events so far.
     let mut earliest: HashMap<i32, usize> = HashMap::new();
     for event in events {
-        let after_own = node(&event).map_or(usize::MAX, |id| earliest.get(&id).copied().unwrap_or(0));
+        let after_own = node_id(&event).map_or(usize::MAX, |id| earliest.get(&id).copied().unwrap_or(0));
         let is_same = |earlier: &ClusterEvent| members(earlier).last().is_some_and(|last| is_same_step(last, &event));
-        let mut recent = folded.iter().enumerate().skip(after_own).rev().take(LOOK_BACK);
+        let mut recent = folded.iter().enumerate().skip(after_own).rev().take(MAX_FOLD_DISTANCE);
         let line = recent.find(|(_, earlier)| is_same(earlier)).map_or(folded.len(), |(line, _)| line);
-        earliest.extend([&event].into_iter().chain(&event.children).filter_map(node).map(|id| (id, line + 1)));
+        earliest.extend([&event].into_iter().chain(&event.children).filter_map(node_id).map(|id| (id, line + 1)));
         match folded.get_mut(line) {
-            Some(group) => join(group, event),
+            Some(group) => join_group(group, event),
             None => folded.push(event),
         }
     }
@@ -165,8 +165,8 @@ fn fold_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
 }
 
 /// Whether `b` continues a burst that `a` is part of.
-fn is_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
-    let is_within = |ms| b.start.since(a.end) <= ms;
+fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
+    let is_within = |ms| b.start.millis_since(a.end) <= ms;
     let is_level = |id: &Id| matches!(id, Id::Feature(name) if **name == *METADATA_VERSION);
     match (&a.kind, &b.kind) {
         (Kind::Object(a), Kind::Object(b)) => {
@@ -184,19 +184,19 @@ fn is_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
 }
 
 fn fold_bursts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
-    let bursts: Vec<usize> = events.chunk_by(is_burst).map(<[_]>::len).collect();
+    let bursts: Vec<usize> = events.chunk_by(continues_burst).map(<[_]>::len).collect();
     let (mut events, mut folded) = (events.into_iter(), Vec::new());
     for length in bursts {
         let mut burst = events.by_ref().take(length);
         let Some(mut first) = burst.next() else { continue };
-        let most_lines = match &first.kind {
+        let max_lines = match &first.kind {
             // The first leader of a cluster sets all features at once.
             Kind::Object(update) if update.id.kind() == model::Kind::Feature => 2,
             Kind::Broker { .. } | Kind::Controller { .. } => 1,
             _ => 5,
         };
-        if length > most_lines {
-            burst.by_ref().for_each(|event| join(&mut first, event));
+        if length > max_lines {
+            burst.by_ref().for_each(|event| join_group(&mut first, event));
         }
         folded.push(first);
         folded.extend(burst);

@@ -40,7 +40,7 @@ pub struct Broker {
 /// A broker's registration state.
 // Kafka: BrokerRegistrationState.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Standing {
+pub enum BrokerState {
     /// Neither fenced nor in controlled shutdown: it may lead.
     Active,
     /// In controlled shutdown.
@@ -50,9 +50,9 @@ pub enum Standing {
     Unregistered,
 }
 
-impl Standing {
+impl BrokerState {
     /// A description for messages, such as "fenced".
-    pub fn words(self) -> &'static str {
+    pub fn describe(self) -> &'static str {
         match self {
             Self::Active => "active",
             Self::ShuttingDown => "in controlled shutdown",
@@ -64,17 +64,17 @@ impl Standing {
 
 impl Broker {
     /// Fencing takes precedence over controlled shutdown.
-    pub fn standing(&self) -> Standing {
+    pub fn state(&self) -> BrokerState {
         match (self.fenced, self.in_controlled_shutdown) {
-            (true, _) => Standing::Fenced,
-            (false, true) => Standing::ShuttingDown,
-            (false, false) => Standing::Active,
+            (true, _) => BrokerState::Fenced,
+            (false, true) => BrokerState::ShuttingDown,
+            (false, false) => BrokerState::Active,
         }
     }
 
-    fn set_fenced(&mut self, at: RecordRef, fenced: bool) {
+    fn set_fenced(&mut self, handle: RecordRef, fenced: bool) {
         if self.fenced != fenced {
-            (self.fenced, self.fenced_by) = (fenced, at);
+            (self.fenced, self.fenced_by) = (fenced, handle);
         }
     }
 }
@@ -89,12 +89,12 @@ pub struct Controller {
     /// The RegisterControllerRecord.
     pub registration: RecordRef,
     /// Set while the controller is decommissioned.
-    pub mark: Option<Mark>,
+    pub decommission: Option<Decommission>,
 }
 
 /// Indicates a decommissioned controller: its registration lists `__decommissioned_controller`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Mark {
+pub struct Decommission {
     /// The first decommissioning record after the last normal registration.
     pub since: RecordRef,
     /// The registration that it replaced, if the files contain it.
@@ -118,7 +118,7 @@ pub struct BrokerView<'a> {
 impl<'a> BrokerView<'a> {
     pub(super) fn read(broker: &'a Broker, records: Records<'a>) -> Option<Self> {
         let registration = records.broker(broker.registration)?;
-        let change = |at: RecordRef| match records.read(at) {
+        let change = |handle: RecordRef| match records.read(handle) {
             Some(crate::record::MetadataRecord::BrokerRegistrationChange(change)) => Some(change),
             _ => None,
         };
@@ -164,22 +164,22 @@ impl Cluster {
     // Kafka: ClusterDelta.replay(RegisterBrokerRecord) replaces the whole registration.
     pub(super) fn register_broker(
         &mut self,
-        at: RecordRef,
+        handle: RecordRef,
         record: &RegisterBrokerRecord<'_>,
     ) -> Result<(Change, Option<Conflict>), Conflict> {
         // Kafka: Endpoint refuses an empty listener name.
         if record.end_points.iter().any(|e| e.name.bytes().is_empty()) {
             return Err(Conflict::new(
                 Code::InvalidValue,
-                at,
+                handle,
                 format!("broker {} registers a listener without a name", record.broker_id),
             ));
         }
         // Kafka: the image stores it as null; ClusterControlManager.replay throws.
         let mut protocols = record.end_points.iter().map(|e| e.security_protocol);
-        let remark = protocols.find(|p| !SECURITY_PROTOCOLS.contains(p)).map(|unknown| {
-            let words = format!("broker {} registers an unknown security protocol", record.broker_id);
-            Conflict::new(Code::InvalidValue, at, words).values("0 to 3", unknown.to_string()).applied()
+        let conflict = protocols.find(|p| !SECURITY_PROTOCOLS.contains(p)).map(|unknown| {
+            let message = format!("broker {} registers an unknown security protocol", record.broker_id);
+            Conflict::new(Code::InvalidValue, handle, message).values("0 to 3", unknown.to_string()).applied()
         });
         // A fenced broker that registers again as fenced keeps its original `fenced_by`.
         let old = self.brokers.get(&record.broker_id);
@@ -192,46 +192,46 @@ impl Cluster {
             incarnation: record.incarnation_id,
             fenced: record.fenced,
             in_controlled_shutdown: stopping,
-            registration: at,
-            last: at,
-            fenced_by: fenced.map_or(at, |old| old.fenced_by),
-            shutdown_by: shutdown.map_or(at, |old| old.shutdown_by),
-            log_dirs: at,
-            cordoned: at,
+            registration: handle,
+            last: handle,
+            fenced_by: fenced.map_or(handle, |old| old.fenced_by),
+            shutdown_by: shutdown.map_or(handle, |old| old.shutdown_by),
+            log_dirs: handle,
+            cordoned: handle,
         });
         let before = self.brokers.insert(broker.id, broker.clone());
         let change = Change::Broker { id: broker.id, before, after: Some(broker) };
-        Ok((change, remark))
+        Ok((change, conflict))
     }
 
     // Kafka: the image checks neither epoch nor existence here; ClusterControlManager stops at both.
-    pub(super) fn unregister_broker(&mut self, at: RecordRef, id: i32, epoch: i64) -> (Change, Option<Conflict>) {
+    pub(super) fn unregister_broker(&mut self, handle: RecordRef, id: i32, epoch: i64) -> (Change, Option<Conflict>) {
         let before = self.brokers.remove(&id);
-        let remark = match &before {
+        let conflict = match &before {
             None => Some(
                 Conflict::new(
                     Code::RemovesNothing,
-                    at,
+                    handle,
                     format!("broker {id} is unregistered but was never registered"),
                 )
                 .applied(),
             ),
-            Some(broker) if broker.epoch != epoch => Some(epoch_conflict(at, broker, epoch).applied()),
+            Some(broker) if broker.epoch != epoch => Some(epoch_conflict(handle, broker, epoch).applied()),
             Some(_) => None,
         };
-        (Change::Broker { id, before, after: None }, remark)
+        (Change::Broker { id, before, after: None }, conflict)
     }
 
-    fn checked(&self, at: RecordRef, id: i32, epoch: i64) -> Result<Broker, Conflict> {
+    fn broker_with_epoch(&self, handle: RecordRef, id: i32, epoch: i64) -> Result<Broker, Conflict> {
         let Some(broker) = self.brokers.get(&id) else {
             return Err(Conflict::new(
                 Code::UnknownBroker,
-                at,
+                handle,
                 format!("broker {id} is changed but is not registered"),
             ));
         };
         if broker.epoch != epoch {
-            return Err(epoch_conflict(at, broker, epoch));
+            return Err(epoch_conflict(handle, broker, epoch));
         }
         Ok((**broker).clone())
     }
@@ -244,10 +244,10 @@ impl Cluster {
     }
 
     /// Applies the legacy FenceBrokerRecord or UnfenceBrokerRecord.
-    pub(super) fn fence(&mut self, at: RecordRef, id: i32, epoch: i64, fenced: bool) -> Result<Change, Conflict> {
-        let mut broker = self.checked(at, id, epoch)?;
-        broker.set_fenced(at, fenced);
-        broker.last = at;
+    pub(super) fn fence(&mut self, handle: RecordRef, id: i32, epoch: i64, fenced: bool) -> Result<Change, Conflict> {
+        let mut broker = self.broker_with_epoch(handle, id, epoch)?;
+        broker.set_fenced(handle, fenced);
+        broker.last = handle;
         Ok(self.put(broker))
     }
 
@@ -255,89 +255,97 @@ impl Cluster {
     // BrokerRegistrationInControlledShutdownChange: shutdown can be set and never cleared by a change.
     pub(super) fn change_broker(
         &mut self,
-        at: RecordRef,
+        handle: RecordRef,
         record: &BrokerRegistrationChangeRecord<'_>,
     ) -> Result<Change, Conflict> {
-        let mut broker = self.checked(at, record.broker_id, record.broker_epoch)?;
-        let invalid = |what: &str, expected: &str, found: i8| {
-            Conflict::new(Code::InvalidValue, at, format!("change of broker {}: {what} is unknown", record.broker_id))
-                .values(expected, found.to_string())
+        let mut broker = self.broker_with_epoch(handle, record.broker_id, record.broker_epoch)?;
+        let invalid = |field: &str, expected: &str, found: i8| {
+            Conflict::new(
+                Code::InvalidValue,
+                handle,
+                format!("change of broker {}: {field} is unknown", record.broker_id),
+            )
+            .values(expected, found.to_string())
         };
         match record.fenced.value() {
             0 => {}
-            way @ (1 | -1) => broker.set_fenced(at, way == 1),
+            direction @ (1 | -1) => broker.set_fenced(handle, direction == 1),
             other => return Err(invalid("fencing", "1, 0 or -1", other)),
         }
         match record.in_controlled_shutdown.value() {
             0 => {}
             1 if broker.in_controlled_shutdown => {}
-            1 => (broker.in_controlled_shutdown, broker.shutdown_by) = (true, at),
+            1 => (broker.in_controlled_shutdown, broker.shutdown_by) = (true, handle),
             other => return Err(invalid("controlled shutdown", "0 or 1", other)),
         }
         if !record.log_dirs.value().is_empty() {
-            broker.log_dirs = at;
+            broker.log_dirs = handle;
         }
         if record.cordoned_log_dirs.value().is_some() {
-            broker.cordoned = at;
+            broker.cordoned = handle;
         }
-        broker.last = at;
+        broker.last = handle;
         Ok(self.put(broker))
     }
 
     // Kafka: ControllerRegistration refuses an unknown security protocol, unlike BrokerRegistration.
     pub(super) fn register_controller(
         &mut self,
-        at: RecordRef,
+        handle: RecordRef,
         record: &RegisterControllerRecord<'_>,
     ) -> Result<Change, Conflict> {
         for endpoint in record.end_points.iter() {
             if endpoint.name.bytes().is_empty() {
                 return Err(Conflict::new(
                     Code::InvalidValue,
-                    at,
+                    handle,
                     format!("controller {} registers a listener without a name", record.controller_id),
                 ));
             }
             if !SECURITY_PROTOCOLS.contains(&endpoint.security_protocol) {
                 return Err(Conflict::new(
                     Code::InvalidValue,
-                    at,
+                    handle,
                     format!("controller {} registers an unknown security protocol", record.controller_id),
                 )
                 .values("0 to 3", endpoint.security_protocol.to_string()));
             }
         }
         let old = self.controllers.get(&record.controller_id);
-        let marked = record.features.iter().any(|f| f.name.bytes() == marks::DECOMMISSIONED.as_bytes());
-        let mark = marked.then(|| match old.and_then(|c| c.mark) {
-            Some(mark) => mark,
-            None => Mark { since: at, replaced: old.map(|c| c.registration) },
+        let is_decommissioned = record.features.iter().any(|f| f.name.bytes() == marks::DECOMMISSIONED.as_bytes());
+        let decommission = is_decommissioned.then(|| match old.and_then(|c| c.decommission) {
+            Some(decommission) => decommission,
+            None => Decommission { since: handle, replaced: old.map(|c| c.registration) },
         });
         let controller = Arc::new(Controller {
             id: record.controller_id,
             incarnation: record.incarnation_id,
-            registration: at,
-            mark,
+            registration: handle,
+            decommission,
         });
         let before = self.controllers.insert(controller.id, controller.clone());
         Ok(Change::Controller { id: controller.id, before, after: Some(controller) })
     }
 
     // Kafka: the image tolerates an unknown id; ClusterControlManager stops at it.
-    pub(super) fn unregister_controller(&mut self, at: RecordRef, id: i32) -> (Change, Option<Conflict>) {
+    pub(super) fn unregister_controller(&mut self, handle: RecordRef, id: i32) -> (Change, Option<Conflict>) {
         let before = self.controllers.remove(&id);
-        let remark = before.is_none().then(|| {
-            Conflict::new(Code::RemovesNothing, at, format!("controller {id} is unregistered but was never registered"))
-                .applied()
+        let conflict = before.is_none().then(|| {
+            Conflict::new(
+                Code::RemovesNothing,
+                handle,
+                format!("controller {id} is unregistered but was never registered"),
+            )
+            .applied()
         });
-        (Change::Controller { id, before, after: None }, remark)
+        (Change::Controller { id, before, after: None }, conflict)
     }
 }
 
-fn epoch_conflict(at: RecordRef, broker: &Broker, epoch: i64) -> Conflict {
+fn epoch_conflict(handle: RecordRef, broker: &Broker, epoch: i64) -> Conflict {
     Conflict::new(
         Code::BrokerEpochMismatch,
-        at,
+        handle,
         format!(
             "record for broker {} carries epoch {epoch}; the broker is registered with {}",
             broker.id, broker.epoch

@@ -47,13 +47,13 @@ impl Configs {
 
     // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value; a resource is removed with its last
     // key.
-    pub(super) fn set(&mut self, at: RecordRef, record: &ConfigRecord<'_>) -> Change {
+    pub(super) fn set(&mut self, handle: RecordRef, record: &ConfigRecord<'_>) -> Change {
         let resource = Resource { kind: record.resource_type, name: record.resource_name.to_str().into() };
         let key: Arc<str> = record.name.to_str().into();
-        let after = record.value.is_some().then_some(at);
+        let after = record.value.is_some().then_some(handle);
         let before = if after.is_some() {
             let configs = self.by_resource.entry(resource.clone()).or_default();
-            Arc::make_mut(configs).insert(key.clone(), at)
+            Arc::make_mut(configs).insert(key.clone(), handle)
         } else if let Some(configs) = self.by_resource.get_mut(&resource) {
             let configs = Arc::make_mut(configs);
             let before = configs.remove(&key);
@@ -79,8 +79,8 @@ impl Configs {
 
 impl Image {
     /// Reads a config's value from the record that [`Configs`] refers to.
-    pub fn config_value(&self, at: RecordRef) -> Option<Cow<'_, str>> {
-        match self.records().read(at)? {
+    pub fn config_value(&self, handle: RecordRef) -> Option<Cow<'_, str>> {
+        match self.records().read(handle)? {
             MetadataRecord::Config(record) => Some(record.value?.to_str()),
             _ => None,
         }

@@ -1,16 +1,16 @@
 //! Conflicts between a record and the state that it is applied to.
 
-use crate::error::Place;
+use crate::error::Location;
 use crate::log::Log;
 use crate::problem::{Code, Defect, Severity};
 use crate::source::RecordRef;
 
 /// A record that the image rejects, or applies but reports.
 #[derive(Clone, Debug)]
-pub struct Conflict(Box<Parts>);
+pub struct Conflict(Box<ConflictDetails>);
 
 #[derive(Clone, Debug)]
-struct Parts {
+struct ConflictDetails {
     code: Code,
     record: RecordRef,
     summary: String,
@@ -19,12 +19,12 @@ struct Parts {
     applied: bool,
     severity: Option<Severity>,
     kafka: Option<&'static str>,
-    goes_on: bool,
+    controller_continues: bool,
 }
 
 impl Conflict {
     pub(super) fn new(code: Code, record: RecordRef, summary: impl Into<String>) -> Self {
-        Self(Box::new(Parts {
+        Self(Box::new(ConflictDetails {
             code,
             record,
             summary: summary.into(),
@@ -33,7 +33,7 @@ impl Conflict {
             applied: false,
             severity: None,
             kafka: None,
-            goes_on: false,
+            controller_continues: false,
         }))
     }
 
@@ -43,8 +43,8 @@ impl Conflict {
     }
 
     /// Adds the record that this one conflicts with, and a description of it.
-    pub(super) fn against(mut self, record: RecordRef, what: impl Into<String>) -> Self {
-        self.0.other = Some((record, what.into()));
+    pub(super) fn against(mut self, record: RecordRef, description: impl Into<String>) -> Self {
+        self.0.other = Some((record, description.into()));
         self
     }
 
@@ -59,14 +59,14 @@ impl Conflict {
         self
     }
 
-    pub(super) fn kafka(mut self, does: &'static str) -> Self {
-        self.0.kafka = Some(does);
+    pub(super) fn kafka(mut self, behavior: &'static str) -> Self {
+        self.0.kafka = Some(behavior);
         self
     }
 
     /// Notes that a controller does not stop at this record.
-    pub(super) fn goes_on(mut self) -> Self {
-        self.0.goes_on = true;
+    pub(super) fn controller_continues(mut self) -> Self {
+        self.0.controller_continues = true;
         self
     }
 
@@ -100,30 +100,31 @@ impl Conflict {
     }
 
     /// Converts the conflict to a defect, resolving its records to file locations.
-    pub fn defect(self, log: &Log) -> Defect {
-        let parts = *self.0;
-        let mut defect = Defect::new(parts.code, place(log, parts.record), parts.summary);
-        if let Some(severity) = parts.severity {
+    pub fn into_defect(self, log: &Log) -> Defect {
+        let details = *self.0;
+        let mut defect = Defect::new(details.code, record_location(log, details.record), details.summary);
+        if let Some(severity) = details.severity {
             defect = defect.severity(severity);
         }
-        if let Some((expected, found)) = parts.values {
+        if let Some((expected, found)) = details.values {
             defect = defect.values(expected, found);
         }
-        if let Some((record, what)) = parts.other {
-            defect = defect.against(place(log, record), what);
+        if let Some((record, description)) = details.other {
+            defect = defect.conflicts_with(record_location(log, record), description);
         }
-        defect.rest_loads = (!parts.goes_on).then_some(true);
-        let default = if parts.applied {
+        defect.rest_loads = (!details.controller_continues).then_some(true);
+        let default = if details.applied {
             "the controller stops at this record; brokers apply it"
         } else {
             "the controller stops at this record; brokers skip it"
         };
-        defect.kafka(parts.kafka.unwrap_or(default))
+        defect.kafka(details.kafka.unwrap_or(default))
     }
 }
 
 /// Returns a record's file, byte position and offset.
-pub fn place(log: &Log, record: RecordRef) -> Place {
-    log.origin(record)
-        .map_or_else(Place::default, |origin| Place::file(origin.file).at(origin.position).offset(origin.offset))
+pub fn record_location(log: &Log, record: RecordRef) -> Location {
+    log.origin(record).map_or_else(Location::default, |origin| {
+        Location::file(origin.file).with_position(origin.position).with_offset(origin.offset)
+    })
 }

@@ -1,7 +1,7 @@
 //! Log directories that several brokers have registered.
 
 use super::Image;
-use super::conflict::place;
+use super::conflict::record_location;
 use crate::ids::Uuid;
 use crate::log::Log;
 use crate::problem::{Code, Defect, Defects};
@@ -10,7 +10,7 @@ use std::collections::HashMap;
 
 /// Reports each broker that registers a directory that belongs to another broker. A controller stops at such a record.
 // Kafka: ClusterControlManager tracks the owner of each directory and throws if another broker claims it.
-pub(super) fn shared(log: &Log, image: &Image, defects: &mut Defects) {
+pub(super) fn report_shared(log: &Log, image: &Image, defects: &mut Defects) {
     let mut brokers: Vec<_> = image.cluster().brokers().values().collect();
     brokers.sort_by_key(|broker| broker.log_dirs);
     let mut owners: HashMap<Uuid, (i32, RecordRef)> = HashMap::new();
@@ -24,10 +24,10 @@ pub(super) fn shared(log: &Log, image: &Image, defects: &mut Defects) {
             if owner == broker.id {
                 continue;
             }
-            let words =
+            let message =
                 format!("broker {} registers log directory {directory}, which belongs to broker {owner}", broker.id);
-            let mut defect = Defect::new(Code::SharedDirectory, place(log, broker.log_dirs), words)
-                .against(place(log, record), format!("broker {owner} with the same directory"))
+            let mut defect = Defect::new(Code::SharedDirectory, record_location(log, broker.log_dirs), message)
+                .conflicts_with(record_location(log, record), format!("broker {owner} with the same directory"))
                 .kafka("a controller stops at this record; brokers apply it");
             defect.rest_loads = Some(true);
             defects.push(defect);

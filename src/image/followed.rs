@@ -1,10 +1,10 @@
 //! Keeps a state up to date as its log grows.
 
 use super::observer::{NoObserver, Observer};
-use super::state::{Paused, State};
+use super::state::{PausedPass, State};
 use super::{Image, Replay};
 use crate::error::Result;
-use crate::log::{self, Diverged, Follower, Log, Options};
+use crate::log::{self, Divergence, Follower, Log, LogOptions};
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use std::time::Duration;
 /// The state of a log that a node writes to.
 ///
 /// [`advance`](Self::advance) polls once for new records and applies them; it never waits. To show a live state, call
-/// it from a dedicated thread every [`PAUSE`](Self::PAUSE):
+/// it from a dedicated thread every [`POLL_INTERVAL`](Self::POLL_INTERVAL):
 ///
 /// ```no_run
 /// use kraftlens::image::{Followed, State};
@@ -33,51 +33,51 @@ use std::time::Duration;
 /// ```
 ///
 /// Each returned [`State`] is independent and immutable, like one from [`State::read`], and shares unchanged data with
-/// the previous one. To observe each change, call [`look`](Self::look) and then [`read`](Self::read) with an
+/// the previous one. To observe each change, call [`poll`](Self::poll) and then [`read`](Self::read) with an
 /// [`Observer`] instead of `advance`.
 #[derive(Debug)]
-pub struct Followed {
+pub struct LiveState {
     follower: Follower,
     log: Arc<Log>,
-    paused: Paused,
+    paused: PausedPass,
     /// The number of batches applied; `None` if the whole log has yet to be read.
-    taken: Option<usize>,
+    applied_batches: Option<usize>,
 }
 
 /// What changed since the log was last polled.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum News {
+pub enum LiveUpdate {
     /// The log grew.
-    More {
+    Appended {
         /// The indexes of the new batches.
         batches: Range<usize>,
-        /// The new snapshots, as indexes into [`Log::passed_over`].
+        /// The new snapshots, as indexes into [`Log::ignored_files`].
         snapshots: Range<usize>,
     },
-    /// The whole log is read again, usually because the node truncated or replaced it ([`Diverged::is_loss`]).
-    Other(Diverged),
+    /// The whole log is read again, usually because the node truncated or replaced it ([`Divergence::is_loss`]).
+    Diverged(Divergence),
 }
 
-impl News {
+impl LiveUpdate {
     /// Returns what `after` adds to `before`.
     fn between(before: &Log, after: &Log) -> Self {
-        Self::More {
+        Self::Appended {
             batches: before.batch_count()..after.batch_count(),
-            snapshots: before.passed_over().len()..after.passed_over().len(),
+            snapshots: before.ignored_files().len()..after.ignored_files().len(),
         }
     }
 }
 
-impl Followed {
+impl LiveState {
     /// The polling interval. An active controller writes a record every half second even when idle
     /// (`metadata.max.idle.interval.ms`).
-    pub const PAUSE: Duration = Duration::from_millis(250);
+    pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
     /// Opens a log and reads its state.
     ///
     /// # Errors
     /// Fails like [`Log::open`], or if the input cannot grow; see [`Follower::new`].
-    pub fn open(path: &Path, options: Options) -> Result<Self> {
+    pub fn open(path: &Path, options: LogOptions) -> Result<Self> {
         let mut followed = Self::new(path, options)?;
         followed.read(NoObserver);
         Ok(followed)
@@ -87,10 +87,15 @@ impl Followed {
     ///
     /// # Errors
     /// As [`open`](Self::open).
-    pub fn new(path: &Path, options: Options) -> Result<Self> {
-        let options = Options { follow: true, ..options };
+    pub fn new(path: &Path, options: LogOptions) -> Result<Self> {
+        let options = LogOptions { follow: true, ..options };
         let log = Arc::new(Log::open(path, &options)?);
-        Ok(Self { follower: Follower::new(&log, &options)?, paused: Paused::new(&log, |_| true), log, taken: None })
+        Ok(Self {
+            follower: Follower::new(&log, &options)?,
+            paused: PausedPass::new(&log, |_| true),
+            log,
+            applied_batches: None,
+        })
     }
 
     /// The log at the last poll.
@@ -110,56 +115,56 @@ impl Followed {
 
     /// The state built so far.
     pub fn state(&self) -> State {
-        self.paused.clone().go_on(&self.log, NoObserver).finish()
+        self.paused.clone().resume(&self.log, NoObserver).finish()
     }
 
     /// Polls for new records and applies them. Returns `None` if nothing changed.
     ///
     /// # Errors
     /// On an I/O error, or if the directory no longer exists.
-    pub fn advance(&mut self) -> Result<Option<News>> {
-        let news = self.look()?;
-        if news.is_some() {
+    pub fn advance(&mut self) -> Result<Option<LiveUpdate>> {
+        let update = self.poll()?;
+        if update.is_some() {
             self.read(NoObserver);
         }
-        Ok(news)
+        Ok(update)
     }
 
     /// Polls for new records. They are applied by the next [`read`](Self::read).
     ///
     /// # Errors
     /// As [`advance`](Self::advance).
-    pub fn look(&mut self) -> Result<Option<News>> {
-        let Some(news) = self.follower.look(&self.log)? else {
+    pub fn poll(&mut self) -> Result<Option<LiveUpdate>> {
+        let Some(update) = self.follower.poll(&self.log)? else {
             return Ok(None);
         };
-        let (log, news) = match news {
-            log::News::More(log) => {
-                let news = News::between(&self.log, &log);
-                (Arc::new(log), news)
+        let (log, update) = match update {
+            log::LogUpdate::Appended(log) => {
+                let update = LiveUpdate::between(&self.log, &log);
+                (Arc::new(log), update)
             }
-            log::News::Other(log, parted) => {
+            log::LogUpdate::Reopened(log, divergence) => {
                 let log = Arc::new(log);
-                self.paused = Paused::new(&log, |_| true);
-                self.taken = None;
-                (log, News::Other(parted))
+                self.paused = PausedPass::new(&log, |_| true);
+                self.applied_batches = None;
+                (log, LiveUpdate::Diverged(divergence))
             }
         };
         self.log = log;
-        Ok(Some(news))
+        Ok(Some(update))
     }
 
     /// Applies all unread records, notifying the observer, and returns the observer.
     pub fn read<O: Observer>(&mut self, observer: O) -> O {
         let log = Arc::clone(&self.log);
         // Move instead of cloning, so that unshared data can be updated in place.
-        let paused = std::mem::replace(&mut self.paused, Paused::new(&log, |_| true));
-        let mut pass = paused.go_on(&log, observer);
-        match self.taken {
+        let paused = std::mem::replace(&mut self.paused, PausedPass::new(&log, |_| true));
+        let mut pass = paused.resume(&log, observer);
+        match self.applied_batches {
             None => pass.read_all(),
-            Some(taken) => pass.read_batches(taken..log.batch_count()),
+            Some(applied_batches) => pass.read_batches(applied_batches..log.batch_count()),
         }
-        self.taken = Some(log.batch_count());
+        self.applied_batches = Some(log.batch_count());
         let (paused, observer) = pass.pause();
         self.paused = paused;
         observer

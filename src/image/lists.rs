@@ -22,9 +22,9 @@ pub enum BrokerList {
 /// A filter over the broker ids in all of a partition's lists: 23 bits indexed by id modulo 23, plus a bit that says
 /// whether the filter is exact. It avoids most record reads, which cost more than any other work on a partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Named(pub(super) u32);
+pub(super) struct BrokerFilter(pub(super) u32);
 
-impl Named {
+impl BrokerFilter {
     /// The total number of bits used.
     pub(super) const BITS: u32 = Self::IDS + 1;
     const IDS: u32 = 23;
@@ -32,22 +32,22 @@ impl Named {
     const EXACT: u32 = 1 << Self::IDS;
 
     #[inline(always)]
-    pub(super) fn of(replicas: Array<'_, i32>) -> Self {
-        Self(Self::seen(replicas) ^ Self::EXACT)
+    pub(super) fn from_replicas(replicas: Array<'_, i32>) -> Self {
+        Self(Self::id_bits(replicas) ^ Self::EXACT)
     }
 
     /// Adds the ids in the other lists.
     #[inline(always)]
-    pub(super) fn and(self, [a, b, c, d, e]: [Array<'_, i32>; 5]) -> Self {
+    pub(super) fn with_lists(self, [a, b, c, d, e]: [Array<'_, i32>; 5]) -> Self {
         let own = self.0 & !Self::EXACT;
-        let all = own | Self::seen(a) | Self::seen(b) | Self::seen(c) | Self::seen(d) | Self::seen(e);
+        let all = own | Self::id_bits(a) | Self::id_bits(b) | Self::id_bits(c) | Self::id_bits(d) | Self::id_bits(e);
         if all == own { self } else { Self(all & !Self::EXACT) }
     }
 
     /// Returns the bits for these ids, plus the next higher bit if any id is negative or too large for a bit of its
     /// own.
     #[inline(always)]
-    fn seen(list: Array<'_, i32>) -> u32 {
+    fn id_bits(list: Array<'_, i32>) -> u32 {
         let mut bits = 0;
         for id in list {
             bits |= Self::bit(id) | u32::from(id.cast_unsigned() >= Self::IDS) << Self::IDS;
@@ -62,7 +62,7 @@ impl Named {
 
     /// Whether a broker is in a list; `None` if the record must be read to decide.
     #[inline]
-    fn has(self, list: BrokerList, broker: i32) -> Option<bool> {
+    fn contains(self, list: BrokerList, broker: i32) -> Option<bool> {
         if self.0 & Self::bit(broker) == 0 {
             return Some(false);
         }
@@ -76,8 +76,8 @@ impl Named {
 
 /// Whether a broker is in one of a partition's lists. Reads the record only if the filter cannot decide.
 #[inline]
-pub(super) fn has(partition: &Partition, list: BrokerList, broker: i32, records: Records<'_>) -> bool {
-    partition.named().has(list, broker).unwrap_or_else(|| read(partition, list, records).contains(&broker))
+pub(super) fn contains_broker(partition: &Partition, list: BrokerList, broker: i32, records: Records<'_>) -> bool {
+    partition.broker_filter().contains(list, broker).unwrap_or_else(|| read(partition, list, records).contains(&broker))
 }
 
 /// Reads a single list, skipping the record if the list is known to be empty.
@@ -92,18 +92,18 @@ pub(super) fn read<'a>(partition: &Partition, list: BrokerList, records: Records
 }
 
 fn from_record<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
-    let at = partition.set_by(list);
+    let handle = partition.set_by(list);
     // Most partitions never change, so decode their PartitionRecord only as far as the requested list.
-    let place = match list {
+    let list_index = match list {
         BrokerList::Replicas => Some(0),
         BrokerList::Isr => Some(1),
         BrokerList::Removing => Some(2),
         BrokerList::Adding => Some(3),
         BrokerList::Elr | BrokerList::LastKnownElr => None,
     };
-    let value = place.and_then(|place| Some((records.value(at)?, place)));
-    let first = value.and_then(|(value, place)| record::partition_list(value, place));
-    first.unwrap_or_else(|| match &records.read(at) {
+    let value = list_index.and_then(|list_index| Some((records.value(handle)?, list_index)));
+    let first = value.and_then(|(value, list_index)| record::read_broker_list(value, list_index));
+    first.unwrap_or_else(|| match &records.read(handle) {
         Some(MetadataRecord::Partition(record)) => match list {
             BrokerList::Replicas => record.replicas,
             BrokerList::Isr => record.isr,
@@ -112,7 +112,7 @@ fn from_record<'a>(partition: &Partition, list: BrokerList, records: Records<'a>
             BrokerList::Elr => record.eligible_leader_replicas.value().unwrap_or_default(),
             BrokerList::LastKnownElr => record.last_known_elr.value().unwrap_or_default(),
         },
-        Some(MetadataRecord::PartitionChange(record)) => changed(record, list).unwrap_or_default(),
+        Some(MetadataRecord::PartitionChange(record)) => changed_list(record, list).unwrap_or_default(),
         // A ClearElrRecord.
         _ => Array::EMPTY,
     })
@@ -120,7 +120,7 @@ fn from_record<'a>(partition: &Partition, list: BrokerList, records: Records<'a>
 
 /// The list that a change sets, if it does.
 #[inline(always)]
-pub(super) fn changed<'a>(record: &PartitionChangeRecord<'a>, list: BrokerList) -> Option<Array<'a, i32>> {
+pub(super) fn changed_list<'a>(record: &PartitionChangeRecord<'a>, list: BrokerList) -> Option<Array<'a, i32>> {
     match list {
         BrokerList::Replicas => record.replicas.value(),
         BrokerList::Isr => record.isr.value(),

@@ -38,27 +38,27 @@ mod unapplied;
 mod unsupported_by_level;
 
 pub use change::Change;
-pub use cluster::{Broker, BrokerView, Cluster, Controller, Mark, Standing};
+pub use cluster::{Broker, BrokerState, BrokerView, Cluster, Controller, Decommission};
 pub use configs::{Configs, Resource, ResourceConfigs};
-pub use conflict::{Conflict, place};
+pub use conflict::{Conflict, record_location};
 pub use decoded::DecodedRecord;
 pub use features::{Features, KRAFT_VERSION, METADATA_VERSION};
-pub use followed::{Followed, News};
+pub use followed::{LiveState, LiveUpdate};
 pub use lists::BrokerList;
-pub use observer::{Hears, NoObserver, Observer};
+pub use observer::{EventFilter, NoObserver, Observer};
 pub use partition::{Directories, Partition, PartitionView};
 pub use quorum::{Endpoint, EpochLeader, Quorum, QuorumKind, Voter, VoterSet};
 pub use quotas::{Entity, EntityQuotas, Quota, Quotas};
-pub use reader::{unknown_tags_defect, unread_defect};
+pub use reader::{parse_error_defect, unknown_tags_defect};
 pub use record_map::RecordMap;
 pub use records::Records;
 pub use replay::{Replay, Transaction, TransactionEnd};
 pub use state::{Pass, State};
-pub use sums::PartitionSums;
+pub use sums::PartitionCounts;
 pub use tally::{Tally, TypeTally};
-pub use timeline::{Effects, Progress, Stop, Stride, Timeline};
+pub use timeline::{ChangeList, Progress, Stride, Timeline, TimelinePoint};
 pub use topics::{Topic, Topics};
-pub use unapplied::Unapplied;
+pub use unapplied::UnappliedRecords;
 
 use crate::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::log::Log;
@@ -186,7 +186,7 @@ impl Image {
             _ => return QuorumKind::Dynamic,
         }
         let log = self.log();
-        if log.missing().is_none() {
+        if log.find_missing_records().is_none() {
             return QuorumKind::Static;
         }
         // Kafka: KRaftVersion.quorumStateVersion.
@@ -217,24 +217,24 @@ impl Image {
     /// Whether nothing has been set yet, ignoring controller registrations and quorum state.
     // Kafka: MetadataImage.isEmpty.
     pub fn is_empty(&self) -> bool {
-        self.one_of_each().next().is_none()
+        self.sample_records().next().is_none()
     }
 
     /// Returns one sample record for each kind of object in Kafka's image, except controllers.
-    fn one_of_each(&self) -> impl Iterator<Item = RecordRef> {
-        let of_each = [
-            self.features.metadata_version().map(|(_, at)| at),
-            self.features.others().next().map(|(.., at)| at),
+    fn sample_records(&self) -> impl Iterator<Item = RecordRef> {
+        let samples = [
+            self.features.metadata_version().map(|(_, handle)| handle),
+            self.features.others().next().map(|(.., handle)| handle),
             self.cluster.brokers().values().next().map(|broker| broker.registration),
             self.topics.iter().next().map(|topic| topic.record()),
             self.configs.iter().find_map(|(_, keys)| keys.values().next().copied()),
             self.quotas.iter().find_map(|(_, keys)| keys.values().next()).map(|quota| quota.record),
-            self.producer_ids.map(|(_, at)| at),
-            self.acls.iter().next().map(|(_, at)| at),
-            self.scram.iter().next().map(|(_, at)| at),
-            self.tokens.iter().next().map(|(_, at)| at),
+            self.producer_ids.map(|(_, handle)| handle),
+            self.acls.iter().next().map(|(_, handle)| handle),
+            self.scram.iter().next().map(|(_, handle)| handle),
+            self.tokens.iter().next().map(|(_, handle)| handle),
         ];
-        of_each.into_iter().flatten()
+        samples.into_iter().flatten()
     }
 
     /// A partition with its lists.
@@ -246,7 +246,7 @@ impl Image {
     /// lists.
     #[inline]
     pub fn has_broker(&self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
-        lists::has(partition, list, broker, self.records())
+        lists::contains_broker(partition, list, broker, self.records())
     }
 
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.
@@ -255,7 +255,7 @@ impl Image {
     }
 
     /// Decommissioned controllers by id.
-    pub fn marked(&self) -> impl Iterator<Item = (&Arc<Controller>, Mark)> {
-        self.cluster.controllers().values().filter_map(|c| Some((c, c.mark?)))
+    pub fn decommissioned_controllers(&self) -> impl Iterator<Item = (&Arc<Controller>, Decommission)> {
+        self.cluster.controllers().values().filter_map(|c| Some((c, c.decommission?)))
     }
 }

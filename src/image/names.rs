@@ -19,7 +19,7 @@ fn entity_kind(kind: &str) -> &str {
     }
 }
 
-fn escaped(name: &str) -> Cow<'_, str> {
+fn escape_parentheses(name: &str) -> Cow<'_, str> {
     if !name.contains(['\\', '(', ')']) {
         return name.into();
     }
@@ -38,10 +38,10 @@ pub fn entity(entity: &Entity) -> String {
     let mut out = String::new();
     for (kind, name) in entity.parts() {
         let kind = entity_kind(kind);
-        let joint = if out.is_empty() { "" } else { "_" };
+        let separator = if out.is_empty() { "" } else { "_" };
         let _ = match name {
-            Some(name) => write!(out, "{joint}{kind}({})", escaped(name)),
-            None => write!(out, "{joint}{kind}<default>"),
+            Some(name) => write!(out, "{separator}{kind}({})", escape_parentheses(name)),
+            None => write!(out, "{separator}{kind}<default>"),
         };
     }
     out
@@ -52,8 +52,8 @@ pub fn kafka_entity(entity: &Entity) -> String {
     let mut out = String::new();
     for (kind, name) in entity.parts() {
         if let Some(name) = name {
-            let joint = if out.is_empty() { "" } else { "_" };
-            let _ = write!(out, "{joint}{}({})", entity_kind(kind), escaped(name));
+            let separator = if out.is_empty() { "" } else { "_" };
+            let _ = write!(out, "{separator}{}({})", entity_kind(kind), escape_parentheses(name));
         }
     }
     out

@@ -12,8 +12,8 @@ use crate::source::RecordRef;
 /// commits.
 pub trait Observer {
     /// Which events the observer wants. Unobserved records are applied in bulk.
-    fn hears(&self) -> Hears {
-        Hears::All
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::All
     }
 
     /// A batch begins. A batch that is excluded from the state produces no record events.
@@ -21,34 +21,34 @@ pub trait Observer {
         let _ = batch;
     }
 
-    /// A record was read, whether or not it takes effect. Only `Hears::All` guarantees a call for every record.
+    /// A record was read, whether or not it takes effect. Only `EventFilter::All` guarantees a call for every record.
     fn record(&mut self) {}
 
     /// Whether to apply a partition's records. Skipping partitions keeps the image small, but makes defects about them
     /// meaningless. Records in a transaction are never skipped.
-    fn takes_partition(&self, topic: Uuid, number: i32) -> bool {
+    fn accepts_partition(&self, topic: Uuid, number: i32) -> bool {
         let _ = (topic, number);
         true
     }
 
     /// A record took effect.
-    fn change(&mut self, at: RecordRef, change: &Change) {
-        let _ = (at, change);
+    fn change(&mut self, handle: RecordRef, change: &Change) {
+        let _ = (handle, change);
     }
 
-    /// A topic got its first partitions at once. With `Hears::All` they come as changes instead.
+    /// A topic got its first partitions at once. With `EventFilter::All` they come as changes instead.
     fn new_partitions(&mut self, topic: Uuid, partitions: &[Partition]) {
         let _ = (topic, partitions);
     }
 
     /// A record caused a conflict. If `applied` is set, it took effect anyway.
-    fn refused(&mut self, at: RecordRef, defect: &Defect, applied: bool) {
-        let _ = (at, defect, applied);
+    fn conflict(&mut self, handle: RecordRef, defect: &Defect, applied: bool) {
+        let _ = (handle, defect, applied);
     }
 
     /// A record was not understood, and so has no effect.
-    fn unread(&mut self, at: RecordRef, defect: &Defect) {
-        let _ = (at, defect);
+    fn undecodable(&mut self, handle: RecordRef, defect: &Defect) {
+        let _ = (handle, defect);
     }
 
     /// A transaction was aborted, so the `held` records are never applied.
@@ -59,7 +59,7 @@ pub trait Observer {
 
 /// The events that an observer wants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Hears {
+pub enum EventFilter {
     /// Everything, record by record.
     All,
     /// Everything but partitions that are created with their topic, which are nearly all of a snapshot.
@@ -74,8 +74,8 @@ pub enum Hears {
 pub struct NoObserver;
 
 impl Observer for NoObserver {
-    fn hears(&self) -> Hears {
-        Hears::Notable
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::Notable
     }
 }
 
@@ -83,16 +83,16 @@ impl Observer for NoObserver {
 pub(super) struct OneByOne;
 
 impl Observer for OneByOne {
-    fn hears(&self) -> Hears {
-        Hears::Changes
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::Changes
     }
 }
 
 /// Forwards only changes to a callback.
-pub(super) struct Changes<'f>(pub(super) &'f mut dyn FnMut(RecordRef, &Change));
+pub(super) struct ChangeCallback<'f>(pub(super) &'f mut dyn FnMut(RecordRef, &Change));
 
-impl Observer for Changes<'_> {
-    fn change(&mut self, at: RecordRef, change: &Change) {
-        (self.0)(at, change);
+impl Observer for ChangeCallback<'_> {
+    fn change(&mut self, handle: RecordRef, change: &Change) {
+        (self.0)(handle, change);
     }
 }

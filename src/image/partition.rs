@@ -3,7 +3,7 @@
 //! Instead of its lists, a partition stores handles of the records that set them.
 
 use super::conflict::Conflict;
-use super::lists::{self, BrokerList, Named};
+use super::lists::{self, BrokerFilter, BrokerList};
 use super::records::Records;
 use crate::ids::{Epoch, NodeId, Uuid};
 use crate::problem::Code;
@@ -13,7 +13,7 @@ use crate::source::RecordRef;
 /// The state of one partition. Lists of replicas are not here: see [`PartitionView`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Partition {
-    set_by: SetBy,
+    set_by: Origins,
     id: i32,
     leader: i32,
     leader_epoch: i32,
@@ -21,20 +21,20 @@ pub struct Partition {
     replicas: u16,
     isr: u16,
     /// The low half of [`Named`].
-    named: u16,
+    broker_filter: u16,
     flags: u16,
 }
 
 /// [`FieldOrigins`] in the space of three handles.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum SetBy {
+enum Origins {
     /// Only the ISR and the leader have changed, as they do when brokers restart. [`LAST_SET_ISR`] tells which did last.
-    Few {
+    Compact {
         created: RecordRef,
         isr: RecordRef,
         leader: RecordRef,
     },
-    Many(Box<FieldOrigins>),
+    Full(Box<FieldOrigins>),
 }
 
 /// The first and the last record of a partition, and the record that set each field.
@@ -77,8 +77,8 @@ const HAS_ELR: u16 = 16;
 const UNDER_REPLICATED: u16 = 32;
 const LAST_SET_ISR: u16 = 64;
 /// The flag bits from this one up store the high part of [`Named`].
-const NAMED_FROM: u32 = 8;
-const _: () = assert!(NAMED_FROM + Named::BITS <= 2 * u16::BITS);
+const FILTER_SHIFT: u32 = 8;
+const _: () = assert!(FILTER_SHIFT + BrokerFilter::BITS <= 2 * u16::BITS);
 
 impl Partition {
     /// Its number in the topic.
@@ -182,62 +182,62 @@ impl Partition {
 
     /// The filter over the broker ids in its lists.
     #[inline]
-    pub(super) fn named(&self) -> Named {
-        Named(u32::from(self.named) | u32::from(self.flags >> NAMED_FROM) << u16::BITS)
+    pub(super) fn broker_filter(&self) -> BrokerFilter {
+        BrokerFilter(u32::from(self.broker_filter) | u32::from(self.flags >> FILTER_SHIFT) << u16::BITS)
     }
 
     /// The record that set a list.
     #[inline]
     pub(super) fn set_by(&self, list: BrokerList) -> RecordRef {
-        let from = self.origins();
+        let origins = self.origins();
         match list {
-            BrokerList::Replicas => from.replicas,
-            BrokerList::Isr => from.isr,
-            BrokerList::Removing => from.removing,
-            BrokerList::Adding => from.adding,
-            BrokerList::Elr => from.elr,
-            BrokerList::LastKnownElr => from.last_known_elr,
+            BrokerList::Replicas => origins.replicas,
+            BrokerList::Isr => origins.isr,
+            BrokerList::Removing => origins.removing,
+            BrokerList::Adding => origins.adding,
+            BrokerList::Elr => origins.elr,
+            BrokerList::LastKnownElr => origins.last_known_elr,
         }
     }
 
     /// Builds a partition from a PartitionRecord.
     #[inline(always)]
-    pub(super) fn of(at: RecordRef, record: &PartitionRecord<'_>) -> Result<Self, Conflict> {
+    pub(super) fn from_record(handle: RecordRef, record: &PartitionRecord<'_>) -> Result<Self, Conflict> {
         let state = record.leader_recovery_state.value();
         if !(0..=1).contains(&state) {
-            return Err(bad_recovery_state(at, state));
+            return Err(bad_recovery_state(handle, state));
         }
         let named = record.directories.value();
         let count = record.replicas.len();
-        if let Directories::Named(named) = directories(Some(named), count)
+        if let Directories::Listed(named) = directories(Some(named), count)
             && named.len() != count
         {
-            return Err(directory_count(at, count, named.len()));
+            return Err(directory_count_mismatch(handle, count, named.len()));
         }
         let (elr, last_known_elr) = (
             record.eligible_leader_replicas.value().unwrap_or_default(),
             record.last_known_elr.value().unwrap_or_default(),
         );
         let mut partition = Self {
-            set_by: SetBy::Few { created: at, isr: at, leader: at },
+            set_by: Origins::Compact { created: handle, isr: handle, leader: handle },
             id: record.partition_id,
             leader: record.leader,
             leader_epoch: record.leader_epoch,
             partition_epoch: record.partition_epoch,
             replicas: 0,
             isr: 0,
-            named: 0,
+            broker_filter: 0,
             flags: 0,
         };
-        partition.note_shape(&Shape {
+        partition.store_summary(&ListSummary {
             replicas: count,
             isr: record.isr.len(),
             adding: record.adding_replicas.len(),
             removing: record.removing_replicas.len(),
             elr: elr.len().saturating_add(last_known_elr.len()),
-            preferred: is_first(record.leader, record.replicas),
+            preferred: is_preferred_leader(record.leader, record.replicas),
             recovering: state == 1,
-            named: Named::of(record.replicas).and([
+            broker_filter: BrokerFilter::from_replicas(record.replicas).with_lists([
                 record.isr,
                 record.removing_replicas,
                 record.adding_replicas,
@@ -256,42 +256,42 @@ impl Partition {
     #[inline(always)]
     pub(super) fn merge(
         &mut self,
-        at: RecordRef,
+        handle: RecordRef,
         record: &PartitionChangeRecord<'_>,
         records: Records<'_>,
     ) -> Result<(), Conflict> {
         let state = record.leader_recovery_state.value();
         if !(-1..=1).contains(&state) {
-            return Err(bad_recovery_state(at, state));
+            return Err(bad_recovery_state(handle, state));
         }
-        let mut from = self.origins();
-        let change = (at, record, records);
+        let mut origins = self.origins();
+        let change = (handle, record, records);
         let leader = if record.leader.value() == -2 { self.leader } else { record.leader.value() };
         // The record with the replicas is far away in memory, and most changes can do without it.
         let is_known = self.replicas < u16::MAX && (leader == self.leader || self.has_preferred_leader());
         let (replicas, preferred, named) = if is_known && record.replicas.value().is_none() {
-            (self.replica_count(), leader == self.leader && self.has_preferred_leader(), self.named())
+            (self.replica_count(), leader == self.leader && self.has_preferred_leader(), self.broker_filter())
         } else {
-            let replicas = self.list_after(change, BrokerList::Replicas, &mut from.replicas);
-            (replicas.len(), is_first(leader, replicas), Named::of(replicas))
+            let replicas = self.list_after(change, BrokerList::Replicas, &mut origins.replicas);
+            (replicas.len(), is_preferred_leader(leader, replicas), BrokerFilter::from_replicas(replicas))
         };
-        let isr = self.list_after(change, BrokerList::Isr, &mut from.isr);
-        let removing = self.list_after(change, BrokerList::Removing, &mut from.removing);
-        let adding = self.list_after(change, BrokerList::Adding, &mut from.adding);
-        let elr = self.list_after(change, BrokerList::Elr, &mut from.elr);
-        let last_known_elr = self.list_after(change, BrokerList::LastKnownElr, &mut from.last_known_elr);
+        let isr = self.list_after(change, BrokerList::Isr, &mut origins.isr);
+        let removing = self.list_after(change, BrokerList::Removing, &mut origins.removing);
+        let adding = self.list_after(change, BrokerList::Adding, &mut origins.adding);
+        let elr = self.list_after(change, BrokerList::Elr, &mut origins.elr);
+        let last_known_elr = self.list_after(change, BrokerList::LastKnownElr, &mut origins.last_known_elr);
         if record.directories.value().is_some() {
-            from.directories = at;
+            origins.directories = handle;
         }
-        if (from.directories == at || from.replicas == at)
-            && let given = record.directories.value().or_else(|| directories_at(from.directories, records))
-            && let Directories::Named(named) = directories(given, replicas)
+        if (origins.directories == handle || origins.replicas == handle)
+            && let new_value = record.directories.value().or_else(|| read_directories(origins.directories, records))
+            && let Directories::Listed(named) = directories(new_value, replicas)
             && named.len() != replicas
         {
-            return Err(directory_count(at, replicas, named.len())
-                .against(from.directories, format!("{} directories", named.len())));
+            return Err(directory_count_mismatch(handle, replicas, named.len())
+                .against(origins.directories, format!("{} directories", named.len())));
         }
-        let shape = Shape {
+        let summary = ListSummary {
             replicas,
             isr: isr.len(),
             adding: adding.len(),
@@ -299,20 +299,20 @@ impl Partition {
             elr: elr.len().saturating_add(last_known_elr.len()),
             preferred,
             recovering: if state == -1 { self.is_recovering() } else { state == 1 },
-            named: named.and([isr, removing, adding, elr, last_known_elr]),
+            broker_filter: named.with_lists([isr, removing, adding, elr, last_known_elr]),
         };
         if record.leader.value() != -2 {
             if leader != self.leader {
-                from.leader = at;
+                origins.leader = handle;
             }
             self.leader = leader;
             self.leader_epoch = self.leader_epoch.wrapping_add(1);
         }
-        if let Field::Present(given) = record.leader_epoch {
-            self.leader_epoch = given;
+        if let Field::Present(new_value) = record.leader_epoch {
+            self.leader_epoch = new_value;
         }
-        self.note_shape(&shape);
-        self.changed(at, from);
+        self.store_summary(&summary);
+        self.record_change(handle, origins);
         Ok(())
     }
 
@@ -320,70 +320,70 @@ impl Partition {
     #[inline(always)]
     fn list_after<'a>(
         &self,
-        (at, record, records): (RecordRef, &PartitionChangeRecord<'a>, Records<'a>),
+        (handle, record, records): (RecordRef, &PartitionChangeRecord<'a>, Records<'a>),
         list: BrokerList,
-        from: &mut RecordRef,
+        origins: &mut RecordRef,
     ) -> Array<'a, i32> {
-        let Some(given) = lists::changed(record, list) else { return lists::read(self, list, records) };
-        *from = at;
-        given
+        let Some(new_value) = lists::changed_list(record, list) else { return lists::read(self, list, records) };
+        *origins = handle;
+        new_value
     }
 
     /// Empties ELR and last known ELR, as a ClearElrRecord does.
-    pub(super) fn clear_elr(&mut self, at: RecordRef) {
-        let from = FieldOrigins { elr: at, last_known_elr: at, ..self.origins() };
+    pub(super) fn clear_elr(&mut self, handle: RecordRef) {
+        let origins = FieldOrigins { elr: handle, last_known_elr: handle, ..self.origins() };
         self.flags &= !HAS_ELR;
-        self.changed(at, from);
+        self.record_change(handle, origins);
     }
 
     /// Bumps the partition epoch, and stores the changing record and the new field origins.
     #[inline(always)]
-    fn changed(&mut self, at: RecordRef, from: FieldOrigins) {
+    fn record_change(&mut self, handle: RecordRef, origins: FieldOrigins) {
         self.partition_epoch = self.partition_epoch.wrapping_add(1);
-        let from = FieldOrigins { last: at, ..from };
-        self.flags = self.flags & !LAST_SET_ISR | if from.isr == at { LAST_SET_ISR } else { 0 };
-        self.set_by = SetBy::Few { created: from.created, isr: from.isr, leader: from.leader };
-        if self.origins() != from {
-            self.set_by = SetBy::Many(Box::new(from));
+        let origins = FieldOrigins { last: handle, ..origins };
+        self.flags = self.flags & !LAST_SET_ISR | if origins.isr == handle { LAST_SET_ISR } else { 0 };
+        self.set_by = Origins::Compact { created: origins.created, isr: origins.isr, leader: origins.leader };
+        if self.origins() != origins {
+            self.set_by = Origins::Full(Box::new(origins));
         }
     }
 
     #[inline(always)]
     fn origins(&self) -> FieldOrigins {
         match self.set_by {
-            SetBy::Few { created, isr, leader } => {
+            Origins::Compact { created, isr, leader } => {
                 let last = if self.flags & LAST_SET_ISR == 0 { leader } else { isr };
                 FieldOrigins { last, isr, leader, ..FieldOrigins::all(created) }
             }
-            SetBy::Many(ref origins) => **origins,
+            Origins::Full(ref origins) => **origins,
         }
     }
 
     #[inline]
-    fn note_shape(&mut self, shape: &Shape) {
+    fn store_summary(&mut self, summary: &ListSummary) {
         let count = |n: usize| u16::try_from(n).unwrap_or(u16::MAX);
-        self.replicas = count(shape.replicas);
-        self.isr = count(shape.isr);
-        let Named(named) = shape.named;
-        self.named = named as u16;
+        self.replicas = count(summary.replicas);
+        self.isr = count(summary.isr);
+        let BrokerFilter(named) = summary.broker_filter;
+        self.broker_filter = named as u16;
         let high = (named >> u16::BITS) as u16;
         let flag = |is_set: bool, flag: u16| if is_set { flag } else { 0 };
-        self.flags = high << NAMED_FROM
-            | flag(shape.recovering, RECOVERING)
-            | flag(shape.adding > 0, ADDING)
-            | flag(shape.removing > 0, REMOVING)
-            | flag(shape.preferred, PREFERRED)
-            | flag(shape.elr > 0, HAS_ELR)
-            | flag(shape.isr < shape.replicas.saturating_sub(shape.adding), UNDER_REPLICATED);
+        self.flags = high << FILTER_SHIFT
+            | flag(summary.recovering, RECOVERING)
+            | flag(summary.adding > 0, ADDING)
+            | flag(summary.removing > 0, REMOVING)
+            | flag(summary.preferred, PREFERRED)
+            | flag(summary.elr > 0, HAS_ELR)
+            | flag(summary.isr < summary.replicas.saturating_sub(summary.adding), UNDER_REPLICATED);
     }
 }
 
 #[inline(always)]
-fn is_first(leader: i32, replicas: Array<'_, i32>) -> bool {
+fn is_preferred_leader(leader: i32, replicas: Array<'_, i32>) -> bool {
     leader == replicas.first().unwrap_or(-1)
 }
 
-struct Shape {
+struct ListSummary {
     replicas: usize,
     isr: usize,
     adding: usize,
@@ -391,7 +391,7 @@ struct Shape {
     elr: usize,
     preferred: bool,
     recovering: bool,
-    named: Named,
+    broker_filter: BrokerFilter,
 }
 
 /// The directories of a partition's replicas, by position.
@@ -400,7 +400,7 @@ pub enum Directories<'a> {
     /// No record named any: every replica counts as MIGRATING.
     Migrating(usize),
     /// The directories listed in a record.
-    Named(Array<'a, Uuid>),
+    Listed(Array<'a, Uuid>),
 }
 
 impl<'a> Directories<'a> {
@@ -408,7 +408,7 @@ impl<'a> Directories<'a> {
     pub fn iter(self) -> impl Iterator<Item = Uuid> + 'a {
         let (count, named) = match self {
             Self::Migrating(count) => (count, Array::EMPTY),
-            Self::Named(named) => (named.len(), named),
+            Self::Listed(named) => (named.len(), named),
         };
         (0..count).map(move |n| named.get(n).unwrap_or(Uuid::ZERO))
     }
@@ -451,7 +451,7 @@ impl<'a> PartitionView<'a> {
     #[inline(always)]
     pub(super) fn read(partition: &'a Partition, records: Records<'a>) -> Self {
         // In most partitions only the ISR ever changes, so one record has all the other lists.
-        if let SetBy::Few { created, isr, .. } = partition.set_by
+        if let Origins::Compact { created, isr, .. } = partition.set_by
             && let Some((_, record)) = record::read_partition(records.value(created).unwrap_or_default())
         {
             return Self {
@@ -479,13 +479,13 @@ impl<'a> PartitionView<'a> {
             adding: list(BrokerList::Adding),
             elr: list(BrokerList::Elr),
             last_known_elr: list(BrokerList::LastKnownElr),
-            directories: directories(directories_at(partition.directories_record(), records), replicas.len()),
+            directories: directories(read_directories(partition.directories_record(), records), replicas.len()),
         }
     }
 }
 
-fn directories_at(at: RecordRef, records: Records<'_>) -> Option<Array<'_, Uuid>> {
-    match &records.read(at) {
+fn read_directories(handle: RecordRef, records: Records<'_>) -> Option<Array<'_, Uuid>> {
+    match &records.read(handle) {
         Some(MetadataRecord::Partition(record)) => Some(record.directories.value()),
         Some(MetadataRecord::PartitionChange(record)) => record.directories.value(),
         _ => None,
@@ -497,20 +497,20 @@ fn directories_at(at: RecordRef, records: Records<'_>) -> Option<Array<'_, Uuid>
 #[inline(always)]
 fn directories(named: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
     match named {
-        Some(named) if named.iter().any(|id| id != Uuid::ZERO) => Directories::Named(named),
+        Some(named) if named.iter().any(|id| id != Uuid::ZERO) => Directories::Listed(named),
         _ => Directories::Migrating(replicas),
     }
 }
 
 #[cold]
-fn bad_recovery_state(at: RecordRef, state: i8) -> Conflict {
-    Conflict::new(Code::InvalidValue, at, "unknown leader recovery state")
+fn bad_recovery_state(handle: RecordRef, state: i8) -> Conflict {
+    Conflict::new(Code::InvalidValue, handle, "unknown leader recovery state")
         .values("0 (recovered) or 1 (recovering)", state.to_string())
 }
 
 #[cold]
-fn directory_count(at: RecordRef, replicas: usize, directories: usize) -> Conflict {
-    Conflict::new(Code::DirectoryCountMismatch, at, format!("{replicas} replicas, but {directories} directories"))
+fn directory_count_mismatch(handle: RecordRef, replicas: usize, directories: usize) -> Conflict {
+    Conflict::new(Code::DirectoryCountMismatch, handle, format!("{replicas} replicas, but {directories} directories"))
         .values(format!("{replicas} directories"), format!("{directories}"))
 }
 

@@ -44,11 +44,11 @@ pub struct VoterSet {
 impl VoterSet {
     /// The limit on voters plus endpoints kept across all sets. A real quorum has about a dozen, with one set per
     /// quorum change, but a record in a compressed batch can list millions.
-    const KEPT: usize = 200_000;
+    const MAX_ENTRIES: usize = 200_000;
 
-    fn parts(&self) -> usize {
-        let parts = self.voters.iter().map(|v| v.endpoints.len().saturating_add(1));
-        parts.fold(0, usize::saturating_add)
+    fn entry_count(&self) -> usize {
+        let entries = self.voters.iter().map(|v| v.endpoints.len().saturating_add(1));
+        entries.fold(0, usize::saturating_add)
     }
 }
 
@@ -82,17 +82,17 @@ pub struct Quorum {
     kraft_version: Option<(i16, RecordRef)>,
     voters: Vec<Arc<VoterSet>>,
     /// Voters and endpoints in all sets.
-    parts: usize,
+    entry_count: usize,
     leaders: Vec<Arc<EpochLeader>>,
     /// The static voters in the node's quorum-state.
-    in_quorum_state: Arc<[NodeId]>,
+    quorum_state_voters: Arc<[NodeId]>,
 }
 
 impl Quorum {
     /// The quorum before any record is read.
     pub(super) fn new(files: &SideFiles) -> Self {
         let voters = files.quorum_state.iter().flat_map(|file| file.current_voters.iter().flatten());
-        Self { in_quorum_state: voters.copied().collect(), ..Self::default() }
+        Self { quorum_state_voters: voters.copied().collect(), ..Self::default() }
     }
 
     /// kraft.version: 1 when voters are in the log (dynamic quorum), 0 when they are in each node's configuration;
@@ -112,7 +112,7 @@ impl Quorum {
         match (self.voters(), self.leaders.last()) {
             (Some(set), _) => set.voters.iter().map(|voter| voter.id).collect(),
             (None, Some(last)) => last.voters.clone(),
-            (None, None) => self.in_quorum_state.to_vec(),
+            (None, None) => self.quorum_state_voters.to_vec(),
         }
     }
 
@@ -131,17 +131,17 @@ impl Quorum {
         self.leaders.iter().rev().find(|l| l.epoch == epoch)
     }
 
-    pub(super) fn set_kraft_version(&mut self, at: RecordRef, level: i16) -> Change {
-        let after = (level, at);
+    pub(super) fn set_kraft_version(&mut self, handle: RecordRef, level: i16) -> Change {
+        let after = (level, handle);
         let before = self.kraft_version.replace(after);
         Change::KraftVersion { before, after }
     }
 
-    pub(super) fn set_voters(&mut self, at: RecordRef, record: &VotersRecord<'_>) -> Change {
-        let mut left = VoterSet::KEPT;
+    pub(super) fn set_voters(&mut self, handle: RecordRef, record: &VotersRecord<'_>) -> Change {
+        let mut remaining = VoterSet::MAX_ENTRIES;
         let mut fits = |voter: &crate::record::Voter<'_>| {
-            let parts = voter.endpoints.len().saturating_add(1);
-            left = left.checked_sub(parts)?;
+            let entries = voter.endpoints.len().saturating_add(1);
+            remaining = remaining.checked_sub(entries)?;
             Some(())
         };
         let voters = record
@@ -163,31 +163,31 @@ impl Quorum {
             })
             .collect();
         let before = self.voters.last().cloned();
-        let after = Arc::new(VoterSet { record: at, voters });
-        self.parts = self.parts.saturating_add(after.parts());
-        if self.parts > VoterSet::KEPT {
-            self.forget();
+        let after = Arc::new(VoterSet { record: handle, voters });
+        self.entry_count = self.entry_count.saturating_add(after.entry_count());
+        if self.entry_count > VoterSet::MAX_ENTRIES {
+            self.drop_oldest_half();
         }
         self.voters.push(after.clone());
         Change::Voters { before, after }
     }
 
     /// Drops the older half of the history.
-    fn forget(&mut self) {
+    fn drop_oldest_half(&mut self) {
         let half = self.voters.len().div_ceil(2);
         for set in self.voters.drain(..half) {
-            self.parts = self.parts.saturating_sub(set.parts());
+            self.entry_count = self.entry_count.saturating_sub(set.entry_count());
         }
     }
 
-    pub(super) fn set_leader(&mut self, at: RecordRef, epoch: Epoch, record: &LeaderChangeMessage<'_>) -> Change {
+    pub(super) fn set_leader(&mut self, handle: RecordRef, epoch: Epoch, record: &LeaderChangeMessage<'_>) -> Change {
         let before = self.leaders.last().cloned();
         let after = Arc::new(EpochLeader {
             epoch,
             leader: NodeId(record.leader_id),
             voters: record.voters.iter().map(|v| NodeId(v.voter_id)).collect(),
             granting: record.granting_voters.iter().map(|v| NodeId(v.voter_id)).collect(),
-            record: at,
+            record: handle,
         });
         self.leaders.push(after.clone());
         Change::Leader { before, after }

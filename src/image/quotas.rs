@@ -9,14 +9,14 @@ use std::sync::Arc;
 /// The entity that a quota applies to: (type, name) pairs sorted by type. A null name is the type's default.
 // There may be 100,000 entities, most with one part. A map would use eleven times the memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Entity(Box<[Part]>);
+pub struct Entity(Box<[EntityPart]>);
 
-type Part = (Arc<str>, Option<Arc<str>>);
+type EntityPart = (Arc<str>, Option<Arc<str>>);
 
 impl Entity {
     /// Extracts the entity from a record.
     // Kafka: if two parts have the same type, the last one wins (ClientQuotasDelta.replay).
-    pub fn of(record: &ClientQuotaRecord<'_>) -> Self {
+    pub fn from_record(record: &ClientQuotaRecord<'_>) -> Self {
         let parts = record.entity.iter().map(|part| {
             let name = part.entity_name.map(|name| Arc::from(&*name.to_str()));
             (Arc::from(&*part.entity_type.to_str()), name)
@@ -42,7 +42,7 @@ impl Entity {
 
     /// The name of one part: `None` if the part is absent, `Some(None)` for the default.
     pub fn part(&self, kind: &str) -> Option<Option<&str>> {
-        self.parts().find_map(|(of, name)| (of == kind).then_some(name))
+        self.parts().find_map(|(part_kind, name)| (part_kind == kind).then_some(name))
     }
 }
 
@@ -82,10 +82,10 @@ impl Quotas {
         self.by_entity.is_empty()
     }
 
-    pub(super) fn set(&mut self, at: RecordRef, record: &ClientQuotaRecord<'_>) -> Change {
-        let entity = Entity::of(record);
+    pub(super) fn set(&mut self, handle: RecordRef, record: &ClientQuotaRecord<'_>) -> Change {
+        let entity = Entity::from_record(record);
         let key: Arc<str> = record.key.to_str().into();
-        let after = (!record.remove).then_some(Quota { value: record.value, record: at });
+        let after = (!record.remove).then_some(Quota { value: record.value, record: handle });
         let before = if let Some(quota) = after {
             let quotas = self.by_entity.entry(entity.clone()).or_default();
             Arc::make_mut(quotas).insert(key.clone(), quota)

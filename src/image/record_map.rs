@@ -29,9 +29,9 @@ impl<K: Ord> RecordMap<K> {
         self.0.is_empty()
     }
 
-    pub(super) fn set(&mut self, at: RecordRef, key: K) -> Change {
-        let before = self.0.insert(key, at);
-        Change::Record { before, after: Some(at) }
+    pub(super) fn set(&mut self, handle: RecordRef, key: K) -> Change {
+        let before = self.0.insert(key, handle);
+        Change::Record { before, after: Some(handle) }
     }
 
     /// Returns `None` if there is no such object.

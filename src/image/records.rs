@@ -19,26 +19,26 @@ impl<'a> Records<'a> {
         Self(log)
     }
 
-    pub fn of(log: &'a Log) -> Self {
+    pub fn from_log(log: &'a Log) -> Self {
         Self(log)
     }
 
     /// The record at a handle, with its frame in the batch.
-    pub fn framed(self, at: RecordRef) -> Option<Record<'a>> {
-        self.0.record(at)
+    pub fn raw_record(self, handle: RecordRef) -> Option<Record<'a>> {
+        self.0.record(handle)
     }
 
     /// Decodes the record at a handle.
-    pub fn read(self, at: RecordRef) -> Option<MetadataRecord<'a>> {
-        let value = self.value(at)?;
-        record::read(value).ok().map(|reading| reading.record)
+    pub fn read(self, handle: RecordRef) -> Option<MetadataRecord<'a>> {
+        let value = self.value(handle)?;
+        record::read(value).ok().map(|parsed| parsed.record)
     }
 
     /// The value of the record at a handle, or its re-encoded stand-in.
     #[inline]
-    pub(super) fn value(self, at: RecordRef) -> Option<&'a [u8]> {
-        match self.0.stand_in(at) {
-            None => self.0.value(at),
+    pub(super) fn value(self, handle: RecordRef) -> Option<&'a [u8]> {
+        match self.0.reencoded_value(handle) {
+            None => self.0.value(handle),
             found => found,
         }
     }
@@ -54,37 +54,39 @@ impl<'a> Records<'a> {
     /// Loads the first `N` bytes of records into the CPU cache. The loop is short enough for many misses to overlap.
     pub(super) fn prefetch<const N: usize>(self, all: impl Iterator<Item = RecordRef>) {
         let (mut buffer, mut bytes, mut sum) = (None, &[][..], 0);
-        for at in all {
-            if buffer.replace(at.buffer()) != Some(at.buffer()) {
-                bytes = self.0.source().bytes(at.buffer());
+        for handle in all {
+            if buffer.replace(handle.buffer()) != Some(handle.buffer()) {
+                bytes = self.0.source().bytes(handle.buffer());
             }
-            if let Some(record) = bytes.get(at.position().0 as usize..).and_then(<[u8]>::first_chunk::<N>) {
-                sum ^=
-                    [0, N / 2, const { N - 1 }].iter().filter_map(|at| record.get(*at)).fold(0, |sum, byte| sum ^ byte);
+            if let Some(record) = bytes.get(handle.position().0 as usize..).and_then(<[u8]>::first_chunk::<N>) {
+                sum ^= [0, N / 2, const { N - 1 }]
+                    .iter()
+                    .filter_map(|index| record.get(*index))
+                    .fold(0, |sum, byte| sum ^ byte);
             }
         }
         std::hint::black_box(sum);
     }
 
     /// The broker registration at a handle.
-    pub fn broker(self, at: RecordRef) -> Option<RegisterBrokerRecord<'a>> {
-        match self.read(at)? {
+    pub fn broker(self, handle: RecordRef) -> Option<RegisterBrokerRecord<'a>> {
+        match self.read(handle)? {
             MetadataRecord::RegisterBroker(record) => Some(record),
             _ => None,
         }
     }
 
     /// The controller registration at a handle.
-    pub fn controller(self, at: RecordRef) -> Option<RegisterControllerRecord<'a>> {
-        match self.read(at)? {
+    pub fn controller(self, handle: RecordRef) -> Option<RegisterControllerRecord<'a>> {
+        match self.read(handle)? {
             MetadataRecord::RegisterController(record) => Some(record),
             _ => None,
         }
     }
 
     /// The mirror name and desired state in the record at a handle.
-    pub fn mirror(self, at: RecordRef) -> Option<(Cow<'a, str>, MirrorState)> {
-        match self.read(at)? {
+    pub fn mirror(self, handle: RecordRef) -> Option<(Cow<'a, str>, MirrorState)> {
+        match self.read(handle)? {
             MetadataRecord::MirrorTopicStateChange(record) => {
                 Some((record.mirror_name?.to_str(), MirrorState(record.desired_state)))
             }
@@ -93,17 +95,17 @@ impl<'a> Records<'a> {
     }
 
     /// The lowest metadata.version that writes this record's type; `None` if every level does.
-    pub fn first_level(self, at: RecordRef) -> Option<&'static Level> {
-        if self.0.batch_of(at)?.header().is_control() {
+    pub fn first_level(self, handle: RecordRef) -> Option<&'static Level> {
+        if self.0.record_batch(handle)?.header().is_control() {
             return None;
         }
-        levels::first_to_write(Frame::parse(self.value(at)?).ok()?.api_key, 0)
+        levels::first_to_write(Frame::parse(self.value(handle)?).ok()?.api_key, 0)
     }
 
     /// Whether the record's batch has a valid CRC. Other records are only applied on request. Their names may be
     /// corrupt, so none of their values is safe to show.
-    pub fn has_valid_crc(self, at: RecordRef) -> bool {
-        self.0.trust() != Trust::Untrusted || self.0.batch_of(at).is_some_and(|batch| batch.is_crc_right())
+    pub fn has_valid_crc(self, handle: RecordRef) -> bool {
+        self.0.trust() != Trust::Untrusted || self.0.record_batch(handle).is_some_and(|batch| batch.has_valid_crc())
     }
 
     /// A partition with its lists.
@@ -116,11 +118,11 @@ impl<'a> Records<'a> {
     /// lists.
     #[inline]
     pub fn has_broker(self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
-        lists::has(partition, list, broker, self)
+        lists::contains_broker(partition, list, broker, self)
     }
 
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.
-    pub fn registered(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
+    pub fn broker_view(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
         BrokerView::read(broker, self)
     }
 }

@@ -8,8 +8,8 @@ use super::observer::Observer;
 use super::partition::Partition;
 use super::reader::Reader;
 use super::records::Records;
-use super::sums::PartitionSums;
-use super::topics::Waiting;
+use super::sums::PartitionCounts;
+use super::topics::DeferredChange;
 use super::{Image, Provenance};
 use crate::ids::{Epoch, Uuid};
 use crate::log::Log;
@@ -23,17 +23,17 @@ use std::sync::Arc;
 pub struct Replay {
     image: Image,
     /// Deferred partition changes. Always empty between reads.
-    waiting: Vec<Waiting>,
-    open: Option<Open>,
+    deferred: Vec<DeferredChange>,
+    open: Option<OpenTransaction>,
     closed: Vec<Transaction>,
     aborted_in_batch: Option<usize>,
 }
 
 #[derive(Clone, Debug)]
-struct Open {
+struct OpenTransaction {
     begin: RecordRef,
     name: Option<String>,
-    held: Vec<RecordRef>,
+    pending_records: Vec<RecordRef>,
 }
 
 /// A metadata transaction.
@@ -66,11 +66,11 @@ pub enum TransactionEnd {
 impl Replay {
     /// Starts a replay on top of `image`.
     pub fn new(image: Image) -> Self {
-        Self { image, waiting: Vec::new(), open: None, closed: Vec::new(), aborted_in_batch: None }
+        Self { image, deferred: Vec::new(), open: None, closed: Vec::new(), aborted_in_batch: None }
     }
 
     /// Switches the image to a log that contains all of the current one at the same positions.
-    pub(super) fn go_on(&mut self, log: Arc<Log>) {
+    pub(super) fn switch_log(&mut self, log: Arc<Log>) {
         self.image.log = log;
     }
 
@@ -81,9 +81,9 @@ impl Replay {
 
     /// The image, and all transactions in the order they began, an open one last.
     pub fn finish(mut self) -> (Image, Vec<Transaction>) {
-        self.image.topics.settle();
+        self.image.topics.shrink_to_fit();
         if let Some(open) = self.open.take() {
-            self.closed.push(open.closed(TransactionEnd::Open));
+            self.closed.push(open.to_transaction(TransactionEnd::Open));
         }
         (self.image, self.closed)
     }
@@ -94,7 +94,7 @@ impl Replay {
 
     /// The records of the transaction that is open, in order.
     pub fn pending(&self) -> &[RecordRef] {
-        self.open.as_ref().map_or(&[], |open| &open.held)
+        self.open.as_ref().map_or(&[], |open| &open.pending_records)
     }
 
     /// Signals the start of a batch.
@@ -103,107 +103,111 @@ impl Replay {
     }
 
     /// Updates the image's provenance, unless a transaction is open.
-    pub fn reached(&mut self, provenance: Provenance) {
+    pub fn set_provenance(&mut self, provenance: Provenance) {
         if self.open.is_none() {
             self.image.provenance = provenance;
         }
     }
 
     /// Processes one metadata record of the log.
-    pub(super) fn record(
+    pub(super) fn apply_log_record(
         &mut self,
-        at: RecordRef,
+        handle: RecordRef,
         record: &MetadataRecord<'_>,
         reader: &mut Reader<'_, impl Observer>,
     ) {
         use MetadataRecord as R;
         if let R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) = record {
-            self.catch_up(reader);
+            self.flush_deferred(reader);
         }
         match record {
             MetadataRecord::BeginTransaction(begin) => {
                 if let Some(open) = &self.open {
-                    reader.conflict(
-                        Conflict::new(Code::BadTransaction, at, "a transaction begins while another is still open")
+                    reader.report_conflict(
+                        Conflict::new(Code::BadTransaction, handle, "a transaction begins while another is still open")
                             .against(open.begin, "start of the open transaction")
                             .kafka("a controller stops here; brokers skip this record"),
                     );
                     return;
                 }
                 let name = begin.name.value().map(|name| name.to_str().into_owned());
-                self.open = Some(Open { begin: at, name, held: Vec::new() });
+                self.open = Some(OpenTransaction { begin: handle, name, pending_records: Vec::new() });
             }
             MetadataRecord::EndTransaction(_) => match self.open.take() {
                 Some(open) => {
-                    for &held in &open.held {
-                        if let Some(record) = Records::new(&self.image.log.clone()).read(held) {
-                            self.apply(held, &record, reader);
+                    for &pending_records in &open.pending_records {
+                        if let Some(record) = Records::new(&self.image.log.clone()).read(pending_records) {
+                            self.apply(pending_records, &record, reader);
                         }
                     }
-                    let end = TransactionEnd::Committed(at);
-                    self.closed.push(open.closed(end));
+                    let end = TransactionEnd::Committed(handle);
+                    self.closed.push(open.to_transaction(end));
                 }
-                None => reader.conflict(outside(at, "ends")),
+                None => reader.report_conflict(no_open_transaction(handle, "ends")),
             },
             MetadataRecord::AbortTransaction(abort) => match self.open.take() {
                 Some(open) => {
-                    if !open.held.is_empty() {
+                    if !open.pending_records.is_empty() {
                         self.aborted_in_batch = Some(self.closed.len());
                     }
                     let reason = abort.reason.value().map(|text| text.to_str().into_owned());
-                    let end = TransactionEnd::Aborted { record: at, reason };
-                    let transaction = open.closed(end);
-                    reader.observer.aborted(&transaction, &open.held);
+                    let end = TransactionEnd::Aborted { record: handle, reason };
+                    let transaction = open.to_transaction(end);
+                    reader.observer.aborted(&transaction, &open.pending_records);
                     self.closed.push(transaction);
                 }
-                None => reader.conflict(outside(at, "is aborted")),
+                None => reader.report_conflict(no_open_transaction(handle, "is aborted")),
             },
             _ => {
                 if let Some(aborted) = self.aborted_in_batch.take() {
-                    self.report_return(at, aborted, reader);
+                    self.report_records_after_abort(handle, aborted, reader);
                 }
                 match &mut self.open {
-                    Some(open) => open.held.push(at),
-                    None => self.apply(at, record, reader),
+                    Some(open) => open.pending_records.push(handle),
+                    None => self.apply(handle, record, reader),
                 }
             }
         }
     }
 
-    /// Queues partition changes so that [`Self::catch_up`] can apply them grouped by topic.
-    pub(super) fn changes(&mut self, changes: Vec<(Uuid, i32, RecordRef)>, reader: &mut Reader<'_, impl Observer>) {
+    /// Queues partition changes so that [`Self::flush_deferred`] can apply them grouped by topic.
+    pub(super) fn defer_changes(
+        &mut self,
+        changes: Vec<(Uuid, i32, RecordRef)>,
+        reader: &mut Reader<'_, impl Observer>,
+    ) {
         /// The queue limit, in entries of 24 bytes.
-        const MOST: usize = 1 << 17;
+        const MAX_DEFERRED: usize = 1 << 17;
         if let Some((.., first)) = changes.first()
             && let Some(aborted) = self.aborted_in_batch.take()
         {
-            self.report_return(*first, aborted, reader);
+            self.report_records_after_abort(*first, aborted, reader);
         }
         if let Some(open) = &mut self.open {
-            return open.held.extend(changes.into_iter().map(|(.., at)| at));
+            return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
         }
-        for (topic, partition, at) in changes {
-            self.waiting.push(self.image.topics.waiting(self.waiting.len(), topic, partition, at));
+        for (topic, partition, handle) in changes {
+            self.deferred.push(self.image.topics.defer_change(self.deferred.len(), topic, partition, handle));
         }
-        if self.waiting.len() >= MOST {
-            self.catch_up(reader);
+        if self.deferred.len() >= MAX_DEFERRED {
+            self.flush_deferred(reader);
         }
     }
 
     /// Applies the deferred changes. Call this before accessing topics or reporting a defect, so that the deferral is
     /// not observable.
-    pub(super) fn catch_up(&mut self, reader: &mut Reader<'_, impl Observer>) {
-        if self.waiting.is_empty() {
+    pub(super) fn flush_deferred(&mut self, reader: &mut Reader<'_, impl Observer>) {
+        if self.deferred.is_empty() {
             return;
         }
         let Image { log, topics, .. } = &mut self.image;
-        for notable in topics.change_partitions(&mut self.waiting, Records::new(log)) {
+        for notable in topics.change_partitions(&mut self.deferred, Records::new(log)) {
             match notable {
-                Ok((at, change)) => reader.observer.change(at, &change),
-                Err(conflict) => reader.conflict(conflict),
+                Ok((handle, change)) => reader.observer.change(handle, &change),
+                Err(conflict) => reader.report_conflict(conflict),
             }
         }
-        self.waiting.clear();
+        self.deferred.clear();
     }
 
     /// Adds partitions in bulk to a topic that has none yet. Returns those that must be applied one by one.
@@ -211,90 +215,91 @@ impl Replay {
         &mut self,
         topic: Uuid,
         partitions: Vec<Partition>,
-        sums: PartitionSums,
+        counts: PartitionCounts,
         reader: &mut Reader<'_, impl Observer>,
     ) -> Vec<Partition> {
-        self.catch_up(reader);
+        self.flush_deferred(reader);
         if self.open.is_some() || self.aborted_in_batch.is_some() {
             return partitions;
         }
-        self.image.topics.fill(topic, partitions, sums, |filled| reader.observer.new_partitions(topic, filled))
+        self.image.topics.fill(topic, partitions, counts, |filled| reader.observer.new_partitions(topic, filled))
     }
 
     /// Processes one decoded and validated partition, from the log or from a snapshot (which has no transactions).
-    pub(super) fn partition(
+    pub(super) fn apply_partition(
         &mut self,
-        in_checkpoint: bool,
+        in_snapshot: bool,
         topic: Uuid,
         partition: Partition,
         reader: &mut Reader<'_, impl Observer>,
     ) {
-        let at = partition.created();
-        if !in_checkpoint {
+        let handle = partition.created();
+        if !in_snapshot {
             if let Some(aborted) = self.aborted_in_batch.take() {
-                self.report_return(at, aborted, reader);
+                self.report_records_after_abort(handle, aborted, reader);
             }
             if let Some(open) = &mut self.open {
-                return open.held.push(at);
+                return open.pending_records.push(handle);
             }
         }
-        self.catch_up(reader);
+        self.flush_deferred(reader);
         match self.image.apply_partition(topic, partition) {
-            Ok(change) => reader.observer.change(at, &change),
-            Err(conflict) => reader.conflict(conflict),
+            Ok(change) => reader.observer.change(handle, &change),
+            Err(conflict) => reader.report_conflict(conflict),
         }
     }
 
     /// Processes one metadata record of a snapshot, where transactions are not allowed.
-    pub(super) fn checkpoint_record(
+    pub(super) fn apply_snapshot_record(
         &mut self,
-        at: RecordRef,
+        handle: RecordRef,
         record: &MetadataRecord<'_>,
         reader: &mut Reader<'_, impl Observer>,
     ) {
         match record {
             MetadataRecord::BeginTransaction(_)
             | MetadataRecord::EndTransaction(_)
-            | MetadataRecord::AbortTransaction(_) => reader.conflict(Conflict::new(
+            | MetadataRecord::AbortTransaction(_) => reader.report_conflict(Conflict::new(
                 Code::BadTransaction,
-                at,
+                handle,
                 "a transaction record in a snapshot, where it is not allowed",
             )),
-            _ => self.apply(at, record, reader),
+            _ => self.apply(handle, record, reader),
         }
     }
 
     /// Processes one control record. They take effect at once, also inside a transaction.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
-    pub(super) fn control(
+    pub(super) fn apply_control_record(
         &mut self,
-        at: RecordRef,
+        handle: RecordRef,
         epoch: Epoch,
         record: &ControlRecord<'_>,
         reader: &mut Reader<'_, impl Observer>,
     ) {
-        self.catch_up(reader);
+        self.flush_deferred(reader);
         let quorum = &mut self.image.quorum;
         let change = match record {
-            ControlRecord::LeaderChange(change) => quorum.set_leader(at, epoch, change),
+            ControlRecord::LeaderChange(change) => quorum.set_leader(handle, epoch, change),
             ControlRecord::KRaftVersion(version) => {
                 let level = version.kraft_version;
                 // Kafka: KRaftVersion.fromFeatureLevel.
                 if !(0..=1).contains(&level) {
-                    let words = format!("kraft.version {level}, which no release up to 4.4 supports");
-                    let conflict = Conflict::new(Code::UnsupportedLevel, at, words).values("0 or 1", level.to_string());
-                    reader.conflict(conflict.kafka("refuses to start: unknown KRaft feature level").applied());
+                    let message = format!("kraft.version {level}, which no release up to 4.4 supports");
+                    let conflict =
+                        Conflict::new(Code::UnsupportedLevel, handle, message).values("0 or 1", level.to_string());
+                    reader.report_conflict(conflict.kafka("refuses to start: unknown KRaft feature level").applied());
                 }
-                quorum.set_kraft_version(at, level)
+                quorum.set_kraft_version(handle, level)
             }
             ControlRecord::Voters(voters) => {
-                let change = quorum.set_voters(at, voters);
-                let kept = quorum.voters().map_or(0, |set| set.voters.len());
-                if kept < voters.voters.len() {
-                    let words =
-                        format!("a set of {} voters, of which the first {kept} are kept here", voters.voters.len());
-                    let conflict = Conflict::new(Code::InvalidValue, at, words).applied();
-                    reader.conflict(conflict.kafka("has no such limit").goes_on());
+                let change = quorum.set_voters(handle, voters);
+                let retained = quorum.voters().map_or(0, |set| set.voters.len());
+                if retained < voters.voters.len() {
+                    let message =
+                        format!("a set of {} voters, of which the first {retained} are kept here", voters.voters.len());
+                    let conflict = Conflict::new(Code::InvalidValue, handle, message).applied();
+                    reader.report_conflict(conflict.kafka("has no such limit").controller_continues());
                 }
                 change
             }
@@ -304,13 +309,13 @@ impl Replay {
             | ControlRecord::SnapshotFooter(_)
             | ControlRecord::Unknown { .. } => return,
         };
-        reader.observer.change(at, &change);
+        reader.observer.change(handle, &change);
     }
 
-    fn apply(&mut self, at: RecordRef, record: &MetadataRecord<'_>, reader: &mut Reader<'_, impl Observer>) {
+    fn apply(&mut self, handle: RecordRef, record: &MetadataRecord<'_>, reader: &mut Reader<'_, impl Observer>) {
         use MetadataRecord as R;
         // Controllers interleave these records with partition changes, but they do not touch topics.
-        let is_apart = matches!(
+        let is_independent_of_topics = matches!(
             record,
             R::NoOp(_)
                 | R::RegisterBroker(_)
@@ -320,34 +325,34 @@ impl Replay {
                 | R::ProducerIds(_)
                 | R::Config(_)
         );
-        if !is_apart {
-            self.catch_up(reader);
+        if !is_independent_of_topics {
+            self.flush_deferred(reader);
         }
-        match self.image.apply(at, record) {
-            Ok((change, remark)) => {
-                reader.observer.change(at, &change);
-                if let Some(remark) = remark {
-                    self.catch_up(reader);
-                    reader.conflict(remark);
+        match self.image.apply(handle, record) {
+            Ok((change, conflict)) => {
+                reader.observer.change(handle, &change);
+                if let Some(conflict) = conflict {
+                    self.flush_deferred(reader);
+                    reader.report_conflict(conflict);
                 }
             }
             Err(conflict) => {
-                self.catch_up(reader);
-                reader.conflict(conflict);
+                self.flush_deferred(reader);
+                reader.report_conflict(conflict);
             }
         }
     }
 
     // Kafka: MetadataBatchLoader forgets that it must drop the aborted records when another record
     // follows before its next flush.
-    fn report_return(&self, at: RecordRef, aborted: usize, reader: &mut Reader<'_, impl Observer>) {
+    fn report_records_after_abort(&self, handle: RecordRef, aborted: usize, reader: &mut Reader<'_, impl Observer>) {
         let Some(transaction) = self.closed.get(aborted) else {
             return;
         };
-        reader.conflict(
+        reader.report_conflict(
             Conflict::new(
                 Code::AbortedTransactionReturns,
-                at,
+                handle,
                 format!(
                     "records follow an abort in one batch; its {} aborted records are not applied here",
                     transaction.records
@@ -356,17 +361,17 @@ impl Replay {
             .against(transaction.begin, "start of the aborted transaction")
             .kafka("controllers revert the aborted records; brokers apply them")
             .applied()
-            .goes_on(),
+            .controller_continues(),
         );
     }
 }
 
-impl Open {
-    fn closed(&self, end: TransactionEnd) -> Transaction {
-        Transaction { name: self.name.clone(), begin: self.begin, records: self.held.len(), end }
+impl OpenTransaction {
+    fn to_transaction(&self, end: TransactionEnd) -> Transaction {
+        Transaction { name: self.name.clone(), begin: self.begin, records: self.pending_records.len(), end }
     }
 }
 
-fn outside(at: RecordRef, verb: &str) -> Conflict {
-    Conflict::new(Code::BadTransaction, at, format!("a transaction {verb}, but none is open"))
+fn no_open_transaction(handle: RecordRef, verb: &str) -> Conflict {
+    Conflict::new(Code::BadTransaction, handle, format!("a transaction {verb}, but none is open"))
 }

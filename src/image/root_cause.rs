@@ -2,58 +2,58 @@
 //! startup, and whether the rest of the log would load without a record.
 
 use super::{DecodedRecord, Image};
-use crate::error::Place;
+use crate::error::Location;
 use crate::ids::{Offset, Position, Uuid};
 use crate::log::{Batch, FileKind, Log, Record, Trust};
-use crate::problem::{Code, Defect, Defects, Lost, Severity};
+use crate::problem::{Code, DataLoss, Defect, Defects, Severity};
 use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Finalizes the defects of one pass.
-pub(super) fn settle(defects: &mut Defects, image: &Image) {
+pub(super) fn refine_defects(defects: &mut Defects, image: &Image) {
     let log = image.log();
-    removed(defects, log);
-    explain(defects, log);
-    cut_off(defects, log);
-    rest(defects, image);
+    name_removed_topics(defects, log);
+    link_to_damage(defects, log);
+    mark_unreachable(defects, log);
+    mark_rest_loads(defects, image);
 }
 
 /// For records that refer to a deleted topic, adds the topic's name and the record that removed it.
-fn removed(defects: &mut Defects, log: &Log) {
+fn name_removed_topics(defects: &mut Defects, log: &Log) {
     let topic = |defect: &Defect| {
-        if defect.code != Code::UnknownTopic || defect.other.is_some() {
+        if defect.code != Code::UnknownTopic || defect.conflict.is_some() {
             return None;
         }
-        let record = record_at(log, &defect.place)?;
-        match needed(Fault::Topic, &record)? {
-            Key::Topic(id) => Some(id),
+        let record = record_at(log, &defect.location)?;
+        match required_object(MissingObject::Topic, &record)? {
+            ObjectKey::Topic(id) => Some(id),
             _ => None,
         }
     };
-    let wanted: BTreeSet<Uuid> = defects.kept().iter().filter_map(topic).collect();
+    let wanted: BTreeSet<Uuid> = defects.stored().iter().filter_map(topic).collect();
     if wanted.is_empty() {
         return;
     }
     let mut names: BTreeMap<Uuid, String> = BTreeMap::new();
-    let mut gone: BTreeMap<Uuid, (Place, Offset)> = BTreeMap::new();
-    for batch in log.batches().filter(Batch::counts) {
+    let mut removals: BTreeMap<Uuid, (Location, Offset)> = BTreeMap::new();
+    for batch in log.batches().filter(Batch::is_applicable) {
         if batch.header().is_control() {
             continue;
         }
         for record in batch.records().filter_map(Result::ok) {
-            let decoded = DecodedRecord::of(log, &record);
-            let Some(reading) = decoded.reading() else {
+            let decoded = DecodedRecord::decode(log, &record);
+            let Some(parsed) = decoded.parsed() else {
                 continue;
             };
-            match &reading.record {
+            match &parsed.record {
                 MetadataRecord::Topic(topic) if wanted.contains(&topic.topic_id) => {
                     names.insert(topic.topic_id, topic.name.to_str().into_owned());
                 }
                 MetadataRecord::RemoveTopic(topic) if wanted.contains(&topic.topic_id) => {
-                    let place = batch.record_place(&record);
-                    gone.entry(topic.topic_id).or_insert((place, record.offset()));
+                    let location = batch.record_location(&record);
+                    removals.entry(topic.topic_id).or_insert((location, record.offset()));
                 }
                 _ => {}
             }
@@ -61,10 +61,10 @@ fn removed(defects: &mut Defects, log: &Log) {
     }
     defects.edit(|defect| {
         let Some(id) = topic(defect) else { return };
-        let Some((place, offset)) = gone.get(&id) else {
+        let Some((location, offset)) = removals.get(&id) else {
             return;
         };
-        if defect.place.offset.is_none_or(|own| own <= *offset) {
+        if defect.location.offset.is_none_or(|own| own <= *offset) {
             return;
         }
         let name = match names.get(&id) {
@@ -72,79 +72,82 @@ fn removed(defects: &mut Defects, log: &Log) {
             None => "the topic".to_owned(),
         };
         defect.summary.push_str(&format!(": {name} was removed at offset {offset}"));
-        defect.other = Some((place.clone(), format!("{name} is removed")));
+        defect.conflict = Some((location.clone(), format!("{name} is removed")));
     });
 }
 
 /// A location in reading order: file index and byte position.
-type At = (usize, Position);
+type ReadPosition = (usize, Position);
 
-fn at(log: &Log, place: &Place) -> Option<At> {
-    let path = place.file.as_ref()?;
+fn read_position(log: &Log, location: &Location) -> Option<ReadPosition> {
+    let path = location.file.as_ref()?;
     let file = log.files().iter().position(|f| f.path() == path)?;
-    Some((file, place.position.unwrap_or_default()))
+    Some((file, location.position.unwrap_or_default()))
 }
 
-fn is_checkpoint(log: &Log, at: At) -> bool {
-    log.files().get(at.0).is_some_and(|file| file.kind().is_checkpoint())
+fn is_in_snapshot(log: &Log, position: ReadPosition) -> bool {
+    log.files().get(position.0).is_some_and(|file| file.kind().is_snapshot())
 }
 
 /// Flags defects that Kafka never reaches, because it truncates the log or stops loading the snapshot earlier.
-fn cut_off(defects: &mut Defects, log: &Log) {
-    if let Some(stop) = stopped_loading(defects, log) {
+fn mark_unreachable(defects: &mut Defects, log: &Log) {
+    if let Some(stop) = snapshot_load_failure(defects, log) {
         defects.edit(|defect| {
-            let here = at(log, &defect.place);
-            if here.is_some_and(|here| !is_checkpoint(log, here)) && defect.rest_loads.is_some() {
+            let here = read_position(log, &defect.location);
+            if here.is_some_and(|here| !is_in_snapshot(log, here)) && defect.rest_loads.is_some() {
                 defect.kafka = Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
                 defect.rest_loads = None;
             }
         });
     }
-    let Some(cut) = log.kafka_cut() else { return };
-    let from = at(log, &cut.place);
+    let Some(cut) = log.truncation() else { return };
+    let from = read_position(log, &cut.location);
     // The truncated file may not be among the log's segments, so fall back to the next one.
-    let next = log.segments().iter().find(|segment| Some(segment.path()) > cut.place.file.as_ref());
-    let next = next.and_then(|segment| at(log, &Place::file(Arc::clone(segment.path()))));
+    let next = log.segments().iter().find(|segment| Some(segment.path()) > cut.location.file.as_ref());
+    let next = next.and_then(|segment| read_position(log, &Location::file(Arc::clone(segment.path()))));
     defects.edit(|defect| {
-        let Some(here) = at(log, &defect.place) else {
+        let Some(here) = read_position(log, &defect.location) else {
             return;
         };
         let behind = match from {
             Some(from) => here > from,
             None => next.is_some_and(|next| here >= next),
         };
-        if behind && !is_checkpoint(log, here) {
-            defect.kafka = Some(format!("never reaches it: it truncates the log earlier, at {}", short(&cut.place)));
+        if behind && !is_in_snapshot(log, here) {
+            defect.kafka = Some(format!(
+                "never reaches it: it truncates the log earlier, at {}",
+                with_file_name_only(&cut.location)
+            ));
             defect.rest_loads = None;
         }
     });
 }
 
 /// Where Kafka stops loading the snapshot that the state is based on.
-fn stopped_loading(defects: &Defects, log: &Log) -> Option<Place> {
-    let path = log.checkpoint()?.path();
+fn snapshot_load_failure(defects: &Defects, log: &Log) -> Option<Location> {
+    let path = log.snapshot()?.path();
     let stops = |f: &&Defect| {
         let code = matches!(f.code, Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic);
-        code && f.place.file.as_ref() == Some(path)
+        code && f.location.file.as_ref() == Some(path)
     };
-    defects.kept().iter().find(stops).map(|f| short(&f.place))
+    defects.stored().iter().find(stops).map(|f| with_file_name_only(&f.location))
 }
 
 /// Shortens a location's path to the file name.
-fn short(place: &Place) -> Place {
-    let name = place.file.as_ref().and_then(|file| file.file_name());
-    Place { file: name.map(|name| Arc::from(std::path::Path::new(name))), ..place.clone() }
+fn with_file_name_only(location: &Location) -> Location {
+    let name = location.file.as_ref().and_then(|file| file.file_name());
+    Location { file: name.map(|name| Arc::from(std::path::Path::new(name))), ..location.clone() }
 }
 
 /// For each record that stops a controller, determines whether everything after it loads.
-fn rest(defects: &mut Defects, image: &Image) {
+fn mark_rest_loads(defects: &mut Defects, image: &Image) {
     // Defects that were only counted come after the kept ones.
-    let mut later = defects.counts().any(|(code, _, count)| count > Defects::KEPT && stops(code));
+    let mut later = defects.counts().any(|(code, _, count)| count > Defects::MAX_STORED && stops(code));
     let log = image.log();
-    let stops: Vec<bool> = defects.kept().iter().map(|defect| defect.rest_loads.is_some()).collect();
+    let stops: Vec<bool> = defects.stored().iter().map(|defect| defect.rest_loads.is_some()).collect();
     let mut loads = Vec::with_capacity(stops.len());
-    for (defect, stops) in defects.kept().iter().zip(&stops).rev() {
-        loads.push(!later && !carries_more(defect, image, log));
+    for (defect, stops) in defects.stored().iter().zip(&stops).rev() {
+        loads.push(!later && !has_dependents(defect, image, log));
         later |= stops;
     }
     let mut loads = loads.into_iter().rev();
@@ -158,15 +161,15 @@ fn rest(defects: &mut Defects, image: &Image) {
 
 /// Codes of records at which a controller may stop.
 fn stops(code: Code) -> bool {
-    Fault::of(code).is_some() || code.is_unread_record()
+    MissingObject::from_code(code).is_some() || code.is_undecodable_record()
 }
 
 /// Whether later records depend on this rejected one, as when the second topic with a name has partitions.
-fn carries_more(defect: &Defect, image: &Image, log: &Log) -> bool {
+fn has_dependents(defect: &Defect, image: &Image, log: &Log) -> bool {
     if defect.code != Code::DuplicateTopicName {
         return false;
     }
-    let Some(MetadataRecord::Topic(topic)) = record_at(log, &defect.place) else {
+    let Some(MetadataRecord::Topic(topic)) = record_at(log, &defect.location) else {
         return false;
     };
     // If the topic no longer exists, the record that removed it depends on this one too.
@@ -175,7 +178,7 @@ fn carries_more(defect: &Defect, image: &Image, log: &Log) -> bool {
 
 /// The kind of object that a record found missing or in an unexpected state.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Fault {
+enum MissingObject {
     Topic,
     Partition,
     Broker,
@@ -186,8 +189,8 @@ enum Fault {
     Removal,
 }
 
-impl Fault {
-    fn of(code: Code) -> Option<Self> {
+impl MissingObject {
+    fn from_code(code: Code) -> Option<Self> {
         Some(match code {
             Code::UnknownTopic => Self::Topic,
             Code::UnknownPartition => Self::Partition,
@@ -202,7 +205,7 @@ impl Fault {
     }
 
     /// Whether a lost record of this type could explain the fault.
-    fn needs(self, api_key: i16) -> bool {
+    fn is_explained_by(self, api_key: i16) -> bool {
         match self {
             Self::Topic => api_key == 2,
             Self::Partition => matches!(api_key, 2 | 3),
@@ -218,7 +221,7 @@ impl Fault {
 
 /// An object that a record creates or depends on.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Key {
+enum ObjectKey {
     Topic(Uuid),
     Partition(Uuid, i32),
     Broker(i32),
@@ -227,85 +230,89 @@ enum Key {
 }
 
 /// The object that a record creates.
-fn sets(record: &MetadataRecord<'_>) -> Option<Key> {
+fn created_object(record: &MetadataRecord<'_>) -> Option<ObjectKey> {
     use MetadataRecord as R;
     Some(match record {
-        R::Topic(r) => Key::Topic(r.topic_id),
-        R::Partition(r) => Key::Partition(r.topic_id, r.partition_id),
-        R::RegisterBroker(r) => Key::Broker(r.broker_id),
-        R::RegisterController(r) => Key::Controller(r.controller_id),
-        R::AccessControlEntry(r) => Key::Acl(r.id),
+        R::Topic(r) => ObjectKey::Topic(r.topic_id),
+        R::Partition(r) => ObjectKey::Partition(r.topic_id, r.partition_id),
+        R::RegisterBroker(r) => ObjectKey::Broker(r.broker_id),
+        R::RegisterController(r) => ObjectKey::Controller(r.controller_id),
+        R::AccessControlEntry(r) => ObjectKey::Acl(r.id),
         _ => return None,
     })
 }
 
 /// The object that a record with this fault depends on.
-fn needed(fault: Fault, record: &MetadataRecord<'_>) -> Option<Key> {
+fn required_object(missing: MissingObject, record: &MetadataRecord<'_>) -> Option<ObjectKey> {
     use MetadataRecord as R;
-    Some(match (fault, record) {
-        (Fault::Topic, R::Partition(r)) => Key::Topic(r.topic_id),
-        (Fault::Topic, R::PartitionChange(r)) => Key::Topic(r.topic_id),
-        (Fault::Topic, R::RemoveTopic(r)) => Key::Topic(r.topic_id),
-        (Fault::Partition, R::PartitionChange(r)) => Key::Partition(r.topic_id, r.partition_id),
-        (Fault::Broker, R::BrokerRegistrationChange(r)) => Key::Broker(r.broker_id),
-        (Fault::Broker, R::FenceBroker(r)) => Key::Broker(r.id),
-        (Fault::Broker, R::UnfenceBroker(r)) => Key::Broker(r.id),
-        (Fault::Broker | Fault::Removal, R::UnregisterBroker(r)) => Key::Broker(r.broker_id),
-        (Fault::Controller | Fault::Removal, R::UnregisterController(r)) => Key::Controller(r.controller_id),
-        (Fault::Acl, R::RemoveAccessControlEntry(r)) => Key::Acl(r.id),
+    Some(match (missing, record) {
+        (MissingObject::Topic, R::Partition(r)) => ObjectKey::Topic(r.topic_id),
+        (MissingObject::Topic, R::PartitionChange(r)) => ObjectKey::Topic(r.topic_id),
+        (MissingObject::Topic, R::RemoveTopic(r)) => ObjectKey::Topic(r.topic_id),
+        (MissingObject::Partition, R::PartitionChange(r)) => ObjectKey::Partition(r.topic_id, r.partition_id),
+        (MissingObject::Broker, R::BrokerRegistrationChange(r)) => ObjectKey::Broker(r.broker_id),
+        (MissingObject::Broker, R::FenceBroker(r)) => ObjectKey::Broker(r.id),
+        (MissingObject::Broker, R::UnfenceBroker(r)) => ObjectKey::Broker(r.id),
+        (MissingObject::Broker | MissingObject::Removal, R::UnregisterBroker(r)) => ObjectKey::Broker(r.broker_id),
+        (MissingObject::Controller | MissingObject::Removal, R::UnregisterController(r)) => {
+            ObjectKey::Controller(r.controller_id)
+        }
+        (MissingObject::Acl, R::RemoveAccessControlEntry(r)) => ObjectKey::Acl(r.id),
         _ => return None,
     })
 }
 
 /// A location where records are lost or skipped.
-struct Hole {
-    at: At,
-    place: Place,
-    words: String,
+struct SkippedRange {
+    position: ReadPosition,
+    location: Location,
+    message: String,
     /// The record type, if exactly one record was skipped and its type is readable.
     api_key: Option<i16>,
 }
 
 /// The maximum number of defects to explain, which bounds the time spent on hostile input.
-const EXPLAINED: usize = 1000;
+const MAX_EXPLAINED: usize = 1000;
 
 /// Links records that cannot be applied to the damage that caused the failure.
-fn explain(defects: &mut Defects, log: &Log) {
-    let conflicts = |f: &Defect| Fault::of(f.code).is_some() && f.rest_loads.is_some();
-    if !defects.kept().iter().any(conflicts) {
+fn link_to_damage(defects: &mut Defects, log: &Log) {
+    let conflicts = |f: &Defect| MissingObject::from_code(f.code).is_some() && f.rest_loads.is_some();
+    if !defects.stored().iter().any(conflicts) {
         return;
     }
-    let mut holes: Vec<Hole> = defects.kept().iter().filter_map(|f| hole(f, log)).collect();
-    if holes.is_empty() {
+    let mut skipped_ranges: Vec<SkippedRange> = defects.stored().iter().filter_map(|f| skipped_range(f, log)).collect();
+    if skipped_ranges.is_empty() {
         return;
     }
-    holes.sort_by_key(|hole| hole.at);
-    let untrusted = untrusted(log);
-    let mut left = EXPLAINED;
+    skipped_ranges.sort_by_key(|skipped_range| skipped_range.position);
+    let untrusted_objects = untrusted_objects(log);
+    let mut left = MAX_EXPLAINED;
     defects.edit(|defect| {
-        let Some(fault) = Fault::of(defect.code).filter(|_| defect.rest_loads.is_some()) else {
+        let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.rest_loads.is_some()) else {
             return;
         };
-        let Some(here) = at(log, &defect.place) else {
+        let Some(here) = read_position(log, &defect.location) else {
             return;
         };
         let Some(less) = left.checked_sub(1) else {
             return;
         };
         left = less;
-        let exact = record_at(log, &defect.place)
-            .and_then(|record| needed(fault, &record))
-            .and_then(|key| untrusted.get(&key))
+        let exact = record_at(log, &defect.location)
+            .and_then(|record| required_object(missing, &record))
+            .and_then(|key| untrusted_objects.get(&key))
             .filter(|found| found.0 < here);
         let because = match exact {
-            Some((_, place, type_name)) => {
-                Some((place.clone(), format!("the {type_name} that it needs is in a batch that is ignored")))
+            Some((_, location, type_name)) => {
+                Some((location.clone(), format!("the {type_name} that it needs is in a batch that is ignored")))
             }
             None => {
-                let before = holes.partition_point(|hole| hole.at < here);
-                let may = |hole: &&Hole| hole.api_key.is_none_or(|key| fault.needs(key));
-                let hole = holes.get(..before).and_then(|all| all.iter().rev().find(may));
-                hole.map(|hole| (hole.place.clone(), hole.words.clone()))
+                let before = skipped_ranges.partition_point(|skipped_range| skipped_range.position < here);
+                let may_explain = |skipped_range: &&SkippedRange| {
+                    skipped_range.api_key.is_none_or(|key| missing.is_explained_by(key))
+                };
+                let skipped_range = skipped_ranges.get(..before).and_then(|all| all.iter().rev().find(may_explain));
+                skipped_range.map(|skipped_range| (skipped_range.location.clone(), skipped_range.message.clone()))
             }
         };
         if because.is_some() {
@@ -316,8 +323,8 @@ fn explain(defects: &mut Defects, log: &Log) {
 }
 
 /// Describes the records that a defect removes from the state, if any.
-fn hole(defect: &Defect, log: &Log) -> Option<Hole> {
-    let whole = matches!(
+fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
+    let skips_batch = matches!(
         defect.code,
         Code::CrcMismatch
             | Code::UnsupportedMagic
@@ -325,55 +332,60 @@ fn hole(defect: &Defect, log: &Log) -> Option<Hole> {
             | Code::BatchTooLarge
             | Code::BadRecordFrame
             | Code::NotABatch
-            | Code::CutBatch
+            | Code::TruncatedBatch
             | Code::OffsetGap
-            | Code::HollowSnapshot
+            | Code::EmptySnapshot
             | Code::NoFooter
             | Code::StateBeforeUnknown
     );
     // Records beyond the header's count are skipped. If there are too few, nothing is lost.
     let counted = defect.code == Code::RecordCountMismatch && defect.lost.is_some();
     // A record decoded with an assumed layout is not lost.
-    let one = defect.code.is_unread_record() && defect.lost.is_some();
+    let one = defect.code.is_undecodable_record() && defect.lost.is_some();
     let applied = defect.code == Code::CrcMismatch && log.trust() == Trust::Untrusted;
     if applied {
         return None;
     }
-    if !whole && !counted && !one {
+    if !skips_batch && !counted && !one {
         return None;
     }
     let api_key = if one {
-        let value = framed_at(log, &defect.place)?.value()?;
+        let value = raw_record_at(log, &defect.location)?.value()?;
         record::Frame::parse(value).ok().map(|frame| frame.api_key)
     } else {
         None
     };
-    let words = match (one, &defect.lost) {
+    let message = match (one, &defect.lost) {
         (true, _) => "it may depend on this record, which could not be decoded".to_owned(),
-        (false, Some(Lost { offsets: Some((first, last)), .. })) => {
-            format!("it may depend on the records skipped here, {}", offsets(*first, *last))
+        (false, Some(DataLoss { offsets: Some((first, last)), .. })) => {
+            format!("it may depend on the records skipped here, {}", describe_offsets(*first, *last))
         }
         _ => "it may depend on the records skipped here".to_owned(),
     };
-    Some(Hole { at: at(log, &defect.place)?, place: defect.place.clone(), words, api_key })
+    Some(SkippedRange {
+        position: read_position(log, &defect.location)?,
+        location: defect.location.clone(),
+        message,
+        api_key,
+    })
 }
 
 /// The objects that skipped batches would create, each with the location where it first appears.
-fn untrusted(log: &Log) -> BTreeMap<Key, (At, Place, &'static str)> {
+fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, &'static str)> {
     let mut found = BTreeMap::new();
     for batch in log.batches() {
-        if batch.counts() || batch.is_trusted() || batch.header().is_control() {
+        if batch.is_applicable() || batch.is_trusted() || batch.header().is_control() {
             continue;
         }
         for record in batch.records().filter_map(Result::ok) {
-            let decoded = DecodedRecord::of(log, &record);
-            let Some(reading) = decoded.reading() else {
+            let decoded = DecodedRecord::decode(log, &record);
+            let Some(parsed) = decoded.parsed() else {
                 continue;
             };
-            let place = batch.record_place(&record);
-            if let Some((key, at)) = sets(&reading.record).zip(at(log, &place)) {
-                let name = super::reader::type_name(reading.frame.api_key);
-                found.entry(key).or_insert((at, batch.place(), name));
+            let location = batch.record_location(&record);
+            if let Some((key, position)) = created_object(&parsed.record).zip(read_position(log, &location)) {
+                let name = super::reader::type_name(parsed.frame.api_key);
+                found.entry(key).or_insert((position, batch.location(), name));
             }
         }
     }
@@ -381,20 +393,20 @@ fn untrusted(log: &Log) -> BTreeMap<Key, (At, Place, &'static str)> {
 }
 
 /// The undecoded record that a defect names.
-fn framed_at<'a>(log: &'a Log, place: &Place) -> Option<Record<'a>> {
-    let path = place.file.as_ref()?;
+fn raw_record_at<'a>(log: &'a Log, location: &Location) -> Option<Record<'a>> {
+    let path = location.file.as_ref()?;
     let file = log.files().iter().find(|f| f.path() == path)?;
-    let direct = RecordRef::new(file.buffer(), place.position?).and_then(|r| log.record(r));
+    let direct = RecordRef::new(file.buffer(), location.position?).and_then(|r| log.record(r));
     // The records of a compressed batch are in a buffer of their own.
-    let record = direct.or_else(|| log.at_place(place)?.1)?;
+    let record = direct.or_else(|| log.locate(location)?.1)?;
     let in_log = matches!(file.kind(), FileKind::Segment { .. });
-    (!in_log || Some(record.offset()) == place.offset).then_some(record)
+    (!in_log || Some(record.offset()) == location.offset).then_some(record)
 }
 
-fn record_at<'a>(log: &'a Log, place: &Place) -> Option<MetadataRecord<'a>> {
-    DecodedRecord::of(log, &framed_at(log, place)?).reading().map(|reading| reading.record.clone())
+fn record_at<'a>(log: &'a Log, location: &Location) -> Option<MetadataRecord<'a>> {
+    DecodedRecord::decode(log, &raw_record_at(log, location)?).parsed().map(|parsed| parsed.record.clone())
 }
 
-fn offsets(first: Offset, last: Offset) -> String {
+fn describe_offsets(first: Offset, last: Offset) -> String {
     if first == last { format!("of offset {first}") } else { format!("of offsets {first} to {last}") }
 }

@@ -1,15 +1,15 @@
 //! The result of one pass over a log: the image, record counts and defects.
 
-use super::observer::{Changes, Hears, NoObserver, Observer, OneByOne};
-use super::reader::{Learnt, Reader};
+use super::observer::{ChangeCallback, EventFilter, NoObserver, Observer, OneByOne};
+use super::reader::{Reader, ReplayResult};
 use super::replay::{Replay, Transaction, TransactionEnd};
 use super::tally::Tally;
-use super::unapplied::Unapplied;
+use super::unapplied::UnappliedRecords;
 use super::{Change, Image, Progress, Provenance};
 use super::{parallel, root_cause};
 use crate::log::Log;
 use crate::problem::{Code, Defects, Problem, Problems};
-use crate::record::Reading;
+use crate::record::ParsedRecord;
 use crate::source::RecordRef;
 use std::ops::Range;
 use std::sync::Arc;
@@ -21,9 +21,9 @@ pub struct State {
     transactions: Vec<Transaction>,
     defects: Defects,
     diagnosed: Vec<Problem>,
-    checkpoint: Tally,
-    log: Tally,
-    unapplied: Unapplied,
+    snapshot_tally: Tally,
+    log_tally: Tally,
+    unapplied: UnappliedRecords,
 }
 
 impl State {
@@ -34,17 +34,17 @@ impl State {
 
     /// Reads a log, applying only the records that `takes` accepts. Partitions bypass the filter. Defects are reported
     /// as in [`State::read`].
-    pub fn read_taking(log: Arc<Log>, takes: fn(&Reading<'_>) -> bool) -> Self {
-        Self::read_with(log, NoObserver, takes)
+    pub fn read_filtered(log: Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+        Self::read_with(log, NoObserver, filter)
     }
 
     /// Reads all of a log and hands each change to `watch`, in the order in which they take effect.
-    pub fn read_watched(log: Arc<Log>, watch: &mut dyn FnMut(RecordRef, &Change)) -> Self {
-        Self::read_with(log, Changes(watch), |_| true)
+    pub fn read_with_changes(log: Arc<Log>, on_change: &mut dyn FnMut(RecordRef, &Change)) -> Self {
+        Self::read_with(log, ChangeCallback(on_change), |_| true)
     }
 
-    fn read_with(log: Arc<Log>, observer: impl Observer, takes: fn(&Reading<'_>) -> bool) -> Self {
-        let mut pass = Pass::taking(&log, observer, takes);
+    fn read_with(log: Arc<Log>, observer: impl Observer, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+        let mut pass = Pass::with_filter(&log, observer, filter);
         pass.read_all();
         pass.finish()
     }
@@ -75,8 +75,8 @@ impl State {
 
     /// The same state with the problems of a diagnosis in place of its defects, for views that list them.
     pub fn with_problems(&self, problems: &Problems) -> Self {
-        let defects = problems.kept().iter().map(|problem| problem.defect.clone()).collect();
-        Self { defects, diagnosed: problems.kept().into(), ..self.clone() }
+        let defects = problems.stored().iter().map(|problem| problem.defect.clone()).collect();
+        Self { defects, diagnosed: problems.stored().into(), ..self.clone() }
     }
 
     /// What [`Self::with_problems`] supplied, in the order of [`Self::defects`]. Otherwise empty.
@@ -85,18 +85,18 @@ impl State {
     }
 
     /// Records from a newer Kafka that could not be applied. If there are any, the state is incomplete.
-    pub fn unapplied(&self) -> &Unapplied {
+    pub fn unapplied(&self) -> &UnappliedRecords {
         &self.unapplied
     }
 
     /// Record counts of the snapshot.
-    pub fn checkpoint_tally(&self) -> &Tally {
-        &self.checkpoint
+    pub fn snapshot_tally(&self) -> &Tally {
+        &self.snapshot_tally
     }
 
     /// Record counts of the segments, including those older than the snapshot.
     pub fn log_tally(&self) -> &Tally {
-        &self.log
+        &self.log_tally
     }
 }
 
@@ -109,25 +109,25 @@ pub struct Pass<'a, O> {
 
 /// A pass suspended between two records. It can resume when the log has grown.
 #[derive(Clone, Debug)]
-pub(super) struct Paused {
-    learnt: Learnt,
+pub(super) struct PausedPass {
+    result: ReplayResult,
     replay: Replay,
 }
 
-impl Paused {
+impl PausedPass {
     /// Creates a pass positioned before the first record.
-    pub(super) fn new(log: &Arc<Log>, takes: fn(&Reading<'_>) -> bool) -> Self {
+    pub(super) fn new(log: &Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
         let mut replay = Replay::new(Image::empty(log.clone()));
-        if let Some(provenance) = checkpoint_provenance(log) {
-            replay.reached(provenance);
+        if let Some(provenance) = snapshot_provenance(log) {
+            replay.set_provenance(provenance);
         }
-        Self { learnt: Learnt::nothing(log, takes), replay }
+        Self { result: ReplayResult::new(log, filter), replay }
     }
 
     /// Resumes on the same log, or on a longer version of it.
-    pub(super) fn go_on<O: Observer>(mut self, log: &Arc<Log>, observer: O) -> Pass<'_, O> {
-        self.replay.go_on(Arc::clone(log));
-        Pass { log, reader: Reader::new(log, self.learnt, observer), replay: self.replay }
+    pub(super) fn resume<O: Observer>(mut self, log: &Arc<Log>, observer: O) -> Pass<'_, O> {
+        self.replay.switch_log(Arc::clone(log));
+        Pass { log, reader: Reader::new(log, self.result, observer), replay: self.replay }
     }
 
     pub(super) fn replay(&self) -> &Replay {
@@ -138,11 +138,11 @@ impl Paused {
 impl<'a, O: Observer> Pass<'a, O> {
     /// Creates a pass positioned before the first record.
     pub fn new(log: &'a Arc<Log>, observer: O) -> Self {
-        Self::taking(log, observer, |_| true)
+        Self::with_filter(log, observer, |_| true)
     }
 
-    fn taking(log: &'a Arc<Log>, observer: O, takes: fn(&Reading<'_>) -> bool) -> Self {
-        Paused::new(log, takes).go_on(log, observer)
+    fn with_filter(log: &'a Arc<Log>, observer: O, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+        PausedPass::new(log, filter).resume(log, observer)
     }
 
     /// Reads all of the log.
@@ -154,16 +154,16 @@ impl<'a, O: Observer> Pass<'a, O> {
     pub fn read_with_progress(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
         let (log, end) = (self.log, batches.end);
         if batches.start == 0 {
-            progress.expect(bytes_of(log, 0..log.batch_count()));
+            progress.set_total(total_bytes(log, 0..log.batch_count()));
         }
-        let mut at = batches.start;
-        while at < end {
+        let mut index = batches.start;
+        while index < end {
             // Only bulk reading gains from large pieces.
-            let is_single = self.reader.observer.hears() == Hears::All;
-            let piece = next_piece(log, at, if is_single { at.saturating_add(1) } else { end });
-            at = piece.end;
-            self.read_batches(piece.clone());
-            if !progress.go_on(bytes_of(log, piece)) {
+            let is_single = self.reader.observer.event_filter() == EventFilter::All;
+            let chunk = next_chunk(log, index, if is_single { index.saturating_add(1) } else { end });
+            index = chunk.end;
+            self.read_batches(chunk.clone());
+            if !progress.advance(total_bytes(log, chunk)) {
                 return false;
             }
         }
@@ -173,15 +173,15 @@ impl<'a, O: Observer> Pass<'a, O> {
     /// Reads batches that directly follow the last one read.
     pub(super) fn read_batches(&mut self, batches: Range<usize>) {
         let (reader, replay) = (&mut self.reader, &mut self.replay);
-        let hears = reader.observer.hears();
-        let mut take = |item| reader.item(item, replay);
-        match hears {
+        let events = reader.observer.event_filter();
+        let mut consume = |item| reader.read_item(item, replay);
+        match events {
             // Decoding ahead costs memory, while this observer itself may need very little.
-            Hears::All => parallel::walk(self.log, batches, false, &mut take),
-            Hears::Changes => parallel::read(self.log, batches, false, &mut take),
-            Hears::Notable => parallel::read(self.log, batches, true, &mut take),
+            EventFilter::All => parallel::read_sequential(self.log, batches, false, &mut consume),
+            EventFilter::Changes => parallel::read(self.log, batches, false, &mut consume),
+            EventFilter::Notable => parallel::read(self.log, batches, true, &mut consume),
         }
-        replay.catch_up(reader);
+        replay.flush_deferred(reader);
     }
 
     pub fn observer(&mut self) -> &mut O {
@@ -194,67 +194,68 @@ impl<'a, O: Observer> Pass<'a, O> {
     }
 
     /// Stops, to continue later.
-    pub(super) fn pause(self) -> (Paused, O) {
-        let paused = Paused { learnt: self.reader.learnt, replay: self.replay };
+    pub(super) fn pause(self) -> (PausedPass, O) {
+        let paused = PausedPass { result: self.reader.result, replay: self.replay };
         (paused, self.reader.observer)
     }
 
     /// Returns the state after also reading the batches from index `rest` on, filtered by `takes`.
-    pub fn end_taking(&self, rest: usize, takes: fn(&Reading<'_>) -> bool) -> State {
+    pub fn finish_filtered(&self, rest: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
         let log = Arc::clone(self.replay.image().log());
-        let mut learnt = self.reader.learnt.clone();
-        learnt.takes = takes;
-        let mut pass = Paused { learnt, replay: self.replay.clone() }.go_on(&log, OneByOne);
+        let mut result = self.reader.result.clone();
+        result.filter = filter;
+        let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, OneByOne);
         pass.read_batches(rest..log.batch_count());
         pass.finish()
     }
 
     /// Returns the resulting state.
     pub fn finish(self) -> State {
-        self.finish_with().0
+        self.finish_with_observer().0
     }
 
     /// Returns the resulting state and the observer.
-    pub fn finish_with(mut self) -> (State, O) {
+    pub fn finish_with_observer(mut self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
-        self.reader.closing_defects(&image, &transactions);
-        let Learnt { defects: read, checkpoint, tally, mut unapplied, .. } = self.reader.learnt;
+        self.reader.check_final_state(&image, &transactions);
+        let ReplayResult { defects: read, snapshot_tally, log_tally: tally, mut unapplied, .. } = self.reader.result;
         let mut defects = self.log.defects().clone();
         defects.extend(read);
-        root_cause::settle(&mut defects, &image);
+        root_cause::refine_defects(&mut defects, &image);
         // Confluent Server writes records that Kafka does not know.
-        if image.features().confluent().is_some() {
-            unapplied = Unapplied::default();
-            defects.make_remarks(&[Code::UnknownRecordType, Code::UnknownRecordVersion]);
+        if image.features().confluent_feature().is_some() {
+            unapplied = UnappliedRecords::default();
+            defects.downgrade_to_info(&[Code::UnknownRecordType, Code::UnknownRecordVersion]);
             // It keeps its level in confluent.metadata.version.
             defects.retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
         }
-        let state = State { image, transactions, defects, diagnosed: Vec::new(), checkpoint, log: tally, unapplied };
+        let state =
+            State { image, transactions, defects, diagnosed: Vec::new(), snapshot_tally, log_tally: tally, unapplied };
         (state, self.reader.observer)
     }
 }
 
 /// The batches to read from index `at` before the next cancellation check.
-pub(super) fn next_piece(log: &Log, at: usize, end: usize) -> Range<usize> {
+pub(super) fn next_chunk(log: &Log, index: usize, end: usize) -> Range<usize> {
     /// Snapshot batches can be 8 MiB each.
-    const IN_CHECKPOINT: usize = 16;
-    const IN_LOG: usize = 1024;
-    let piece = match log.batch(at).is_some_and(|batch| batch.in_checkpoint()) {
-        true => IN_CHECKPOINT,
-        false => IN_LOG,
+    const SNAPSHOT_CHUNK: usize = 16;
+    const LOG_CHUNK: usize = 1024;
+    let chunk = match log.batch(index).is_some_and(|batch| batch.in_snapshot()) {
+        true => SNAPSHOT_CHUNK,
+        false => LOG_CHUNK,
     };
-    at..at.saturating_add(piece).min(end)
+    index..index.saturating_add(chunk).min(end)
 }
 
 /// The total size of the batches in bytes.
-pub(super) fn bytes_of(log: &Log, batches: Range<usize>) -> usize {
-    let batches = batches.filter_map(|place| log.batch(place));
+pub(super) fn total_bytes(log: &Log, batches: Range<usize>) -> usize {
+    let batches = batches.filter_map(|index| log.batch(index));
     let lengths = batches.map(|batch| batch.header().length as usize);
     lengths.fold(0, usize::saturating_add)
 }
 
-fn checkpoint_provenance(log: &Log) -> Option<Provenance> {
-    let file = log.checkpoint()?;
+fn snapshot_provenance(log: &Log) -> Option<Provenance> {
+    let file = log.snapshot()?;
     Some(Provenance {
         // A renamed snapshot does not say where it ends, but its header still has the time.
         offset: file.kind().end().map_or(Provenance::EMPTY.offset, |end| end.plus(-1)),

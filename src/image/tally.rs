@@ -24,7 +24,7 @@ pub struct TypeTally {
 
 impl TypeTally {
     /// The total over all types.
-    pub fn of_all<K>(types: &BTreeMap<K, Self>) -> Self {
+    pub fn sum_of<K>(types: &BTreeMap<K, Self>) -> Self {
         types.values().fold(Self::default(), |sum, tally| Self {
             records: sum.records.saturating_add(tally.records),
             bytes: sum.bytes.saturating_add(tally.bytes),
@@ -36,12 +36,12 @@ impl TypeTally {
     /// Counts a record.
     #[inline]
     pub(super) fn add(&mut self, bytes: u64) {
-        self.add_all(Self { records: 1, bytes });
+        self.merge(Self { records: 1, bytes });
     }
 
-    fn add_all(&mut self, others: Self) {
-        self.records = self.records.saturating_add(others.records);
-        self.bytes = self.bytes.saturating_add(others.bytes);
+    fn merge(&mut self, other: Self) {
+        self.records = self.records.saturating_add(other.records);
+        self.bytes = self.bytes.saturating_add(other.bytes);
     }
 }
 
@@ -91,11 +91,11 @@ impl Tally {
     /// Counts records of one type.
     pub(super) fn add(&mut self, control: bool, key: i16, records: TypeTally) {
         if control {
-            return self.control.entry(key).or_default().add_all(records);
+            return self.control.entry(key).or_default().merge(records);
         }
         match usize::try_from(key).ok().and_then(|key| self.frequent.get_mut(key)) {
-            Some(tally) => tally.add_all(records),
-            None => self.metadata.entry(key).or_default().add_all(records),
+            Some(tally) => tally.merge(records),
+            None => self.metadata.entry(key).or_default().merge(records),
         }
     }
 }

@@ -4,7 +4,7 @@ use super::change::Change;
 use super::conflict::Conflict;
 use super::partition::Partition;
 use super::records::Records;
-use super::sums::PartitionSums;
+use super::sums::PartitionCounts;
 use crate::ids::Uuid;
 use crate::kafka::codes::MirrorState;
 use crate::problem::Code;
@@ -52,7 +52,7 @@ impl Topic {
     }
 
     pub fn partition(&self, id: i32) -> Option<&Partition> {
-        self.index(id).ok().and_then(|at| self.partitions.get(at))
+        self.index(id).ok().and_then(|index| self.partitions.get(index))
     }
 
     fn index(&self, id: i32) -> Result<usize, usize> {
@@ -66,23 +66,23 @@ impl Topic {
 
 /// A second TopicRecord for an id that no record removed.
 // Kafka: ReplicationControlManager rejects an existing name, and TopicDelta begins with no partitions.
-fn created_again(before: &Topic, name: &str, at: RecordRef) -> Conflict {
+fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Conflict {
     let (old, id) = (Quoted(&before.name), before.id);
     let partitions = counted(before.partitions.len(), "partition", "partitions");
     let same = *before.name == *name;
     let name = Quoted(name);
-    let words = if same {
+    let message = if same {
         format!("topic {name} is created again under its id {id}, without the {partitions} it had")
     } else {
         format!("topic {name} takes the id {id} of {old}, without the {partitions} that one had")
     };
-    let conflict = Conflict::new(Code::DuplicateTopicId, at, words)
+    let conflict = Conflict::new(Code::DuplicateTopicId, handle, message)
         .against(before.record, format!("topic {old}, with {partitions}"))
         .applied();
     if same {
         return conflict;
     }
-    conflict.kafka("applies it silently, and the old name still points to the old topic").goes_on()
+    conflict.kafka("applies it silently, and the old name still points to the old topic").controller_continues()
 }
 
 #[derive(Clone, Debug, Default)]
@@ -92,12 +92,12 @@ pub struct Topics {
     by_id: Arc<HashMap<Uuid, Slot>>,
     by_name: Arc<HashMap<Arc<str>, Slot>>,
     /// The ids of topics that had the same name at the same time. Empty for a valid log.
-    contested: Arc<HashMap<Arc<str>, BTreeSet<Uuid>>>,
+    duplicate_names: Arc<HashMap<Arc<str>, BTreeSet<Uuid>>>,
     /// All topics sorted by name, computed lazily.
     sorted: Arc<OnceLock<Vec<Slot>>>,
-    sums: PartitionSums,
+    partition_counts: PartitionCounts,
     /// The topic that partitions were last added to: in a snapshot they follow their topic.
-    growing: Option<(Uuid, Slot)>,
+    filling: Option<(Uuid, Slot)>,
 }
 
 // foldhash: ids and names are hashed millions of times, and SipHash takes a tenth of the time to open a log.
@@ -108,16 +108,16 @@ type Slot = u32;
 
 /// A deferred partition change.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Waiting {
+pub(super) struct DeferredChange {
     topic: Slot,
     partition: i32,
     /// The position in the queue.
-    place: u32,
-    at: RecordRef,
+    queue_index: u32,
+    handle: RecordRef,
 }
 
 /// The result of a deferred change that was refused, or is not routine.
-pub(super) type Notable = Result<(RecordRef, Change), Conflict>;
+pub(super) type NotableChange = Result<(RecordRef, Change), Conflict>;
 
 /// Topics by slot. The slots of removed topics are reused.
 #[derive(Clone, Debug, Default)]
@@ -145,9 +145,9 @@ impl Slots {
 
     fn put(&mut self, topic: Arc<Topic>) -> Slot {
         if let Some(slot) = self.free.pop()
-            && let Some(place) = self.slots.get_mut(slot as usize)
+            && let Some(entry) = self.slots.get_mut(slot as usize)
         {
-            *place = Some(topic);
+            *entry = Some(topic);
             return slot;
         }
         // A topic takes dozens of bytes in the input, so no input that fits in memory has 2^32.
@@ -169,12 +169,12 @@ impl Topics {
 
     /// How many partitions all topics have together.
     pub fn partition_count(&self) -> usize {
-        self.sums.all
+        self.partition_counts.total
     }
 
     /// Partition counts by state. They are maintained incrementally, so this call is free.
-    pub fn sums(&self) -> PartitionSums {
-        self.sums
+    pub fn partition_counts(&self) -> PartitionCounts {
+        self.partition_counts
     }
 
     pub fn by_id(&self, id: Uuid) -> Option<&Arc<Topic>> {
@@ -187,16 +187,16 @@ impl Topics {
     }
 
     /// Whether looking up the topic's name returns this topic.
-    pub fn is_named(&self, topic: &Topic) -> bool {
+    pub fn is_reachable_by_name(&self, topic: &Topic) -> bool {
         let named = self.by_name(&topic.name);
         named.is_some_and(|named| named.id == topic.id)
     }
 
     /// All topics with this name, in arbitrary order. A valid log has at most one.
-    pub fn of_name(&self, name: &str) -> impl Iterator<Item = &Arc<Topic>> {
-        let contested = self.contested.get(name);
-        let one = contested.is_none().then(|| self.by_name(name)).flatten();
-        let all = contested.into_iter().flatten();
+    pub fn all_with_name(&self, name: &str) -> impl Iterator<Item = &Arc<Topic>> {
+        let duplicate = self.duplicate_names.get(name);
+        let one = duplicate.is_none().then(|| self.by_name(name)).flatten();
+        let all = duplicate.into_iter().flatten();
         let all = all.filter_map(|id| self.by_id(*id));
         one.into_iter().chain(all.filter(move |topic| *topic.name == *name))
     }
@@ -208,7 +208,7 @@ impl Topics {
 
     /// All topics sorted by name as in Kafka's shell, then by id. The order is computed on first use and shared by all
     /// clones until a topic is created or removed.
-    pub fn by_order(&self) -> impl Iterator<Item = &Arc<Topic>> {
+    pub fn sorted_by_name(&self) -> impl Iterator<Item = &Arc<Topic>> {
         let sorted = self.sorted.get_or_init(|| {
             let slots = (0..).zip(&self.topics.slots);
             let named = slots.filter_map(|(slot, topic)| topic.as_ref().map(|topic| (&*topic.name, topic.id, slot)));
@@ -226,7 +226,7 @@ impl Topics {
     }
 
     /// Invalidates the cached order when a topic is created or removed.
-    fn unsort(&mut self) {
+    fn invalidate_order(&mut self) {
         match Arc::get_mut(&mut self.sorted) {
             Some(sorted) => drop(sorted.take()),
             None => self.sorted = Arc::default(),
@@ -234,33 +234,33 @@ impl Topics {
     }
 
     /// The topics that are reachable by name, in arbitrary order.
-    pub fn named(&self) -> impl Iterator<Item = (&Arc<str>, &Arc<Topic>)> {
+    pub fn reachable_by_name(&self) -> impl Iterator<Item = (&Arc<str>, &Arc<Topic>)> {
         self.by_name.iter().filter_map(|(name, &slot)| Some((name, self.topics.get(slot)?)))
     }
 
     fn slot(&self, id: Uuid) -> Option<Slot> {
-        match self.growing {
-            Some((growing, slot)) if growing == id => Some(slot),
+        match self.filling {
+            Some((filling, slot)) if filling == id => Some(slot),
             _ => self.by_id.get(&id).copied(),
         }
     }
 
     /// Switches the growing topic and frees the previous one's spare capacity.
-    fn grow(&mut self, next: Option<(Uuid, Slot)>) {
-        if self.growing == next {
+    fn set_filling(&mut self, next: Option<(Uuid, Slot)>) {
+        if self.filling == next {
             return;
         }
-        if let Some((_, slot)) = self.growing
+        if let Some((_, slot)) = self.filling
             && let Some(topic) = self.topics.get_mut(slot).and_then(Arc::get_mut)
         {
             topic.partitions.shrink_to_fit();
         }
-        self.growing = next;
+        self.filling = next;
     }
 
     /// Frees spare capacity. Call it after everything has been read.
-    pub(super) fn settle(&mut self) {
-        self.grow(None);
+    pub(super) fn shrink_to_fit(&mut self) {
+        self.set_filling(None);
         self.topics.slots.shrink_to_fit();
         shrink(&mut self.by_id);
         shrink(&mut self.by_name);
@@ -268,37 +268,37 @@ impl Topics {
 
     // Kafka: TopicsDelta.replay(TopicRecord) starts an empty topic whatever was under the id, and does
     // not look at the name; ReplicationControlManager stops at a name that is taken.
-    pub(super) fn create(&mut self, at: RecordRef, record: &TopicRecord<'_>) -> (Change, Option<Conflict>) {
+    pub(super) fn create(&mut self, handle: RecordRef, record: &TopicRecord<'_>) -> (Change, Option<Conflict>) {
         let id = record.topic_id;
         let name: Arc<str> = record.name.to_str().into();
         let before = self.take(id);
-        self.unsort();
-        let topic = Arc::new(Topic { name: name.clone(), id, record: at, mirror: None, partitions: Vec::new() });
+        self.invalidate_order();
+        let topic = Arc::new(Topic { name: name.clone(), id, record: handle, mirror: None, partitions: Vec::new() });
         let slot = self.topics.put(topic.clone());
         Arc::make_mut(&mut self.by_id).insert(id, slot);
-        self.grow(Some((id, slot)));
+        self.set_filling(Some((id, slot)));
         let holder = Arc::make_mut(&mut self.by_name).insert(name.clone(), slot);
-        let contested = holder
+        let duplicate = holder
             .filter(|&holder| holder != slot)
             .and_then(|holder| self.topics.get(holder))
             .inspect(|other| {
-                let ids = Arc::make_mut(&mut self.contested).entry(name.clone());
+                let ids = Arc::make_mut(&mut self.duplicate_names).entry(name.clone());
                 ids.or_default().extend([other.id, id]);
             })
             .map(|other| {
                 let name = Quoted(&name);
                 Conflict::new(
                     Code::DuplicateTopicName,
-                    at,
+                    handle,
                     format!("topic {name} is created with id {id}, but already exists with id {}", other.id),
                 )
                 .values(format!("id {}", other.id), format!("id {id}"))
                 .against(other.record, format!("topic {name} with id {}", other.id))
                 .applied()
             });
-        let again = before.as_ref().map(|before| created_again(before, &name, at));
+        let duplicate_id = before.as_ref().map(|before| duplicate_id_conflict(before, &name, handle));
         let after = Some(topic);
-        (Change::Topic { id, before, after }, contested.or(again))
+        (Change::Topic { id, before, after }, duplicate.or(duplicate_id))
     }
 
     /// Removes a topic from the indexes. Its name entry is removed too, even if another topic with that name remains
@@ -308,20 +308,20 @@ impl Topics {
             return None;
         }
         let slot = Arc::make_mut(&mut self.by_id).remove(&id)?;
-        if self.growing.is_some_and(|(growing, _)| growing == id) {
-            self.growing = None;
+        if self.filling.is_some_and(|(filling, _)| filling == id) {
+            self.filling = None;
         }
         let topic = self.topics.take(slot)?;
-        self.unsort();
-        topic.partitions.iter().for_each(|p| self.sums.remove(p));
+        self.invalidate_order();
+        topic.partitions.iter().for_each(|p| self.partition_counts.remove(p));
         if self.by_name.get(&topic.name) == Some(&slot) {
             Arc::make_mut(&mut self.by_name).remove(&topic.name);
         }
         Some(topic)
     }
 
-    pub(super) fn remove(&mut self, at: RecordRef, record: &RemoveTopicRecord<'_>) -> Result<Arc<Topic>, Conflict> {
-        self.take(record.topic_id).ok_or_else(|| unknown_topic(at, "a removal", record.topic_id))
+    pub(super) fn remove(&mut self, handle: RecordRef, record: &RemoveTopicRecord<'_>) -> Result<Arc<Topic>, Conflict> {
+        self.take(record.topic_id).ok_or_else(|| unknown_topic(handle, "a removal", record.topic_id))
     }
 
     /// Sets all partitions (in ascending id order) of an empty topic and adds their counts. Returns the partitions if
@@ -330,16 +330,16 @@ impl Topics {
         &mut self,
         id: Uuid,
         partitions: Vec<Partition>,
-        sums: PartitionSums,
-        filled: impl FnOnce(&[Partition]),
+        counts: PartitionCounts,
+        on_filled: impl FnOnce(&[Partition]),
     ) -> Vec<Partition> {
         let topic = self.slot(id).and_then(|slot| self.topics.get_mut(slot)).and_then(Arc::get_mut);
         let Some(topic) = topic.filter(|topic| topic.partitions.is_empty()) else {
             return partitions;
         };
-        filled(&partitions);
+        on_filled(&partitions);
         topic.partitions = partitions;
-        self.sums.add_all(sums);
+        self.partition_counts.merge(counts);
         Vec::new()
     }
 
@@ -352,49 +352,58 @@ impl Topics {
                 .kafka("the controller stops at this record; brokers lose its whole batch")
         };
         let slot = self.slot(id).ok_or_else(unknown)?;
-        self.grow(Some((id, slot)));
+        self.set_filling(Some((id, slot)));
         let topic = self.topics.get_mut(slot).ok_or_else(unknown)?;
         let topic = Arc::make_mut(topic);
         let before = match topic.index(partition.id()) {
             Ok(found) => topic.partitions.get_mut(found).map(|old| std::mem::replace(old, partition.clone())),
-            Err(place) => {
-                topic.partitions.insert(place, partition.clone());
+            Err(index) => {
+                topic.partitions.insert(index, partition.clone());
                 None
             }
         };
-        before.iter().for_each(|before| self.sums.remove(before));
-        self.sums.add(&partition);
+        before.iter().for_each(|before| self.partition_counts.remove(before));
+        self.partition_counts.add(&partition);
         Ok(Change::Partition { topic: id, before, after: partition })
     }
 
     pub(super) fn change_partition(
         &mut self,
-        at: RecordRef,
+        handle: RecordRef,
         record: &PartitionChangeRecord<'_>,
         records: Records<'_>,
     ) -> Result<Change, Conflict> {
         let topic = self.slot(record.topic_id).and_then(|slot| self.topics.get_mut(slot)).map(Arc::make_mut);
-        let partition = to_change(topic, at, record)?;
+        let partition = partition_to_change(topic, handle, record)?;
         let before = partition.clone();
-        partition.merge(at, record, records)?;
-        self.sums.remove(&before);
-        self.sums.add(partition);
+        partition.merge(handle, record, records)?;
+        self.partition_counts.remove(&before);
+        self.partition_counts.add(partition);
         Ok(Change::Partition { topic: record.topic_id, before: Some(before), after: partition.clone() })
     }
 
     /// Creates the `n`th queue entry for [`Self::change_partitions`] from a decodable change. No topic may be created
     /// or removed until it is applied.
     #[inline]
-    pub(super) fn waiting(&self, n: usize, topic: Uuid, partition: i32, at: RecordRef) -> Waiting {
-        Waiting { topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX), partition, place: n as u32, at }
+    pub(super) fn defer_change(&self, n: usize, topic: Uuid, partition: i32, handle: RecordRef) -> DeferredChange {
+        DeferredChange {
+            topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX),
+            partition,
+            queue_index: n as u32,
+            handle,
+        }
     }
 
     /// Applies changes grouped by topic, preserving their order within each topic. Applying them one by one would be
     /// several times slower, because topics, partitions and records are far apart in memory. Returns the notable ones
     /// in log order.
-    pub(super) fn change_partitions(&mut self, waiting: &mut [Waiting], records: Records<'_>) -> Vec<Notable> {
-        let (sums, mut notable) = change_all(&mut self.topics.slots, 0, waiting, records);
-        self.sums.add_all(sums);
+    pub(super) fn change_partitions(
+        &mut self,
+        deferred: &mut [DeferredChange],
+        records: Records<'_>,
+    ) -> Vec<NotableChange> {
+        let (counts, mut notable) = apply_deferred(&mut self.topics.slots, 0, deferred, records);
+        self.partition_counts.merge(counts);
         notable.sort_unstable_by_key(|(n, _)| *n);
         notable.into_iter().map(|(_, notable)| notable).collect()
     }
@@ -403,20 +412,20 @@ impl Topics {
     // failed partitions once more.
     pub(super) fn set_mirror(
         &mut self,
-        at: RecordRef,
+        handle: RecordRef,
         record: &MirrorTopicStateChangeRecord<'_>,
     ) -> Result<Change, Conflict> {
         let name = record.topic_name.to_str();
         let state = MirrorState(record.desired_state);
         if record.mirror_name.is_none() && state.0 != -1 {
-            let words = format!("topic {} leaves its mirror, but still has a desired mirror state", Quoted(&name));
-            return Err(Conflict::new(Code::InvalidValue, at, words).values("-1", state.readable().to_string()));
+            let message = format!("topic {} leaves its mirror, but still has a desired mirror state", Quoted(&name));
+            return Err(Conflict::new(Code::InvalidValue, handle, message).values("-1", state.readable().to_string()));
         }
         let topic = self.by_name.get(&*name).and_then(|&slot| self.topics.get_mut(slot)).ok_or_else(|| {
-            let words = format!("the mirror of topic {} is set, but there is no such topic", Quoted(&name));
-            Conflict::new(Code::UnknownTopic, at, words)
+            let message = format!("the mirror of topic {} is set, but there is no such topic", Quoted(&name));
+            Conflict::new(Code::UnknownTopic, handle, message)
         })?;
-        let after = record.mirror_name.is_some().then_some(at);
+        let after = record.mirror_name.is_some().then_some(handle);
         if topic.mirror.is_none() && after.is_none() {
             return Ok(Change::None);
         }
@@ -427,7 +436,7 @@ impl Topics {
 
     // Kafka: TopicsDelta.replay(ClearElrRecord): only partitions that have an ELR change, and their partition epoch is
     // incremented.
-    pub(super) fn clear_elr(&mut self, at: RecordRef, record: &ClearElrRecord<'_>) -> Result<Change, Conflict> {
+    pub(super) fn clear_elr(&mut self, handle: RecordRef, record: &ClearElrRecord<'_>) -> Result<Change, Conflict> {
         let name = record.topic_name.to_str();
         let slots: Vec<Slot> = if name.is_empty() {
             self.by_id.values().copied().collect()
@@ -436,7 +445,7 @@ impl Topics {
         } else {
             return Err(Conflict::new(
                 Code::UnknownTopic,
-                at,
+                handle,
                 format!("the ELR of topic {} is cleared, but there is no such topic", Quoted(&name)),
             ));
         };
@@ -451,7 +460,7 @@ impl Topics {
             }
             for partition in Arc::make_mut(topic).partitions.iter_mut().filter(|p| p.has_elr()) {
                 let before = partition.clone();
-                partition.clear_elr(at);
+                partition.clear_elr(handle);
                 cleared.push((id, before, partition.clone()));
             }
         }
@@ -461,77 +470,81 @@ impl Topics {
 
 /// Applies changes to the topics from slot `first` on, in parallel if there are many. Returns the delta of the sums,
 /// and the notable changes with their queue positions.
-fn change_all(
+fn apply_deferred(
     slots: &mut [Option<Arc<Topic>>],
     first: usize,
-    waiting: &mut [Waiting],
+    deferred: &mut [DeferredChange],
     records: Records<'_>,
-) -> (PartitionSums, Vec<(u32, Notable)>) {
+) -> (PartitionCounts, Vec<(u32, NotableChange)>) {
     /// This many records fit in one core's cache.
-    const AT_ONCE: usize = 1 << 10;
-    if waiting.len() > AT_ONCE && slots.len() > 1 {
+    const MAX_SEQUENTIAL: usize = 1 << 10;
+    if deferred.len() > MAX_SEQUENTIAL && slots.len() > 1 {
         let (low, high) = slots.split_at_mut(slots.len() / 2);
         let middle = first.saturating_add(low.len());
         let mut count = 0;
-        for n in 0..waiting.len() {
-            let is_low = waiting.get(n).is_some_and(|change| (change.topic as usize) < middle);
-            waiting.swap(count, n);
+        for n in 0..deferred.len() {
+            let is_low = deferred.get(n).is_some_and(|change| (change.topic as usize) < middle);
+            deferred.swap(count, n);
             count = count.wrapping_add(is_low.into());
         }
-        let (of_low, of_high) = waiting.split_at_mut(count);
-        let ((mut sums, mut notable), others) =
-            rayon::join(|| change_all(low, first, of_low, records), || change_all(high, middle, of_high, records));
-        sums.add_all(others.0);
+        let (low_changes, high_changes) = deferred.split_at_mut(count);
+        let ((mut counts, mut notable), others) = rayon::join(
+            || apply_deferred(low, first, low_changes, records),
+            || apply_deferred(high, middle, high_changes, records),
+        );
+        counts.merge(others.0);
         notable.extend(others.1);
-        return (sums, notable);
+        return (counts, notable);
     }
-    waiting.sort_unstable_by_key(|change| u64::from(change.topic) << u32::BITS | u64::from(change.place));
+    deferred.sort_unstable_by_key(|change| u64::from(change.topic) << u32::BITS | u64::from(change.queue_index));
     // Follow each kind of pointer in a short loop of its own, so that the cache misses overlap.
-    let topic = |change: &Waiting| slots.get((change.topic as usize).checked_sub(first)?)?.as_ref();
-    let partitions: Vec<_> = waiting.iter().filter_map(|c| topic(c)?.partitions.get(c.partition as usize)).collect();
+    let topic = |change: &DeferredChange| slots.get((change.topic as usize).checked_sub(first)?)?.as_ref();
+    let partitions: Vec<_> = deferred.iter().filter_map(|c| topic(c)?.partitions.get(c.partition as usize)).collect();
     let created: Vec<_> = partitions.into_iter().map(|p| (p.created(), p.has_preferred_leader())).collect();
-    let needed = created.into_iter().filter_map(|(at, is_preferred)| (!is_preferred).then_some(at));
-    records.prefetch::<48>(needed.chain(waiting.iter().map(|change| change.at)));
-    let (mut sums, mut notable) = (PartitionSums::default(), Vec::new());
-    for changes in waiting.chunk_by(|one, next| one.topic == next.topic) {
+    let needed = created.into_iter().filter_map(|(handle, is_preferred)| (!is_preferred).then_some(handle));
+    records.prefetch::<48>(needed.chain(deferred.iter().map(|change| change.handle)));
+    let (mut counts, mut notable) = (PartitionCounts::default(), Vec::new());
+    for changes in deferred.chunk_by(|one, next| one.topic == next.topic) {
         let slot = changes.first().and_then(|change| (change.topic as usize).checked_sub(first));
         let mut topic = slot.and_then(|slot| slots.get_mut(slot)?.as_mut()).map(Arc::make_mut);
-        for &Waiting { place, at, .. } in changes {
-            let Some((_, record)) = record::read_change(records.value(at).unwrap_or_default()) else { continue };
-            let applied = to_change(topic.as_deref_mut(), at, &record).and_then(|partition| {
+        for &DeferredChange { queue_index, handle, .. } in changes {
+            let Some((_, record)) = record::read_partition_change(records.value(handle).unwrap_or_default()) else {
+                continue;
+            };
+            let applied = partition_to_change(topic.as_deref_mut(), handle, &record).and_then(|partition| {
                 let before = partition.clone();
-                partition.merge(at, &record, records)?;
-                sums.remove(&before);
-                sums.add(partition);
+                partition.merge(handle, &record, records)?;
+                counts.remove(&before);
+                counts.add(partition);
                 if !partition.is_routine_after(&before) {
                     let (topic, before, after) = (record.topic_id, Some(before), partition.clone());
-                    notable.push((place, Ok((at, Change::Partition { topic, before, after }))));
+                    notable.push((queue_index, Ok((handle, Change::Partition { topic, before, after }))));
                 }
                 Ok(())
             });
             if let Err(conflict) = applied {
-                notable.push((place, Err(conflict)));
+                notable.push((queue_index, Err(conflict)));
             }
         }
     }
-    (sums, notable)
+    (counts, notable)
 }
 
 /// The partition that a change is for.
 #[inline(always)]
-fn to_change<'t>(
+fn partition_to_change<'t>(
     topic: Option<&'t mut Topic>,
-    at: RecordRef,
+    handle: RecordRef,
     record: &PartitionChangeRecord<'_>,
 ) -> Result<&'t mut Partition, Conflict> {
     let id = record.partition_id;
     let Some(topic) = topic else {
-        return Err(unknown_topic(at, &format!("a change of partition {id}"), record.topic_id));
+        return Err(unknown_topic(handle, &format!("a change of partition {id}"), record.topic_id));
     };
     let count = topic.partitions.len();
-    topic.index(id).ok().and_then(|place| topic.partitions.get_mut(place)).ok_or_else(|| {
-        let words = format!("change of partition {id} of topic {}, which has no such partition", Quoted(&topic.name));
-        Conflict::new(Code::UnknownPartition, at, words)
+    topic.index(id).ok().and_then(|index| topic.partitions.get_mut(index)).ok_or_else(|| {
+        let message = format!("change of partition {id} of topic {}, which has no such partition", Quoted(&topic.name));
+        Conflict::new(Code::UnknownPartition, handle, message)
             .against(topic.record, format!("the topic, with {}", counted(count, "partition", "partitions")))
     })
 }
@@ -543,6 +556,6 @@ fn shrink<K: Eq + std::hash::Hash, V>(map: &mut Arc<HashMap<K, V>>) {
     }
 }
 
-fn unknown_topic(at: RecordRef, what: &str, id: Uuid) -> Conflict {
-    Conflict::new(Code::UnknownTopic, at, format!("{what} of topic id {id}, which does not exist"))
+fn unknown_topic(handle: RecordRef, what: &str, id: Uuid) -> Conflict {
+    Conflict::new(Code::UnknownTopic, handle, format!("{what} of topic id {id}, which does not exist"))
 }

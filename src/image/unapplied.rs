@@ -1,31 +1,35 @@
 //! Records of a newer Kafka: they may change the state, and could not be applied.
 
 use super::DecodedRecord;
-use crate::record::Unread;
+use crate::record::ParseError;
 use crate::source::RecordRef;
 
 /// Records that were not applied because their type or version is unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Unapplied {
+pub struct UnappliedRecords {
     pub records: u64,
-    /// The first `KEPT` such records.
+    /// The first `MAX_HANDLES` such records.
     pub first: Vec<RecordRef>,
     /// The metadata.version at which the last of them was written.
     pub level: Option<i16>,
 }
 
-impl Unapplied {
+impl UnappliedRecords {
     /// The maximum number of handles kept.
-    const KEPT: usize = 1000;
+    const MAX_HANDLES: usize = 1000;
 
-    pub(super) fn add(&mut self, at: RecordRef, record: &DecodedRecord<'_>, level: Option<i16>) {
+    pub(super) fn add(&mut self, handle: RecordRef, record: &DecodedRecord<'_>, level: Option<i16>) {
         let is_newer = match record {
-            DecodedRecord::Misfit(..) => true,
-            DecodedRecord::Named(decoded) => super::retired_records::withdrawn(decoded.frame.api_key).is_none(),
-            DecodedRecord::Unread(unread) => match unread {
-                Unread::UnknownVersion(_) => true,
-                Unread::UnknownType(frame) => super::retired_records::withdrawn(frame.api_key).is_none(),
-                Unread::Frame(_) | Unread::Body(..) | Unread::Leftover(..) => false,
+            DecodedRecord::Incompatible(..) => true,
+            DecodedRecord::SuppliedOnly(decoded) => {
+                super::retired_records::describe_retired_type(decoded.frame.api_key).is_none()
+            }
+            DecodedRecord::Undecodable(error) => match error {
+                ParseError::UnknownVersion(_) => true,
+                ParseError::UnknownType(frame) => {
+                    super::retired_records::describe_retired_type(frame.api_key).is_none()
+                }
+                ParseError::Frame(_) | ParseError::Body(..) | ParseError::Leftover(..) => false,
             },
             DecodedRecord::Typed(_)
             | DecodedRecord::ByName(..)
@@ -37,8 +41,8 @@ impl Unapplied {
         }
         self.records = self.records.saturating_add(1);
         self.level = level;
-        if self.first.len() < Self::KEPT {
-            self.first.push(at);
+        if self.first.len() < Self::MAX_HANDLES {
+            self.first.push(handle);
         }
     }
 }

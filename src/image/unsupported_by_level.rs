@@ -1,6 +1,6 @@
 //! Finds state that the image's metadata.version cannot represent, as after a downgrade.
 
-use super::conflict::place;
+use super::conflict::record_location;
 use super::partition::Directories;
 use super::{Image, Partition};
 use crate::kafka::levels::{self, LevelText};
@@ -16,20 +16,20 @@ pub(super) fn report(log: &Log, image: &Image, defects: &mut Defects) {
     let Some((level, set)) = image.features().metadata_version() else {
         return;
     };
-    let of_parts = [broker(image, level), partition(image, level), mirror(image, level)];
-    let lost: Vec<_> = of_parts.into_iter().flatten().chain(records(image, level)).collect();
+    let by_kind = [broker(image, level), partition(image, level), mirror(image, level)];
+    let lost: Vec<_> = by_kind.into_iter().flatten().chain(records(image, level)).collect();
     let Some(&(_, first)) = lost.first() else {
         return;
     };
-    let kinds: Vec<_> = lost.iter().map(|(what, _)| *what).collect();
+    let kinds: Vec<_> = lost.iter().map(|(description, _)| *description).collect();
     let kinds = match kinds.split_last() {
         Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
         _ => kinds.concat(),
     };
-    let words = format!("the state has {kinds}, which metadata.version {} cannot express", LevelText(level));
+    let message = format!("the state has {kinds}, which metadata.version {} cannot express", LevelText(level));
     defects.push(
-        Defect::new(Code::UnwritableState, place(log, set), words)
-            .against(place(log, first), "the first such record")
+        Defect::new(Code::UnwritableState, record_location(log, set), message)
+            .conflicts_with(record_location(log, first), "the first such record")
             .kafka(
                 "no controller starts: it rewrites the state at that level while loading, and fails because metadata \
                  would be lost",
@@ -37,15 +37,15 @@ pub(super) fn report(log: &Log, image: &Image, defects: &mut Defects) {
     );
 }
 
-type Lost = Option<(&'static str, RecordRef)>;
+type Unrepresentable = Option<(&'static str, RecordRef)>;
 
-fn broker(image: &Image, level: i16) -> Lost {
+fn broker(image: &Image, level: i16) -> Unrepresentable {
     if level >= levels::CORDONED_DIRECTORIES {
         return None;
     }
     let mut views = image.cluster().brokers().values().filter_map(|broker| image.broker(broker));
     views.find_map(|view| {
-        let what = if level < levels::MIGRATION && view.registration.is_migrating_zk_broker.value() {
+        let description = if level < levels::MIGRATION && view.registration.is_migrating_zk_broker.value() {
             "brokers that migrate from ZooKeeper"
         } else if level < levels::DIRECTORIES && !view.log_dirs.is_empty() {
             "log directories of brokers"
@@ -54,37 +54,37 @@ fn broker(image: &Image, level: i16) -> Lost {
         } else {
             return None;
         };
-        Some((what, view.broker.last))
+        Some((description, view.broker.last))
     })
 }
 
 /// Objects whose records the level does not write.
 fn records(image: &Image, level: i16) -> impl Iterator<Item = (&'static str, RecordRef)> {
     let controller = image.cluster().controllers().values().next().map(|controller| controller.registration);
-    image.one_of_each().chain(controller).filter_map(move |at| {
-        let first = image.records().first_level(at)?;
-        (level < first.level).then_some((first.gates, at))
+    image.sample_records().chain(controller).filter_map(move |handle| {
+        let first = image.records().first_level(handle)?;
+        (level < first.level).then_some((first.description, handle))
     })
 }
 
-fn partition(image: &Image, level: i16) -> Lost {
+fn partition(image: &Image, level: i16) -> Unrepresentable {
     if level >= levels::DIRECTORIES {
         return None;
     }
     let mut all = image.topics().iter().flat_map(|topic| topic.partitions());
-    let first = all.find(|partition| names_directories(image, partition))?;
+    let first = all.find(|partition| lists_directories(image, partition))?;
     Some(("replicas with log directories", first.last()))
 }
 
-fn names_directories(image: &Image, partition: &Partition) -> bool {
+fn lists_directories(image: &Image, partition: &Partition) -> bool {
     // Record version 0 has no directories, so nearly all records can be skipped without decoding.
-    let at = partition.directories_record();
-    let frame = image.records().value(at).and_then(|value| Frame::parse(value).ok());
+    let handle = partition.directories_record();
+    let frame = image.records().value(handle).and_then(|value| Frame::parse(value).ok());
     frame.is_none_or(|frame| frame.version > 0)
-        && matches!(image.partition(partition).directories, Directories::Named(_))
+        && matches!(image.partition(partition).directories, Directories::Listed(_))
 }
 
-fn mirror(image: &Image, level: i16) -> Lost {
+fn mirror(image: &Image, level: i16) -> Unrepresentable {
     if level >= levels::MIRRORS {
         return None;
     }

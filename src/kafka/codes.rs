@@ -203,7 +203,7 @@ mod tests {
     /// Compares with the output of Kafka 4.4.0 for codes -1 to 39, which lacks the additions of 4.5. The file's header
     /// lists the calls used.
     #[test]
-    fn equals_kafkas_enums() {
+    fn codes_match_kafka_enums() {
         let mut seen = 0;
         for line in include_str!("codes.tsv").lines().filter(|l| !l.starts_with('#')) {
             let row: Vec<&str> = line.split('\t').collect();

@@ -7,8 +7,8 @@
 mod dynamic;
 mod valid_values;
 
-pub use dynamic::ignored;
-pub use valid_values::{refusal, static_refusal};
+pub use dynamic::ignore_reason;
+pub use valid_values::{static_value_error, topic_value_error};
 
 use super::codes::ConfigResourceType;
 use super::releases::Release;
@@ -31,7 +31,7 @@ pub enum Scope {
 
 impl Scope {
     /// The scope for a config resource type; `None` for broker loggers and unknown types.
-    pub fn of(resource: ConfigResourceType) -> Option<Self> {
+    pub fn from_resource_type(resource: ConfigResourceType) -> Option<Self> {
         match resource {
             ConfigResourceType::BROKER => Some(Self::Broker),
             ConfigResourceType::TOPIC => Some(Self::Topic),
@@ -90,10 +90,10 @@ pub struct Config {
 }
 
 /// The newest sampled release. For 4.5, only the new draft definitions (KIP-1279) are included.
-const LATEST: &str = "4.4.0";
+const LATEST_RELEASE: &str = "4.4.0";
 
 /// The releases from which the definitions were taken.
-const SAMPLED: [Release; 8] = [
+const SAMPLED_RELEASES: [Release; 8] = [
     Release::new(3, 3),
     Release::new(3, 6),
     Release::new(3, 9),
@@ -115,7 +115,7 @@ impl Config {
     /// Whether a release is known to have dropped this config.
     pub fn is_removed_in(&self, release: Release) -> bool {
         // Between two sampled releases, it is unknown which one dropped it.
-        let sampled = SAMPLED.iter().rfind(|sampled| **sampled <= release);
+        let sampled = SAMPLED_RELEASES.iter().rfind(|sampled| **sampled <= release);
         !self.is_current()
             && sampled.is_some_and(|sampled| self.last.parse().is_ok_and(|last: Release| last < *sampled))
     }
@@ -154,7 +154,7 @@ impl Config {
 
     /// Whether the newest sampled release has this config.
     pub fn is_current(&self) -> bool {
-        self.last >= LATEST
+        self.last >= LATEST_RELEASE
     }
 }
 
@@ -179,7 +179,7 @@ pub fn config(scope: Scope, name: &str) -> Option<&'static Config> {
 /// Looks up the definition of a resource's key. A broker key prefixed with `listener.name.LISTENER.`, and optionally a
 /// SASL mechanism, uses the definition of the bare key.
 pub fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static Config> {
-    let scope = Scope::of(resource)?;
+    let scope = Scope::from_resource_type(resource)?;
     if let Some(found) = config(scope, key) {
         return Some(found);
     }
@@ -187,11 +187,11 @@ pub fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static Co
         return None;
     }
     let rest = key.strip_prefix("listener.name.")?;
-    rest.match_indices('.').take(2).find_map(|(at, _)| config(scope, rest.get(at.saturating_add(1)..)?))
+    rest.match_indices('.').take(2).find_map(|(index, _)| config(scope, rest.get(index.saturating_add(1)..)?))
 }
 
 /// Whether a broker config is inherently per-node, so that differences between nodes are expected.
-pub fn is_of_one_node(name: &str) -> bool {
+pub fn is_node_specific(name: &str) -> bool {
     matches!(
         name,
         "node.id"
@@ -211,8 +211,8 @@ pub fn is_of_one_node(name: &str) -> bool {
 /// Whether a key is a known non-secret cluster mirror config: either the mirror's own, or a client config that brokers
 /// also define.
 // Kafka: a draft of 4.5 (KIP-1279).
-pub fn is_plain_of_mirror(name: &str) -> bool {
-    const OWN: [&str; 23] = [
+pub fn is_public_mirror_key(name: &str) -> bool {
+    const MIRROR_KEYS: [&str; 23] = [
         "acls.exclude",
         "acls.include",
         "bootstrap.servers",
@@ -237,9 +237,9 @@ pub fn is_plain_of_mirror(name: &str) -> bool {
         "topics.exclude",
         "topics.include",
     ];
-    let of_client = name.starts_with("ssl.") || name.starts_with("sasl.");
-    let is_plain = |config: &Config| config.kind != Type::Password;
-    OWN.contains(&name) || (of_client && config(Scope::Broker, name).is_some_and(is_plain))
+    let is_client_key = name.starts_with("ssl.") || name.starts_with("sasl.");
+    let is_public = |config: &Config| config.kind != Type::Password;
+    MIRROR_KEYS.contains(&name) || (is_client_key && config(Scope::Broker, name).is_some_and(is_public))
 }
 
 /// The topic configs that take their default from a broker config.
@@ -250,8 +250,8 @@ pub fn topic_synonyms(broker_name: &str) -> impl Iterator<Item = &'static Config
 /// Whether Kafka 4.2 and later keep a key of a resource when they replay its record. Other keys stay in the log but
 /// never reach an image, and are lost with the next snapshot.
 // Kafka: DefaultSupportedConfigChecker of 4.4.0.
-pub fn kept_on_replay(resource: ConfigResourceType, name: &str) -> bool {
-    match Scope::of(resource) {
+pub fn survives_replay(resource: ConfigResourceType, name: &str) -> bool {
+    match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
         Some(scope) => config(scope, name).is_some_and(Config::is_current),
         // Only releases that know the type write it, and their checker is not out yet.
@@ -260,8 +260,8 @@ pub fn kept_on_replay(resource: ConfigResourceType, name: &str) -> bool {
 }
 
 /// Like `kept_on_replay`, for a specific older release (4.2 or later).
-pub fn kept_on_replay_of(release: Release, resource: ConfigResourceType, name: &str) -> bool {
-    match Scope::of(resource) {
+pub fn survives_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
+    match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
         Some(scope) => config(scope, name).is_some_and(|config| config.in_release(release)),
         None => false,
@@ -302,28 +302,28 @@ mod tests {
     }
 
     #[test]
-    fn a_listeners_key_has_the_definition_of_the_bare_key() {
-        let of = |key| definition(ConfigResourceType::BROKER, key).map(|c| c.name);
+    fn listener_key_uses_definition_of_bare_key() {
+        let lookup = |key| definition(ConfigResourceType::BROKER, key).map(|c| c.name);
         let location = "ssl.keystore.location";
-        assert_eq!(of(location), Some(location));
-        assert_eq!(of("listener.name.ext.ssl.keystore.location"), Some(location));
+        assert_eq!(lookup(location), Some(location));
+        assert_eq!(lookup("listener.name.ext.ssl.keystore.location"), Some(location));
         let jaas = "listener.name.ext.scram-sha-512.sasl.jaas.config";
-        assert_eq!(of(jaas), Some("sasl.jaas.config"));
-        assert_eq!(of("listener.name.a.b.c.ssl.keystore.location"), None);
-        assert_eq!(of("listener.name.ext"), None);
+        assert_eq!(lookup(jaas), Some("sasl.jaas.config"));
+        assert_eq!(lookup("listener.name.a.b.c.ssl.keystore.location"), None);
+        assert_eq!(lookup("listener.name.ext"), None);
         let topic = definition(ConfigResourceType::TOPIC, "listener.name.ext.retention.ms");
         assert_eq!(topic, None);
         assert_eq!(definition(ConfigResourceType(99), "retention.ms"), None);
     }
 
     #[test]
-    fn every_release_is_readable_and_keys_are_single() {
+    fn releases_parse_and_keys_are_unique() {
         for pair in all().windows(2) {
             assert_ne!((pair[0].scope, pair[0].name), (pair[1].scope, pair[1].name));
         }
         assert!(all().iter().all(|c| c.in_release(c.first.parse().unwrap())));
-        let gone = config(Scope::Topic, "message.format.version").unwrap();
-        assert!(gone.in_release(Release::new(3, 9)) && !gone.in_release(Release::new(4, 0)));
+        let removed = config(Scope::Topic, "message.format.version").unwrap();
+        assert!(removed.in_release(Release::new(3, 9)) && !removed.in_release(Release::new(4, 0)));
         let new = config(Scope::Broker, "mirror.num.replica.fetchers").unwrap();
         assert!(!new.in_release(Release::new(4, 4)) && new.in_release(Release::new(4, 5)));
         assert!(config(Scope::Broker, "log.dirs").unwrap().in_release(Release::new(4, 5)));
@@ -340,7 +340,7 @@ mod tests {
     #[test]
     fn keys_that_kafka_drops_on_replay() {
         use ConfigResourceType as Resource;
-        for (resource, name, kept) in [
+        for (resource, name, survives) in [
             (Resource::TOPIC, "retention.ms", true),
             (Resource::TOPIC, "message.format.version", false),
             (Resource::TOPIC, "nope", false),
@@ -351,7 +351,7 @@ mod tests {
             (Resource::BROKER_LOGGER, "kafka", false),
             (Resource(0), "retention.ms", false),
         ] {
-            assert_eq!(kept_on_replay(resource, name), kept, "{resource} {name}");
+            assert_eq!(survives_replay(resource, name), survives, "{resource} {name}");
         }
     }
 }

@@ -36,7 +36,7 @@ pub struct FeatureLevel {
     pub requires: &'static [(&'static str, i16)],
 }
 
-const fn at(level: i16, bootstrap: i16, since: Release) -> FeatureLevel {
+const fn feature_level(level: i16, bootstrap: i16, since: Release) -> FeatureLevel {
     FeatureLevel { level, bootstrap, since: Some(since), requires: &[] }
 }
 
@@ -45,23 +45,29 @@ const fn at(level: i16, bootstrap: i16, since: Release) -> FeatureLevel {
 pub const FEATURES: &[Feature] = &[
     Feature {
         name: ELR_VERSION,
-        levels: &[FeatureLevel { requires: &[(METADATA_VERSION, 23)], ..at(1, 26, Release::new(4, 0)) }],
+        levels: &[FeatureLevel { requires: &[(METADATA_VERSION, 23)], ..feature_level(1, 26, Release::new(4, 0)) }],
     },
-    Feature { name: "group.version", levels: &[at(1, 22, Release::new(4, 0))] },
-    Feature { name: KRAFT_VERSION, levels: &[at(1, 21, Release::new(3, 9))] },
+    Feature { name: "group.version", levels: &[feature_level(1, 22, Release::new(4, 0))] },
+    Feature { name: KRAFT_VERSION, levels: &[feature_level(1, 21, Release::new(3, 9))] },
     // A draft of 4.5 (KIP-1279), where only nodes with unstable.feature.versions.enable support it.
     Feature {
         name: "mirror.version",
         levels: &[FeatureLevel { level: 1, bootstrap: MIRRORS, since: None, requires: &[(METADATA_VERSION, MIRRORS)] }],
     },
-    Feature { name: "share.version", levels: &[at(1, 28, Release::new(4, 1)), at(2, 31, Release::new(4, 4))] },
-    Feature { name: "streams.version", levels: &[at(1, 29, Release::new(4, 2))] },
-    Feature { name: "transaction.version", levels: &[at(1, 24, Release::new(4, 0)), at(2, 24, Release::new(4, 0))] },
+    Feature {
+        name: "share.version",
+        levels: &[feature_level(1, 28, Release::new(4, 1)), feature_level(2, 31, Release::new(4, 4))],
+    },
+    Feature { name: "streams.version", levels: &[feature_level(1, 29, Release::new(4, 2))] },
+    Feature {
+        name: "transaction.version",
+        levels: &[feature_level(1, 24, Release::new(4, 0)), feature_level(2, 24, Release::new(4, 0))],
+    },
 ];
 
 impl Feature {
     /// The highest level that a release supports; 0 if it lacks the feature.
-    pub fn latest(&self, release: Release) -> i16 {
+    pub fn latest_level(&self, release: Release) -> i16 {
         self.levels.iter().filter(|l| l.since.is_some_and(|since| since <= release)).map(|l| l.level).max().unwrap_or(0)
     }
 
@@ -72,9 +78,9 @@ impl Feature {
 
     /// The level that a new cluster formatted at a metadata.version gets.
     // Kafka: Feature.defaultLevel goes up and stops at the first level that is too new.
-    pub fn default_at(&self, metadata_version: i16) -> i16 {
-        let fitting = self.levels.iter().take_while(|l| l.bootstrap <= metadata_version);
-        fitting.last().map_or(0, |l| l.level)
+    pub fn default_level(&self, metadata_version: i16) -> i16 {
+        let reached = self.levels.iter().take_while(|l| l.bootstrap <= metadata_version);
+        reached.last().map_or(0, |l| l.level)
     }
 }
 
@@ -89,9 +95,9 @@ pub fn feature(name: &str) -> Option<&'static Feature> {
 pub fn supported_range(name: &str, release: Release) -> Option<(i16, i16)> {
     let latest_metadata = levels::latest_production(release)?;
     if name == METADATA_VERSION {
-        return Some((levels::lowest(release), latest_metadata));
+        return Some((levels::lowest_supported(release), latest_metadata));
     }
-    let latest = feature(name)?.latest(release);
+    let latest = feature(name)?.latest_level(release);
     (latest > 0).then_some((0, latest))
 }
 
@@ -115,7 +121,7 @@ mod tests {
 
     // What brokers of these releases wrote into the sample logs.
     #[test]
-    fn ranges_are_those_of_real_registrations() {
+    fn ranges_match_real_registrations() {
         assert_eq!(text(Release::new(3, 3)), "metadata.version: 1-7");
         assert_eq!(text(Release::new(3, 9)), "kraft.version: 0-1, metadata.version: 1-21");
         assert_eq!(
@@ -134,21 +140,21 @@ mod tests {
 
     // Feature.latestProduction of 4.0.0 and 4.1.1.
     #[test]
-    fn ranges_of_the_releases_between() {
-        let of = |name, minor| supported_range(name, Release::new(4, minor));
-        assert_eq!(of(ELR_VERSION, 0), Some((0, 1)));
-        assert_eq!(of("share.version", 0), None);
-        assert_eq!(of("share.version", 1), Some((0, 1)));
-        assert_eq!(of("streams.version", 1), None);
-        assert_eq!(of("streams.version", 2), Some((0, 1)));
-        assert_eq!(of("no.such", 4), None);
-        assert_eq!(of(KRAFT_VERSION, 99), None);
+    fn ranges_match_4_0_to_4_2() {
+        let range = |name, minor| supported_range(name, Release::new(4, minor));
+        assert_eq!(range(ELR_VERSION, 0), Some((0, 1)));
+        assert_eq!(range("share.version", 0), None);
+        assert_eq!(range("share.version", 1), Some((0, 1)));
+        assert_eq!(range("streams.version", 1), None);
+        assert_eq!(range("streams.version", 2), Some((0, 1)));
+        assert_eq!(range("no.such", 4), None);
+        assert_eq!(range(KRAFT_VERSION, 99), None);
     }
 
     // Feature.defaultLevel of 4.4.0.
     #[test]
-    fn defaults_of_new_clusters() {
-        let default = |name, at| feature(name).map(|f| f.default_at(at));
+    fn default_levels_match_kafka() {
+        let default = |name, metadata_version| feature(name).map(|f| f.default_level(metadata_version));
         assert_eq!(default("share.version", 30), Some(1));
         assert_eq!(default("share.version", 33), Some(2));
         assert_eq!(default("transaction.version", 23), Some(0));

@@ -1,7 +1,7 @@
 //! metadata.version: its levels, what each gates, and which release knows it.
 //!
 //! Kafka: `MetadataVersion` of 4.4.0 for levels 7 to 34, of 3.9.2 for those below, and of 3.3 to 4.4 for which release
-//! calls which level unstable. The data for 4.5 is a draft: see [`NEXT`].
+//! calls which level unstable. The data for 4.5 is a draft: see [`NEXT_RELEASE`].
 
 use super::releases::Release;
 use std::fmt;
@@ -23,13 +23,13 @@ pub struct Level {
     pub register_broker: i16,
     /// The version of RegisterControllerRecord; controllers do not register below level 15.
     pub register_controller: Option<i16>,
-    /// The version of PartitionRecord, and below [`GIVEN_LEADER_EPOCHS`] also of PartitionChangeRecord.
+    /// The version of PartitionRecord, and below [`EXPLICIT_LEADER_EPOCHS`] also of PartitionChangeRecord.
     pub partition: i16,
     /// The earlier release that already knows this level as unstable. Its meaning may change before it is released:
     /// level 22 of 3.9 became level 23 of 4.0.
     pub unstable_in: Option<Release>,
     /// A short description of what the level adds.
-    pub gates: &'static str,
+    pub description: &'static str,
 }
 
 #[expect(clippy::too_many_arguments, reason = "one line a level")]
@@ -41,9 +41,9 @@ const fn row(
     register_controller: Option<i16>,
     partition: i16,
     unstable_in: Option<Release>,
-    gates: &'static str,
+    description: &'static str,
 ) -> Level {
-    Level { level, name, changes_metadata, register_broker, register_controller, partition, unstable_in, gates }
+    Level { level, name, changes_metadata, register_broker, register_controller, partition, unstable_in, description }
 }
 
 /// Every level that a release up to 4.5 knows, from 1 upwards without gaps.
@@ -108,7 +108,7 @@ const RELEASES: &[(Release, i16)] = &[
 
 /// The upcoming release, and the candidates for its latest production level. Nodes support a level above that one only
 /// where `unstable.feature.versions.enable` is set.
-pub const NEXT: (Release, &[i16]) = (Release::new(4, 5), &[33, 34, 35]);
+pub const NEXT_RELEASE: (Release, &[i16]) = (Release::new(4, 5), &[33, 34, 35]);
 
 /// The lowest level that 4.0 and later read: 3.3-IV3.
 pub const MINIMUM_4X: i16 = 7;
@@ -132,7 +132,7 @@ pub const DIRECTORIES: i16 = 17;
 pub const ELR: i16 = 23;
 
 /// The highest level of Kafka 4.1. A node that supports it runs that release or a later one.
-pub const OF_4_1: i16 = 27;
+pub const HIGHEST_OF_4_1: i16 = 27;
 
 /// From this level on, brokers report cordoned log directories: 4.3-IV0.
 pub const CORDONED_DIRECTORIES: i16 = 30;
@@ -142,7 +142,7 @@ pub const CONTROLLERS_UNREGISTER: i16 = 33;
 
 /// From this level on, partition changes carry the leader epoch instead of implying an increment with each leader:
 /// 4.5-IV1.
-pub const GIVEN_LEADER_EPOCHS: i16 = 35;
+pub const EXPLICIT_LEADER_EPOCHS: i16 = 35;
 
 /// From this release on, a feature change requires all live voters to be registered, rather than all static voters.
 // Kafka: KAFKA-20865.
@@ -158,7 +158,7 @@ pub fn level(number: i16) -> Option<&'static Level> {
 }
 
 /// A level by Kafka's name for it.
-pub fn level_named(name: &str) -> Option<&'static Level> {
+pub fn level_by_name(name: &str) -> Option<&'static Level> {
     LEVELS.iter().find(|l| l.name == name)
 }
 
@@ -166,7 +166,7 @@ pub fn level_named(name: &str) -> Option<&'static Level> {
 pub fn parse_level(text: &str) -> Option<&'static Level> {
     match text.parse() {
         Ok(number) => level(number),
-        Err(_) => level_named(text).or_else(|| level_of_release(text).and_then(level)),
+        Err(_) => level_by_name(text).or_else(|| level_of_release(text).and_then(level)),
     }
 }
 
@@ -176,13 +176,13 @@ pub fn level_of_release(text: &str) -> Option<i16> {
     text.parse().ok().and_then(latest_production)
 }
 
-/// The latest production level of a release, or the highest candidate for [`NEXT`]; `None` for an unknown release.
+/// The latest production level of a release, or the highest candidate for [`NEXT_RELEASE`]; `None` for an unknown release.
 pub fn latest_production(release: Release) -> Option<i16> {
-    with_next().find(|(r, _)| *r == release).map(|(_, level)| level)
+    releases_with_next().find(|(r, _)| *r == release).map(|(_, level)| level)
 }
 
 /// The lowest level that a release reads.
-pub fn lowest(release: Release) -> i16 {
+pub fn lowest_supported(release: Release) -> i16 {
     if release.major >= 4 { MINIMUM_4X } else { 1 }
 }
 
@@ -191,16 +191,16 @@ pub fn first_release(level: i16) -> Option<Release> {
     if level < 1 {
         return None;
     }
-    with_next().find(|(_, latest)| *latest >= level).map(|(release, _)| release)
+    releases_with_next().find(|(_, latest)| *latest >= level).map(|(release, _)| release)
 }
 
 /// The first release that knows the level at all, even as unstable.
-pub fn first_known(number: i16) -> Option<Release> {
+pub fn first_release_knowing(number: i16) -> Option<Release> {
     level(number)?.unstable_in.or_else(|| first_release(number))
 }
 
 /// The releases that read a log at this level: the first, and the last when a later one refuses it.
-pub fn readers(level: i16) -> Option<(Release, Option<Release>)> {
+pub fn releases_reading(level: i16) -> Option<(Release, Option<Release>)> {
     let first = first_release(level)?;
     Some((first, (level < MINIMUM_4X).then_some(Release::new(3, 9))))
 }
@@ -211,8 +211,8 @@ pub fn releases() -> impl Iterator<Item = (Release, i16)> {
 }
 
 /// Like `releases`, plus the upcoming release with its highest candidate level.
-pub fn with_next() -> impl Iterator<Item = (Release, i16)> {
-    let (next, levels) = NEXT;
+pub fn releases_with_next() -> impl Iterator<Item = (Release, i16)> {
+    let (next, levels) = NEXT_RELEASE;
     releases().chain(levels.last().map(|&level| (next, level)))
 }
 
@@ -239,7 +239,7 @@ impl fmt::Display for LevelText {
 pub fn first_to_write(api_key: i16, version: i16) -> Option<&'static Level> {
     let writes = |row: &&Level| match api_key {
         0 => row.register_broker >= version,
-        5 if version > 2 => row.level >= GIVEN_LEADER_EPOCHS,
+        5 if version > 2 => row.level >= EXPLICIT_LEADER_EPOCHS,
         3 | 5 => row.partition >= version,
         27 => row.register_controller.is_some_and(|v| v >= version),
         // Kafka: isScramSupported, isMetadataTransactionSupported, isDelegationTokenSupported, isElrSupported,
@@ -283,7 +283,7 @@ mod tests {
     const KAFKA: &str = include_str!("metadata-versions.tsv");
 
     #[test]
-    fn equals_kafkas_enum() {
+    fn levels_match_kafka_enum() {
         let mut seen = 0;
         for line in KAFKA.lines().filter(|l| !l.starts_with('#')) {
             let row: Vec<&str> = line.split('\t').collect();
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn levels_have_no_gaps_and_names_tell_the_release() {
+    fn levels_are_contiguous_and_named_after_release() {
         for (index, l) in LEVELS.iter().enumerate() {
             assert_eq!(usize::try_from(l.level).unwrap(), index + 1);
             if let Some(release) = first_release(l.level) {
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn releases_and_levels() {
+    fn releases_map_to_levels() {
         assert_eq!(level_of_release("4.3.1"), Some(30));
         assert_eq!(level_of_release("3.8.1"), Some(20));
         assert_eq!(level_of_release("5.0"), None);
@@ -327,20 +327,23 @@ mod tests {
         assert_eq!(parse_level("21").map(|l| l.name), Some("3.9-IV0"));
         assert_eq!(parse_level("4"), level(4));
         assert_eq!(first_release(31), Some(Release::new(4, 4)));
-        assert_eq!(first_known(31), Some(Release::new(4, 3)));
-        assert_eq!(first_known(34), Some(Release::new(4, 4)));
-        assert_eq!([33, 34, 35, 36].map(first_release), [Some(Release::new(4, 4)), Some(NEXT.0), Some(NEXT.0), None]);
+        assert_eq!(first_release_knowing(31), Some(Release::new(4, 3)));
+        assert_eq!(first_release_knowing(34), Some(Release::new(4, 4)));
+        assert_eq!(
+            [33, 34, 35, 36].map(first_release),
+            [Some(Release::new(4, 4)), Some(NEXT_RELEASE.0), Some(NEXT_RELEASE.0), None]
+        );
         assert_eq!(releases().last(), Some((Release::new(4, 4), 33)));
         assert_eq!(first_release(0), None);
-        assert_eq!(readers(4), Some((Release::new(3, 3), Some(Release::new(3, 9)))));
-        assert_eq!(readers(7), Some((Release::new(3, 3), None)));
+        assert_eq!(releases_reading(4), Some((Release::new(3, 3), Some(Release::new(3, 9)))));
+        assert_eq!(releases_reading(7), Some((Release::new(3, 3), None)));
         assert_eq!(LevelText(33).to_string(), "4.4-IV2 (33)");
         assert_eq!(LevelText(99).to_string(), "unknown level (99)");
     }
 
     // The first level for which each is...Supported method of MetadataVersion 4.4.0 returns true.
     #[test]
-    fn types_of_records_have_a_first_level() {
+    fn record_types_have_first_level() {
         let first = |api_key| first_to_write(api_key, 0).map(|l| l.level);
         for (api_key, level) in [(11, 11), (23, 13), (10, 14), (27, 15), (28, 23), (29, 33)] {
             assert_eq!(first(api_key), Some(level), "{api_key}");

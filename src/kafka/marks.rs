@@ -7,7 +7,7 @@ pub const DECOMMISSIONED: &str = "__decommissioned_controller";
 pub const DECOMMISSIONED_RANGE: (i16, i16) = (1, 1);
 
 /// Whether these feature names indicate a decommissioned controller. The range and any duplicates are irrelevant.
-pub fn is_marked<'a>(names: impl IntoIterator<Item = &'a str>) -> bool {
+pub fn is_decommissioned<'a>(names: impl IntoIterator<Item = &'a str>) -> bool {
     names.into_iter().any(|name| name == DECOMMISSIONED)
 }
 
@@ -16,9 +16,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_name_alone_marks() {
-        assert!(is_marked(["metadata.version", "__decommissioned_controller"]));
-        assert!(!is_marked(["metadata.version", "decommissioned_controller"]));
-        assert!(!is_marked([]));
+    fn feature_name_alone_means_decommissioned() {
+        assert!(is_decommissioned(["metadata.version", "__decommissioned_controller"]));
+        assert!(!is_decommissioned(["metadata.version", "decommissioned_controller"]));
+        assert!(!is_decommissioned([]));
     }
 }

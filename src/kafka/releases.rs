@@ -31,27 +31,27 @@ impl serde::Serialize for Release {
 
 /// The error for text that is not a release number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct NotARelease;
+pub struct ParseReleaseError;
 
-impl fmt::Display for NotARelease {
+impl fmt::Display for ParseReleaseError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("not a release like 4.4 or 4.3.1")
     }
 }
 
-impl std::error::Error for NotARelease {}
+impl std::error::Error for ParseReleaseError {}
 
 /// Reads `4.4`, `4.3.1`, `4.3.1-rc0`: what follows the second dot or a hyphen is ignored.
 impl std::str::FromStr for Release {
-    type Err = NotARelease;
+    type Err = ParseReleaseError;
 
-    fn from_str(text: &str) -> Result<Self, NotARelease> {
+    fn from_str(text: &str) -> Result<Self, ParseReleaseError> {
         let numbers = text.split_once('-').map_or(text, |(numbers, _)| numbers);
         let mut parts = numbers.split('.').map(|part| {
             let digits = !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit());
-            if digits { part.parse().map_err(|_| NotARelease) } else { Err(NotARelease) }
+            if digits { part.parse().map_err(|_| ParseReleaseError) } else { Err(ParseReleaseError) }
         });
-        let mut next = || parts.next().unwrap_or(Err(NotARelease));
+        let mut next = || parts.next().unwrap_or(Err(ParseReleaseError));
         Ok(Self::new(next()?, next()?))
     }
 }
@@ -61,12 +61,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_two_numbers() {
+    fn release_parses_major_and_minor() {
         assert_eq!("4.4".parse(), Ok(Release::new(4, 4)));
         assert_eq!("4.3.1".parse(), Ok(Release::new(4, 3)));
         assert_eq!("4.0-rc1".parse(), Ok(Release::new(4, 0)));
         for bad in ["", "4", "4.", "4.x", "+4.1", "kafka", "99999.1"] {
-            assert_eq!(bad.parse::<Release>(), Err(NotARelease), "{bad}");
+            assert_eq!(bad.parse::<Release>(), Err(ParseReleaseError), "{bad}");
         }
         assert!(Release::new(3, 9) < Release::new(4, 0));
     }

@@ -37,10 +37,10 @@ pub fn is_secret_static_config(key: &str, value: &str) -> bool {
 
 fn is_secret_key(resource: ConfigResourceType, key: &str) -> bool {
     is_password(key)
-        || known_password_behind_prefix(key)
+        || is_prefixed_password(key)
         || match resource {
-            ConfigResourceType::CLUSTER_MIRROR => !configs::is_plain_of_mirror(key),
-            _ => configs::definition(resource, key).is_none() && (names::tells(key) || names::ends_in_key(key)),
+            ConfigResourceType::CLUSTER_MIRROR => !configs::is_public_mirror_key(key),
+            _ => configs::definition(resource, key).is_none() && (names::is_sensitive(key) || names::ends_in_key(key)),
         }
 }
 
@@ -59,7 +59,7 @@ pub fn is_secret_field(record: &str, field: &str) -> bool {
 /// from version 5 on, and a third-party broker may report any key. All its versions are hidden, because the version
 /// number may be damaged and an older version could carry the configs in an unknown tag. Values of unknown types are
 /// shown, since their bytes are the only evidence of what they are.
-pub fn hides_whole_value(api_key: Option<i16>) -> bool {
+pub fn redacts_entire_value(api_key: Option<i16>) -> bool {
     api_key.is_none_or(carries_secrets)
 }
 
@@ -70,25 +70,25 @@ pub fn carries_secrets(api_key: i16) -> bool {
 
 /// Whether a value must be hidden entirely even though a user-supplied schema decodes it. This is the case if the
 /// schema reuses a secret-carrying apiKey for a different record, whose fields no rule covers.
-pub fn hides_given_record(api_key: i16, name: &str) -> bool {
+pub fn redacts_supplied_record(api_key: i16, name: &str) -> bool {
     let built_in = Schemas::builtin().metadata(api_key);
     carries_secrets(api_key) && built_in.is_none_or(|record| record.name() != name)
 }
 
 /// Whether a field known only to a user-supplied schema is secret. Checks the struct and field names, the key of a
 /// key-value pair, and the text content. Numbers, booleans and ids are not secret.
-pub fn is_secret_given_field(record: &str, field: &str, key: Option<&str>, text: Option<&str>) -> bool {
-    let carries = matches!(record, "ConfigRecord" | "UserScramCredentialRecord" | "BrokerStaticConfig");
+pub fn is_secret_supplied_field(record: &str, field: &str, key: Option<&str>, text: Option<&str>) -> bool {
+    let is_secret_record = matches!(record, "ConfigRecord" | "UserScramCredentialRecord" | "BrokerStaticConfig");
     let lower = field.to_lowercase();
-    carries
-        || names::tells(field)
+    is_secret_record
+        || names::is_sensitive(field)
         || (lower.ends_with("key") && lower != "key")
         || (lower.contains("value") && key.is_some_and(|key| is_secret_key(ConfigResourceType::BROKER, key)))
         || text.is_some_and(within::has_secret)
 }
 
 /// Whether the built-in schemas have a field, in a record or nested struct of this name.
-pub fn is_built_in_field(record: &str, field: &str) -> bool {
+pub fn is_builtin_field(record: &str, field: &str) -> bool {
     /// Every field as (struct name, field name).
     type Fields = HashSet<(&'static str, &'static str), foldhash::fast::FixedState>;
     static FIELDS: OnceLock<Fields> = OnceLock::new();
@@ -120,16 +120,16 @@ fn is_password(key: &str) -> bool {
 
 /// Returns the suffix after each dot. Listener and provider names can contain dots, so the prefix may end at any of
 /// them.
-fn behind_points(rest: &str) -> impl Iterator<Item = &str> {
-    rest.match_indices('.').filter_map(|(at, point)| rest.get(at.saturating_add(point.len())..))
+fn suffixes_after_dots(rest: &str) -> impl Iterator<Item = &str> {
+    rest.match_indices('.').filter_map(|(index, dot)| rest.get(index.saturating_add(dot.len())..))
 }
 
-fn known_password_behind_prefix(key: &str) -> bool {
+fn is_prefixed_password(key: &str) -> bool {
     if let Some(rest) = key.strip_prefix("listener.name.") {
-        return behind_points(rest).any(is_password);
+        return suffixes_after_dots(rest).any(is_password);
     }
     match key.strip_prefix("config.providers.") {
-        Some(rest) => behind_points(rest).filter_map(|tail| tail.strip_prefix("param.")).any(is_password),
+        Some(rest) => suffixes_after_dots(rest).filter_map(|tail| tail.strip_prefix("param.")).any(is_password),
         None => false,
     }
 }
@@ -142,13 +142,13 @@ mod tests {
     const TOPIC: ConfigResourceType = ConfigResourceType::TOPIC;
 
     #[test]
-    fn a_key_with_bytes_that_are_no_text_is_secret() {
+    fn key_with_invalid_utf8_is_secret() {
         assert!(is_secret_key(BROKER, "my.store.passw\u{fffd}rd"));
         assert!(!is_secret_key(BROKER, "my.store.kind"));
     }
 
     #[test]
-    fn every_password_config_is_secret_bare_and_behind_its_prefixes() {
+    fn password_configs_are_secret_with_any_prefix() {
         let mut seen = 0;
         for config in configs::all().iter().filter(|c| c.kind == Type::Password) {
             for prefix in [
@@ -218,7 +218,7 @@ mod tests {
 
     // The PASSWORD configs come from the 4.4.0 clients, the other keys from a draft.
     #[test]
-    fn a_mirror_shows_only_what_is_known_to_be_plain() {
+    fn unknown_mirror_keys_are_secret() {
         let mirror = ConfigResourceType::CLUSTER_MIRROR;
         for key in [
             "sasl.jaas.config",
@@ -243,35 +243,35 @@ mod tests {
     }
 
     #[test]
-    fn fields_of_given_schemas_are_judged_by_their_names() {
+    fn supplied_fields_are_judged_by_name() {
         for (record, field, key) in [
             ("VaultRecord", "ClientSecret", None),
             ("VaultRecord", "SigningKey", None),
             ("ConfigRecord", "OldValue", None),
             ("Setting", "Value", Some("sasl.jaas.config")),
         ] {
-            assert!(is_secret_given_field(record, field, key, None), "{record}.{field}");
+            assert!(is_secret_supplied_field(record, field, key, None), "{record}.{field}");
         }
         for (record, field, key) in [
             ("RegisterBrokerRecord", "Zone", None),
             ("VaultRecord", "Key", None),
             ("Setting", "Value", Some("num.io.threads")),
         ] {
-            assert!(!is_secret_given_field(record, field, key, None), "{record}.{field}");
+            assert!(!is_secret_supplied_field(record, field, key, None), "{record}.{field}");
         }
-        assert!(is_built_in_field("BrokerEndpoint", "Host"));
-        assert!(!is_built_in_field("BrokerEndpoint", "Zone"));
-        assert!(hides_given_record(4, "SettingRecord") && !hides_given_record(4, "ConfigRecord"));
-        assert!(!hides_given_record(1000, "VaultRecord"));
+        assert!(is_builtin_field("BrokerEndpoint", "Host"));
+        assert!(!is_builtin_field("BrokerEndpoint", "Zone"));
+        assert!(redacts_supplied_record(4, "SettingRecord") && !redacts_supplied_record(4, "ConfigRecord"));
+        assert!(!redacts_supplied_record(1000, "VaultRecord"));
     }
 
     #[test]
-    fn fields_and_whole_values() {
+    fn secret_fields_and_record_types_are_redacted() {
         assert!(is_secret_field("UserScramCredentialRecord", "StoredKey"));
         assert!(!is_secret_field("UserScramCredentialRecord", "Iterations"));
         assert!(!is_secret_field("DelegationTokenRecord", "TokenId"));
-        assert!(hides_whole_value(None) && hides_whole_value(Some(0)));
-        assert!(hides_whole_value(Some(4)) && hides_whole_value(Some(11)));
-        assert!(!hides_whole_value(Some(2)) && !hides_whole_value(Some(2000)));
+        assert!(redacts_entire_value(None) && redacts_entire_value(Some(0)));
+        assert!(redacts_entire_value(Some(4)) && redacts_entire_value(Some(11)));
+        assert!(!redacts_entire_value(Some(2)) && !redacts_entire_value(Some(2000)));
     }
 }

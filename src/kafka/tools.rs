@@ -217,7 +217,7 @@ struct Argv(Vec<String>);
 
 impl Argv {
     fn args(mut self, args: &[&str]) -> Self {
-        self.0.extend(args.iter().map(|word| (*word).to_owned()));
+        self.0.extend(args.iter().map(|arg| (*arg).to_owned()));
         self
     }
 

@@ -1,8 +1,8 @@
 //! The offsets at which the state can be reconstructed: from offset 0 or a snapshot, for as long as the log is
 //! contiguous.
 
-use super::expand::Limits;
-use super::scan::{Ends, ends, scan};
+use super::expand::DecompressionLimits;
+use super::scan::{SnapshotMarkers, find_markers, scan};
 use super::{BatchHeader, FileKind, Log};
 use crate::ids::{Offset, Timestamp};
 use crate::source::{Files, Source};
@@ -10,7 +10,7 @@ use std::path::Path;
 
 /// An inclusive range of offsets at which the state is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Reach {
+pub struct OffsetRange {
     /// -1 means the state that `format` wrote.
     pub first: Offset,
     /// The append time of `first`, if known.
@@ -21,56 +21,58 @@ pub struct Reach {
 }
 
 /// A contiguous range of the log.
-type Run = Reach;
+type ContiguousRange = OffsetRange;
 
 impl Log {
     /// Returns the sorted, disjoint ranges that are valid for [`Options::at`](super::Options::at). Reads the first and
     /// last bytes of unused snapshots.
-    pub fn reach(&self) -> Vec<Reach> {
-        let runs = self.runs();
-        let mut all: Vec<Reach> = Vec::new();
+    pub fn available_offsets(&self) -> Vec<OffsetRange> {
+        let ranges = self.contiguous_ranges();
+        let mut all: Vec<OffsetRange> = Vec::new();
         // A log that starts at offset 0, or a standalone segment, needs no snapshot.
-        if let Some(first) = runs.first()
-            && (first.first == Offset(0) || self.folder.is_none())
+        if let Some(first) = ranges.first()
+            && (first.first == Offset(0) || self.dir.is_none())
         {
             all.push(*first);
         }
-        for (end, time) in self.checkpoint_ends() {
-            let point = Reach { first: end.plus(-1), first_time: time, last: end.plus(-1), last_time: time };
-            let run = runs.iter().find(|run| run.first <= end && end <= run.last.plus(1));
-            all.push(match run {
-                Some(run) if run.last >= end => Reach { last: run.last, last_time: run.last_time, ..point },
+        for (end, time) in self.snapshot_ends() {
+            let point = OffsetRange { first: end.plus(-1), first_time: time, last: end.plus(-1), last_time: time };
+            let contiguous = ranges.iter().find(|contiguous| contiguous.first <= end && end <= contiguous.last.plus(1));
+            all.push(match contiguous {
+                Some(contiguous) if contiguous.last >= end => {
+                    OffsetRange { last: contiguous.last, last_time: contiguous.last_time, ..point }
+                }
                 _ => point,
             });
         }
-        all.sort_by_key(|reach| (reach.first, std::cmp::Reverse(reach.last)));
-        let mut joined: Vec<Reach> = Vec::new();
-        for reach in all {
-            match joined.last_mut() {
-                Some(last) if reach.first <= last.last.plus(1) => {
-                    if reach.last > last.last {
-                        (last.last, last.last_time) = (reach.last, reach.last_time);
+        all.sort_by_key(|range| (range.first, std::cmp::Reverse(range.last)));
+        let mut merged: Vec<OffsetRange> = Vec::new();
+        for range in all {
+            match merged.last_mut() {
+                Some(last) if range.first <= last.last.plus(1) => {
+                    if range.last > last.last {
+                        (last.last, last.last_time) = (range.last, range.last_time);
                     }
                 }
-                _ => joined.push(reach),
+                _ => merged.push(range),
             }
         }
-        joined
+        merged
     }
 
-    fn runs(&self) -> Vec<Run> {
-        let mut runs: Vec<Run> = Vec::new();
-        for batch in self.segments().iter().flat_map(|file| self.batches_of(file)) {
+    fn contiguous_ranges(&self) -> Vec<ContiguousRange> {
+        let mut ranges: Vec<ContiguousRange> = Vec::new();
+        for batch in self.segments().iter().flat_map(|file| self.file_batches(file)) {
             let header = batch.header();
-            if !batch.counts() {
+            if !batch.is_applicable() {
                 continue;
             }
             let time = Some(header.max_timestamp);
-            match runs.last_mut() {
-                Some(run) if run.last.plus(1) >= header.base_offset => {
-                    (run.last, run.last_time) = (header.last_offset(), time);
+            match ranges.last_mut() {
+                Some(contiguous) if contiguous.last.plus(1) >= header.base_offset => {
+                    (contiguous.last, contiguous.last_time) = (header.last_offset(), time);
                 }
-                _ => runs.push(Run {
+                _ => ranges.push(ContiguousRange {
                     first: header.base_offset,
                     first_time: time,
                     last: header.last_offset(),
@@ -78,22 +80,22 @@ impl Log {
                 }),
             }
         }
-        runs
+        ranges
     }
 
     /// Returns the end offset and header time of the snapshot in use and of the directory's other complete snapshots,
     /// unordered. Reads only the first and last bytes of the others.
-    pub fn checkpoint_ends(&self) -> Vec<(Offset, Option<Timestamp>)> {
+    pub fn snapshot_ends(&self) -> Vec<(Offset, Option<Timestamp>)> {
         let has_log = self.segments().iter().any(|file| !file.batches().is_empty());
-        let used = self.checkpoint();
+        let used = self.snapshot();
         let used = used.and_then(|file| Some((file.kind().end()?, file.header_time())));
-        let others = self.passed_over().iter().filter_map(|file| {
+        let others = self.ignored_files().iter().filter_map(|file| {
             let name = file.path.file_name()?.to_string_lossy();
-            let kind = FileKind::of_name(&name)?;
+            let kind = FileKind::from_name(&name)?;
             // The bootstrap snapshot counts only while the log is empty, and `.deleted` files never do.
-            let candidate = name.ends_with(".checkpoint") && !(kind.is_format_time() && has_log);
+            let candidate = name.ends_with(".checkpoint") && !(kind.is_bootstrap() && has_log);
             match kind {
-                FileKind::Checkpoint { end, .. } if candidate => {
+                FileKind::Snapshot { end, .. } if candidate => {
                     let (storage, path) = (&self.storage, &file.path);
                     ends_with_footer(storage, path).then(|| (end, header_time(storage, path)))
                 }
@@ -105,30 +107,30 @@ impl Log {
 }
 
 /// Maximum size of a footer batch, in bytes.
-const EDGE: u64 = 256;
+const MAX_FOOTER_BYTES: u64 = 256;
 /// Maximum size of the first batch (header, kraft.version, voters), in bytes.
-const HEAD: u64 = 64 << 10;
+const MAX_HEADER_BYTES: u64 = 64 << 10;
 
 /// Whether the file ends with a snapshot footer that has a valid CRC.
 // Kafka: RecordsSnapshotWriter.freeze writes the footer in a batch of its own.
 fn ends_with_footer(storage: &Files, path: &Path) -> bool {
-    let bytes = storage.tail(path, EDGE).unwrap_or_default();
-    (0..bytes.len()).any(|at| {
-        let tail = bytes.get(at..).unwrap_or_default();
+    let bytes = storage.tail(path, MAX_FOOTER_BYTES).unwrap_or_default();
+    (0..bytes.len()).any(|position| {
+        let tail = bytes.get(position..).unwrap_or_default();
         BatchHeader::parse(tail).is_ok_and(|h| u64::from(h.length) == tail.len() as u64)
-            && ends_of(tail.to_vec()).footer
+            && scan_markers(tail.to_vec()).has_footer
     })
 }
 
 /// The timestamp in a snapshot's header.
 fn header_time(storage: &Files, path: &Path) -> Option<Timestamp> {
-    ends_of(storage.head(path, HEAD).ok()?.0).header
+    scan_markers(storage.head(path, MAX_HEADER_BYTES).ok()?.0).header_time
 }
 
-fn ends_of(bytes: Vec<u8>) -> Ends {
-    let mut limits = Limits::of_a_look(HEAD);
+fn scan_markers(bytes: Vec<u8>) -> SnapshotMarkers {
+    let mut limits = DecompressionLimits::for_probe(MAX_HEADER_BYTES);
     let source = Source::new();
     let buffer = source.add(bytes, None);
     let scan = scan(&source, buffer, &Path::new("").into(), &mut limits);
-    ends(&source, source.bytes(buffer), &scan)
+    find_markers(&source, source.bytes(buffer), &scan)
 }

@@ -1,22 +1,22 @@
 //! The header of a record batch (magic 2).
 
-use crate::bytes::{Cursor, Malformed};
+use crate::bytes::{Cursor, CursorError};
 use crate::ids::{Epoch, Offset, Timestamp};
 use crate::text::named;
 use std::fmt;
 
 /// Bytes not counted by the size field: the base offset and the size itself.
-pub(crate) const OVERHEAD: u64 = 12;
+pub(crate) const LOG_OVERHEAD: u64 = 12;
 /// Position of the magic byte, in every format version.
-pub(crate) const MAGIC_AT: usize = 16;
+pub(crate) const MAGIC_POSITION: usize = 16;
 /// Bytes of a header of magic 2; the records follow.
-pub(crate) const HEADER: u64 = 61;
+pub(crate) const HEADER_SIZE: u64 = 61;
 /// The first byte that the CRC of magic 2 covers.
-pub(crate) const CRC_FROM: u64 = 21;
+pub(crate) const CRC_START: u64 = 21;
 /// The minimum value of the size field for any magic.
-pub(crate) const LEAST_SIZE: i32 = 14;
+pub(crate) const MIN_SIZE: i32 = 14;
 /// The minimum value of the size field for magic 2.
-pub(crate) const LEAST_SIZE_V2: i32 = 49;
+pub(crate) const MIN_SIZE_V2: i32 = 49;
 
 /// How the records of a batch are compressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -37,7 +37,7 @@ pub enum Codec {
 
 impl Codec {
     /// The codec in the low three bits of the attributes.
-    pub fn of(attributes: i16) -> Self {
+    pub fn from_attributes(attributes: i16) -> Self {
         match attributes & 7 {
             0 => Self::None,
             1 => Self::Gzip,
@@ -112,24 +112,24 @@ impl BatchHeader {
     ///
     /// # Errors
     /// When there are fewer than 61 bytes.
-    pub fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
-        let mut c = Cursor::new(bytes);
-        let base_offset = Offset(c.i64()?);
-        let size = c.i32()?;
+    pub fn parse(bytes: &[u8]) -> Result<Self, CursorError> {
+        let mut cursor = Cursor::new(bytes);
+        let base_offset = Offset(cursor.i64()?);
+        let size = cursor.i32()?;
         Ok(Self {
             base_offset,
             length: total_length(size),
-            epoch: Epoch(c.i32()?),
-            magic: c.i8()?,
-            crc: c.u32()?,
-            attributes: c.i16()?,
-            last_offset_delta: c.i32()?,
-            base_timestamp: Timestamp(c.i64()?),
-            max_timestamp: Timestamp(c.i64()?),
-            producer_id: c.i64()?,
-            producer_epoch: c.i16()?,
-            base_sequence: c.i32()?,
-            count: c.i32()?,
+            epoch: Epoch(cursor.i32()?),
+            magic: cursor.i8()?,
+            crc: cursor.u32()?,
+            attributes: cursor.i16()?,
+            last_offset_delta: cursor.i32()?,
+            base_timestamp: Timestamp(cursor.i64()?),
+            max_timestamp: Timestamp(cursor.i64()?),
+            producer_id: cursor.i64()?,
+            producer_epoch: cursor.i16()?,
+            base_sequence: cursor.i32()?,
+            count: cursor.i32()?,
         })
     }
 
@@ -145,7 +145,7 @@ impl BatchHeader {
 
     /// How the records are compressed.
     pub fn codec(&self) -> Codec {
-        Codec::of(self.attributes)
+        Codec::from_attributes(self.attributes)
     }
 
     /// Whether all records of the batch are control records.
@@ -195,5 +195,5 @@ impl BatchHeader {
 
 /// Bytes on disk of a batch with this size field; 12 when the field is negative.
 pub(crate) fn total_length(size: i32) -> u32 {
-    u32::try_from(size).unwrap_or(0).saturating_add(OVERHEAD as u32)
+    u32::try_from(size).unwrap_or(0).saturating_add(LOG_OVERHEAD as u32)
 }

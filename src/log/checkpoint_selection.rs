@@ -3,69 +3,69 @@
 //! The newest complete snapshot is preferred. If it is damaged, an older one plus the log, or the log alone, may give
 //! the same state.
 
-use super::chain::{Opened, check_checkpoint};
-use super::checkpoint_probe::glance;
-use super::directory::Reader;
-use super::kind::Content;
+use super::chain::{ScannedFile, check_snapshot};
+use super::checkpoint_probe::probe_snapshot;
+use super::directory::LogLoader;
+use super::kind::FileContent;
 use super::scan::Tail;
-use super::table::Entry;
+use super::table::BatchEntry;
 use super::trust::{self, Trust};
-use super::{Base, FileKind, IgnoredFile};
-use crate::error::{Place, Result};
+use super::{BaseSnapshot, FileKind, IgnoredFile};
+use crate::error::{Location, Result};
 use crate::ids::{Epoch, Offset};
-use crate::problem::{Circumstance, Code, Defect, Defects, Lost, Severity, StartupEffect};
+use crate::problem::{Circumstance, Code, DataLoss, Defect, Defects, Severity, StartupEffect};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The selected base snapshot.
 #[derive(Default)]
-pub(super) struct Choice {
-    pub(super) checkpoint: Option<Opened>,
+pub(super) struct SnapshotChoice {
+    pub(super) snapshot: Option<ScannedFile>,
     /// Explains how damage affected the choice of snapshot.
-    pub(super) words: Option<String>,
+    pub(super) note: Option<String>,
 }
 
 /// Selects the base snapshot for these segments.
-pub(super) fn choose(
-    reader: &mut Reader<'_>,
+pub(super) fn select_snapshot(
+    reader: &mut LogLoader<'_>,
     newest_first: &[(Epoch, Offset, PathBuf)],
-    segments: &[Opened],
-) -> Result<Choice> {
+    segments: &[ScannedFile],
+) -> Result<SnapshotChoice> {
     let options = reader.options;
     let as_kafka = options.trust == Trust::AsKafka;
     let start = segments.first().map(|file| match file.kind {
         FileKind::Segment { base } => base,
         _ => Offset(0),
     });
-    let mut checkpoint = None;
+    let mut snapshot = None;
     let mut incomplete = Vec::new();
     let mut damaged = Vec::new();
-    let has_data = segments.iter().any(Opened::has_data);
+    let has_data = segments.iter().any(ScannedFile::has_data);
     let last = options.at.and_then(|at| at.last_offset(segments, &reader.source));
-    let earliest = matches!(options.base, Base::Earliest | Base::History) && has_data;
+    let earliest = matches!(options.base, BaseSnapshot::Earliest | BaseSnapshot::History) && has_data;
     let order = match start.filter(|_| earliest) {
         Some(start) => earliest_first(newest_first, start),
         None => newest_first.iter().collect(),
     };
     for (epoch, end, path) in order {
-        let kind = FileKind::Checkpoint { end: *end, epoch: *epoch };
-        if kind.is_format_time() && has_data {
-            reader.pass(path, "checkpoint", "bootstrap snapshot, superseded by the log");
-            glance(reader.storage, path).into_iter().for_each(|f| reader.defects.push(f));
+        let kind = FileKind::Snapshot { end: *end, epoch: *epoch };
+        if kind.is_bootstrap() && has_data {
+            reader.ignore(path, "checkpoint", "bootstrap snapshot, superseded by the log");
+            probe_snapshot(reader.storage, path).into_iter().for_each(|defect| reader.defects.push(defect));
             continue;
         }
         if earliest && start == Some(Offset(0)) {
-            let why = "the log covers it";
-            reader.pass(path, "checkpoint", why);
+            let reason = "the log covers it";
+            reader.ignore(path, "checkpoint", reason);
             continue;
         }
-        if matches!(options.base, Base::Before(offset) if *end > offset) {
-            reader.pass(path, "checkpoint", "the log is replayed from an earlier offset");
+        if matches!(options.base, BaseSnapshot::Before(offset) if *end > offset) {
+            reader.ignore(path, "checkpoint", "the log is replayed from an earlier offset");
             continue;
         }
-        if checkpoint.is_some() {
-            let why = if earliest {
+        if snapshot.is_some() {
+            let reason = if earliest {
                 "an earlier snapshot and the log cover it"
             } else {
                 "older than the snapshot that is used"
@@ -73,189 +73,192 @@ pub(super) fn choose(
             // With `earliest`, this may be the newest snapshot, which needs more than a probe. It is fully checked when
             // the log is opened from it.
             if !earliest {
-                glance(reader.storage, path).into_iter().for_each(|f| reader.defects.push(f));
+                probe_snapshot(reader.storage, path).into_iter().for_each(|defect| reader.defects.push(defect));
             }
-            reader.pass(path, "checkpoint", why);
+            reader.ignore(path, "checkpoint", reason);
             continue;
         }
         // Kafka: KafkaRaftLog.recoverSnapshots.
         if as_kafka && start.is_some_and(|start| *end < start) {
-            let why = "it ends before the log begins: Kafka deletes it at start";
-            reader.pass(path, "checkpoint", why);
+            let reason = "it ends before the log begins: Kafka deletes it at start";
+            reader.ignore(path, "checkpoint", reason);
             continue;
         }
         // Kafka drops such a log at its next start; until then it can be inspected.
         if last.is_some_and(|last| last >= *end)
             && let Some(log_end) = segments.last().and_then(|file| end_of_earlier_log(file, *epoch, *end))
-            && (start == Some(Offset(0)) || older_covers(newest_first, *epoch, start))
+            && (start == Some(Offset(0)) || has_older_covering_snapshot(newest_first, *epoch, start))
         {
-            reader.defects.push(drops_log(path, *end..log_end));
-            let why = "it has a later epoch than the log, and a later offset of the log was requested";
-            reader.pass(path, "checkpoint", why);
+            reader.defects.push(dropped_log_defect(path, *end..log_end));
+            let reason = "it has a later epoch than the log, and a later offset of the log was requested";
+            reader.ignore(path, "checkpoint", reason);
             continue;
         }
-        let Some(mut opened) = reader.try_read(path, Content::Checkpoint)? else {
+        let Some(mut scanned) = reader.try_read(path, FileContent::Snapshot)? else {
             continue;
         };
         // An empty file can only be classified by its name.
-        opened.kind = kind;
-        if options.at.is_some_and(|at| !at.covers(&opened, last)) {
-            reader.pass(path, "checkpoint", IgnoredFile::LATER);
+        scanned.kind = kind;
+        if options.at.is_some_and(|at| !at.includes_snapshot(&scanned, last)) {
+            reader.ignore(path, "checkpoint", IgnoredFile::REASON_LATER);
         } else if as_kafka {
-            checkpoint = Some(opened);
-        } else if !opened.is_complete() {
-            incomplete.push(opened);
-        } else if options.trust == Trust::Checked && !is_whole(&opened) {
-            damaged.push(opened);
+            snapshot = Some(scanned);
+        } else if !scanned.is_complete() {
+            incomplete.push(scanned);
+        } else if options.trust == Trust::Checked && !is_intact(&scanned) {
+            damaged.push(scanned);
         } else {
-            checkpoint = Some(opened);
+            snapshot = Some(scanned);
         }
     }
-    let mut choice = around_damage(reader, checkpoint, damaged, segments);
+    let mut choice = choose_around_damage(reader, snapshot, damaged, segments);
     // If nothing else covers the start of the log, fall back to the newest incomplete snapshot. Kafka loads it too,
     // since it only checks names.
-    let covers = |file: &Opened| start.is_none_or(|start| file.kind.end() >= Some(start));
-    let lacking = start != Some(Offset(0)) && !choice.checkpoint.as_ref().is_some_and(covers);
-    let part = |file: &Opened| covers(file) && (segments.is_empty() || file.has_records());
-    if lacking && let Some(place) = incomplete.iter().position(part) {
+    let covers = |file: &ScannedFile| start.is_none_or(|start| file.kind.end() >= Some(start));
+    let start_is_uncovered = start != Some(Offset(0)) && !choice.snapshot.as_ref().is_some_and(covers);
+    let is_fallback = |file: &ScannedFile| covers(file) && (segments.is_empty() || file.has_records());
+    if start_is_uncovered && let Some(index) = incomplete.iter().position(is_fallback) {
         // One that lacks only its footer contains more than a newer, truncated one.
-        let is_cut = |file: &&Opened| file.scan.tail != Tail::None;
-        let whole = incomplete.iter().position(|file| file.has_records() && !is_cut(&file));
-        let whole = whole.filter(|_| incomplete.get(place).is_some_and(|newest| is_cut(&newest)));
-        let opened = incomplete.remove(whole.unwrap_or(place));
+        let is_truncated = |file: &&ScannedFile| file.scan.tail != Tail::None;
+        let footerless = incomplete.iter().position(|file| file.has_records() && !is_truncated(&file));
+        let footerless = footerless.filter(|_| incomplete.get(index).is_some_and(|newest| is_truncated(&newest)));
+        let scanned = incomplete.remove(footerless.unwrap_or(index));
         if let Some(start) = start {
-            let elsewhere = reader.deleted_checkpoint(start).map_or_else(
+            let hint = reader.find_deleted_snapshot(start).map_or_else(
                 || "another node may have a complete copy".to_owned(),
-                |name| format!("{name} may have it: in a copy of the directory remove .deleted from its name"),
+                |file_name| {
+                    format!("{file_name} may have it: in a copy of the directory remove .deleted from its name")
+                },
             );
-            choice.words = Some(format!(
+            choice.note = Some(format!(
                 "{} is incomplete, and no other snapshot has the state before offset {start}, so objects may be \
-                 missing; {elsewhere}",
-                name(&opened)
+                 missing; {hint}",
+                file_name(&scanned)
             ));
         }
-        if let Some(other) = choice.checkpoint.replace(opened) {
-            let why = "it ends before the log begins";
-            reader.pass(&other.path, "checkpoint", why);
+        if let Some(other) = choice.snapshot.replace(scanned) {
+            let reason = "it ends before the log begins";
+            reader.ignore(&other.path, "checkpoint", reason);
         }
     }
-    for opened in incomplete {
-        reader.pass(&opened.path, "checkpoint", "no footer: it is not complete");
+    for scanned in incomplete {
+        reader.ignore(&scanned.path, "checkpoint", "no footer: it is not complete");
         let defect = Defect::new(
             Code::NoFooter,
-            Place::file(Arc::clone(&opened.path)).at(opened.scan.read_to),
-            format!("{}, so kraftlens ignores it", opened.unfinished()),
+            Location::file(Arc::clone(&scanned.path)).with_position(scanned.scan.scanned_to),
+            format!("{}, so kraftlens ignores it", scanned.describe_missing_footer()),
         );
-        reader.defects.push(if opened.ends.header.is_some() && !opened.has_level() {
-            defect.at_start(
+        reader.defects.push(if scanned.markers.header_time.is_some() && !scanned.has_metadata_version() {
+            defect.startup_effect(
                 StartupEffect::FailsLoading,
                 "loads what is there, and 4.x then stops: it has no metadata.version",
             )
         } else {
-            defect.kafka(opened.loading())
+            defect.kafka(scanned.kafka_load_behavior())
         });
     }
     Ok(choice)
 }
 
-fn name(file: &Opened) -> String {
-    let name = file.path.file_name().unwrap_or_default();
-    name.to_string_lossy().into_owned()
+fn file_name(file: &ScannedFile) -> String {
+    let file_name = file.path.file_name().unwrap_or_default();
+    file_name.to_string_lossy().into_owned()
 }
 
 /// Returns the log end offset if the log extends past the snapshot but ends in an earlier epoch.
-fn end_of_earlier_log(last: &Opened, epoch: Epoch, end: Offset) -> Option<Offset> {
-    let entry = last.scan.entries.iter().rev().find(|entry| entry.counts())?;
+fn end_of_earlier_log(last: &ScannedFile, epoch: Epoch, end: Offset) -> Option<Offset> {
+    let entry = last.scan.entries.iter().rev().find(|entry| entry.is_applicable())?;
     Some(entry.next_offset()).filter(|log_end| entry.epoch < epoch && *log_end > end)
 }
 
 /// Warns that Kafka will drop the log because of a snapshot that is not used here.
-fn drops_log(path: &Path, gone: Range<Offset>) -> Defect {
-    let last = gone.end.plus(-1);
-    let words =
-        format!("the snapshot has a later epoch than the log, whose offsets {} to {last} are not in it", gone.start);
-    let lost = Lost {
-        records: u64::try_from(gone.end.0.saturating_sub(gone.start.0)).ok(),
-        offsets: Some((gone.start, last)),
+fn dropped_log_defect(path: &Path, dropped: Range<Offset>) -> Defect {
+    let last = dropped.end.plus(-1);
+    let message =
+        format!("the snapshot has a later epoch than the log, whose offsets {} to {last} are not in it", dropped.start);
+    let lost = DataLoss {
+        records: u64::try_from(dropped.end.0.saturating_sub(dropped.start.0)).ok(),
+        offsets: Some((dropped.start, last)),
         bytes: None,
     };
-    Defect::new(Code::SnapshotAhead, Place::file(path), words)
+    Defect::new(Code::SnapshotAhead, Location::file(path), message)
         .severity(Severity::Warning)
         .lost(lost)
-        .kafka(format!("drops the whole log at start and begins a new segment at {}", gone.start))
+        .kafka(format!("drops the whole log at start and begins a new segment at {}", dropped.start))
         .circumstance(Circumstance::DropsRecords)
 }
 
 /// Whether a snapshot of an earlier epoch covers the start of the log.
-fn older_covers(all: &[(Epoch, Offset, PathBuf)], epoch: Epoch, start: Option<Offset>) -> bool {
+fn has_older_covering_snapshot(all: &[(Epoch, Offset, PathBuf)], epoch: Epoch, start: Option<Offset>) -> bool {
     all.iter().any(|(other, end, _)| *other < epoch && Some(*end) >= start)
 }
 
-/// Orders snapshots for [`Base::Earliest`]: those that cover the log start, oldest first, then the rest, newest first.
+/// Orders snapshots for [`BaseSnapshot::Earliest`]: those that cover the log start, oldest first, then the rest, newest first.
 fn earliest_first(newest_first: &[(Epoch, Offset, PathBuf)], start: Offset) -> Vec<&(Epoch, Offset, PathBuf)> {
     let (covering, others): (Vec<_>, Vec<_>) = newest_first.iter().partition(|(_, end, _)| *end >= start);
     covering.into_iter().rev().chain(others).collect()
 }
 
 /// Whether the entire snapshot can be applied.
-pub(super) fn is_whole(file: &Opened) -> bool {
-    let readable = |entry: &Entry| entry.is_trusted() && !entry.is(Entry::ABSENT);
+pub(super) fn is_intact(file: &ScannedFile) -> bool {
+    let readable = |entry: &BatchEntry| entry.is_trusted() && !entry.has_flag(BatchEntry::UNDECODABLE);
     file.scan.tail == Tail::None && file.scan.entries.iter().all(readable)
 }
 
 /// Chooses between the first damaged snapshot and its fallback: the next intact candidate, or the log alone.
-fn around_damage(
-    reader: &mut Reader<'_>,
-    whole: Option<Opened>,
-    mut damaged: Vec<Opened>,
-    segments: &[Opened],
-) -> Choice {
+fn choose_around_damage(
+    reader: &mut LogLoader<'_>,
+    intact: Option<ScannedFile>,
+    mut damaged: Vec<ScannedFile>,
+    segments: &[ScannedFile],
+) -> SnapshotChoice {
     if damaged.is_empty() {
-        return Choice { checkpoint: whole, words: None };
+        return SnapshotChoice { snapshot: intact, note: None };
     }
     let first = damaged.remove(0);
-    let from = whole.as_ref().map_or(Some(Offset(0)), |file| file.kind.end());
-    let instead = from.is_some_and(|from| leads(segments, from, &first));
-    let words = if instead {
-        let from = match &whole {
-            Some(whole) => format!("{} and the log after it, which have", name(whole)),
+    let from = intact.as_ref().map_or(Some(Offset(0)), |file| file.kind.end());
+    let use_fallback = from.is_some_and(|from| log_reaches_snapshot(segments, from, &first));
+    let message = if use_fallback {
+        let from = match &intact {
+            Some(intact) => format!("{} and the log after it, which have", file_name(intact)),
             None => "the log, which has".to_owned(),
         };
-        format!("{} is damaged and not used; the state comes from {from} all of it", name(&first))
+        format!("{} is damaged and not used; the state comes from {from} all of it", file_name(&first))
     } else {
         format!(
             "{} is damaged, and no older snapshot can replace it, so objects are missing; --untrusted applies what is \
              readable, and another node may have a complete copy",
-            name(&first)
+            file_name(&first)
         )
     };
-    let (checkpoint, other) = if instead {
-        (whole, Some(first))
+    let (snapshot, other) = if use_fallback {
+        (intact, Some(first))
     } else {
-        if let Some(whole) = whole {
-            let why = "older than the snapshot that is used";
-            reader.pass(&whole.path, "checkpoint", why);
+        if let Some(intact) = intact {
+            let reason = "older than the snapshot that is used";
+            reader.ignore(&intact.path, "checkpoint", reason);
         }
         (Some(first), None)
     };
     for mut file in other.into_iter().chain(damaged) {
-        trust::mark_checkpoint(&mut file, Trust::Checked);
-        let mut own = Defects::default();
-        check_checkpoint(&file, &mut own);
-        reader.defects.extend(own);
-        let why = if instead { "it is damaged, and the other files give the same state" } else { "it is damaged" };
-        reader.pass(&file.path, "checkpoint", why);
+        trust::mark_snapshot(&mut file, Trust::Checked);
+        let mut snapshot_defects = Defects::default();
+        check_snapshot(&file, &mut snapshot_defects);
+        reader.defects.extend(snapshot_defects);
+        let reason =
+            if use_fallback { "it is damaged, and the other files give the same state" } else { "it is damaged" };
+        reader.ignore(&file.path, "checkpoint", reason);
     }
-    Choice { checkpoint, words: Some(words) }
+    SnapshotChoice { snapshot, note: Some(message) }
 }
 
 /// Whether the log is contiguous from `from` to the end of snapshot `to`, and has the snapshot's epoch there.
-pub(super) fn leads(segments: &[Opened], from: Offset, to: &Opened) -> bool {
-    let FileKind::Checkpoint { end, epoch } = to.kind else {
+pub(super) fn log_reaches_snapshot(segments: &[ScannedFile], from: Offset, to: &ScannedFile) -> bool {
+    let FileKind::Snapshot { end, epoch } = to.kind else {
         return false;
     };
     // The log cannot replace the bootstrap snapshot.
-    if to.kind.is_format_time() {
+    if to.kind.is_bootstrap() {
         return false;
     }
     if from >= end {
@@ -263,7 +266,7 @@ pub(super) fn leads(segments: &[Opened], from: Offset, to: &Opened) -> bool {
     }
     let mut next = from;
     let entries = segments.iter().flat_map(|file| &file.scan.entries);
-    for entry in entries.filter(|entry| entry.counts() && !entry.is(Entry::ABSENT)) {
+    for entry in entries.filter(|entry| entry.is_applicable() && !entry.has_flag(BatchEntry::UNDECODABLE)) {
         if entry.base_offset > next {
             return false;
         }

@@ -4,104 +4,113 @@
 //! unreliable. Neighboring batches are therefore used to infer what a batch contained and which one is wrong.
 
 use super::FileKind;
-use super::chain::Opened;
+use super::chain::ScannedFile;
 use super::scan::{Tail, tail_defect};
-use super::table::Entry;
+use super::table::BatchEntry;
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Code, Defect, Defects, Lost, Severity, StartupEffect};
+use crate::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// A segment of more zeros than this, one disk block, is taken to have held records.
-const ONE_WRITE: u64 = 4096;
+const DISK_BLOCK_SIZE: u64 = 4096;
 
 /// A batch of a file.
-type At<'a> = (&'a Opened, &'a Entry);
+type FileBatch<'a> = (&'a ScannedFile, &'a BatchEntry);
 
 /// State carried from one batch to the next.
 #[derive(Default)]
-struct Walk<'a> {
+struct ContinuityChecker<'a> {
     /// The offset that should come next, when that is known.
-    next: Option<Offset>,
+    next_offset: Option<Offset>,
     /// The previous batch's epoch.
     epoch: Option<Epoch>,
     /// The batch at which the epoch last increased, and the epoch before it.
-    risen: Option<(At<'a>, Epoch)>,
+    epoch_increase: Option<(FileBatch<'a>, Epoch)>,
     /// A pending defect that explains missing offsets. The next batch determines their range.
-    hole: Option<Defect>,
+    pending_gap: Option<Defect>,
     /// A batch at an unexpected offset. The next batch shows whether only its base offset is wrong.
-    astray: Option<Astray<'a>>,
+    misplaced: Option<MisplacedBatch<'a>>,
     /// An untrusted batch at the expected offset. The next batch shows which offsets it contained.
-    doubtful: Option<At<'a>>,
+    untrusted: Option<FileBatch<'a>>,
     /// The inferred offset ranges of untrusted batches, by file and position.
-    held: BTreeMap<(&'a Path, Position), (Offset, Offset)>,
+    inferred_ranges: BTreeMap<(&'a Path, Position), (Offset, Offset)>,
     /// Files whose first batch has a wrong base offset.
     misnumbered: BTreeSet<&'a Path>,
 }
 
 /// A batch at an unexpected offset.
-struct Astray<'a> {
-    at: At<'a>,
-    due: Offset,
+struct MisplacedBatch<'a> {
+    batch: FileBatch<'a>,
+    expected_offset: Offset,
     /// The defect to report, unless its neighbors show that only its base offset is wrong.
     defect: Option<Defect>,
 }
 
 /// Reports continuity defects. Returns the files whose first batch has a wrong base offset.
-pub(super) fn follow<'a>(files: &'a [Opened], defects: &mut Defects) -> BTreeSet<&'a Path> {
-    follow_on(None, files, defects)
+pub(super) fn check_continuity<'a>(files: &'a [ScannedFile], defects: &mut Defects) -> BTreeSet<&'a Path> {
+    check_continuity_after(None, files, defects)
 }
 
-/// Like [`follow()`], for files that continue from the batch `after`.
-pub(super) fn follow_on<'a>(after: Option<&Entry>, files: &'a [Opened], defects: &mut Defects) -> BTreeSet<&'a Path> {
+/// Like [`check_continuity()`], for files that continue from the batch `after`.
+pub(super) fn check_continuity_after<'a>(
+    after: Option<&BatchEntry>,
+    files: &'a [ScannedFile],
+    defects: &mut Defects,
+) -> BTreeSet<&'a Path> {
     let after = after.filter(|entry| entry.is_trusted());
-    let mut walk =
-        Walk { next: after.map(Entry::next_offset), epoch: after.map(|entry| entry.epoch), ..Walk::default() };
-    for (place, file) in files.iter().enumerate() {
+    let mut checker = ContinuityChecker {
+        next_offset: after.map(BatchEntry::next_offset),
+        epoch: after.map(|entry| entry.epoch),
+        ..ContinuityChecker::default()
+    };
+    for (index, file) in files.iter().enumerate() {
         defects.extend(file.scan.defects.clone());
         // Batches found after damage are covered by the defect for that damage.
         let reached = file.scan.entries.iter();
-        for entry in reached.take_while(|e| !e.is(Entry::OFFERED)) {
-            walk.step((file, entry), defects);
+        for entry in reached.take_while(|e| !e.has_flag(BatchEntry::SALVAGED)) {
+            checker.check_batch((file, entry), defects);
         }
-        let follows = matches!(file.kind, FileKind::Segment { base } if walk.next == Some(base) && walk.hole.is_none());
+        let is_contiguous = matches!(file.kind, FileKind::Segment { base } if checker.next_offset == Some(base) && checker.pending_gap.is_none());
         if let FileKind::Segment { base } = file.kind
             && file.scan.entries.is_empty()
-            && walk.next.is_none()
-            && walk.hole.is_none()
+            && checker.next_offset.is_none()
+            && checker.pending_gap.is_none()
         {
-            walk.next = Some(base);
+            checker.next_offset = Some(base);
         }
-        let last = place.saturating_add(1) == files.len();
-        let grows = last && !file.kind.is_checkpoint();
-        let tail = tail_defect(&file.scan, &file.path, file.size, (last, grows), walk.next);
+        let last = index.saturating_add(1) == files.len();
+        let may_grow = last && !file.kind.is_snapshot();
+        let tail = tail_defect(&file.scan, &file.path, file.size, (last, may_grow), checker.next_offset);
         match tail {
             // The first write after a roll never reached the disk, so the node never acknowledged it.
-            Some(mut defect) if file.scan.tail == Tail::Zero && grows && follows && file.size <= ONE_WRITE => {
+            Some(mut defect)
+                if file.scan.tail == Tail::Zeros && may_grow && is_contiguous && file.size <= DISK_BLOCK_SIZE =>
+            {
                 defect.summary =
                     format!("the newest segment has only {} zero bytes, from one unfinished write", file.size);
                 defects.push(defect.severity(Severity::Info));
             }
             // Zero bytes represent no offsets.
-            Some(defect) if file.scan.tail == Tail::Zero => defects.push(defect),
-            Some(defect) => walk.hole = Some(defect),
+            Some(defect) if file.scan.tail == Tail::Zeros => defects.push(defect),
+            Some(defect) => checker.pending_gap = Some(defect),
             None => {}
         }
     }
-    let astray = walk.astray.take().and_then(|astray| astray.defect);
-    for defect in astray.into_iter().chain(walk.hole.take()) {
+    let misplaced = checker.misplaced.take().and_then(|misplaced| misplaced.defect);
+    for defect in misplaced.into_iter().chain(checker.pending_gap.take()) {
         defects.push(defect);
     }
-    if !walk.held.is_empty() {
-        defects.edit(|defect| walk.correct(defect));
+    if !checker.inferred_ranges.is_empty() {
+        defects.edit(|defect| checker.correct_lost_range(defect));
     }
-    walk.misnumbered
+    checker.misnumbered
 }
 
 /// The loss of offsets `first..end`.
-fn lost(first: Offset, end: Offset) -> Lost {
-    Lost {
+fn lost(first: Offset, end: Offset) -> DataLoss {
+    DataLoss {
         records: u64::try_from(end.0.saturating_sub(first.0)).ok(),
         offsets: Some((first, end.plus(-1))),
         bytes: None,
@@ -110,109 +119,111 @@ fn lost(first: Offset, end: Offset) -> Lost {
 
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
 // Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset is too great.
-pub(super) const TOO_FAR: &str = "refuses to start: the offset is too far from those of its segment";
+pub(super) const REFUSES_DISTANT_OFFSET: &str = "refuses to start: the offset is too far from those of its segment";
 
-impl<'a> Walk<'a> {
+impl<'a> ContinuityChecker<'a> {
     /// Maximum number of entries in `held`.
-    const HELD: usize = Defects::KEPT as usize;
+    const MAX_INFERRED_RANGES: usize = Defects::MAX_STORED as usize;
 
-    fn step(&mut self, (file, entry): At<'a>, defects: &mut Defects) {
-        self.number(entry, defects);
-        self.hold(entry);
-        let astray = self.astray((file, entry));
-        if let Some(hole) = self.hole.take() {
-            defects.push(hole);
+    fn check_batch(&mut self, (file, entry): FileBatch<'a>, defects: &mut Defects) {
+        self.resolve_misplaced(entry, defects);
+        self.infer_untrusted_range(entry);
+        let misplaced = self.detect_misplaced((file, entry));
+        if let Some(gap) = self.pending_gap.take() {
+            defects.push(gap);
         }
         if !entry.is_trusted() {
-            self.doubtful = (astray.is_none() && self.next.is_some()).then_some((file, entry));
-            if let Some(defect) = astray.and_then(|astray| astray.defect) {
+            self.untrusted = (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
+            if let Some(defect) = misplaced.and_then(|misplaced| misplaced.defect) {
                 defects.push(defect);
             }
             // Its own last offset is as doubtful as the rest of it.
-            self.next = None;
+            self.next_offset = None;
             return;
         }
-        self.astray = astray;
-        self.next = Some(entry.next_offset());
-        self.epoch((file, entry), defects);
+        self.misplaced = misplaced;
+        self.next_offset = Some(entry.next_offset());
+        self.check_epoch((file, entry), defects);
     }
 
     /// Resolves a pending `astray` batch: only its base offset is wrong if `entry` starts where it should have ended.
-    fn number(&mut self, entry: &Entry, defects: &mut Defects) {
-        let Some(Astray { at, due, defect }) = self.astray.take() else {
+    fn resolve_misplaced(&mut self, entry: &BatchEntry, defects: &mut Defects) {
+        let Some(MisplacedBatch { batch, expected_offset, defect }) = self.misplaced.take() else {
             return;
         };
-        let (file, before) = at;
+        let (file, before) = batch;
         let span = before.next_offset().0.saturating_sub(before.base_offset.0);
-        if entry.base_offset != due.plus(span) {
+        if entry.base_offset != expected_offset.plus(span) {
             if let Some(defect) = defect {
                 defects.push(defect);
             }
             return;
         }
-        self.next = Some(entry.base_offset);
+        self.next_offset = Some(entry.base_offset);
         let first = file.scan.entries.first();
         if first.is_some_and(|first| std::ptr::eq(first, before)) {
             self.misnumbered.insert(&file.path);
         }
         let found = before.base_offset;
-        let summary = format!("the batch has base offset {found}, but its neighbors imply {due}");
-        let defect = Defect::new(Code::MisnumberedBatch, file.place(before), summary)
-            .values(due.0.to_string(), found.0.to_string());
-        defects.push(if file.kind.can_hold(before.next_offset().plus(-1)) {
+        let summary = format!("the batch has base offset {found}, but its neighbors imply {expected_offset}");
+        let defect = Defect::new(Code::MisnumberedBatch, file.location(before), summary)
+            .values(expected_offset.0.to_string(), found.0.to_string());
+        defects.push(if file.kind.can_hold_offset(before.next_offset().plus(-1)) {
             defect.kafka("opens the log without an error, and reads these records at the wrong offsets")
         } else {
-            defect.at_start(StartupEffect::Refuses, TOO_FAR)
+            defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
         });
     }
 
     /// Records the offset range of the preceding untrusted batch.
-    fn hold(&mut self, entry: &Entry) {
-        let Some((file, doubtful)) = self.doubtful.take() else {
+    fn infer_untrusted_range(&mut self, entry: &BatchEntry) {
+        let Some((file, untrusted)) = self.untrusted.take() else {
             return;
         };
-        let (first, end) = (doubtful.base_offset, entry.base_offset);
-        if entry.is_trusted() && end > first && self.held.len() < Self::HELD {
-            let at = (&*file.path, doubtful.position);
-            self.held.insert(at, (first, end));
+        let (first, end) = (untrusted.base_offset, entry.base_offset);
+        if entry.is_trusted() && end > first && self.inferred_ranges.len() < Self::MAX_INFERRED_RANGES {
+            let key = (&*file.path, untrusted.position);
+            self.inferred_ranges.insert(key, (first, end));
         }
     }
 
     /// Sets the loss reported for an untrusted batch to the range inferred from its neighbors.
-    fn correct(&self, defect: &mut Defect) {
+    fn correct_lost_range(&self, defect: &mut Defect) {
         if !matches!(defect.code, Code::CrcMismatch | Code::UnsupportedMagic) {
             return;
         }
-        let at = defect.place.file.as_deref().zip(defect.place.position);
-        if let Some(&(first, end)) = at.and_then(|at| self.held.get(&at)) {
+        let key = defect.location.file.as_deref().zip(defect.location.position);
+        if let Some(&(first, end)) = key.and_then(|key| self.inferred_ranges.get(&key)) {
             let bytes = defect.lost.take().and_then(|lost| lost.bytes);
-            defect.lost = Some(Lost { bytes, ..lost(first, end) });
+            defect.lost = Some(DataLoss { bytes, ..lost(first, end) });
         }
     }
 
     /// Detects a batch at an unexpected offset. Missing offsets are attributed to preceding damage, if any.
-    fn astray(&mut self, at: At<'a>) -> Option<Astray<'a>> {
-        let (file, entry) = at;
+    fn detect_misplaced(&mut self, batch: FileBatch<'a>) -> Option<MisplacedBatch<'a>> {
+        let (file, entry) = batch;
         let base = entry.base_offset;
-        let Some(next) = self.next else {
+        let Some(next) = self.next_offset else {
             // Only the file name gives an expected offset, and a name mismatch is reported separately.
             let first = file.scan.entries.first();
             let first = first.is_some_and(|first| std::ptr::eq(first, entry));
             return match file.kind {
-                FileKind::Segment { base: due } if first && due != base && self.hole.is_none() => {
-                    Some(Astray { at, due, defect: None })
+                FileKind::Segment { base: expected_offset }
+                    if first && expected_offset != base && self.pending_gap.is_none() =>
+                {
+                    Some(MisplacedBatch { batch, expected_offset, defect: None })
                 }
                 _ => None,
             };
         };
-        if let Some(hole) = &mut self.hole {
+        if let Some(gap) = &mut self.pending_gap {
             if base > next {
-                let bytes = hole.lost.take().and_then(|l| l.bytes);
-                hole.lost = Some(Lost { bytes, ..lost(next, base) });
+                let bytes = gap.lost.take().and_then(|l| l.bytes);
+                gap.lost = Some(DataLoss { bytes, ..lost(next, base) });
             }
             return None;
         }
-        let near = file.kind.can_hold(entry.next_offset().plus(-1));
+        let fits_segment = file.kind.can_hold_offset(entry.next_offset().plus(-1));
         let defect = match base.cmp(&next) {
             Ordering::Equal => return None,
             Ordering::Greater => {
@@ -222,53 +233,59 @@ impl<'a> Walk<'a> {
                 } else {
                     format!("offsets {next} to {last} are missing")
                 };
-                Defect::new(Code::OffsetGap, file.place(entry), missing).lost(lost(next, base)).kafka(if near {
-                    "opens the log without an error and continues after the missing records"
-                } else {
-                    "begins a new segment here and continues after the missing records"
-                })
+                Defect::new(Code::OffsetGap, file.location(entry), missing).lost(lost(next, base)).kafka(
+                    if fits_segment {
+                        "opens the log without an error and continues after the missing records"
+                    } else {
+                        "begins a new segment here and continues after the missing records"
+                    },
+                )
             }
             Ordering::Less => {
-                let words = format!("the batch begins at offset {base}, but {next} was expected");
-                let defect = Defect::new(Code::OffsetOverlap, file.place(entry), words);
-                if near {
+                let message = format!("the batch begins at offset {base}, but {next} was expected");
+                let defect = Defect::new(Code::OffsetOverlap, file.location(entry), message);
+                if fits_segment {
                     defect.kafka("opens the log without an error and reads these offsets again")
                 } else {
-                    defect.at_start(StartupEffect::Refuses, TOO_FAR)
+                    defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
                 }
             }
         };
-        Some(Astray { at, due: next, defect: Some(defect.values(next.0.to_string(), base.0.to_string())) })
+        Some(MisplacedBatch {
+            batch,
+            expected_offset: next,
+            defect: Some(defect.values(next.0.to_string(), base.0.to_string())),
+        })
     }
 
     /// Reports a decreasing epoch. If it rose for just one batch, that batch is blamed.
-    fn epoch(&mut self, at: At<'a>, defects: &mut Defects) {
-        let (file, entry) = at;
+    fn check_epoch(&mut self, batch: FileBatch<'a>, defects: &mut Defects) {
+        let (file, entry) = batch;
         let epoch = entry.epoch;
         let Some(last) = self.epoch.replace(epoch) else {
             return;
         };
         if epoch > last {
-            self.risen = Some((at, last));
+            self.epoch_increase = Some((batch, last));
         }
         if epoch >= last {
             return;
         }
         // An epoch begins with its leader's control batch.
-        let odd = self.risen.take().filter(|((_, risen), before)| {
-            *before == epoch && !risen.is(Entry::CONTROL) && risen.next_offset() == entry.base_offset
+        let outlier = self.epoch_increase.take().filter(|((_, risen), before)| {
+            *before == epoch && !risen.has_flag(BatchEntry::CONTROL) && risen.next_offset() == entry.base_offset
         });
-        let defect = match odd {
-            Some(((file, odd), _)) => {
-                let words = format!("a batch of epoch {last} between others of epoch {epoch}");
-                let does = format!("opens the log without an error, and treats {last} as its last epoch");
-                Defect::new(Code::EpochFalls, file.place(odd), words)
+        let defect = match outlier {
+            Some(((file, outlier), _)) => {
+                let message = format!("a batch of epoch {last} between others of epoch {epoch}");
+                let kafka_behavior = format!("opens the log without an error, and treats {last} as its last epoch");
+                Defect::new(Code::EpochDecreases, file.location(outlier), message)
                     .values(epoch.0.to_string(), last.0.to_string())
-                    .kafka(does)
+                    .kafka(kafka_behavior)
             }
             None => {
-                let words = format!("epoch {epoch} after epoch {last}");
-                Defect::new(Code::EpochFalls, file.place(entry), words)
+                let message = format!("epoch {epoch} after epoch {last}");
+                Defect::new(Code::EpochDecreases, file.location(entry), message)
                     .values(format!("at least {last}"), epoch.0.to_string())
                     .kafka("opens the log without an error")
             }

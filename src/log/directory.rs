@@ -1,36 +1,36 @@
-//! Opens a single file, or a directory's segments together with the snapshot that [`choose`] selects.
+//! Opens a single file, or a directory's segments together with the snapshot that [`select_snapshot`] selects.
 
-use super::chain::{Opened, check_checkpoint, check_segments, join, misdated};
-use super::checkpoint_selection::choose;
-use super::continuity::TOO_FAR;
-use super::expand::Limits;
-use super::kind::{self, Content};
-use super::listing::Listing;
+use super::chain::{ScannedFile, check_segments, check_snapshot, check_snapshot_against_log, check_snapshot_time};
+use super::checkpoint_selection::select_snapshot;
+use super::continuity::REFUSES_DISTANT_OFFSET;
+use super::expand::DecompressionLimits;
+use super::kind::{self, FileContent};
+use super::listing::DirListing;
 use super::misnamed;
-use super::scan::{ends, scan};
-use super::search::{self, Discovery};
+use super::scan::{find_markers, scan};
+use super::search::{self, DiscoveredDirs};
 use super::side_files::SideFiles;
-use super::table::Entry;
-use super::truncation_evidence::Traces;
-use super::trust::{self, KafkaCut, Trust};
-use super::{FileKind, IgnoredFile, Log, LogFile, Moment, Options, Owner, deleted, follow};
-use crate::error::{Error, ErrorKind, Place, Result};
+use super::table::BatchEntry;
+use super::truncation_evidence::LogEndEvidence;
+use super::trust::{self, Truncation, Trust};
+use super::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, Moment, deleted, follow};
+use crate::error::{Error, ErrorKind, Location, Result};
 use crate::ids::{Epoch, Offset, Position};
-use crate::problem::{Circumstance, Code, Defect, Defects, Lost, Severity, StartupEffect};
-use crate::source::{BufferId, Files, Source, TOPIC_DATA, too_much};
+use crate::problem::{Circumstance, Code, DataLoss, Defect, Defects, Severity, StartupEffect};
+use crate::source::{BufferId, Files, Source, TOPIC_DATA, over_limit_message};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// How many times to list a directory when files vanish before they can be opened.
-const TRIES: u32 = 3;
+const MAX_ATTEMPTS: u32 = 3;
 
 /// Opens a file, directory or archive.
-pub(crate) fn open(path: &Path, options: &Options) -> Result<Log> {
+pub(crate) fn open(path: &Path, options: &LogOptions) -> Result<Log> {
     let storage = options.storage(path)?;
     open_in(&storage, path, options).map_err(|error| {
         let defects = storage.defects(path);
-        let damage = defects.kept().iter().find(|f| f.severity == Severity::Error);
+        let damage = defects.stored().iter().find(|f| f.severity == Severity::Error);
         match damage {
             // The log may be in the damaged part of the archive.
             Some(damage) => {
@@ -42,51 +42,52 @@ pub(crate) fn open(path: &Path, options: &Options) -> Result<Log> {
     })
 }
 
-fn open_in(storage: &Files, path: &Path, options: &Options) -> Result<Log> {
+fn open_in(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
     if !storage.is_dir(path) {
         return open_file(path, storage, options);
     }
-    if Listing::take(storage, path)?.is_state() {
-        return open_folder(path, path, storage, options);
+    if DirListing::load(storage, path)?.has_log_files() {
+        return open_dir(path, path, storage, options);
     }
-    let Discovery { metadata_dirs, emptied_dirs, mut log_dirs, denied: closed, .. } = search::discover(storage, path)?;
+    let DiscoveredDirs { metadata_dirs, emptied_dirs, mut log_dirs, unreadable_dirs, .. } =
+        search::discover(storage, path)?;
     log_dirs.retain(|dir| {
         let identity = super::MetaProperties::load(storage, &dir.join("meta.properties"));
         storage.is_file(&dir.join("bootstrap.checkpoint"))
             || identity.is_ok_and(|file| file.is_some_and(|file| file.version > 0))
     });
     match (metadata_dirs.as_slice(), emptied_dirs.as_slice(), log_dirs.as_slice()) {
-        ([dir], ..) | ([], [dir], _) => open_folder(path, dir, storage, options).map(|log| Log { closed, ..log }),
-        ([], [], [dir]) => open_formatted(dir, storage, options),
-        ([], [], []) => match closed.first() {
+        ([dir], ..) | ([], [dir], _) => open_dir(path, dir, storage, options).map(|log| Log { unreadable_dirs, ..log }),
+        ([], [], [dir]) => open_log_dir(dir, storage, options),
+        ([], [], []) => match unreadable_dirs.first() {
             Some(dir) => Err(Error::io(std::io::ErrorKind::PermissionDenied.into(), dir)),
-            None => open_only_file(path, storage, options),
+            None => open_single_archive_member(path, storage, options),
         },
         _ => {
             let folders = [metadata_dirs, emptied_dirs, log_dirs].into_iter().find(|dirs| !dirs.is_empty());
             Err(Error::new(
-                ErrorKind::SeveralMetadata { folders: folders.unwrap_or_default(), closed },
-                Place::file(path),
+                ErrorKind::SeveralMetadata { dirs: folders.unwrap_or_default(), unreadable_dirs },
+                Location::file(path),
             ))
         }
     }
 }
 
 /// Opens a log directory that has no metadata directory.
-pub(super) fn open_formatted(log_dir: &Path, storage: &Files, options: &Options) -> Result<Log> {
+pub(super) fn open_log_dir(log_dir: &Path, storage: &Files, options: &LogOptions) -> Result<Log> {
     let mut log = match open_file(&log_dir.join("bootstrap.checkpoint"), storage, options) {
         Ok(log) => return Ok(log),
         // Not every release leaves that file, and a damaged one is reported with the other small files.
-        Err(_) => Reader::new(storage, options).finish(log_dir, None, None, Vec::new(), None)?,
+        Err(_) => LogLoader::new(storage, options).finish(log_dir, None, None, Vec::new(), None)?,
     };
-    log.side_files = SideFiles::of_log_dir(storage, log_dir, &mut log.defects);
+    log.side_files = SideFiles::for_log_dir(storage, log_dir, &mut log.defects);
     Ok(log)
 }
 
 /// Fallback when there is no metadata directory: opens an archive's only metadata file.
-fn open_only_file(path: &Path, storage: &Files, options: &Options) -> Result<Log> {
+fn open_single_archive_member(path: &Path, storage: &Files, options: &LogOptions) -> Result<Log> {
     let Some(archive) = storage.archive() else {
-        return Err(Error::new(ErrorKind::NoMetadata, Place::file(path)));
+        return Err(Error::new(ErrorKind::NoMetadata, Location::file(path)));
     };
     let files: Vec<_> = archive.files().filter(|f| f.starts_with(path)).collect();
     let named = |file: &&PathBuf| {
@@ -98,138 +99,143 @@ fn open_only_file(path: &Path, storage: &Files, options: &Options) -> Result<Log
         files => files
             .iter()
             .filter(named)
-            .filter(|file| matches!(peek(storage, file), Ok(Content::Segment | Content::Checkpoint)))
+            .filter(|file| matches!(sniff_content(storage, file), Ok(FileContent::Segment | FileContent::Snapshot)))
             .collect(),
     };
     match found.as_slice() {
         [only] => open_file(only, storage, options),
         several => {
-            let hint = kind::hint_in_archive(&files, several);
-            let what = format!("{} without a metadata directory in it", archive.words());
-            Err(Error::new(ErrorKind::NotMetadata { what, hint }, Place::file(path)))
+            let hint = kind::archive_open_hint(&files, several);
+            let what = format!("{} without a metadata directory in it", archive.description());
+            Err(Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(path)))
         }
     }
 }
 
 /// State accumulated while opening a log.
-pub(super) struct Reader<'a> {
-    pub(super) options: &'a Options,
+pub(super) struct LogLoader<'a> {
+    pub(super) options: &'a LogOptions,
     pub(super) storage: &'a Files,
     pub(super) source: Arc<Source>,
-    limits: Limits,
+    limits: DecompressionLimits,
     pub(super) defects: Defects,
-    pub(super) passed_over: Vec<IgnoredFile>,
+    pub(super) ignored_files: Vec<IgnoredFile>,
     /// Explains how damage affected the choice of snapshot.
-    base_words: Option<String>,
+    snapshot_note: Option<String>,
     /// Other evidence of a log in the directory.
-    traces: Traces,
+    end_evidence: LogEndEvidence,
     /// Whether the next file may grow while it is read.
-    grows: bool,
+    next_file_grows: bool,
 }
 
-impl<'a> Reader<'a> {
-    fn new(storage: &'a Files, options: &'a Options) -> Self {
-        let limits = Limits::new(storage, options);
+impl<'a> LogLoader<'a> {
+    fn new(storage: &'a Files, options: &'a LogOptions) -> Self {
+        let limits = DecompressionLimits::new(storage, options);
         Self {
             options,
             storage,
             source: Arc::default(),
             limits,
             defects: Defects::default(),
-            passed_over: Vec::new(),
-            base_words: None,
-            traces: Traces::default(),
-            grows: false,
+            ignored_files: Vec::new(),
+            snapshot_note: None,
+            end_evidence: LogEndEvidence::default(),
+            next_file_grows: false,
         }
     }
 
     /// Reads and classifies one file.
-    pub(super) fn read(&mut self, path: &Path) -> Result<(Content, Opened)> {
+    pub(super) fn read(&mut self, path: &Path) -> Result<(FileContent, ScannedFile)> {
         let path: Arc<Path> = path.into();
-        let opening = self.options.opening;
-        self.limits.packed(self.storage.is_packed(&path));
-        if !self.limits.take_file() {
-            return Err(Error::io(std::io::Error::other(too_much()), &path));
+        let load_options = self.options.load_options;
+        self.limits.set_file_compressed(self.storage.is_compressed(&path));
+        if !self.limits.charge_file() {
+            return Err(Error::io(std::io::Error::other(over_limit_message()), &path));
         }
-        let buffer = if self.grows {
-            follow::open(&self.source, &path)?
+        let buffer = if self.next_file_grows {
+            follow::open_growing(&self.source, &path)?
         } else {
-            self.storage.open(&self.source, &path, opening, &mut self.defects)?
+            self.storage.open(&self.source, &path, load_options, &mut self.defects)?
         };
         let bytes = self.source.bytes(buffer);
         let mut scan = scan(&self.source, buffer, &path, &mut self.limits);
-        let ends = ends(&self.source, bytes, &scan);
-        let content = kind::of(self.storage, &path, &self.source, bytes, &scan, ends);
-        let named = path.file_name().and_then(|n| FileKind::of_name(&n.to_string_lossy()));
+        let markers = find_markers(&self.source, bytes, &scan);
+        let content = kind::classify(self.storage, &path, &self.source, bytes, &scan, markers);
+        let named = path.file_name().and_then(|n| FileKind::from_name(&n.to_string_lossy()));
         let first = scan.entries.first();
         let kind = match content {
-            Content::Checkpoint => named
-                .filter(|k| k.is_checkpoint())
-                .unwrap_or(FileKind::UnnamedCheckpoint { epoch: first.map_or(Epoch(-1), |e| e.epoch) }),
+            FileContent::Snapshot => named
+                .filter(|k| k.is_snapshot())
+                .unwrap_or(FileKind::UnnamedSnapshot { epoch: first.map_or(Epoch(-1), |e| e.epoch) }),
             _ => named
-                .filter(|k| !k.is_checkpoint())
+                .filter(|k| !k.is_snapshot())
                 .unwrap_or(FileKind::Segment { base: first.map_or(Offset(0), |e| e.base_offset) }),
         };
         let size = bytes.len() as u64;
         if self.options.trust == Trust::Untrusted {
-            trust::read_tail(&self.source, buffer, &path, &mut self.limits, &mut scan);
+            trust::salvage_tail(&self.source, buffer, &path, &mut self.limits, &mut scan);
         }
-        Ok((content, Opened { path, kind, buffer, size, scan, ends }))
+        Ok((content, ScannedFile { path, kind, buffer, size, scan, markers }))
     }
 
     /// Reads one file of a directory. Returns `None` if it has unexpected content or is unreadable.
-    pub(super) fn try_read(&mut self, path: &Path, want: Content) -> Result<Option<Opened>> {
-        let what = if want == Content::Checkpoint { "checkpoint" } else { "segment" };
+    pub(super) fn try_read(&mut self, path: &Path, expected: FileContent) -> Result<Option<ScannedFile>> {
+        let what = if expected == FileContent::Snapshot { "checkpoint" } else { "segment" };
         match self.read(path) {
-            Ok((Content::Empty, _)) if path.parent().is_some_and(|folder| search::is_topic(self.storage, folder)) => {
-                self.pass(path, "segment", TOPIC_DATA);
+            Ok((FileContent::Empty, _))
+                if path.parent().is_some_and(|dir| search::is_data_partition(self.storage, dir)) =>
+            {
+                self.ignore(path, "segment", TOPIC_DATA);
                 Ok(None)
             }
-            Ok((content, opened)) if content == want || content == Content::Empty => Ok(Some(opened)),
-            Ok((Content::DataLog, _)) => {
-                self.pass(path, "segment", TOPIC_DATA);
+            Ok((content, scanned)) if content == expected || content == FileContent::Empty => Ok(Some(scanned)),
+            Ok((FileContent::DataLog, _)) => {
+                self.ignore(path, "segment", TOPIC_DATA);
                 Ok(None)
             }
-            Ok((content, opened)) => {
-                let words = format!("it is {}", content.words());
+            Ok((content, scanned)) => {
+                let message = format!("it is {}", content.description());
                 let name = path.file_name().unwrap_or_default().to_string_lossy();
-                let named = FileKind::of_name(&name);
-                let defect =
-                    Defect::new(Code::UnreadableFile, Place::file(path), format!("the {what} is not valid: {words}"))
-                        .lost(Lost { records: None, offsets: None, bytes: Some(opened.size) });
+                let named = FileKind::from_name(&name);
+                let defect = Defect::new(
+                    Code::UnreadableFile,
+                    Location::file(path),
+                    format!("the {what} is not valid: {message}"),
+                )
+                .lost(DataLoss { records: None, offsets: None, bytes: Some(scanned.size) });
                 self.defects.push(match content {
-                    _ if want == Content::Checkpoint => {
+                    _ if expected == FileContent::Snapshot => {
                         defect.kafka("stops when it loads the snapshot, or reads it as an empty state")
                     }
                     // Its offsets begin at 0.
-                    Content::Checkpoint if named.is_some_and(|kind| !kind.can_hold(Offset(0))) => {
-                        defect.at_start(StartupEffect::Refuses, TOO_FAR)
+                    FileContent::Snapshot if named.is_some_and(|kind| !kind.can_hold_offset(Offset(0))) => {
+                        defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
                     }
-                    Content::Checkpoint => {
+                    FileContent::Snapshot => {
                         defect.kafka("opens it, and reads its records as the first offsets of the log")
                     }
-                    _ => defect.at_start(
+                    _ => defect.startup_effect(
                         StartupEffect::Truncates,
                         "truncates the whole segment at start and deletes all later segments",
                     ),
                 });
-                self.pass(path, what, &words);
+                self.ignore(path, what, &message);
                 Ok(None)
             }
             // Do not retry for a dangling symlink: it would be listed again.
-            Err(error) if vanished(&error) && self.storage.is_gone(path) => Err(error),
+            Err(error) if is_not_found(&error) && self.storage.is_deleted(path) => Err(error),
             // Skipping the file would give a plausible but wrong state.
             Err(error) if error.denied().is_some() => Err(error),
             Err(error) => {
-                let why = error_words(&error);
-                self.pass(path, what, &why);
-                let kafka = if why == too_much() {
+                let reason = describe_error(&error);
+                self.ignore(path, what, &reason);
+                let kafka = if reason == over_limit_message() {
                     "has no such limit"
                 } else {
                     "refuses to start when it cannot read the file either"
                 };
-                let words = format!("the {what} cannot be read: {why}");
-                let defect = Defect::new(Code::UnreadableFile, Place::file(path), words);
+                let message = format!("the {what} cannot be read: {reason}");
+                let defect = Defect::new(Code::UnreadableFile, Location::file(path), message);
                 self.defects.push(defect.kafka(kafka));
                 Ok(None)
             }
@@ -237,41 +243,41 @@ impl<'a> Reader<'a> {
     }
 
     /// Whether the file just read is an invalid segment that Kafka would truncate entirely.
-    fn found_none(&self, path: &Path) -> bool {
-        let last = self.defects.kept().last();
+    fn is_invalid_segment(&self, path: &Path) -> bool {
+        let last = self.defects.stored().last();
         last.is_some_and(|defect| {
-            defect.place.file.as_deref() == Some(path) && defect.effect == Some(StartupEffect::Truncates)
+            defect.location.file.as_deref() == Some(path) && defect.effect == Some(StartupEffect::Truncates)
         })
     }
 
-    pub(super) fn pass(&mut self, path: &Path, kind: &str, why: &str) {
-        self.passed_over.push(IgnoredFile { path: path.into(), kind: kind.into(), why: why.into() });
+    pub(super) fn ignore(&mut self, path: &Path, kind: &str, reason: &str) {
+        self.ignored_files.push(IgnoredFile { path: path.into(), kind: kind.into(), reason: reason.into() });
     }
 
     fn finish(
         mut self,
         path: &Path,
-        folder: Option<&Path>,
-        mut checkpoint: Option<Opened>,
-        mut segments: Vec<Opened>,
-        kafka_cut: Option<KafkaCut>,
+        dir: Option<&Path>,
+        mut snapshot: Option<ScannedFile>,
+        mut segments: Vec<ScannedFile>,
+        truncation: Option<Truncation>,
     ) -> Result<Log> {
-        if let Some(file) = &mut checkpoint {
-            trust::mark_checkpoint(file, self.options.trust);
+        if let Some(file) = &mut snapshot {
+            trust::mark_snapshot(file, self.options.trust);
         }
-        let mut defects = self.storage.defects(folder.unwrap_or(path));
+        let mut defects = self.storage.defects(dir.unwrap_or(path));
         defects.extend(std::mem::take(&mut self.defects));
-        if let Some(file) = &checkpoint {
-            check_checkpoint(file, &mut defects);
+        if let Some(file) = &snapshot {
+            check_snapshot(file, &mut defects);
         }
         check_segments(&segments, &mut defects);
-        let apply_from = join(checkpoint.as_ref(), &segments, folder.is_some(), &mut defects);
-        if let Some(checkpoint) = checkpoint.as_ref().filter(|_| folder.is_some()) {
-            misdated(checkpoint, &segments, &self.source, &mut defects);
+        let apply_from = check_snapshot_against_log(snapshot.as_ref(), &segments, dir.is_some(), &mut defects);
+        if let Some(snapshot) = snapshot.as_ref().filter(|_| dir.is_some()) {
+            check_snapshot_time(snapshot, &segments, &self.source, &mut defects);
         }
-        never_read(&mut segments, apply_from);
-        self.may_be_revived(&mut defects);
-        self.loads_by_name(&mut defects);
+        exclude_unreachable_batches(&mut segments, apply_from);
+        self.suggest_deleted_snapshot(&mut defects);
+        self.account_for_ignored_snapshots(&mut defects);
         if self.options.at.is_some() {
             // Records missing before a historical state do not prevent Kafka from starting.
             defects.edit(|defect| {
@@ -281,61 +287,61 @@ impl<'a> Reader<'a> {
             });
         }
         let until = match self.options.at {
-            Some(at) => Some(reached(at, path, checkpoint.as_ref(), &segments, &self.source)?),
+            Some(moment) => Some(resolve_moment(moment, path, snapshot.as_ref(), &segments, &self.source)?),
             None => None,
         };
-        let side_files = match folder {
-            Some(folder) => SideFiles::of_folder(self.storage, folder, &mut defects),
-            None => SideFiles::of_file(self.storage, path, &mut defects),
+        let side_files = match dir {
+            Some(dir) => SideFiles::for_metadata_dir(self.storage, dir, &mut defects),
+            None => SideFiles::for_file(self.storage, path, &mut defects),
         };
-        if let Some(folder) = folder {
-            let last = checkpoint.as_ref();
-            self.traces.check(self.storage, folder, last, &segments, &side_files, &mut defects);
+        if let Some(dir) = dir {
+            let last = snapshot.as_ref();
+            self.end_evidence.check(self.storage, dir, last, &segments, &side_files, &mut defects);
         }
         let mut files = Vec::new();
-        let has_checkpoint = checkpoint.is_some();
-        let batches = checkpoint.iter().chain(&segments).map(|opened| opened.scan.entries.len());
+        let has_snapshot = snapshot.is_some();
+        let batches = snapshot.iter().chain(&segments).map(|scanned| scanned.scan.entries.len());
         let mut entries = Vec::with_capacity(batches.fold(0, usize::saturating_add));
         let mut owners = Vec::new();
         // Drop each file's table once it is merged: tiny batches make for large tables.
-        for opened in checkpoint.into_iter().chain(segments) {
-            let batches = enter(&opened, files.len(), 0, &mut entries, &mut owners);
-            owners.push((opened.buffer, Owner::File(files.len())));
-            files.push(LogFile::of(&opened, batches));
+        for scanned in snapshot.into_iter().chain(segments) {
+            let batches = append_entries(&scanned, files.len(), 0, &mut entries, &mut owners);
+            owners.push((scanned.buffer, BufferOwner::File(files.len())));
+            files.push(LogFile::from_scanned(&scanned, batches));
         }
         owners.sort_unstable_by_key(|owner| owner.0);
         Ok(Log {
             path: path.into(),
-            folder: folder.map(Into::into),
+            dir: dir.map(Into::into),
             storage: self.storage.clone(),
             _lease: self.limits.into_lease(),
             source: self.source,
             files,
             entries: entries.into(),
             owners: owners.into(),
-            passed_over: self.passed_over,
-            checkpoint: has_checkpoint.then_some(0),
+            ignored_files: self.ignored_files,
+            snapshot: has_snapshot.then_some(0),
             apply_from,
             until,
             options: self.options.clone(),
-            kafka_cut,
-            base_words: self.base_words,
-            stand_ins: Arc::default(),
-            found: Arc::default(),
-            closed: Vec::new(),
+            truncation,
+            snapshot_note: self.snapshot_note,
+            reencoded: Arc::default(),
+            record_cache: Arc::default(),
+            unreadable_dirs: Vec::new(),
             defects,
             side_files,
         })
     }
 }
 
-impl Reader<'_> {
+impl LogLoader<'_> {
     /// The name of the newest `.deleted` snapshot that ends at or after `start`.
-    pub(super) fn deleted_checkpoint(&self, start: Offset) -> Option<&str> {
-        let deleted = self.passed_over.iter().filter_map(|passed| {
-            let name = passed.path.file_name()?.to_str()?;
-            let kind = FileKind::of_name(name.strip_suffix(".deleted")?)?;
-            let covers = kind.is_checkpoint() && !kind.is_format_time();
+    pub(super) fn find_deleted_snapshot(&self, start: Offset) -> Option<&str> {
+        let deleted = self.ignored_files.iter().filter_map(|ignored| {
+            let name = ignored.path.file_name()?.to_str()?;
+            let kind = FileKind::from_name(name.strip_suffix(".deleted")?)?;
+            let covers = kind.is_snapshot() && !kind.is_bootstrap();
             let end = kind.end().filter(|end| covers && *end >= start)?;
             Some((kind.epoch(), end, name))
         });
@@ -343,11 +349,11 @@ impl Reader<'_> {
     }
 
     /// Suggests a `.deleted` snapshot that may contain the state missing before the log.
-    fn may_be_revived(&self, defects: &mut Defects) {
+    fn suggest_deleted_snapshot(&self, defects: &mut Defects) {
         defects.edit(|defect| {
-            let start = defect.place.offset;
+            let start = defect.location.offset;
             let start = start.filter(|_| defect.code == Code::StateBeforeUnknown);
-            if let Some(name) = start.and_then(|start| self.deleted_checkpoint(start)) {
+            if let Some(name) = start.and_then(|start| self.find_deleted_snapshot(start)) {
                 defect.circumstance = Some(Circumstance::DeletedSnapshot(name.to_owned()));
             }
         });
@@ -355,14 +361,14 @@ impl Reader<'_> {
 
     /// Corrects the "refuses to start" prediction if an ignored snapshot's name covers the log start.
     // Kafka: KafkaRaftLog.createLog checks only names; the contents are read later.
-    fn loads_by_name(&self, defects: &mut Defects) {
-        let passed = self.passed_over.iter();
-        let ends = passed.filter_map(|p| FileKind::of_finished_checkpoint(&p.path)?.end());
+    fn account_for_ignored_snapshots(&self, defects: &mut Defects) {
+        let ignored = self.ignored_files.iter();
+        let ends = ignored.filter_map(|p| FileKind::from_finished_snapshot_path(&p.path)?.end());
         let Some(end) = ends.max() else { return };
         defects.edit(|defect| {
-            if defect.code == Code::StateBeforeUnknown && defect.place.offset <= Some(end) {
-                let does = "checks only file names, and loads what is there of the newest snapshot";
-                defect.kafka = Some(does.to_owned());
+            if defect.code == Code::StateBeforeUnknown && defect.location.offset <= Some(end) {
+                let kafka_behavior = "checks only file names, and loads what is there of the newest snapshot";
+                defect.kafka = Some(kafka_behavior.to_owned());
             }
         });
     }
@@ -370,29 +376,29 @@ impl Reader<'_> {
 
 /// Excludes batches that claim offsets past the snapshot but are in segments that it covers.
 // Kafka: reading starts at the segment whose name covers the first offset after the snapshot.
-fn never_read(segments: &mut [Opened], apply_from: Offset) {
+fn exclude_unreachable_batches(segments: &mut [ScannedFile], apply_from: Offset) {
     let later = segments.iter().skip(1).map(|file| file.kind);
     let covered = later.take_while(|kind| matches!(kind, FileKind::Segment { base } if *base <= apply_from)).count();
     for file in segments.iter_mut().take(covered) {
         for entry in &mut file.scan.entries {
             if entry.next_offset() > apply_from {
-                entry.flags &= !Entry::COUNTS;
+                entry.flags &= !BatchEntry::APPLICABLE;
             }
         }
     }
 }
 
 /// Resolves `at` to the last offset to apply.
-fn reached(
-    at: Moment,
+fn resolve_moment(
+    moment: Moment,
     path: &Path,
-    checkpoint: Option<&Opened>,
-    segments: &[Opened],
+    snapshot: Option<&ScannedFile>,
+    segments: &[ScannedFile],
     source: &Source,
 ) -> Result<Offset> {
-    let last = at.last_offset(segments, source);
-    let (earliest, covered) = match checkpoint {
-        Some(file) => (file.kind.end().map(|end| end.plus(-1)), at.covers(file, last)),
+    let last = moment.last_offset(segments, source);
+    let (earliest, covered) = match snapshot {
+        Some(file) => (file.kind.end().map(|end| end.plus(-1)), moment.includes_snapshot(file, last)),
         None => {
             let mut entries = segments.iter().flat_map(|file| &file.scan.entries);
             let first = entries.next().map(|entry| entry.base_offset);
@@ -400,153 +406,154 @@ fn reached(
         }
     };
     if !covered {
-        return Err(at.too_early(path, earliest));
+        return Err(moment.too_early_error(path, earliest));
     }
     Ok(last.or(earliest).unwrap_or(Offset(-1)))
 }
 
 /// Appends a file's batches to `entries` and returns their table indexes. `before` is the index of `entries[0]`.
-pub(super) fn enter(
-    opened: &Opened,
+pub(super) fn append_entries(
+    scanned: &ScannedFile,
     file: usize,
-    before: usize,
-    entries: &mut Vec<Entry>,
-    owners: &mut Vec<(BufferId, Owner)>,
+    first_index: usize,
+    entries: &mut Vec<BatchEntry>,
+    owners: &mut Vec<(BufferId, BufferOwner)>,
 ) -> Range<usize> {
-    let start = before.saturating_add(entries.len());
-    for (entry, index) in opened.scan.entries.iter().zip(start..) {
-        if entry.is(Entry::INFLATED) {
-            owners.push((entry.records, Owner::Batch(index)));
+    let start = first_index.saturating_add(entries.len());
+    for (entry, index) in scanned.scan.entries.iter().zip(start..) {
+        if entry.has_flag(BatchEntry::DECOMPRESSED) {
+            owners.push((entry.record_buffer, BufferOwner::Batch(index)));
         }
-        entries.push(Entry { file: u32::try_from(file).unwrap_or(u32::MAX), ..*entry });
+        entries.push(BatchEntry { file: u32::try_from(file).unwrap_or(u32::MAX), ..*entry });
     }
-    start..before.saturating_add(entries.len())
+    start..first_index.saturating_add(entries.len())
 }
 
 impl LogFile {
-    pub(super) fn of(opened: &Opened, batches: Range<usize>) -> Self {
+    pub(super) fn from_scanned(scanned: &ScannedFile, batches: Range<usize>) -> Self {
         Self {
-            path: Arc::clone(&opened.path),
-            kind: opened.kind,
-            size: opened.size,
-            buffer: opened.buffer,
+            path: Arc::clone(&scanned.path),
+            kind: scanned.kind,
+            size: scanned.size,
+            buffer: scanned.buffer,
             batches,
-            read_to: opened.scan.read_to,
-            header_time: opened.ends.header,
-            has_header: opened.ends.header.is_some(),
-            has_footer: opened.ends.footer,
+            scanned_to: scanned.scan.scanned_to,
+            header_time: scanned.markers.header_time,
+            has_header: scanned.markers.header_time.is_some(),
+            has_footer: scanned.markers.has_footer,
         }
     }
 }
 
-fn open_file(path: &Path, storage: &Files, options: &Options) -> Result<Log> {
-    let mut reader = Reader::new(storage, options);
-    reader.grows = options.follow;
-    let (content, opened) = reader.read(path)?;
+fn open_file(path: &Path, storage: &Files, options: &LogOptions) -> Result<Log> {
+    let mut loader = LogLoader::new(storage, options);
+    loader.next_file_grows = options.follow;
+    let (content, scanned) = loader.read(path)?;
     match content {
-        Content::Segment => {
-            let mut segments = vec![opened];
-            let cut = trust::mark_segments(&mut segments, None, options.trust);
-            reader.finish(path, None, None, segments, cut)
+        FileContent::Segment => {
+            let mut segments = vec![scanned];
+            let truncation = trust::mark_segments(&mut segments, None, options.trust);
+            loader.finish(path, None, None, segments, truncation)
         }
-        Content::Checkpoint => reader.finish(path, None, Some(opened), Vec::new(), None),
-        other => Err(not_metadata(storage, path, &other)),
+        FileContent::Snapshot => loader.finish(path, None, Some(scanned), Vec::new(), None),
+        other => Err(not_metadata_error(storage, path, &other)),
     }
 }
 
-fn not_metadata(storage: &Files, path: &Path, content: &Content) -> Error {
-    let (what, hint) = (content.words(), kind::hint(storage, path, content));
-    Error::new(ErrorKind::NotMetadata { what, hint }, Place::file(path))
+fn not_metadata_error(storage: &Files, path: &Path, content: &FileContent) -> Error {
+    let (what, hint) = (content.description(), kind::open_hint(storage, path, content));
+    Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(path))
 }
 
-fn open_folder(path: &Path, folder: &Path, storage: &Files, options: &Options) -> Result<Log> {
-    for _ in 0..TRIES {
-        match read_folder(path, folder, storage, options) {
-            Err(error) if vanished(&error) && storage.is_dir(folder) => {}
+fn open_dir(path: &Path, dir: &Path, storage: &Files, options: &LogOptions) -> Result<Log> {
+    for _ in 0..MAX_ATTEMPTS {
+        match read_dir(path, dir, storage, options) {
+            Err(error) if is_not_found(&error) && storage.is_dir(dir) => {}
             result => return result,
         }
     }
-    Err(Error::new(ErrorKind::Unsteady, Place::file(folder)))
+    Err(Error::new(ErrorKind::DirKeepsChanging, Location::file(dir)))
 }
 
-pub(super) fn vanished(error: &Error) -> bool {
+pub(super) fn is_not_found(error: &Error) -> bool {
     matches!(error.kind(), ErrorKind::Io(e) if e.kind() == std::io::ErrorKind::NotFound)
 }
 
-fn error_words(error: &Error) -> String {
+fn describe_error(error: &Error) -> String {
     match error.kind() {
         ErrorKind::Io(e) => e.to_string(),
         _ => error.to_string(),
     }
 }
 
-fn read_folder(path: &Path, folder: &Path, storage: &Files, options: &Options) -> Result<Log> {
-    let mut listing = Listing::take(storage, folder)?;
-    let had_files = listing.is_state();
-    let mut reader = Reader::new(storage, options);
-    reader.passed_over = std::mem::take(&mut listing.passed_over);
-    reader.traces = std::mem::take(&mut listing.traces);
-    reader.defects = std::mem::take(&mut listing.defects);
-    if let Some(renamed) = misnamed::renamed(storage, folder) {
-        reader.defects.push(renamed);
+fn read_dir(path: &Path, dir: &Path, storage: &Files, options: &LogOptions) -> Result<Log> {
+    let mut listing = DirListing::load(storage, dir)?;
+    let had_files = listing.has_log_files();
+    let mut loader = LogLoader::new(storage, options);
+    loader.ignored_files = std::mem::take(&mut listing.ignored_files);
+    loader.end_evidence = std::mem::take(&mut listing.end_evidence);
+    loader.defects = std::mem::take(&mut listing.defects);
+    if let Some(renamed) = misnamed::check_dir_name(storage, dir) {
+        loader.defects.push(renamed);
     }
-    let before = reader.passed_over.len();
+    let first_ignored = loader.ignored_files.len();
     let mut segments = Vec::new();
-    let mut none = None;
-    for (place, (base, path)) in listing.segments.iter().enumerate() {
-        reader.grows = options.follow && place.saturating_add(1) == listing.segments.len();
-        match reader.try_read(path, Content::Segment)? {
+    let mut invalid_segment = None;
+    for (index, (base, path)) in listing.segments.iter().enumerate() {
+        loader.next_file_grows = options.follow && index.saturating_add(1) == listing.segments.len();
+        match loader.try_read(path, FileContent::Segment)? {
             Some(file) => segments.push(file),
-            None if none.is_none() && reader.found_none(path) => {
-                let place = Place::file(&**path).at(Position(0)).offset(*base);
-                none = Some((segments.len(), place));
+            None if invalid_segment.is_none() && loader.is_invalid_segment(path) => {
+                let location = Location::file(&**path).with_position(Position(0)).with_offset(*base);
+                invalid_segment = Some((segments.len(), location));
             }
             None => {}
         }
     }
-    reader.grows = false;
-    let cut = trust::mark_segments(&mut segments, none, options.trust);
-    deleted::add_older_files(&mut reader, &mut listing, &mut segments);
-    let choice = choose(&mut reader, &listing.checkpoints, &segments)?;
-    let checkpoint = choice.checkpoint;
-    reader.base_words = choice.words;
-    if segments.is_empty() && checkpoint.is_none() && had_files {
-        return Err(nothing_left(folder, &reader, before));
+    loader.next_file_grows = false;
+    let truncation = trust::mark_segments(&mut segments, invalid_segment, options.trust);
+    deleted::add_older_files(&mut loader, &mut listing, &mut segments);
+    let choice = select_snapshot(&mut loader, &listing.snapshots, &segments)?;
+    let snapshot = choice.snapshot;
+    loader.snapshot_note = choice.note;
+    if segments.is_empty() && snapshot.is_none() && had_files {
+        return Err(no_usable_files_error(dir, &loader, first_ignored));
     }
-    reader.finish(path, Some(folder), checkpoint, segments, cut)
+    loader.finish(path, Some(dir), snapshot, segments, truncation)
 }
 
 /// The error for a directory in which no segment or snapshot is usable.
-fn nothing_left(folder: &Path, reader: &Reader<'_>, before: usize) -> Error {
-    let reasons = reader.passed_over.get(before..).unwrap_or_default();
-    if !reasons.is_empty() && reasons.iter().all(|p| p.why == TOPIC_DATA) {
-        return not_metadata(reader.storage, folder, &Content::DataLog);
+fn no_usable_files_error(dir: &Path, loader: &LogLoader<'_>, first_index: usize) -> Error {
+    let reasons = loader.ignored_files.get(first_index..).unwrap_or_default();
+    if !reasons.is_empty() && reasons.iter().all(|p| p.reason == TOPIC_DATA) {
+        return not_metadata_error(loader.storage, dir, &FileContent::DataLog);
     }
     match reasons.first() {
         Some(first) => {
-            let renamed = first.kind == "segment" && first.why == format!("it is {}", Content::Checkpoint.words());
+            let renamed =
+                first.kind == "segment" && first.reason == format!("it is {}", FileContent::Snapshot.description());
             let hint = if renamed {
                 format!("it has the name of a segment: open {} by itself", first.path.display())
             } else {
-                kind::hint(reader.storage, folder, &Content::Unknown)
+                kind::open_hint(loader.storage, dir, &FileContent::Unknown)
             };
-            let what = format!("a directory without a usable segment or snapshot ({})", first.why);
-            Error::new(ErrorKind::NotMetadata { what, hint }, Place::file(folder))
+            let what = format!("a directory without a usable segment or snapshot ({})", first.reason);
+            Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(dir))
         }
-        None => Error::new(ErrorKind::NoMetadata, Place::file(folder)),
+        None => Error::new(ErrorKind::NoMetadata, Location::file(dir)),
     }
 }
 
 /// Classifies a file by its first bytes.
-pub(crate) fn peek(storage: &Files, path: &Path) -> Result<Content> {
+pub(crate) fn sniff_content(storage: &Files, path: &Path) -> Result<FileContent> {
     /// Enough for the first batches of any log.
-    const PEEKED: u64 = 256 << 10;
+    const SNIFF_BYTES: u64 = 256 << 10;
     let io = |e| Error::io(e, path);
     let shared: Arc<Path> = path.into();
-    let (bytes, _) = storage.head(path, PEEKED).map_err(io)?;
+    let (bytes, _) = storage.head(path, SNIFF_BYTES).map_err(io)?;
     let source = Source::new();
     let buffer: BufferId = source.add(bytes, None);
-    let scan = scan(&source, buffer, &shared, &mut Limits::of_a_look(PEEKED));
+    let scan = scan(&source, buffer, &shared, &mut DecompressionLimits::for_probe(SNIFF_BYTES));
     let bytes = source.bytes(buffer);
-    Ok(kind::of(storage, &shared, &source, bytes, &scan, ends(&source, bytes, &scan)))
+    Ok(kind::classify(storage, &shared, &source, bytes, &scan, find_markers(&source, bytes, &scan)))
 }

@@ -14,7 +14,7 @@ pub enum FileKind {
         base: Offset,
     },
     /// A snapshot.
-    Checkpoint {
+    Snapshot {
         /// The offset after the last log record in it.
         end: Offset,
         /// The epoch of that last record.
@@ -23,7 +23,7 @@ pub enum FileKind {
     /// `bootstrap.checkpoint`: what `format` wrote for the first leader.
     Bootstrap,
     /// A snapshot whose name has no end offset.
-    UnnamedCheckpoint {
+    UnnamedSnapshot {
         /// The epoch of its batches.
         epoch: Epoch,
     },
@@ -31,47 +31,47 @@ pub enum FileKind {
 
 impl FileKind {
     /// Parses the name of a finished snapshot; `None` for other files.
-    pub(crate) fn of_finished_checkpoint(path: &Path) -> Option<Self> {
+    pub(crate) fn from_finished_snapshot_path(path: &Path) -> Option<Self> {
         let name = path.file_name()?.to_string_lossy();
-        Self::of_name(&name).filter(|kind| kind.is_checkpoint() && name.ends_with(".checkpoint"))
+        Self::from_name(&name).filter(|kind| kind.is_snapshot() && name.ends_with(".checkpoint"))
     }
 
     /// Parses a file name, including `.deleted` and `.part` names.
     // Kafka: Snapshots.parse, LogFileUtils.
-    pub fn of_name(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         if name == "bootstrap.checkpoint" {
             return Some(Self::Bootstrap);
         }
-        let (base, rest) = digits(name, 20)?;
+        let (base, rest) = split_digits(name, 20)?;
         if rest == ".log" || rest.starts_with(".log.") {
             return Some(Self::Segment { base: Offset(base) });
         }
-        let (epoch, rest) = digits(rest.strip_prefix('-')?, 10)?;
+        let (epoch, rest) = split_digits(rest.strip_prefix('-')?, 10)?;
         let epoch = Epoch(i32::try_from(epoch).ok()?);
-        let known = rest == ".checkpoint"
+        let has_known_suffix = rest == ".checkpoint"
             || rest.starts_with(".checkpoint.")
             || (rest.starts_with('-') && rest.ends_with(".checkpoint.part"));
-        known.then_some(Self::Checkpoint { end: Offset(base), epoch })
+        has_known_suffix.then_some(Self::Snapshot { end: Offset(base), epoch })
     }
 
     /// Whether it is a snapshot of any sort.
-    pub fn is_checkpoint(self) -> bool {
+    pub fn is_snapshot(self) -> bool {
         !matches!(self, Self::Segment { .. })
     }
 
     /// Where a snapshot ends: the offset from which the log continues it.
     pub fn end(self) -> Option<Offset> {
         match self {
-            Self::Checkpoint { end, .. } => Some(end),
+            Self::Snapshot { end, .. } => Some(end),
             Self::Bootstrap => Some(Offset(0)),
-            Self::Segment { .. } | Self::UnnamedCheckpoint { .. } => None,
+            Self::Segment { .. } | Self::UnnamedSnapshot { .. } => None,
         }
     }
 
     /// The epoch of a snapshot.
     pub fn epoch(self) -> Option<Epoch> {
         match self {
-            Self::Checkpoint { epoch, .. } | Self::UnnamedCheckpoint { epoch } => Some(epoch),
+            Self::Snapshot { epoch, .. } | Self::UnnamedSnapshot { epoch } => Some(epoch),
             Self::Bootstrap => Some(Epoch(0)),
             Self::Segment { .. } => None,
         }
@@ -79,7 +79,7 @@ impl FileKind {
 
     /// Whether Kafka can index a batch with this last offset. In a segment it must be 0 to 2^31-1 past the base offset.
     // Kafka: LogSegment.ensureOffsetInRange.
-    pub fn can_hold(self, offset: Offset) -> bool {
+    pub fn can_hold_offset(self, offset: Offset) -> bool {
         let Self::Segment { base } = self else {
             return true;
         };
@@ -89,12 +89,12 @@ impl FileKind {
 
     /// Whether its data is only what `format` wrote: `bootstrap.checkpoint` and the 0-0 snapshot.
     // Kafka: Snapshots.BOOTSTRAP_SNAPSHOT_ID.
-    pub fn is_format_time(self) -> bool {
-        self == Self::Bootstrap || self == Self::Checkpoint { end: Offset(0), epoch: Epoch(0) }
+    pub fn is_bootstrap(self) -> bool {
+        self == Self::Bootstrap || self == Self::Snapshot { end: Offset(0), epoch: Epoch(0) }
     }
 }
 
-fn digits(text: &str, count: usize) -> Option<(i64, &str)> {
+fn split_digits(text: &str, count: usize) -> Option<(i64, &str)> {
     let (number, rest) = text.split_at_checked(count)?;
     number.bytes().all(|b| b.is_ascii_digit()).then_some(())?;
     Some((number.parse().ok()?, rest))
@@ -107,7 +107,7 @@ pub struct LogFile {
     pub(crate) size: u64,
     pub(crate) buffer: BufferId,
     pub(crate) batches: std::ops::Range<usize>,
-    pub(crate) read_to: Position,
+    pub(crate) scanned_to: Position,
     pub(crate) header_time: Option<Timestamp>,
     pub(crate) has_header: bool,
     pub(crate) has_footer: bool,
@@ -139,13 +139,13 @@ impl LogFile {
     }
 
     /// The position after its last batch. The rest of the file has no batch reachable through trusted lengths.
-    pub fn read_to(&self) -> Position {
-        self.read_to
+    pub fn scanned_to(&self) -> Position {
+        self.scanned_to
     }
 
     /// Bytes after the last batch.
-    pub fn tail(&self) -> u64 {
-        self.size.saturating_sub(self.read_to.0)
+    pub fn tail_size(&self) -> u64 {
+        self.size.saturating_sub(self.scanned_to.0)
     }
 
     /// LastContainedLogTimestamp of a snapshot's header: the append time of the last log record in

@@ -3,16 +3,16 @@
 //! The caller polls; nothing here waits or watches. Even an idle metadata log grows twice a second, so notifications
 //! would save no work, and network and container file systems do not deliver them.
 
-use super::batch::HEADER;
-use super::chain::Opened;
-use super::continuity::follow_on;
-use super::directory::{enter, vanished};
-use super::expand::Limits;
-use super::listing::Listing;
-use super::scan::{Ends, scan_on, whole};
+use super::batch::HEADER_SIZE;
+use super::chain::ScannedFile;
+use super::continuity::check_continuity_after;
+use super::directory::{append_entries, is_not_found};
+use super::expand::DecompressionLimits;
+use super::listing::DirListing;
+use super::scan::{SnapshotMarkers, ready_length, resume_scan};
 use super::side_files::SideFiles;
-use super::{FileKind, IgnoredFile, KafkaCut, Log, LogFile, Options, Owner, trust};
-use crate::error::{Error, ErrorKind, Place, Result};
+use super::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, Truncation, trust};
+use crate::error::{Error, ErrorKind, Location, Result};
 use crate::ids::{Offset, Position};
 use crate::problem::Defects;
 use crate::source::{BufferId, Source};
@@ -22,42 +22,42 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Attempts per poll when files vanish while they are read.
-const TRIES: u32 = 3;
+const MAX_ATTEMPTS: u32 = 3;
 
-/// Incrementally reads a log that was opened with [`Options::follow`].
+/// Incrementally reads a log that was opened with [`LogOptions::follow`].
 #[derive(Debug)]
 pub struct Follower {
-    options: Options,
-    limits: Limits,
+    options: LogOptions,
+    limits: DecompressionLimits,
     /// The position of a final batch that was complete but failed its CRC.
-    doubted: Option<Position>,
+    pending_bad_crc: Option<Position>,
 }
 
 /// What changed since a log was read.
 #[derive(Debug)]
-pub enum News {
+pub enum LogUpdate {
     /// The log grew, or snapshots were taken. Handles into the previous log remain valid in this one.
-    More(Log),
+    Appended(Log),
     /// The log was reopened because it was truncated, was replaced (as after fetching a snapshot), or got its first
     /// data. Handles into the previous log are invalid.
-    Other(Log, Diverged),
+    Reopened(Log, Divergence),
 }
 
 /// Where a log and its replacement diverge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Diverged {
+pub struct Divergence {
     /// The end offset of the previous log.
-    pub ended: Offset,
+    pub previous_end: Offset,
     /// The logs are identical before this offset.
-    pub at: Offset,
+    pub offset: Offset,
     /// The new log's first offset, if later than `at`. The offsets in between are only in a snapshot.
-    pub begins: Option<Offset>,
+    pub new_start: Option<Offset>,
 }
 
-impl Diverged {
+impl Divergence {
     /// Whether the new log lacks records of the previous one, or does not continue from it.
     pub fn is_loss(&self) -> bool {
-        self.at < self.ended || self.begins.is_some()
+        self.offset < self.previous_end || self.new_start.is_some()
     }
 }
 
@@ -66,31 +66,35 @@ impl Follower {
     ///
     /// # Errors
     /// When the log cannot grow: it is a snapshot, is in an archive, or was opened at a fixed offset or time.
-    pub fn new(log: &Log, options: &Options) -> Result<Self> {
-        let cannot = |what: &str| {
+    pub fn new(log: &Log, options: &LogOptions) -> Result<Self> {
+        let usage_error = |what: &str| {
             let kind = ErrorKind::Usage(format!("{what}, so it cannot be followed"));
-            Err(Error::new(kind, Place::file(log.path())))
+            Err(Error::new(kind, Location::file(log.path())))
         };
         if log.storage().archive().is_some() {
-            return cannot("it is in an archive or came through a pipe");
+            return usage_error("it is in an archive or came through a pipe");
         }
-        if log.folder().is_none() && log.segments().is_empty() {
-            return cannot("a snapshot does not grow");
+        if log.dir().is_none() && log.segments().is_empty() {
+            return usage_error("a snapshot does not grow");
         }
         if options.at.is_some() || !options.follow {
-            return cannot("it was opened at a fixed point in time");
+            return usage_error("it was opened at a fixed point in time");
         }
-        Ok(Self { options: options.clone(), limits: Limits::new(log.storage(), options), doubted: None })
+        Ok(Self {
+            options: options.clone(),
+            limits: DecompressionLimits::new(log.storage(), options),
+            pending_bad_crc: None,
+        })
     }
 
     /// Polls once for changes, without waiting. Ignores a partially written batch.
     ///
     /// # Errors
     /// On an I/O error, or when the directory no longer exists.
-    pub fn look(&mut self, log: &Log) -> Result<Option<News>> {
-        for _ in 0..TRIES {
-            match self.look_once(log) {
-                Err(error) if vanished(&error) && is_there(log) => {}
+    pub fn poll(&mut self, log: &Log) -> Result<Option<LogUpdate>> {
+        for _ in 0..MAX_ATTEMPTS {
+            match self.poll_once(log) {
+                Err(error) if is_not_found(&error) && dir_exists(log) => {}
                 result => return result,
             }
         }
@@ -98,16 +102,16 @@ impl Follower {
         Ok(None)
     }
 
-    fn look_once(&mut self, log: &Log) -> Result<Option<News>> {
-        let listing = match log.folder() {
-            Some(folder) => Listing::take(log.storage(), folder)?,
-            None => Listing::default(),
+    fn poll_once(&mut self, log: &Log) -> Result<Option<LogUpdate>> {
+        let listing = match log.dir() {
+            Some(dir) => DirListing::load(log.storage(), dir)?,
+            None => DirListing::default(),
         };
-        let checkpoints = new_checkpoints(log, &listing);
+        let snapshots = new_snapshots(log, &listing);
         let Some((active, kind)) = log.segments().last().map(|file| (file, file.kind)) else {
-            return match listing.segments.is_empty() && checkpoints.is_empty() {
+            return match listing.segments.is_empty() && snapshots.is_empty() {
                 true => Ok(None),
-                false => self.again(log).map(Some),
+                false => self.reopen(log).map(Some),
             };
         };
         let later = listing.segments.into_iter();
@@ -115,151 +119,157 @@ impl Follower {
             .filter(|(base, _)| FileKind::Segment { base: *base } != kind)
             .filter(|(base, _)| log.log_end().is_none_or(|end| *base >= end))
             .collect();
-        let mut pieces = Vec::new();
-        match self.read_on(log, active, !later.is_empty()) {
-            Ok(Some(piece)) => pieces.push(piece),
+        let mut appended = Vec::new();
+        match self.read_appended(log, active, !later.is_empty()) {
+            Ok(Some(scanned)) => appended.push(scanned),
             Ok(None) => {}
-            Err(Lost::Other) => return self.again(log).map(Some),
+            Err(ResumeError::Changed) => return self.reopen(log).map(Some),
             // It was deleted after all of it had been read, and the log continues elsewhere.
-            Err(Lost::Gone) if later.first().map(|next| next.0) == log.log_end() => {}
-            Err(Lost::Gone) => return self.again(log).map(Some),
-            Err(Lost::Error(error)) => return Err(error),
+            Err(ResumeError::Deleted) if later.first().map(|next| next.0) == log.log_end() => {}
+            Err(ResumeError::Deleted) => return self.reopen(log).map(Some),
+            Err(ResumeError::Failed(error)) => return Err(error),
         }
-        for (place, (base, path)) in later.iter().enumerate() {
-            let last = place.saturating_add(1) == later.len();
-            pieces.push(self.read_new(log, *base, path, last)?);
+        for (index, (base, path)) in later.iter().enumerate() {
+            let last = index.saturating_add(1) == later.len();
+            appended.push(self.read_new_segment(log, *base, path, last)?);
         }
-        if pieces.is_empty() && checkpoints.is_empty() {
+        if appended.is_empty() && snapshots.is_empty() {
             return Ok(None);
         }
-        let cut = trust::mark_segments(&mut pieces, None, log.trust());
+        let truncation = trust::mark_segments(&mut appended, None, log.trust());
         // What `format` wrote is state only while the log holds no data.
-        let formatted = log.checkpoint().is_some_and(|file| file.kind.is_format_time());
-        if formatted && pieces.iter().any(Opened::has_data) {
-            return self.again(log).map(Some);
+        let is_bootstrap = log.snapshot().is_some_and(|file| file.kind.is_bootstrap());
+        if is_bootstrap && appended.iter().any(ScannedFile::has_data) {
+            return self.reopen(log).map(Some);
         }
-        Ok(Some(News::More(log.grown(&pieces, cut, checkpoints))))
+        Ok(Some(LogUpdate::Appended(log.with_appended(&appended, truncation, snapshots))))
     }
 
     /// Reopens the log and finds where it diverges from `before`.
-    fn again(&mut self, before: &Log) -> Result<News> {
+    fn reopen(&mut self, before: &Log) -> Result<LogUpdate> {
         let log = Log::open(before.path(), &self.options)?;
-        self.limits = Limits::new(log.storage(), &self.options);
-        self.doubted = None;
-        let begins = log.segments().first().and_then(|file| match file.kind {
+        self.limits = DecompressionLimits::new(log.storage(), &self.options);
+        self.pending_bad_crc = None;
+        let new_start = log.segments().first().and_then(|file| match file.kind {
             FileKind::Segment { base } => Some(base),
             _ => None,
         });
         let end = before.end().unwrap_or(Offset(0));
         // With no batch in common, a snapshot covers everything before the new log's start.
-        let at = common_end(before, &log).unwrap_or(begins.map_or(end, |begins| begins.min(end)));
-        let begins = begins.filter(|begins| *begins > at);
-        let parted = Diverged { ended: end, at, begins };
-        Ok(News::Other(log, parted))
+        let offset = common_end(before, &log).unwrap_or(new_start.map_or(end, |new_start| new_start.min(end)));
+        let new_start = new_start.filter(|new_start| *new_start > offset);
+        let divergence = Divergence { previous_end: end, offset, new_start };
+        Ok(LogUpdate::Reopened(log, divergence))
     }
 
     /// Reads the bytes appended to a file. `closed` means that it will not grow any more.
-    fn read_on(&mut self, log: &Log, file: &LogFile, closed: bool) -> std::result::Result<Option<Opened>, Lost> {
-        let refused = |error: io::Error| match error.kind() {
-            io::ErrorKind::NotFound => Lost::Gone,
+    fn read_appended(
+        &mut self,
+        log: &Log,
+        file: &LogFile,
+        is_sealed: bool,
+    ) -> std::result::Result<Option<ScannedFile>, ResumeError> {
+        let convert_error = |error: io::Error| match error.kind() {
+            io::ErrorKind::NotFound => ResumeError::Deleted,
             // The file outgrew the reserved address space.
-            io::ErrorKind::StorageFull => Lost::Other,
-            _ => Lost::Error(Error::io(error, &file.path)),
+            io::ErrorKind::StorageFull => ResumeError::Changed,
+            _ => ResumeError::Failed(Error::io(error, &file.path)),
         };
-        let mut opened = File::open(&file.path).map_err(refused)?;
-        let size = opened.metadata().map_err(refused)?.len();
-        let last = log.batches_of(file).next_back();
+        let mut handle = File::open(&file.path).map_err(convert_error)?;
+        let size = handle.metadata().map_err(convert_error)?.len();
+        let last = log.file_batches(file).next_back();
         if size < file.size {
-            return Err(Lost::Other);
+            return Err(ResumeError::Changed);
         }
         if let Some(last) = last {
             // A log that was truncated and then appended to can have any length, so compare the last header.
             let start = SeekFrom::Start(last.position().0);
-            opened.seek(start).map_err(refused)?;
+            handle.seek(start).map_err(convert_error)?;
             let mut header = Vec::new();
-            let mut head = (&opened).take(HEADER);
-            head.read_to_end(&mut header).map_err(refused)?;
+            let mut head = (&handle).take(HEADER_SIZE);
+            head.read_to_end(&mut header).map_err(convert_error)?;
             if !last.bytes().starts_with(&header) {
-                return Err(Lost::Other);
+                return Err(ResumeError::Changed);
             }
         }
         // After damage, new batches cannot be reached by following lengths.
-        if size == file.size || file.read_to.0 < file.size {
+        if size == file.size || file.scanned_to.0 < file.size {
             return Ok(None);
         }
         let source = log.source();
         let from = Position(file.size);
-        let doubted = (!closed).then_some(&mut self.doubted);
-        let added = read(source, file.buffer, &mut opened, from, size, doubted).map_err(refused)?;
+        let pending_bad_crc = (!is_sealed).then_some(&mut self.pending_bad_crc);
+        let added =
+            append_to_buffer(source, file.buffer, &mut handle, from, size, pending_bad_crc).map_err(convert_error)?;
         if added == 0 {
             return Ok(None);
         }
         let before = last.map(|batch| *batch.entry);
         let after = (from, before.as_ref());
-        let scan = scan_on(source, file.buffer, &file.path, &mut self.limits, after);
-        Ok(Some(Opened {
+        let scan = resume_scan(source, file.buffer, &file.path, &mut self.limits, after);
+        Ok(Some(ScannedFile {
             path: Arc::clone(&file.path),
             kind: file.kind,
             buffer: file.buffer,
             size: source.bytes(file.buffer).len() as u64,
             scan,
-            ends: Ends::default(),
+            markers: SnapshotMarkers::default(),
         }))
     }
 
     /// Reads a segment that was not there before. `last`: whether it may grow.
-    fn read_new(&mut self, log: &Log, base: Offset, path: &Path, last: bool) -> Result<Opened> {
+    fn read_new_segment(&mut self, log: &Log, base: Offset, path: &Path, last: bool) -> Result<ScannedFile> {
         let source = log.source();
         let path: Arc<Path> = path.into();
         let buffer = match last {
-            true => open(source, &path)?,
-            false => source.open(&path, self.options.opening)?,
+            true => open_growing(source, &path)?,
+            false => source.open(&path, self.options.load_options)?,
         };
-        let scan = scan_on(source, buffer, &path, &mut self.limits, (Position(0), None));
-        Ok(Opened {
+        let scan = resume_scan(source, buffer, &path, &mut self.limits, (Position(0), None));
+        Ok(ScannedFile {
             path,
             kind: FileKind::Segment { base },
             buffer,
             size: source.bytes(buffer).len() as u64,
             scan,
-            ends: Ends::default(),
+            markers: SnapshotMarkers::default(),
         })
     }
 }
 
 /// Why reading a file cannot resume.
-enum Lost {
-    Gone,
+enum ResumeError {
+    Deleted,
     /// It must be reopened: its contents changed or it outgrew its buffer.
-    Other,
-    Error(Error),
+    Changed,
+    Failed(Error),
 }
 
 /// Opens a segment that may grow, leaving out a partially written batch.
-pub(super) fn open(source: &Source, path: &Path) -> Result<BufferId> {
-    let refused = |error| Error::io(error, path);
-    let mut file = File::open(path).map_err(refused)?;
-    let size = file.metadata().map_err(refused)?.len();
-    let buffer = source.grow(path, size)?;
-    let doubted = Some(&mut None);
-    read(source, buffer, &mut file, Position(0), size, doubted).map_err(refused)?;
+pub(super) fn open_growing(source: &Source, path: &Path) -> Result<BufferId> {
+    let convert_error = |error| Error::io(error, path);
+    let mut file = File::open(path).map_err(convert_error)?;
+    let size = file.metadata().map_err(convert_error)?.len();
+    let buffer = source.add_growing(path, size)?;
+    let pending_bad_crc = Some(&mut None);
+    append_to_buffer(source, buffer, &mut file, Position(0), size, pending_bad_crc).map_err(convert_error)?;
     Ok(buffer)
 }
 
 /// Appends bytes `from..to` of a file to its buffer and returns the number added. Adds only complete batches, unless
 /// `doubted` is `None`.
-fn read(
+fn append_to_buffer(
     source: &Source,
     buffer: BufferId,
     file: &mut File,
     from: Position,
     to: u64,
-    doubted: Option<&mut Option<Position>>,
+    pending_bad_crc: Option<&mut Option<Position>>,
 ) -> io::Result<usize> {
     file.seek(SeekFrom::Start(from.0))?;
-    source.add_to(buffer, to.saturating_sub(from.0), |room| {
+    source.append(buffer, to.saturating_sub(from.0), |spare| {
         let mut read = 0usize;
-        while let Some(rest) = room.get_mut(read..).filter(|rest| !rest.is_empty()) {
+        while let Some(rest) = spare.get_mut(read..).filter(|rest| !rest.is_empty()) {
             match file.read(rest) {
                 Ok(0) => break,
                 Ok(more) => read = read.saturating_add(more),
@@ -267,26 +277,26 @@ fn read(
                 Err(error) => return Err(error),
             }
         }
-        let there = room.get(..read).unwrap_or_default();
-        Ok(doubted.map_or(read, |doubted| whole(there, from, doubted)))
+        let filled = spare.get(..read).unwrap_or_default();
+        Ok(pending_bad_crc.map_or(read, |pending_bad_crc| ready_length(filled, from, pending_bad_crc)))
     })
 }
 
-fn is_there(log: &Log) -> bool {
-    log.folder().is_none_or(Path::is_dir)
+fn dir_exists(log: &Log) -> bool {
+    log.dir().is_none_or(Path::is_dir)
 }
 
 /// Snapshots in the directory that the log does not know.
-fn new_checkpoints(log: &Log, listing: &Listing) -> Vec<IgnoredFile> {
+fn new_snapshots(log: &Log, listing: &DirListing) -> Vec<IgnoredFile> {
     let known = |path: &Path| {
-        log.files().iter().any(|file| *file.path == *path) || log.passed_over().iter().any(|file| *file.path == *path)
+        log.files().iter().any(|file| *file.path == *path) || log.ignored_files().iter().any(|file| *file.path == *path)
     };
-    let new = listing.checkpoints.iter().rev();
+    let new = listing.snapshots.iter().rev();
     let new = new.filter(|(_, _, path)| !known(path));
     new.map(|(_, _, path)| IgnoredFile {
         path: path.as_path().into(),
         kind: "checkpoint".into(),
-        why: "taken while the log was followed".into(),
+        reason: "taken while the log was followed".into(),
     })
     .collect()
 }
@@ -294,15 +304,15 @@ fn new_checkpoints(log: &Log, listing: &Listing) -> Vec<IgnoredFile> {
 /// The offset up to which two logs have the same batches; `None` if they share none.
 fn common_end(before: &Log, after: &Log) -> Option<Offset> {
     let in_log = |log: &'_ Log| {
-        let batches = log.batches().filter(|batch| !batch.in_checkpoint());
+        let batches = log.batches().filter(|batch| !batch.in_snapshot());
         batches.rev().map(|batch| *batch.header()).collect::<Vec<_>>()
     };
     // Search backward, since logs diverge at the end.
-    let there = in_log(after);
-    let mut there = there.iter().peekable();
+    let new_headers = in_log(after);
+    let mut new_headers = new_headers.iter().peekable();
     for batch in in_log(before) {
-        while there.next_if(|other| other.base_offset > batch.base_offset).is_some() {}
-        if there.peek().is_some_and(|other| **other == batch) {
+        while new_headers.next_if(|other| other.base_offset > batch.base_offset).is_some() {}
+        if new_headers.peek().is_some_and(|other| **other == batch) {
             return Some(batch.next_offset());
         }
     }
@@ -311,73 +321,78 @@ fn common_end(before: &Log, after: &Log) -> Option<Offset> {
 
 impl Log {
     /// Whether this log continues `before`. It may have grown, and old segments may have been deleted.
-    pub(crate) fn goes_on_from(&self, before: &Self) -> bool {
+    pub(crate) fn is_continuation_of(&self, before: &Self) -> bool {
         let last = before.batches().next_back();
-        let mut newest_first = self.batches().rev().take_while(|batch| !batch.in_checkpoint());
-        last.filter(|batch| !batch.in_checkpoint())
+        let mut newest_first = self.batches().rev().take_while(|batch| !batch.in_snapshot());
+        last.filter(|batch| !batch.in_snapshot())
             .is_none_or(|last| newest_first.any(|batch| batch.header() == last.header()))
     }
 
     /// Returns the log extended by `pieces`: the growth of the last segment, then any new segments.
-    fn grown(&self, pieces: &[Opened], cut: Option<KafkaCut>, checkpoints: Vec<IgnoredFile>) -> Self {
+    fn with_appended(
+        &self,
+        appended: &[ScannedFile],
+        truncation: Option<Truncation>,
+        snapshots: Vec<IgnoredFile>,
+    ) -> Self {
         let mut defects = self.defects.clone();
-        let last = self.batches().next_back().filter(|b| !b.in_checkpoint());
-        follow_on(last.map(|batch| batch.entry), pieces, &mut defects);
+        let last = self.batches().next_back().filter(|b| !b.in_snapshot());
+        check_continuity_after(last.map(|batch| batch.entry), appended, &mut defects);
         let mut files = self.files.clone();
         let (mut entries, mut owners) = (Vec::new(), Vec::new());
-        for piece in pieces {
-            let known = files.iter().position(|file| file.buffer == piece.buffer);
-            let place = known.unwrap_or(files.len());
+        for scanned in appended {
+            let known = files.iter().position(|file| file.buffer == scanned.buffer);
+            let index = known.unwrap_or(files.len());
             let before = self.entries.len();
-            let batches = enter(piece, place, before, &mut entries, &mut owners);
-            match files.get_mut(place) {
+            let batches = append_entries(scanned, index, before, &mut entries, &mut owners);
+            match files.get_mut(index) {
                 Some(file) => {
-                    file.size = piece.size;
-                    file.read_to = piece.scan.read_to;
+                    file.size = scanned.size;
+                    file.scanned_to = scanned.scan.scanned_to;
                     file.batches.end = batches.end;
                 }
                 None => {
-                    owners.push((piece.buffer, Owner::File(place)));
-                    files.push(LogFile::of(piece, batches));
+                    owners.push((scanned.buffer, BufferOwner::File(index)));
+                    files.push(LogFile::from_scanned(scanned, batches));
                 }
             }
         }
         // Buffer ids increase, so these sort after all existing ones.
         owners.sort_unstable_by_key(|owner| owner.0);
-        let mut passed_over = self.passed_over.clone();
-        passed_over.extend(checkpoints);
+        let mut ignored_files = self.ignored_files.clone();
+        ignored_files.extend(snapshots);
         Self {
             path: self.path.clone(),
-            folder: self.folder.clone(),
+            dir: self.dir.clone(),
             storage: self.storage.clone(),
             source: Arc::clone(&self.source),
             _lease: Arc::clone(&self._lease),
             files,
-            entries: self.entries.with(entries),
-            owners: self.owners.with(owners),
-            passed_over,
-            checkpoint: self.checkpoint,
+            entries: self.entries.appended(entries),
+            owners: self.owners.appended(owners),
+            ignored_files,
+            snapshot: self.snapshot,
             apply_from: self.apply_from,
             until: self.until,
             options: self.options.clone(),
-            base_words: self.base_words.clone(),
-            kafka_cut: self.kafka_cut.clone().or(cut),
-            stand_ins: Arc::clone(&self.stand_ins),
-            found: Arc::default(),
-            closed: self.closed.clone(),
+            snapshot_note: self.snapshot_note.clone(),
+            truncation: self.truncation.clone().or(truncation),
+            reencoded: Arc::clone(&self.reencoded),
+            record_cache: Arc::default(),
+            unreadable_dirs: self.unreadable_dirs.clone(),
             defects,
-            side_files: self.side_files_now(),
+            side_files: self.reload_side_files(),
         }
     }
 
     /// Rereads the side files, keeping the previous values on failure.
-    fn side_files_now(&self) -> SideFiles {
+    fn reload_side_files(&self) -> SideFiles {
         let mut defects = Defects::default();
-        let now = match &self.folder {
-            Some(folder) => SideFiles::of_folder(&self.storage, folder, &mut defects),
-            None => SideFiles::of_file(&self.storage, &self.path, &mut defects),
+        let now = match &self.dir {
+            Some(dir) => SideFiles::for_metadata_dir(&self.storage, dir, &mut defects),
+            None => SideFiles::for_file(&self.storage, &self.path, &mut defects),
         };
-        match defects.kept().is_empty() {
+        match defects.stored().is_empty() {
             true => now,
             false => self.side_files.clone(),
         }

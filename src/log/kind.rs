@@ -1,15 +1,15 @@
 //! Classifies files by content first and name second.
 
-use super::batch::HEADER;
-use super::expand::Limits;
+use super::batch::HEADER_SIZE;
+use super::expand::DecompressionLimits;
 use super::file::FileKind;
 use super::record::Record;
-use super::scan::{Ends, Scan, control_type, scan};
+use super::scan::{FileScan, SnapshotMarkers, control_type, scan};
 use super::search;
-use super::table::{Entry, records};
+use super::table::{BatchEntry, entry_records};
 use crate::bytes::{Cursor, crc32c};
-use crate::source::{Archive, Files, Source, Worth};
-use crate::text::shell_word;
+use crate::source::{Archive, Files, RetainPolicy, Source};
+use crate::text::shell_quote;
 use std::path::{Path, PathBuf};
 
 const ZIP: &str = "a zip archive";
@@ -18,11 +18,11 @@ const BZIP2: &str = "a bzip2 archive";
 
 /// What a file turned out to be.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Content {
+pub(crate) enum FileContent {
     /// Batches of a metadata log, possibly damaged.
     Segment,
     /// A snapshot, whole or not.
-    Checkpoint,
+    Snapshot,
     /// An empty file, such as the segment of a new log.
     Empty,
     /// Batches whose records are not metadata.
@@ -33,12 +33,12 @@ pub(crate) enum Content {
     Unknown,
 }
 
-impl Content {
+impl FileContent {
     /// A description, with an article.
-    pub(crate) fn words(&self) -> String {
+    pub(crate) fn description(&self) -> String {
         match self {
             Self::Segment => "a segment of a metadata log",
-            Self::Checkpoint => "a metadata checkpoint",
+            Self::Snapshot => "a metadata checkpoint",
             Self::Empty => "an empty file",
             Self::DataLog => "the log of a data topic",
             Self::Other(what) | Self::Archive(what) => what,
@@ -49,78 +49,87 @@ impl Content {
 }
 
 /// Classifies a scanned file.
-pub(crate) fn of(storage: &Files, path: &Path, source: &Source, bytes: &[u8], scan: &Scan, ends: Ends) -> Content {
+pub(crate) fn classify(
+    storage: &Files,
+    path: &Path,
+    source: &Source,
+    bytes: &[u8],
+    scan: &FileScan,
+    markers: SnapshotMarkers,
+) -> FileContent {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let named = FileKind::of_name(&name);
-    let by_name = if named.is_some_and(FileKind::is_checkpoint) || name.ends_with(".checkpoint") {
-        Content::Checkpoint
+    let named = FileKind::from_name(&name);
+    let by_name = if named.is_some_and(FileKind::is_snapshot) || name.ends_with(".checkpoint") {
+        FileContent::Snapshot
     } else {
-        Content::Segment
+        FileContent::Segment
     };
     if bytes.is_empty() {
-        return Content::Empty;
+        return FileContent::Empty;
     }
-    if ends.header.is_some() {
-        return Content::Checkpoint;
+    if markers.header_time.is_some() {
+        return FileContent::Snapshot;
     }
-    if scan.entries.iter().any(Entry::is_trusted) {
-        return match judge(source, bytes, scan) {
-            Some(false) if !in_metadata_folder(path) => Content::DataLog,
-            None if path.parent().is_some_and(|folder| search::is_topic(storage, folder)) => Content::DataLog,
+    if scan.entries.iter().any(BatchEntry::is_trusted) {
+        return match has_metadata_records(source, bytes, scan) {
+            Some(false) if !in_metadata_dir(path) => FileContent::DataLog,
+            None if path.parent().is_some_and(|dir| search::is_data_partition(storage, dir)) => FileContent::DataLog,
             _ => by_name,
         };
     }
-    if let Some(content) = by_signature(bytes).or_else(|| by_text(bytes)).or_else(|| {
+    if let Some(content) = classify_by_signature(bytes).or_else(|| classify_text(bytes)).or_else(|| {
         // Indexes have no signature, so prefer anything that may be a batch, and trust the name of a file that is
         // truncated inside its first header.
-        let cut = named.is_some() && bytes.len() < usize::try_from(HEADER).unwrap_or(usize::MAX);
-        if scan.entries.is_empty() && !cut { by_entries(bytes) } else { None }
+        let is_truncated_header = named.is_some() && bytes.len() < usize::try_from(HEADER_SIZE).unwrap_or(usize::MAX);
+        if scan.entries.is_empty() && !is_truncated_header { classify_index(bytes) } else { None }
     }) {
         return content;
     }
     if !scan.entries.is_empty() || named.is_some() {
         return by_name;
     }
-    match by_extension(&name) {
-        Some(what) => Content::Other(what),
-        None => Content::Unknown,
+    match describe_extension(&name) {
+        Some(what) => FileContent::Other(what),
+        None => FileContent::Unknown,
     }
 }
 
-fn in_metadata_folder(path: &Path) -> bool {
+fn in_metadata_dir(path: &Path) -> bool {
     path.parent().and_then(Path::file_name).is_some_and(search::is_metadata_name)
 }
 
 /// Decides from its name and first bytes whether to keep a file that can be read only once.
-pub(crate) fn worth(path: &Path, head: &[u8]) -> Worth {
+pub(crate) fn retain_policy(path: &Path, head: &[u8]) -> RetainPolicy {
     /// Decompression limit for classifying the first batch.
-    const BATCH: u64 = 32 << 20;
+    const MAX_BATCH_BYTES: u64 = 32 << 20;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    if in_metadata_folder(path) || by_extension(&name).is_some() || name == "server.properties" {
-        return Worth::Kept;
+    if in_metadata_dir(path) || describe_extension(&name).is_some() || name == "server.properties" {
+        return RetainPolicy::Retain;
     }
     let source = Source::new();
     let buffer = source.add(head.to_vec(), None);
-    let scan = scan(&source, buffer, &path.into(), &mut Limits::of_a_look(BATCH));
-    match judge(&source, head, &scan) {
-        Some(true) => Worth::Kept,
-        Some(false) => Worth::TopicData,
-        None if name.contains(".log") || name.contains(".checkpoint") || !scan.entries.is_empty() => Worth::Unclear,
-        None => Worth::Nothing,
+    let scan = scan(&source, buffer, &path.into(), &mut DecompressionLimits::for_probe(MAX_BATCH_BYTES));
+    match has_metadata_records(&source, head, &scan) {
+        Some(true) => RetainPolicy::Retain,
+        Some(false) => RetainPolicy::TopicData,
+        None if name.contains(".log") || name.contains(".checkpoint") || !scan.entries.is_empty() => {
+            RetainPolicy::Undecided
+        }
+        None => RetainPolicy::Discard,
     }
 }
 
 /// Whether the records indicate a metadata log (Raft control records, or values in the metadata frame). Returns `None`
 /// if there are no records to judge by.
-fn judge(source: &Source, bytes: &[u8], scan: &Scan) -> Option<bool> {
-    const BATCHES: usize = 256;
-    const RECORDS: usize = 64;
+fn has_metadata_records(source: &Source, bytes: &[u8], scan: &FileScan) -> Option<bool> {
+    const MAX_BATCHES: usize = 256;
+    const MAX_RECORDS: usize = 64;
     let mut seen = None;
-    for entry in scan.entries.iter().filter(|e| e.is_trusted()).take(BATCHES) {
-        for record in records(source, bytes, entry).take(RECORDS).filter_map(Result::ok) {
-            seen = seen.or((!entry.is(Entry::CONTROL)).then_some(false));
-            let speaks = speaks(entry.is(Entry::CONTROL), &record);
-            if speaks {
+    for entry in scan.entries.iter().filter(|e| e.is_trusted()).take(MAX_BATCHES) {
+        for record in entry_records(source, bytes, entry).take(MAX_RECORDS).filter_map(Result::ok) {
+            seen = seen.or((!entry.has_flag(BatchEntry::CONTROL)).then_some(false));
+            let is_metadata = is_metadata_record(entry.has_flag(BatchEntry::CONTROL), &record);
+            if is_metadata {
                 return Some(true);
             }
         }
@@ -130,24 +139,24 @@ fn judge(source: &Source, bytes: &[u8], scan: &Scan) -> Option<bool> {
 
 /// Whether a record is one that a metadata log has: a control record that only Raft writes, or a
 /// value in the metadata frame without a key.
-pub(super) fn speaks(control: bool, record: &Record<'_>) -> bool {
-    if control {
+pub(super) fn is_metadata_record(is_control: bool, record: &Record<'_>) -> bool {
+    if is_control {
         matches!(record.key().and_then(control_type), Some(2..=6))
     } else {
-        record.key().is_none() && record.value().is_some_and(is_frame)
+        record.key().is_none() && record.value().is_some_and(is_metadata_frame)
     }
 }
 
 /// Frame version 1, then an api key and a version as varints.
-fn is_frame(value: &[u8]) -> bool {
-    let mut c = Cursor::new(value);
-    c.uvarint() == Ok(1)
-        && c.uvarint().is_ok_and(|key| key <= 0x7fff)
-        && c.uvarint().is_ok_and(|version| version <= 0x7fff)
+fn is_metadata_frame(value: &[u8]) -> bool {
+    let mut cursor = Cursor::new(value);
+    cursor.uvarint() == Ok(1)
+        && cursor.uvarint().is_ok_and(|key| key <= 0x7fff)
+        && cursor.uvarint().is_ok_and(|version| version <= 0x7fff)
 }
 
-fn by_signature(bytes: &[u8]) -> Option<Content> {
-    const PICTURES: &[(&[u8], &str)] = &[
+fn classify_by_signature(bytes: &[u8]) -> Option<FileContent> {
+    const SIGNATURES: &[(&[u8], &str)] = &[
         (b"\x89PNG\r\n\x1a\n", "a PNG picture"),
         (b"\xff\xd8\xff", "a JPEG picture"),
         (b"GIF8", "a GIF picture"),
@@ -164,27 +173,27 @@ fn by_signature(bytes: &[u8]) -> Option<Content> {
     ];
     let found =
         |list: &[(&[u8], &'static str)]| list.iter().find(|(magic, _)| bytes.starts_with(magic)).map(|(_, what)| *what);
-    if let Some(what) = found(PICTURES) {
-        return Some(Content::Other(what));
+    if let Some(what) = found(SIGNATURES) {
+        return Some(FileContent::Other(what));
     }
     if let Some(what) = found(ARCHIVES) {
-        return Some(Content::Archive(what));
+        return Some(FileContent::Archive(what));
     }
     if bytes.get(257..262) == Some(b"ustar") {
-        return Some(Content::Archive("a tar archive"));
+        return Some(FileContent::Archive("a tar archive"));
     }
-    is_producer_snapshot(bytes).then_some(Content::Other("a producer state snapshot"))
+    is_producer_snapshot(bytes).then_some(FileContent::Other("a producer state snapshot"))
 }
 
 // Kafka: ProducerStateManager.
 fn is_producer_snapshot(bytes: &[u8]) -> bool {
-    let mut c = Cursor::new(bytes);
-    c.i16() == Ok(1) && c.u32().is_ok_and(|crc| crc == crc32c(c.rest()))
+    let mut cursor = Cursor::new(bytes);
+    cursor.i16() == Ok(1) && cursor.u32().is_ok_and(|crc| crc == crc32c(cursor.rest()))
 }
 
-fn by_text(bytes: &[u8]) -> Option<Content> {
-    const LOOKED_AT: usize = 4096;
-    let head = bytes.get(..LOOKED_AT.min(bytes.len()))?;
+fn classify_text(bytes: &[u8]) -> Option<FileContent> {
+    const MAX_TEXT_BYTES: usize = 4096;
+    let head = bytes.get(..MAX_TEXT_BYTES.min(bytes.len()))?;
     if head.iter().any(|b| *b < b' ' && !b"\t\r\n".contains(b)) {
         return None;
     }
@@ -195,7 +204,7 @@ fn by_text(bytes: &[u8]) -> Option<Content> {
         fields.len() == 2 && fields.iter().all(|f| f.parse::<i64>().is_ok())
     };
     let mut lines = text.lines();
-    Some(Content::Other(if has("\"leaderEpoch\"") && has("\"data_version\"") {
+    Some(FileContent::Other(if has("\"leaderEpoch\"") && has("\"data_version\"") {
         "a quorum-state file"
     } else if has("topic_id:") && has("version:") {
         "a partition.metadata file"
@@ -211,19 +220,19 @@ fn by_text(bytes: &[u8]) -> Option<Content> {
     }))
 }
 
-fn by_entries(bytes: &[u8]) -> Option<Content> {
-    if rising(bytes, 12, |c| Some((c.i64().ok()?, c.i32().ok()?))) {
-        return Some(Content::Other("a time index"));
+fn classify_index(bytes: &[u8]) -> Option<FileContent> {
+    if has_increasing_entries(bytes, 12, |cursor| Some((cursor.i64().ok()?, cursor.i32().ok()?))) {
+        return Some(FileContent::Other("a time index"));
     }
-    if rising(bytes, 8, |c| Some((i64::from(c.i32().ok()?), c.i32().ok()?))) {
-        return Some(Content::Other("an offset index"));
+    if has_increasing_entries(bytes, 8, |cursor| Some((i64::from(cursor.i32().ok()?), cursor.i32().ok()?))) {
+        return Some(FileContent::Other("an offset index"));
     }
     None
 }
 
 /// Whether the bytes are `size`-byte entries that increase in both fields, optionally followed by the zero padding of
 /// an active index.
-fn rising(bytes: &[u8], size: usize, read: impl Fn(&mut Cursor<'_>) -> Option<(i64, i32)>) -> bool {
+fn has_increasing_entries(bytes: &[u8], size: usize, read: impl Fn(&mut Cursor<'_>) -> Option<(i64, i32)>) -> bool {
     if bytes.len().checked_rem(size) != Some(0) {
         return false;
     }
@@ -245,7 +254,7 @@ fn rising(bytes: &[u8], size: usize, read: impl Fn(&mut Cursor<'_>) -> Option<(i
     before.is_some()
 }
 
-fn by_extension(name: &str) -> Option<&'static str> {
+fn describe_extension(name: &str) -> Option<&'static str> {
     let name = name.strip_suffix(".deleted").unwrap_or(name);
     Some(match name.rsplit_once('.')?.1 {
         "index" => "an offset index",
@@ -257,28 +266,28 @@ fn by_extension(name: &str) -> Option<&'static str> {
 }
 
 /// What to open instead.
-pub(crate) fn hint(storage: &Files, path: &Path, content: &Content) -> String {
-    if storage.archive().is_some_and(Archive::is_one_file) && matches!(content, Content::Archive(ZIP)) {
+pub(crate) fn open_hint(storage: &Files, path: &Path, content: &FileContent) -> String {
+    if storage.archive().is_some_and(Archive::is_single_stream) && matches!(content, FileContent::Archive(ZIP)) {
         return "a zip cannot be read from a pipe: save it to a file first".into();
     }
-    if let Content::Archive(format) = content {
+    if let FileContent::Archive(format) = content {
         let tool = match *format {
             XZ => "xz",
             BZIP2 => "bzip2",
             _ => return "unpack it and open the metadata directory in it".into(),
         };
         let name = path.to_string_lossy();
-        let file = if storage.archive().is_some() { "FILE".into() } else { shell_word(&name) };
+        let file = if storage.archive().is_some() { "FILE".into() } else { shell_quote(&name) };
         return format!("decompress it on the way in: {tool} -dc {file} | kraftlens info -");
     }
     /// Larger archives are not searched for a suggestion, since the search repeats for each file that fails to open.
-    const MOST_FILES: usize = 1000;
+    const MAX_SEARCHED_FILES: usize = 1000;
     if let Some(archive) = storage.archive()
-        && archive.files().nth(MOST_FILES).is_some()
+        && archive.files().nth(MAX_SEARCHED_FILES).is_some()
     {
         return format!(
             "name a metadata directory ({}) in the archive, a segment (.log) or a snapshot",
-            search::METADATA_FOLDER
+            search::METADATA_DIR
         );
     }
     let is_dir = storage.is_dir(path);
@@ -286,24 +295,25 @@ pub(crate) fn hint(storage: &Files, path: &Path, content: &Content) -> String {
     for parent in parents {
         // The path "x" has the parent "".
         let parent = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };
-        let below = parent.join(search::METADATA_FOLDER);
-        for folder in [parent, &below] {
-            if folder != path && search::holds_metadata(storage, folder) {
-                return format!("open the metadata directory {}", folder.display());
+        let child = parent.join(search::METADATA_DIR);
+        for dir in [parent, &child] {
+            if dir != path && search::contains_metadata(storage, dir) {
+                return format!("open the metadata directory {}", dir.display());
             }
         }
     }
-    format!("open a metadata directory ({}), a segment (.log) or a snapshot of it", search::METADATA_FOLDER)
+    format!("open a metadata directory ({}), a segment (.log) or a snapshot of it", search::METADATA_DIR)
 }
 
 /// Suggests what to open in an archive without a metadata directory: a metadata file or a nested archive.
-pub(crate) fn hint_in_archive(files: &[PathBuf], with_metadata: &[&PathBuf]) -> String {
-    const NAMED: usize = 5;
+pub(crate) fn archive_open_hint(files: &[PathBuf], with_metadata: &[&PathBuf]) -> String {
+    const MAX_LISTED: usize = 5;
     const ARCHIVES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
     let list = |paths: &mut dyn Iterator<Item = &PathBuf>| {
-        let mut names: Vec<_> = paths.take(NAMED.saturating_add(1)).map(|path| path.display().to_string()).collect();
-        if names.len() > NAMED {
-            names.truncate(NAMED);
+        let mut names: Vec<_> =
+            paths.take(MAX_LISTED.saturating_add(1)).map(|path| path.display().to_string()).collect();
+        if names.len() > MAX_LISTED {
+            names.truncate(MAX_LISTED);
             names.push("...".to_owned());
         }
         names.join(", ")
@@ -318,7 +328,7 @@ pub(crate) fn hint_in_archive(files: &[PathBuf], with_metadata: &[&PathBuf]) -> 
     };
     let nested = list(&mut files.iter().filter(is_archive));
     if nested.is_empty() {
-        format!("the archive must contain a metadata directory ({}), a segment or a snapshot", search::METADATA_FOLDER)
+        format!("the archive must contain a metadata directory ({}), a segment or a snapshot", search::METADATA_DIR)
     } else {
         format!("archives inside archives are not read: unpack {nested}")
     }

@@ -19,82 +19,82 @@ const RESERVED: u8 = 0b0000_0011;
 /// Set in a block's length if the block is uncompressed.
 const STORED: u32 = 1 << 31;
 /// Maximum output per input byte, reached by a byte that extends a match length.
-const MOST_OF_A_BYTE: usize = 255;
+const MAX_EXPANSION_RATIO: usize = 255;
 
 /// Reads the single frame that contains a batch's records.
 // Kafka: Lz4BlockInputStream. Nothing after the end mark is read, not even the content checksum.
 #[derive(Debug)]
-pub(super) struct Frame<'a> {
-    left: Cursor<'a>,
+pub(super) struct Lz4FrameReader<'a> {
+    input: Cursor<'a>,
     has_checksums: bool,
     /// Maximum decompressed block size.
-    most: usize,
+    max_block_size: usize,
     block: Vec<u8>,
     /// Bytes of `block` already returned.
-    given: usize,
+    block_position: usize,
     has_ended: bool,
 }
 
-impl<'a> Frame<'a> {
+impl<'a> Lz4FrameReader<'a> {
     /// Parses the frame header.
     ///
     /// # Errors
     /// When it is invalid, or Kafka would reject it.
     pub(super) fn new(bytes: &'a [u8]) -> io::Result<Self> {
-        let mut c = Cursor::new(bytes);
-        if little(&mut c)? != MAGIC {
-            return Err(refused("no LZ4 frame"));
+        let mut cursor = Cursor::new(bytes);
+        if read_u32_le(&mut cursor)? != MAGIC {
+            return Err(invalid_data("no LZ4 frame"));
         }
-        let start = c.position();
-        let (flags, size) = (byte(&mut c)?, byte(&mut c)?);
+        let start = cursor.position();
+        let (flags, size) = (read_u8(&mut cursor)?, read_u8(&mut cursor)?);
         if flags & VERSION != VERSION_1 || flags & RESERVED != 0 {
-            return Err(refused(format!("an LZ4 frame with the flags {flags:#04x}")));
+            return Err(invalid_data(format!("an LZ4 frame with the flags {flags:#04x}")));
         }
         if flags & INDEPENDENT == 0 {
-            return Err(refused("dependent LZ4 blocks, which Kafka does not support"));
+            return Err(invalid_data("dependent LZ4 blocks, which Kafka does not support"));
         }
-        let most = match size {
+        let max_block_size = match size {
             0x40 => 64 << 10,
             0x50 => 256 << 10,
             0x60 => 1 << 20,
             0x70 => 4 << 20,
-            _ => return Err(refused(format!("LZ4 blocks of the size {size:#04x}"))),
+            _ => return Err(invalid_data(format!("LZ4 blocks of the size {size:#04x}"))),
         };
         if flags & CONTENT_SIZE != 0 {
-            c.take(8).map_err(refused)?;
+            cursor.take(8).map_err(invalid_data)?;
         }
-        let checksum = XxHash32::oneshot(0, c.since(start)).to_le_bytes();
-        if checksum.get(1) != Some(&byte(&mut c)?) {
-            return Err(refused("wrong checksum in the LZ4 frame header"));
+        let checksum = XxHash32::oneshot(0, cursor.bytes_since(start)).to_le_bytes();
+        if checksum.get(1) != Some(&read_u8(&mut cursor)?) {
+            return Err(invalid_data("wrong checksum in the LZ4 frame header"));
         }
         Ok(Self {
-            left: c,
+            input: cursor,
             has_checksums: flags & BLOCK_CHECKSUM != 0,
-            most,
+            max_block_size,
             block: Vec::new(),
-            given: 0,
+            block_position: 0,
             has_ended: false,
         })
     }
 
     /// Replaces the current block with the next one.
-    fn next(&mut self) -> io::Result<()> {
-        let length = little(&mut self.left)?;
+    fn next_block(&mut self) -> io::Result<()> {
+        let length = read_u32_le(&mut self.input)?;
         let is_stored = length & STORED != 0;
         let length = (length & !STORED) as usize;
-        self.given = 0;
+        self.block_position = 0;
         if length == 0 {
             self.block.clear();
             self.has_ended = true;
             return Ok(());
         }
-        if length > self.most {
-            let most = self.most;
-            return Err(refused(format!("an LZ4 block of {length} bytes exceeds the limit of {most}")));
+        if length > self.max_block_size {
+            let max_block_size = self.max_block_size;
+            return Err(invalid_data(format!("an LZ4 block of {length} bytes exceeds the limit of {max_block_size}")));
         }
-        let bytes = self.left.take(length).map_err(refused)?;
-        if self.has_checksums && little(&mut self.left)? != XxHash32::oneshot(0, bytes) {
-            return Err(refused("wrong checksum in an LZ4 block"));
+        let bytes = self.input.take(length).map_err(invalid_data)?;
+        if self.has_checksums && read_u32_le(&mut self.input)? != XxHash32::oneshot(0, bytes) {
+            return Err(invalid_data("wrong checksum in an LZ4 block"));
         }
         if is_stored {
             self.block.clear();
@@ -102,39 +102,39 @@ impl<'a> Frame<'a> {
             return Ok(());
         }
         // The declared size is untrusted, so allocate no more than the block can expand to.
-        let room = self.most.min(length.saturating_mul(MOST_OF_A_BYTE));
-        self.block.resize(room, 0);
-        let given = lz4_flex::block::decompress_into(bytes, &mut self.block).map_err(refused)?;
-        self.block.truncate(given);
+        let capacity = self.max_block_size.min(length.saturating_mul(MAX_EXPANSION_RATIO));
+        self.block.resize(capacity, 0);
+        let decompressed = lz4_flex::block::decompress_into(bytes, &mut self.block).map_err(invalid_data)?;
+        self.block.truncate(decompressed);
         Ok(())
     }
 }
 
-impl Read for Frame<'_> {
+impl Read for Lz4FrameReader<'_> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         loop {
-            let ready = self.block.get(self.given..).unwrap_or_default();
+            let ready = self.block.get(self.block_position..).unwrap_or_default();
             if !ready.is_empty() || self.has_ended || out.is_empty() {
                 let read = { ready }.read(out)?;
-                self.given = self.given.saturating_add(read);
+                self.block_position = self.block_position.saturating_add(read);
                 return Ok(read);
             }
-            self.next()?;
+            self.next_block()?;
         }
     }
 }
 
-fn byte(c: &mut Cursor<'_>) -> io::Result<u8> {
-    c.u8().map_err(refused)
+fn read_u8(cursor: &mut Cursor<'_>) -> io::Result<u8> {
+    cursor.u8().map_err(invalid_data)
 }
 
 /// LZ4 frames are little-endian, unlike Kafka's own formats.
-fn little(c: &mut Cursor<'_>) -> io::Result<u32> {
-    c.u32().map(u32::swap_bytes).map_err(refused)
+fn read_u32_le(cursor: &mut Cursor<'_>) -> io::Result<u32> {
+    cursor.u32().map(u32::swap_bytes).map_err(invalid_data)
 }
 
-fn refused(why: impl ToString) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, why.to_string())
+fn invalid_data(reason: impl ToString) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, reason.to_string())
 }
 
 #[cfg(test)]
@@ -151,7 +151,7 @@ mod tests {
 
     fn read(bytes: &[u8]) -> io::Result<Vec<u8>> {
         let mut out = Vec::new();
-        Frame::new(bytes)?.read_to_end(&mut out)?;
+        Lz4FrameReader::new(bytes)?.read_to_end(&mut out)?;
         Ok(out)
     }
 
@@ -162,50 +162,50 @@ mod tests {
     }
 
     #[test]
-    fn frames_of_every_kind_that_kafka_reads_give_their_bytes() {
+    fn frames_that_kafka_reads_round_trip() {
         let plain = plain();
         for size in [BlockSize::Max64KB, BlockSize::Max256KB, BlockSize::Max4MB] {
-            for sums in [false, true] {
+            for checksums in [false, true] {
                 let info = FrameInfo::new()
                     .block_size(size)
-                    .block_checksums(sums)
-                    .content_checksum(sums)
-                    .content_size(sums.then_some(plain.len() as u64));
+                    .block_checksums(checksums)
+                    .content_checksum(checksums)
+                    .content_size(checksums.then_some(plain.len() as u64));
                 let framed = frame(info, &plain);
-                assert!(read(&framed).unwrap() == plain, "{size:?} {sums}");
-                assert!(read(&framed[..framed.len() - 9]).is_err(), "{size:?} {sums}");
+                assert!(read(&framed).unwrap() == plain, "{size:?} {checksums}");
+                assert!(read(&framed[..framed.len() - 9]).is_err(), "{size:?} {checksums}");
             }
         }
         assert_eq!(read(&frame(FrameInfo::new(), b"")).unwrap(), b"");
     }
 
     #[test]
-    fn what_kafka_refuses_is_refused_for_its_reason() {
-        let summed = frame(FrameInfo::new().block_checksums(true), b"metadata");
+    fn frames_that_kafka_rejects_are_rejected() {
+        let checksummed = frame(FrameInfo::new().block_checksums(true), b"metadata");
         let linked = frame(FrameInfo::new().block_mode(BlockMode::Linked), &plain());
-        let changed = |at: usize, to: u8| {
-            let mut bytes = summed.clone();
-            bytes[at] = to;
+        let changed = |position: usize, to: u8| {
+            let mut bytes = checksummed.clone();
+            bytes[position] = to;
             bytes
         };
-        for (bytes, why) in [
+        for (bytes, reason) in [
             (linked, "dependent"),
             (changed(0, 0), "no LZ4 frame"),
             (changed(4, 0xb0), "flags 0xb0"),
             (changed(5, 0x30), "size 0x30"),
-            (changed(6, !summed[6]), "frame header"),
+            (changed(6, !checksummed[6]), "frame header"),
             (changed(13, b'?'), "checksum in an LZ4 block"),
         ] {
-            let said = read(&bytes).unwrap_err().to_string();
-            assert!(said.contains(why), "{why}: {said}");
+            let message = read(&bytes).unwrap_err().to_string();
+            assert!(message.contains(reason), "{reason}: {message}");
         }
     }
 
     #[test]
-    fn a_frame_takes_what_its_blocks_can_give_and_not_what_it_announces() {
+    fn declared_block_size_is_not_preallocated() {
         let small = frame(FrameInfo::new().block_size(BlockSize::Max4MB), &[7; 500]);
-        let mut frame = Frame::new(&small).unwrap();
-        frame.next().unwrap();
+        let mut frame = Lz4FrameReader::new(&small).unwrap();
+        frame.next_block().unwrap();
         assert_eq!(frame.block.len(), 500);
         assert!(frame.block.capacity() < 10_000, "{}", frame.block.capacity());
     }

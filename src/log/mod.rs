@@ -44,41 +44,41 @@ pub mod writer;
 #[cfg(test)]
 mod tests;
 
-pub use available_offsets::Reach;
+pub use available_offsets::OffsetRange;
 pub use batch::{BatchHeader, Codec, TimestampType};
-pub use codec::{InflateFault, inflate};
+pub use codec::{DecompressError, decompress};
 pub use file::{FileKind, LogFile};
-pub use follow::{Diverged, Follower, News};
-pub(crate) use misnamed::offset_in;
+pub use follow::{Divergence, Follower, LogUpdate};
+pub(crate) use misnamed::parse_log_file_offset;
 pub use moment::Moment;
-pub use record::{Headers, Record, RecordDefect, RecordFault, Records};
-pub use recovery::{Recovery, Refusal, recover};
+pub use record::{Headers, Record, RecordError, RecordErrorKind, Records};
+pub use recovery::{RecoveredLog, RecoveryFailure, recover};
 pub use scan::control_type;
-pub(crate) use search::METADATA_FOLDER;
-pub use search::{Discovery, discover};
-pub use server_properties::{STATIC_VOTERS, ServerProperties, voter_ids};
-pub(crate) use side_files::EMPTY;
-pub use side_files::{LeaderEpochs, MetaProperties, PartitionMetadata, QuorumState, SideFiles, Unread};
+pub(crate) use search::METADATA_DIR;
+pub use search::{DiscoveredDirs, discover};
+pub use server_properties::{STATIC_VOTERS, ServerProperties, parse_voter_ids};
+pub(crate) use side_files::EMPTY_FILE_MESSAGE;
+pub use side_files::{LeaderEpochs, MetaProperties, PartitionMetadata, QuorumState, SideFileError, SideFiles};
 pub use table::{Batch, Origin};
-pub use trust::{KafkaCut, Trust};
+pub use trust::{Truncation, Trust};
 
 use crate::error::Result;
 use crate::ids::{Offset, Position};
 use crate::problem::{Defects, Severity};
 use crate::schema::Schemas;
-use crate::source::{Archives, BufferId, Files, Lease, Opening, Overlay, RecordRef, Source};
-use runs::Runs;
+use crate::source::{ArchiveCache, BudgetLease, BufferId, Files, LoadOptions, Overlay, RecordRef, Source};
+use runs::ChunkedList;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use table::Entry;
+use table::BatchEntry;
 
 /// How a log is opened.
 #[derive(Clone, Debug)]
-pub struct Options {
+pub struct LogOptions {
     /// Whether files are mapped or read into memory.
-    pub opening: Opening,
+    pub load_options: LoadOptions,
     /// The archives that were opened already.
-    pub archives: Archives,
+    pub archives: ArchiveCache,
     /// Maximum decompressed size of one batch's records, in bytes.
     pub max_batch: u64,
     /// Total memory budget for the first 1 MiB of compressed batches; each further byte on disk adds 128. A record
@@ -90,7 +90,7 @@ pub struct Options {
     /// Which batches to apply when there is damage.
     pub trust: Trust,
     /// Which snapshot of a directory is the base of the state.
-    pub base: Base,
+    pub base: BaseSnapshot,
     /// The schemas to decode records with; `None` means the built-in ones.
     pub schemas: Option<Arc<Schemas>>,
     /// Whether to apply a record of an unknown newer version if the highest known layout consumes all its bytes.
@@ -104,24 +104,25 @@ pub struct Options {
 
 /// Which snapshot of a directory the records of the log are applied to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Base {
+pub enum BaseSnapshot {
     /// The newest complete snapshot, as in Kafka. This is the fastest way to the final state.
     #[default]
     Newest,
     /// Replays as much of the log as possible: no snapshot if the log starts at offset 0, otherwise the oldest complete
     /// one that covers its start. Gives the same state unless records are missing, plus its history.
     Earliest,
-    /// Like `Earliest`, but also reads the `*.deleted` files that lead up to the log. [`Options::at`] does that with any
+    /// Like `Earliest`, but also reads the `*.deleted` files that lead up to the log. [`LogOptions::at`] does that with any
     /// base, for a moment that needs them. A log that is followed, or read with another [`Trust`], never has them.
     History,
     /// The newest complete one that ends at this offset or earlier, so that the log from there on is applied.
     Before(Offset),
 }
 
-impl Options {
+impl LogOptions {
     /// Resolves a path to the disk or an archive.
     pub(crate) fn storage(&self, path: &Path) -> Result<Files> {
-        let resolve = |path| Files::of(path, &self.archives, self.opening, self.max_expanded, kind::worth);
+        let resolve =
+            |path| Files::for_path(path, &self.archives, self.load_options, self.max_expanded, kind::retain_policy);
         let Some(overlay) = &self.overlay else { return resolve(path) };
         // The path may exist only in the overlay.
         let base = path.ancestors().find_map(|path| resolve(path).ok()).unwrap_or_default();
@@ -129,16 +130,16 @@ impl Options {
     }
 }
 
-impl Default for Options {
+impl Default for LogOptions {
     fn default() -> Self {
         Self {
-            opening: Opening::default(),
-            archives: Archives::default(),
+            load_options: LoadOptions::default(),
+            archives: ArchiveCache::default(),
             max_batch: 32 << 20,
             max_expanded: 40 << 20,
             at: None,
             trust: Trust::default(),
-            base: Base::default(),
+            base: BaseSnapshot::default(),
             schemas: None,
             assume_compatible: false,
             follow: false,
@@ -154,30 +155,30 @@ pub struct IgnoredFile {
     /// The kind of file, for display.
     pub kind: String,
     /// Why it is ignored, for display.
-    pub why: String,
+    pub reason: String,
 }
 
 impl IgnoredFile {
     /// The reason for ignoring a snapshot that ends after the requested offset or time.
-    const LATER: &str = "later than the requested time or offset";
-    /// Replaces [`Self::LATER`] once the requested offset reaches the snapshot.
-    const LED_TO: &str = "an older one and the log give the same state";
+    const REASON_LATER: &str = "later than the requested time or offset";
+    /// Replaces [`Self::REASON_LATER`] once the requested offset reaches the snapshot.
+    const REASON_COVERED: &str = "an older one and the log give the same state";
 
     /// Updates the reason for a new `until`.
-    fn seen_from(&mut self, until: Option<Offset>) {
-        if self.why != Self::LATER && self.why != Self::LED_TO {
+    fn update_reason(&mut self, until: Option<Offset>) {
+        if self.reason != Self::REASON_LATER && self.reason != Self::REASON_COVERED {
             return;
         }
         let name = self.path.file_name().unwrap_or_default().to_string_lossy();
-        let end = FileKind::of_name(&name).and_then(FileKind::end);
+        let end = FileKind::from_name(&name).and_then(FileKind::end);
         let is_later = until.is_some_and(|until| end > Some(until.plus(1)));
-        self.why = if is_later { Self::LATER } else { Self::LED_TO }.to_owned();
+        self.reason = if is_later { Self::REASON_LATER } else { Self::REASON_COVERED }.to_owned();
     }
 }
 
 /// What a buffer holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Owner {
+enum BufferOwner {
     File(usize),
     Batch(usize),
 }
@@ -186,27 +187,27 @@ enum Owner {
 #[derive(Clone, Debug)]
 pub struct Log {
     path: PathBuf,
-    folder: Option<PathBuf>,
+    dir: Option<PathBuf>,
     storage: Files,
     source: Arc<Source>,
     /// Reserves the budget for its decompressed data until dropped.
-    _lease: Arc<Lease>,
+    _lease: Arc<BudgetLease>,
     files: Vec<LogFile>,
-    entries: Runs<Entry>,
+    entries: ChunkedList<BatchEntry>,
     /// Sorted by buffer id.
-    owners: Runs<(BufferId, Owner)>,
-    passed_over: Vec<IgnoredFile>,
-    checkpoint: Option<usize>,
+    owners: ChunkedList<(BufferId, BufferOwner)>,
+    ignored_files: Vec<IgnoredFile>,
+    snapshot: Option<usize>,
     apply_from: Offset,
     until: Option<Offset>,
     /// How it was opened.
-    options: Options,
-    kafka_cut: Option<KafkaCut>,
+    options: LogOptions,
+    truncation: Option<Truncation>,
     /// Explains how damage affected the choice of snapshot.
-    base_words: Option<String>,
-    stand_ins: Arc<reencoded::StandIns>,
-    found: Arc<places::Found>,
-    closed: Vec<PathBuf>,
+    snapshot_note: Option<String>,
+    reencoded: Arc<reencoded::ReencodedValues>,
+    record_cache: Arc<places::RecordLookupCache>,
+    unreadable_dirs: Vec<PathBuf>,
     defects: Defects,
     side_files: SideFiles,
 }
@@ -218,7 +219,7 @@ impl Log {
     /// # Errors
     /// On an I/O error, or when the file is not metadata, there is not exactly one metadata directory, or the directory
     /// keeps changing.
-    pub fn open(path: &Path, options: &Options) -> Result<Self> {
+    pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
         directory::open(path, options)
     }
 
@@ -226,33 +227,34 @@ impl Log {
     ///
     /// # Errors
     /// When the path does not exist.
-    pub fn open_formatted(log_dir: &Path, options: &Options) -> Result<Self> {
-        directory::open_formatted(log_dir, &options.storage(log_dir)?, options)
+    pub fn open_log_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {
+        directory::open_log_dir(log_dir, &options.storage(log_dir)?, options)
     }
 
     /// Reopens the same path with a different last offset or base.
     ///
     /// # Errors
     /// As [`Log::open`].
-    pub fn again(&self, until: Option<Offset>, base: Base) -> Result<Self> {
+    pub fn reopen(&self, until: Option<Offset>, base: BaseSnapshot) -> Result<Self> {
         let at = until.map(Moment::Offset);
-        Self::open(&self.path, &Options { at, base, follow: false, ..self.options.clone() })
+        Self::open(&self.path, &LogOptions { at, base, follow: false, ..self.options.clone() })
     }
 
     /// Reads the same files as Kafka does at its next start.
     ///
     /// # Errors
     /// As [`Log::open`].
-    pub fn as_kafka(&self) -> Result<Self> {
+    pub fn reopen_as_kafka(&self) -> Result<Self> {
         let at = self.until.map(Moment::Offset);
-        let options = Options { at, base: Base::Newest, trust: Trust::AsKafka, follow: false, ..self.options.clone() };
+        let options =
+            LogOptions { at, base: BaseSnapshot::Newest, trust: Trust::AsKafka, follow: false, ..self.options.clone() };
         Self::open(&self.path, &options)
     }
 
     /// Opens the `bootstrap.checkpoint` that formatting left beside the metadata directory, if it is there and readable.
-    pub fn bootstrap(&self) -> Option<Self> {
-        let path = self.storage().above(self.folder()?)?.join("bootstrap.checkpoint");
-        let options = Options { archives: self.options.archives.clone(), ..Options::default() };
+    pub fn open_bootstrap(&self) -> Option<Self> {
+        let path = self.storage().parent(self.dir()?)?.join("bootstrap.checkpoint");
+        let options = LogOptions { archives: self.options.archives.clone(), ..LogOptions::default() };
         self.storage().is_file(&path).then(|| Self::open(&path, &options).ok())?
     }
 
@@ -262,8 +264,8 @@ impl Log {
     }
 
     /// The metadata directory; `None` if a single file was opened.
-    pub fn folder(&self) -> Option<&Path> {
-        self.folder.as_deref()
+    pub fn dir(&self) -> Option<&Path> {
+        self.dir.as_deref()
     }
 
     /// Where its files are.
@@ -272,8 +274,8 @@ impl Log {
     }
 
     /// Subdirectories that the current user cannot list, which may contain other copies.
-    pub fn closed(&self) -> &[PathBuf] {
-        &self.closed
+    pub fn unreadable_dirs(&self) -> &[PathBuf] {
+        &self.unreadable_dirs
     }
 
     pub fn source(&self) -> &Arc<Source> {
@@ -287,37 +289,37 @@ impl Log {
     }
 
     /// Segments and snapshots that were found but ignored.
-    pub fn passed_over(&self) -> &[IgnoredFile] {
-        &self.passed_over
+    pub fn ignored_files(&self) -> &[IgnoredFile] {
+        &self.ignored_files
     }
 
     /// The finished snapshots of the directory, the base first.
     pub fn snapshot_paths(&self) -> impl Iterator<Item = &Arc<Path>> {
         let all =
-            self.checkpoint().map(LogFile::path).into_iter().chain(self.passed_over.iter().map(|file| &file.path));
-        all.filter(|path| matches!(FileKind::of_finished_checkpoint(path), Some(FileKind::Checkpoint { .. })))
+            self.snapshot().map(LogFile::path).into_iter().chain(self.ignored_files.iter().map(|file| &file.path));
+        all.filter(|path| matches!(FileKind::from_finished_snapshot_path(path), Some(FileKind::Snapshot { .. })))
     }
 
     /// Whether the directory has snapshots other than the base.
-    pub fn has_other_checkpoints(&self) -> bool {
-        self.passed_over.iter().any(|p| p.kind == "checkpoint")
+    pub fn has_other_snapshots(&self) -> bool {
+        self.ignored_files.iter().any(|p| p.kind == "checkpoint")
     }
 
-    /// Whether [`Base::Earliest`] is certain to select the same base.
-    pub fn is_earliest(&self) -> bool {
+    /// Whether [`BaseSnapshot::Earliest`] is certain to select the same base.
+    pub fn has_earliest_base(&self) -> bool {
         let from_start = FileKind::Segment { base: Offset(0) };
         let first = self.segments().first().map(LogFile::kind);
-        self.checkpoint.is_none() || (!self.has_other_checkpoints() && first != Some(from_start))
+        self.snapshot.is_none() || (!self.has_other_snapshots() && first != Some(from_start))
     }
 
     /// The base snapshot.
-    pub fn checkpoint(&self) -> Option<&LogFile> {
-        self.files.get(self.checkpoint?)
+    pub fn snapshot(&self) -> Option<&LogFile> {
+        self.files.get(self.snapshot?)
     }
 
     /// The segments, in order.
     pub fn segments(&self) -> &[LogFile] {
-        let first = usize::from(self.checkpoint.is_some());
+        let first = usize::from(self.snapshot.is_some());
         self.files.get(first..).unwrap_or_default()
     }
 
@@ -327,18 +329,18 @@ impl Log {
         self.apply_from
     }
 
-    /// The last offset to apply, as set by [`Options::at`]; `None` means all.
+    /// The last offset to apply, as set by [`LogOptions::at`]; `None` means all.
     pub fn until(&self) -> Option<Offset> {
         self.until
     }
 
     /// Whether it has records after the last one that is part of the state.
-    pub fn goes_on(&self) -> bool {
+    pub fn has_later_records(&self) -> bool {
         self.until.is_some_and(|until| self.log_end().is_some_and(|end| until.plus(1) < end))
     }
 
     /// How it was opened.
-    pub fn options(&self) -> &Options {
+    pub fn options(&self) -> &LogOptions {
         &self.options
     }
 
@@ -363,57 +365,59 @@ impl Log {
     }
 
     /// Where Kafka would truncate the log at start, if anywhere.
-    pub fn kafka_cut(&self) -> Option<&KafkaCut> {
-        self.kafka_cut.as_ref()
+    pub fn truncation(&self) -> Option<&Truncation> {
+        self.truncation.as_ref()
     }
 
     /// The number of untrusted batches that are applied.
-    pub fn untrusted_applied(&self) -> usize {
-        let untrusted = |e: &&Entry| e.counts() && (!e.is_trusted() || e.is(Entry::OFFERED));
+    pub fn applied_untrusted_count(&self) -> usize {
+        let untrusted = |e: &&BatchEntry| e.is_applicable() && (!e.is_trusted() || e.has_flag(BatchEntry::SALVAGED));
         self.entries.iter().filter(untrusted).count()
     }
 
     /// Whether the offset is at or before [`Log::until`], even if the snapshot covers it.
-    pub fn reaches(&self, offset: Offset) -> bool {
+    pub fn includes_offset(&self, offset: Offset) -> bool {
         self.until.is_none_or(|until| offset <= until)
     }
 
-    /// Returns a view of this log up to `until`, or of all of it, sharing its data. Unlike [`Options::at`], this keeps
+    /// Returns a view of this log up to `until`, or of all of it, sharing its data. Unlike [`LogOptions::at`], this keeps
     /// the current base snapshot.
     pub fn up_to(&self, until: Option<Offset>) -> Self {
         let mut log = Self { until, ..self.clone() };
-        for file in &mut log.passed_over {
-            file.seen_from(until);
+        for file in &mut log.ignored_files {
+            file.update_reason(until);
         }
         log
     }
 
     /// Returns the index of the first segment batch that extends past `offset`, and the indexes from there on of
     /// batches that start at or before it. There is at most one such batch, unless offsets are out of order.
-    pub fn within(&self, offset: Offset) -> (usize, Vec<usize>) {
+    pub fn split_batches_at(&self, offset: Offset) -> (usize, Vec<usize>) {
         let first = self.segments().first().map(|file| file.batches().start);
         let all = first.unwrap_or(self.entries.len())..self.entries.len();
-        let whole = |entry: &Entry| entry.next_offset() <= offset.plus(1);
-        let beyond = match self.defects.worst() {
+        let is_included = |entry: &BatchEntry| entry.next_offset() <= offset.plus(1);
+        let first_later = match self.defects.max_severity() {
             Some(Severity::Error) => {
-                let beyond = self.entries.range(all.clone()).position(|e| !whole(e));
-                beyond.map_or(all.end, |at| all.start.saturating_add(at))
+                let first_later = self.entries.range(all.clone()).position(|e| !is_included(e));
+                first_later.map_or(all.end, |index| all.start.saturating_add(index))
             }
-            _ => self.entries.partition_point(all.clone(), whole),
+            _ => self.entries.partition_point(all.clone(), is_included),
         };
-        let rest = self.entries.range(beyond..all.end).enumerate();
-        let begins = |(at, entry): (usize, &Entry)| (entry.base_offset <= offset).then_some(beyond.saturating_add(at));
-        let parts = match self.defects.worst() {
-            Some(Severity::Error) => rest.filter_map(begins).collect(),
-            _ => rest.map_while(begins).collect(),
+        let rest = self.entries.range(first_later..all.end).enumerate();
+        let straddles = |(index, entry): (usize, &BatchEntry)| {
+            (entry.base_offset <= offset).then_some(first_later.saturating_add(index))
         };
-        (beyond, parts)
+        let straddling = match self.defects.max_severity() {
+            Some(Severity::Error) => rest.filter_map(straddles).collect(),
+            _ => rest.map_while(straddles).collect(),
+        };
+        (first_later, straddling)
     }
 
     /// Resolves the moment to a log offset. Returns `None` for a time before all batches.
     pub fn offset_at(&self, moment: Moment) -> Option<Offset> {
-        let newest_first = self.batches().rev().take_while(|b| !b.in_checkpoint());
-        moment.last_of(newest_first.filter(Batch::counts).map(|b| b.header))
+        let newest_first = self.batches().rev().take_while(|b| !b.in_snapshot());
+        moment.last_offset_in(newest_first.filter(Batch::is_applicable).map(|b| b.header))
     }
 
     /// How many batches there are in all files.
@@ -434,15 +438,15 @@ impl Log {
         (0..self.entries.len()).filter_map(|index| self.batch(index))
     }
 
-    pub fn batches_of(&self, file: &LogFile) -> impl DoubleEndedIterator<Item = Batch<'_>> {
+    pub fn file_batches(&self, file: &LogFile) -> impl DoubleEndedIterator<Item = Batch<'_>> {
         file.batches().filter_map(|index| self.batch(index))
     }
 
     /// The exclusive end offset of the log, or of a snapshot ahead of it. `None` for a standalone snapshot whose end is
     /// unknown.
     pub fn end(&self) -> Option<Offset> {
-        let checkpoint = self.checkpoint().map(|file| file.kind.end());
-        match (checkpoint, self.log_end()) {
+        let snapshot = self.snapshot().map(|file| file.kind.end());
+        match (snapshot, self.log_end()) {
             (Some(end), log) => end.max(log),
             (None, log) => log,
         }
@@ -452,37 +456,38 @@ impl Log {
     /// such batch. `None` without segments.
     pub fn log_end(&self) -> Option<Offset> {
         let segments = self.segments();
-        let last = segments.iter().rev().find_map(|file| self.entries.range(file.batches()).rev().find(|e| e.counts()));
+        let last =
+            segments.iter().rev().find_map(|file| self.entries.range(file.batches()).rev().find(|e| e.is_applicable()));
         let base = segments.last().and_then(|file| match file.kind {
             FileKind::Segment { base } => Some(base),
             _ => None,
         });
-        last.map(Entry::next_offset).or(base)
+        last.map(BatchEntry::next_offset).or(base)
     }
 
-    fn owner(&self, buffer: BufferId) -> Option<Owner> {
-        let place = self.owners.partition_point(0..self.owners.len(), |owner| owner.0 < buffer);
-        self.owners.get(place).filter(|owner| owner.0 == buffer).map(|owner| owner.1)
+    fn buffer_owner(&self, buffer: BufferId) -> Option<BufferOwner> {
+        let index = self.owners.partition_point(0..self.owners.len(), |owner| owner.0 < buffer);
+        self.owners.get(index).filter(|owner| owner.0 == buffer).map(|owner| owner.1)
     }
 
-    fn batch_at(&self, r: RecordRef) -> Option<usize> {
-        match self.owner(r.buffer())? {
-            Owner::Batch(index) => Some(index),
-            Owner::File(file) => self.batch_around(self.files.get(file)?, r.position()),
+    fn batch_index_of(&self, reference: RecordRef) -> Option<usize> {
+        match self.buffer_owner(reference.buffer())? {
+            BufferOwner::Batch(index) => Some(index),
+            BufferOwner::File(file) => self.batch_index_at(self.files.get(file)?, reference.position()),
         }
     }
 
     /// The trusted batch of the segments that holds an offset.
-    pub fn batch_with(&self, offset: Offset) -> Option<Batch<'_>> {
+    pub fn batch_at_offset(&self, offset: Offset) -> Option<Batch<'_>> {
         let first = self.segments().first()?.batches().start;
         let after = self.entries.partition_point(first..self.entries.len(), |e| e.base_offset <= offset);
-        let batch = self.batch(after.checked_sub(1).filter(|at| *at >= first)?)?;
+        let batch = self.batch(after.checked_sub(1).filter(|index| *index >= first)?)?;
         (batch.is_trusted() && batch.header().last_offset() >= offset).then_some(batch)
     }
 
     /// The index of the batch that contains `position`.
     #[inline]
-    fn batch_around(&self, file: &LogFile, position: Position) -> Option<usize> {
+    fn batch_index_at(&self, file: &LogFile, position: Position) -> Option<usize> {
         let range = file.batches();
         let first = range.start;
         let after = self.entries.partition_point(range, |e| e.position <= position);
@@ -491,53 +496,53 @@ impl Log {
     }
 
     /// The batch that a record is in.
-    pub fn batch_of(&self, r: RecordRef) -> Option<Batch<'_>> {
-        self.batch(self.batch_at(r)?)
+    pub fn record_batch(&self, reference: RecordRef) -> Option<Batch<'_>> {
+        self.batch(self.batch_index_of(reference)?)
     }
 
     /// Rereads a record's value without looking up its batch, for use on millions of records. Returns `None` if it is
     /// unreadable.
     #[inline(always)]
-    pub fn value(&self, r: RecordRef) -> Option<&[u8]> {
-        let at = usize::try_from(r.position().0).ok()?;
-        let bytes = self.source.bytes(r.buffer());
-        record::usual_value(bytes, at).or_else(|| {
-            let frame = record::Frame::nothing(r.buffer());
-            let read = frame.read(bytes, at, 0);
+    pub fn value(&self, reference: RecordRef) -> Option<&[u8]> {
+        let position = usize::try_from(reference.position().0).ok()?;
+        let bytes = self.source.bytes(reference.buffer());
+        record::typical_value(bytes, position).or_else(|| {
+            let frame = record::RecordParser::without_header(reference.buffer());
+            let read = frame.read(bytes, position, 0);
             read.ok().and_then(|(record, _)| record.value())
         })
     }
 
     /// Rereads a record. Returns `None` if it is unreadable.
-    pub fn record(&self, r: RecordRef) -> Option<Record<'_>> {
-        let batch = self.batch_of(r)?;
-        let frame = record::Frame::of(&batch.header, batch.entry.records);
-        if frame.buffer != r.buffer() {
+    pub fn record(&self, reference: RecordRef) -> Option<Record<'_>> {
+        let batch = self.record_batch(reference)?;
+        let frame = record::RecordParser::new(&batch.header, batch.entry.record_buffer);
+        if frame.buffer != reference.buffer() {
             return None;
         }
-        let (bytes, start) = batch.entry.records(&self.source);
-        let at = usize::try_from(r.position().0).ok().filter(|at| *at >= start)?;
-        frame.read(bytes, at, 0).ok().map(|(record, _)| record)
+        let (bytes, start) = batch.entry.record_bytes(&self.source);
+        let position = usize::try_from(reference.position().0).ok().filter(|position| *position >= start)?;
+        frame.read(bytes, position, 0).ok().map(|(record, _)| record)
     }
 
     /// Where a record comes from.
-    pub fn origin(&self, r: RecordRef) -> Option<Origin> {
-        self.origin_in_checkpoint(r).or_else(|| {
-            let batch = self.batch_of(r)?;
-            let record = self.record(r)?;
+    pub fn origin(&self, reference: RecordRef) -> Option<Origin> {
+        self.origin_in_snapshot(reference).or_else(|| {
+            let batch = self.record_batch(reference)?;
+            let record = self.record(reference)?;
             Some(batch.origin(&record))
         })
     }
 
     /// Whether a record is in an uncompressed batch of a snapshot whose name and header give its origin.
-    pub fn is_in_plain_snapshot(&self, r: RecordRef) -> bool {
-        let Some(Owner::File(file)) = self.owner(r.buffer()) else { return false };
+    pub fn is_in_plain_snapshot(&self, reference: RecordRef) -> bool {
+        let Some(BufferOwner::File(file)) = self.buffer_owner(reference.buffer()) else { return false };
         self.files.get(file).is_some_and(|file| file.kind.epoch().is_some() && file.header_time.is_some())
     }
 
     /// Fast path for uncompressed snapshot records, which all share the file's offset, epoch and time.
-    fn origin_in_checkpoint(&self, r: RecordRef) -> Option<Origin> {
-        let Owner::File(file) = self.owner(r.buffer())? else {
+    fn origin_in_snapshot(&self, reference: RecordRef) -> Option<Origin> {
+        let BufferOwner::File(file) = self.buffer_owner(reference.buffer())? else {
             return None;
         };
         let LogFile { kind, path, header_time, .. } = self.files.get(file)?;
@@ -546,8 +551,8 @@ impl Log {
             time: (*header_time)?,
             offset: kind.end().map_or(Offset(-1), |end| end.plus(-1)),
             file: Arc::clone(path),
-            position: r.position(),
-            in_checkpoint: true,
+            position: reference.position(),
+            in_snapshot: true,
         })
     }
 

@@ -1,8 +1,8 @@
 //! A point in a log, given as an offset or a time.
 
 use super::batch::BatchHeader;
-use super::chain::Opened;
-use crate::error::{Error, ErrorKind, Place};
+use super::chain::ScannedFile;
+use crate::error::{Error, ErrorKind, Location};
 use crate::ids::{Offset, Timestamp};
 use crate::source::Source;
 use crate::text::Rfc3339;
@@ -30,20 +30,20 @@ impl fmt::Display for Moment {
 
 impl Moment {
     /// Resolves the moment to a log offset. Returns `None` for a time before all batches.
-    pub(super) fn last_offset(self, segments: &[Opened], source: &Source) -> Option<Offset> {
+    pub(super) fn last_offset(self, segments: &[ScannedFile], source: &Source) -> Option<Offset> {
         let headers = segments.iter().rev().flat_map(|file| {
             let bytes = source.bytes(file.buffer);
-            let counting = file.scan.entries.iter().rev().filter(|e| e.counts());
-            counting.filter_map(|entry| {
-                let at = usize::try_from(entry.position.0).ok()?;
-                BatchHeader::parse(bytes.get(at..)?).ok()
+            let applicable = file.scan.entries.iter().rev().filter(|e| e.is_applicable());
+            applicable.filter_map(|entry| {
+                let position = usize::try_from(entry.position.0).ok()?;
+                BatchHeader::parse(bytes.get(position..)?).ok()
             })
         });
-        self.last_of(headers)
+        self.last_offset_in(headers)
     }
 
     /// Resolves the moment to an offset, given batch headers in reverse order.
-    pub(super) fn last_of(self, mut newest_first: impl Iterator<Item = BatchHeader>) -> Option<Offset> {
+    pub(super) fn last_offset_in(self, mut newest_first: impl Iterator<Item = BatchHeader>) -> Option<Offset> {
         match self {
             Self::Offset(offset) => Some(offset),
             Self::Time(time) => {
@@ -53,20 +53,20 @@ impl Moment {
     }
 
     /// Whether the snapshot is at or before this moment. `last` is the result of [`Moment::last_offset`].
-    pub(super) fn covers(self, checkpoint: &Opened, last: Option<Offset>) -> bool {
-        match (self, last, checkpoint.kind.end()) {
+    pub(super) fn includes_snapshot(self, snapshot: &ScannedFile, last: Option<Offset>) -> bool {
+        match (self, last, snapshot.kind.end()) {
             (_, Some(last), Some(end)) => end <= last.plus(1),
-            (Self::Time(time), None, _) => checkpoint.ends.header.is_some_and(|h| h <= time),
+            (Self::Time(time), None, _) => snapshot.markers.header_time.is_some_and(|h| h <= time),
             _ => false,
         }
     }
 
     /// The error for a moment before the earliest available state.
-    pub(super) fn too_early(self, path: &Path, earliest: Option<Offset>) -> Error {
-        let reach = match earliest {
+    pub(super) fn too_early_error(self, path: &Path, earliest: Option<Offset>) -> Error {
+        let available = match earliest {
             Some(offset) => format!("the earliest available state is at offset {offset}"),
             None => "no state is available".to_owned(),
         };
-        Error::new(ErrorKind::OutOfReach(format!("{self} is not available: {reach}")), Place::file(path))
+        Error::new(ErrorKind::MomentUnavailable(format!("{self} is not available: {available}")), Location::file(path))
     }
 }

@@ -3,41 +3,47 @@
 use super::Log;
 use super::record::{Record, Records};
 use super::table::Batch;
-use crate::error::Place;
+use crate::error::Location;
 use crate::ids::Offset;
 use crate::source::RecordRef;
 use std::sync::{Mutex, PoisonError};
 
 /// Caches the last lookup in a compressed batch. Defects are in log order, so one pass over a batch serves them all.
 #[derive(Debug)]
-pub(super) struct Found(Mutex<Cursor>);
+pub(super) struct RecordLookupCache(Mutex<LastLookup>);
 
 #[derive(Clone, Copy, Debug)]
-struct Cursor {
+struct LastLookup {
     /// Index in the batch table.
     batch: usize,
     offset: Offset,
-    at: usize,
+    position: usize,
     index: u32,
     /// How many more records may be scanned. Bounds the work when decreasing offsets force repeated scans.
-    left: u32,
+    remaining_steps: u32,
 }
 
-impl Default for Found {
+impl Default for RecordLookupCache {
     fn default() -> Self {
-        Self(Mutex::new(Cursor { batch: usize::MAX, offset: Offset(0), at: 0, index: 0, left: 20_000_000 }))
+        Self(Mutex::new(LastLookup {
+            batch: usize::MAX,
+            offset: Offset(0),
+            position: 0,
+            index: 0,
+            remaining_steps: 20_000_000,
+        }))
     }
 }
 
 impl Log {
     /// Returns the batch at a defect's location, and the record if the location points to one.
-    pub fn at_place(&self, place: &Place) -> Option<(Batch<'_>, Option<Record<'_>>)> {
-        let (path, position) = (place.file.as_ref()?, place.position?);
+    pub fn locate(&self, location: &Location) -> Option<(Batch<'_>, Option<Record<'_>>)> {
+        let (path, position) = (location.file.as_ref()?, location.position?);
         let file = self.files.iter().find(|f| f.path == *path)?;
-        let batch = self.batch(self.batch_around(file, position)?)?;
-        let at_batch = position == batch.position();
-        let record = match (batch.is_inflated(), at_batch) {
-            (true, true) => place.offset.and_then(|offset| self.inflated(&batch, offset)),
+        let batch = self.batch(self.batch_index_at(file, position)?)?;
+        let is_batch_start = position == batch.position();
+        let record = match (batch.is_decompressed(), is_batch_start) {
+            (true, true) => location.offset.and_then(|offset| self.find_decompressed_record(&batch, offset)),
             (false, false) => {
                 let record = RecordRef::new(file.buffer, position);
                 record.and_then(|record| self.record(record))
@@ -48,18 +54,18 @@ impl Log {
     }
 
     /// Finds a record by offset in a compressed batch.
-    fn inflated<'a>(&'a self, batch: &Batch<'a>, offset: Offset) -> Option<Record<'a>> {
-        let mut cursor = self.found.0.lock().unwrap_or_else(PoisonError::into_inner);
+    fn find_decompressed_record<'a>(&'a self, batch: &Batch<'a>, offset: Offset) -> Option<Record<'a>> {
+        let mut last = self.record_cache.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut records: Records<'a> = batch.records();
-        if cursor.batch == batch.index() && cursor.offset <= offset {
-            records = records.from(cursor.at, cursor.index);
+        if last.batch == batch.index() && last.offset <= offset {
+            records = records.resume_at(last.position, last.index);
         }
         loop {
-            cursor.left = cursor.left.checked_sub(1)?;
-            let (at, index) = records.next_at();
+            last.remaining_steps = last.remaining_steps.checked_sub(1)?;
+            let (position, index) = records.resume_point();
             let record = records.next()?.ok()?;
             if record.offset() == offset {
-                *cursor = Cursor { batch: batch.index(), offset, at, index, ..*cursor };
+                *last = LastLookup { batch: batch.index(), offset, position, index, ..*last };
                 return Some(record);
             }
         }

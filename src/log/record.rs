@@ -1,7 +1,7 @@
 //! Parsing of record frames, and iteration over a batch's records.
 
 use super::batch::{BatchHeader, TimestampType};
-use crate::bytes::{Cursor, Fault, Malformed};
+use crate::bytes::{Cursor, CursorError, CursorErrorKind};
 use crate::ids::{Offset, Position, Timestamp};
 use crate::source::{BufferId, RecordRef};
 use crate::text::counted;
@@ -72,7 +72,7 @@ impl<'a> Record<'a> {
 
     /// The headers: key, and value or null.
     pub fn headers(&self) -> Headers<'a> {
-        Headers { cursor: Cursor::new(self.headers), left: self.header_count }
+        Headers { cursor: Cursor::new(self.headers), remaining: self.header_count }
     }
 
     /// Bytes of the whole frame, its length field included.
@@ -85,96 +85,96 @@ impl<'a> Record<'a> {
 #[derive(Clone, Debug)]
 pub struct Headers<'a> {
     cursor: Cursor<'a>,
-    left: u32,
+    remaining: u32,
 }
 
 impl<'a> Iterator for Headers<'a> {
     type Item = (&'a [u8], Option<&'a [u8]>);
 
     fn next(&mut self) -> Option<Self::Item> {
-        self.left = self.left.checked_sub(1)?;
-        header(&mut self.cursor).ok()
+        self.remaining = self.remaining.checked_sub(1)?;
+        read_header(&mut self.cursor).ok()
     }
 
     fn size_hint(&self) -> (usize, Option<usize>) {
-        (self.left as usize, Some(self.left as usize))
+        (self.remaining as usize, Some(self.remaining as usize))
     }
 }
 
-fn header<'a>(c: &mut Cursor<'a>) -> Result<(&'a [u8], Option<&'a [u8]>), Malformed> {
-    let length = c.varint()?;
-    let length = usize::try_from(length).map_err(|_| c.fault(Fault::BadLength(i64::from(length))))?;
-    let key = c.take(length)?;
-    Ok((key, nullable(c)?))
+fn read_header<'a>(cursor: &mut Cursor<'a>) -> Result<(&'a [u8], Option<&'a [u8]>), CursorError> {
+    let length = cursor.varint()?;
+    let length = usize::try_from(length).map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(length))))?;
+    let key = cursor.take(length)?;
+    Ok((key, read_nullable_bytes(cursor)?))
 }
 
 /// Reads bytes prefixed by a varint length.
 // Kafka: every negative length is null, not only -1.
 #[inline]
-fn nullable<'a>(c: &mut Cursor<'a>) -> Result<Option<&'a [u8]>, Malformed> {
-    match usize::try_from(c.varint()?) {
-        Ok(length) => c.take(length).map(Some),
+fn read_nullable_bytes<'a>(cursor: &mut Cursor<'a>) -> Result<Option<&'a [u8]>, CursorError> {
+    match usize::try_from(cursor.varint()?) {
+        Ok(length) => cursor.take(length).map(Some),
         Err(_) => Ok(None),
     }
 }
 
 /// Why a record cannot be read, or why the records of a batch are not what its header says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RecordFault {
+pub struct RecordError {
     /// The byte in the buffer of the records (the file, unless the batch is compressed).
-    pub at: Position,
+    pub position: Position,
     /// How many records of the batch come before it.
     pub index: u32,
     /// The frame's size, if its length is readable and in bounds.
     pub length: Option<u32>,
-    pub what: RecordDefect,
+    pub kind: RecordErrorKind,
 }
 
 /// What is wrong with the records of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum RecordDefect {
+pub enum RecordErrorKind {
     /// A record length that cannot be read, is negative, or goes beyond the batch.
-    Length(Malformed),
+    Length(CursorError),
     /// A record whose fields cannot be parsed within its length.
-    Frame(Malformed),
+    RecordParser(CursorError),
     /// Bytes inside a record's length that belong to no field.
     FrameLeftover(u64),
     /// Fewer records than the header declares.
-    TooFew { announced: i32 },
+    TooFew { declared: i32 },
     /// Bytes after the last declared record.
     Leftover(u64),
     /// A record count below zero.
     NegativeCount(i32),
     /// Records that were not decompressed; the log has a defect that says why.
-    NotInflated,
+    NotDecompressed,
 }
 
-impl fmt::Display for RecordFault {
+impl fmt::Display for RecordError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let index = self.index;
-        match self.what {
-            RecordDefect::Length(m) => write!(f, "length of record {index}: {m}"),
-            RecordDefect::Frame(m) => write!(f, "record {index}, byte {}: {m}", m.at),
-            RecordDefect::FrameLeftover(n) => {
+        match self.kind {
+            RecordErrorKind::Length(error) => write!(f, "length of record {index}: {error}"),
+            RecordErrorKind::RecordParser(error) => write!(f, "record {index}, byte {}: {error}", error.position),
+            RecordErrorKind::FrameLeftover(n) => {
                 let n = counted(n, "byte", "bytes");
                 write!(f, "record {index} has {n} beyond its last field")
             }
-            RecordDefect::TooFew { announced } => {
-                let announced = counted(announced, "record", "records");
-                write!(f, "{announced} announced, {index} found")
+            RecordErrorKind::TooFew { declared } => {
+                let declared = counted(declared, "record", "records");
+                write!(f, "{declared} announced, {index} found")
             }
-            RecordDefect::Leftover(n) => {
+            RecordErrorKind::Leftover(n) => {
                 let (n, all) = (counted(n, "byte", "bytes"), counted(index, "announced record", "announced records"));
                 write!(f, "{n} after the last of {all}")
             }
-            RecordDefect::NegativeCount(n) => write!(f, "record count {n}"),
-            RecordDefect::NotInflated => f.write_str("records could not be decompressed"),
+            RecordErrorKind::NegativeCount(n) => write!(f, "record count {n}"),
+            RecordErrorKind::NotDecompressed => f.write_str("records could not be decompressed"),
         }
     }
 }
 
-impl std::error::Error for RecordFault {}
+impl std::error::Error for RecordError {}
 
 /// Parses a non-negative zigzag varint of at most three bytes, and returns it with the remaining input.
 #[inline(always)]
@@ -182,8 +182,8 @@ fn short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
     let (raw, rest) = match bytes {
         [a, rest @ ..] if *a < 0x80 => (u32::from(*a), rest),
         [a, b, rest @ ..] if *b < 0x80 => (u32::from(*a & 0x7f) | u32::from(*b) << 7, rest),
-        [a, b, c, rest @ ..] if *c < 0x80 => {
-            (u32::from(*a & 0x7f) | u32::from(*b & 0x7f) << 7 | u32::from(*c) << 14, rest)
+        [a, b, cursor, rest @ ..] if *cursor < 0x80 => {
+            (u32::from(*a & 0x7f) | u32::from(*b & 0x7f) << 7 | u32::from(*cursor) << 14, rest)
         }
         _ => return None,
     };
@@ -193,21 +193,21 @@ fn short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
 /// Fast path for the value of a typical metadata record. It runs millions of times, so it touches only the start of the
 /// frame; the rest was validated when the handle was created.
 #[inline]
-pub(super) fn usual_value(bytes: &[u8], at: usize) -> Option<&[u8]> {
-    let (body_size, rest) = short_varint(bytes.get(at..)?)?;
+pub(super) fn typical_value(bytes: &[u8], position: usize) -> Option<&[u8]> {
+    let (body_size, rest) = short_varint(bytes.get(position..)?)?;
     let [_, 0, rest @ ..] = rest.get(..body_size as usize)? else {
         return None;
     };
     let (_, rest) = short_varint(rest)?;
     let [1, rest @ ..] = rest else { return None };
     let (size, rest) = short_varint(rest)?;
-    let (value, behind) = rest.split_at_checked(size as usize)?;
-    (behind.len() == 1).then_some(value)
+    let (value, trailer) = rest.split_at_checked(size as usize)?;
+    (trailer.len() == 1).then_some(value)
 }
 
 /// What the records of one batch share.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Frame {
+pub(crate) struct RecordParser {
     pub(crate) buffer: BufferId,
     pub(crate) base_offset: Offset,
     pub(crate) base_timestamp: Timestamp,
@@ -215,8 +215,8 @@ pub(crate) struct Frame {
     pub(crate) append_time: Option<Timestamp>,
 }
 
-impl Frame {
-    pub(crate) fn of(header: &BatchHeader, buffer: BufferId) -> Self {
+impl RecordParser {
+    pub(crate) fn new(header: &BatchHeader, buffer: BufferId) -> Self {
         let append = header.timestamp_type() == TimestampType::LogAppendTime;
         Self {
             buffer,
@@ -227,25 +227,30 @@ impl Frame {
     }
 
     /// A placeholder for when no batch header is available.
-    pub(crate) fn nothing(buffer: BufferId) -> Self {
+    pub(crate) fn without_header(buffer: BufferId) -> Self {
         Self { buffer, base_offset: Offset(0), base_timestamp: Timestamp(-1), append_time: None }
     }
 
     /// Reads the record at `at`, and returns it with its end position. `bytes` must end where the batch ends.
     #[inline]
-    pub(crate) fn read<'a>(&self, bytes: &'a [u8], at: usize, index: u32) -> Result<(Record<'a>, usize), RecordFault> {
-        match self.usual(bytes, at) {
+    pub(crate) fn read<'a>(
+        &self,
+        bytes: &'a [u8],
+        position: usize,
+        index: u32,
+    ) -> Result<(Record<'a>, usize), RecordError> {
+        match self.read_typical(bytes, position) {
             Some(found) => Ok(found),
-            None => self.any(bytes, at, index),
+            None => self.read_general(bytes, position, index),
         }
     }
 
     /// Fast path for a typical metadata record: a value, short varints, and no timestamp delta, key or headers.
-    /// [`Self::any`] handles everything else, including errors.
+    /// [`Self::read_general`] handles everything else, including errors.
     // Always inlined: callers use only a few fields of each of millions of records.
     #[inline(always)]
-    fn usual<'a>(&self, bytes: &'a [u8], at: usize) -> Option<(Record<'a>, usize)> {
-        let start = bytes.get(at..)?;
+    fn read_typical<'a>(&self, bytes: &'a [u8], position: usize) -> Option<(Record<'a>, usize)> {
+        let start = bytes.get(position..)?;
         let (body_size, rest) = short_varint(start)?;
         let body = rest.get(..body_size as usize)?;
         let length = start.len().checked_sub(rest.len())?.checked_add(body.len())?;
@@ -258,10 +263,10 @@ impl Frame {
         let (value, [0]) = rest.split_at_checked(size as usize)? else {
             return None;
         };
-        let end = at.checked_add(length)?;
+        let end = position.checked_add(length)?;
         let value_position = end.checked_sub(value.len())?.checked_sub(1)?;
         let record = Record {
-            reference: RecordRef::new(self.buffer, Position(at as u64))?,
+            reference: RecordRef::new(self.buffer, Position(position as u64))?,
             offset: self.base_offset.plus(i64::from(offset_delta)),
             timestamp: self.append_time.unwrap_or(self.base_timestamp),
             attributes: *attributes as i8,
@@ -277,49 +282,56 @@ impl Frame {
         Some((record, end))
     }
 
-    fn any<'a>(&self, bytes: &'a [u8], at: usize, index: u32) -> Result<(Record<'a>, usize), RecordFault> {
-        let start = Position(at as u64);
-        let fault = |what, length| RecordFault { at: start, index, length, what };
-        let mut c = Cursor::at(bytes, at);
-        let size = c.varint().map_err(|m| fault(RecordDefect::Length(m), None))?;
+    fn read_general<'a>(
+        &self,
+        bytes: &'a [u8],
+        position: usize,
+        index: u32,
+    ) -> Result<(Record<'a>, usize), RecordError> {
+        let start = Position(position as u64);
+        let error = |kind, length| RecordError { position: start, index, length, kind };
+        let mut cursor = Cursor::at(bytes, position);
+        let size = cursor.varint().map_err(|m| error(RecordErrorKind::Length(m), None))?;
         let body = usize::try_from(size)
-            .map_err(|_| c.fault(Fault::BadLength(i64::from(size))))
-            .and_then(|n| c.take(n))
-            .map_err(|m| fault(RecordDefect::Length(m), None))?;
-        let end = c.position();
-        let length = u32::try_from(end.saturating_sub(at)).unwrap_or(u32::MAX);
+            .map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(size))))
+            .and_then(|n| cursor.take(n))
+            .map_err(|m| error(RecordErrorKind::Length(m), None))?;
+        let end = cursor.position();
+        let length = u32::try_from(end.saturating_sub(position)).unwrap_or(u32::MAX);
         // Keep positions relative to the whole buffer.
-        let mut c = Cursor::at(bytes.get(..end).unwrap_or_default(), end.saturating_sub(body.len()));
-        self.body(&mut c, start, length).map_err(|m| fault(RecordDefect::Frame(m), Some(length))).and_then(|record| {
-            match c.left() {
+        let mut cursor = Cursor::at(bytes.get(..end).unwrap_or_default(), end.saturating_sub(body.len()));
+        self.read_body(&mut cursor, start, length)
+            .map_err(|m| error(RecordErrorKind::RecordParser(m), Some(length)))
+            .and_then(|record| match cursor.remaining() {
                 0 => Ok((record, end)),
-                n => Err(fault(RecordDefect::FrameLeftover(n as u64), Some(length))),
-            }
-        })
+                n => Err(error(RecordErrorKind::FrameLeftover(n as u64), Some(length))),
+            })
     }
 
-    fn body<'a>(&self, c: &mut Cursor<'a>, start: Position, length: u32) -> Result<Record<'a>, Malformed> {
-        let attributes = c.i8()?;
-        let timestamp_delta = c.varlong()?;
-        let offset_delta = c.varint()?;
-        let key = nullable(c)?;
-        let value = nullable(c)?;
-        let value_end = c.position();
-        let header_count = c.varint()?;
-        let header_count =
-            u32::try_from(header_count).map_err(|_| c.fault(Fault::BadLength(i64::from(header_count))))?;
-        let headers = c.rest();
+    fn read_body<'a>(&self, cursor: &mut Cursor<'a>, start: Position, length: u32) -> Result<Record<'a>, CursorError> {
+        let attributes = cursor.i8()?;
+        let timestamp_delta = cursor.varlong()?;
+        let offset_delta = cursor.varint()?;
+        let key = read_nullable_bytes(cursor)?;
+        let value = read_nullable_bytes(cursor)?;
+        let value_end = cursor.position();
+        let header_count = cursor.varint()?;
+        let header_count = u32::try_from(header_count)
+            .map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(header_count))))?;
+        let headers = cursor.rest();
         // A header takes two bytes at least.
-        let least = u64::from(header_count).saturating_mul(2);
-        if least > c.left() as u64 {
-            return Err(c.fault(Fault::Short { wanted: least, left: c.left() as u64 }));
+        let min_size = u64::from(header_count).saturating_mul(2);
+        if min_size > cursor.remaining() as u64 {
+            return Err(
+                cursor.error(CursorErrorKind::UnexpectedEnd { wanted: min_size, left: cursor.remaining() as u64 })
+            );
         }
         for _ in 0..header_count {
-            header(c)?;
+            read_header(cursor)?;
         }
         let value_position = value_end.saturating_sub(value.map_or(0, <[u8]>::len));
         let reference = RecordRef::new(self.buffer, start)
-            .ok_or(Malformed { at: value_end, what: Fault::BadLength(start.0 as i64) })?;
+            .ok_or(CursorError { position: value_end, kind: CursorErrorKind::BadLength(start.0 as i64) })?;
         Ok(Record {
             reference,
             offset: self.base_offset.plus(i64::from(offset_delta)),
@@ -343,111 +355,111 @@ impl Frame {
 /// mismatch, it yields one error and ends.
 #[derive(Clone, Debug)]
 pub struct Records<'a> {
-    frame: Frame,
+    parser: RecordParser,
     /// The buffer up to the end of the batch.
     bytes: &'a [u8],
-    at: usize,
+    position: usize,
     index: u32,
     count: i32,
-    done: bool,
-    absent: bool,
+    is_done: bool,
+    is_unavailable: bool,
 }
 
 impl<'a> Records<'a> {
     /// The records in `bytes` from `at` to their end.
-    pub(crate) fn new(frame: Frame, bytes: &'a [u8], at: usize, count: i32) -> Self {
-        Self { frame, bytes, at, index: 0, count, done: false, absent: false }
+    pub(crate) fn new(parser: RecordParser, bytes: &'a [u8], position: usize, count: i32) -> Self {
+        Self { parser, bytes, position, index: 0, count, is_done: false, is_unavailable: false }
     }
 
     /// Yields one error and no records.
-    pub(crate) fn absent(frame: Frame, at: usize) -> Self {
-        Self { frame, bytes: &[], at, index: 0, count: 0, done: false, absent: true }
+    pub(crate) fn unavailable(parser: RecordParser, position: usize) -> Self {
+        Self { parser, bytes: &[], position, index: 0, count: 0, is_done: false, is_unavailable: true }
     }
 
     /// Resumes at record number `index`, which starts at position `at`.
-    pub(crate) fn from(self, at: usize, index: u32) -> Self {
-        Self { at, index, ..self }
+    pub(crate) fn resume_at(self, position: usize, index: u32) -> Self {
+        Self { position, index, ..self }
     }
 
     /// The position and index of the next record.
-    pub(crate) fn next_at(&self) -> (usize, u32) {
-        (self.at, self.index)
+    pub(crate) fn resume_point(&self) -> (usize, u32) {
+        (self.position, self.index)
     }
 
     /// The byte in the buffer where the next record begins.
     pub fn next_position(&self) -> Position {
-        Position(self.at as u64)
+        Position(self.position as u64)
     }
 
     /// Peeks at the next record if it is a typical metadata record.
     #[inline(always)]
-    pub(crate) fn peek_usual(&self) -> Option<Record<'a>> {
-        if self.done || i64::from(self.index) >= i64::from(self.count) {
+    pub(crate) fn peek_typical(&self) -> Option<Record<'a>> {
+        if self.is_done || i64::from(self.index) >= i64::from(self.count) {
             return None;
         }
-        Some(self.frame.usual(self.bytes, self.at)?.0)
+        Some(self.parser.read_typical(self.bytes, self.position)?.0)
     }
 
-    /// Moves past the record that [`Self::peek_usual`] gave.
+    /// Moves past the record that [`Self::peek_typical`] gave.
     #[inline(always)]
-    pub(crate) fn pass(&mut self, record: &Record<'_>) {
+    pub(crate) fn skip_record(&mut self, record: &Record<'_>) {
         self.index = self.index.saturating_add(1);
-        self.at = self.at.saturating_add(record.length as usize);
+        self.position = self.position.saturating_add(record.length as usize);
     }
 
     #[cold]
-    fn end(&mut self) -> Option<RecordFault> {
-        self.done = true;
-        let left = self.bytes.len().saturating_sub(self.at) as u64;
-        let what = if self.absent {
-            RecordDefect::NotInflated
+    fn finish(&mut self) -> Option<RecordError> {
+        self.is_done = true;
+        let remaining = self.bytes.len().saturating_sub(self.position) as u64;
+        let kind = if self.is_unavailable {
+            RecordErrorKind::NotDecompressed
         } else if self.count < 0 {
-            RecordDefect::NegativeCount(self.count)
+            RecordErrorKind::NegativeCount(self.count)
         } else if i64::from(self.index) < i64::from(self.count) {
-            RecordDefect::TooFew { announced: self.count }
-        } else if left > 0 {
-            RecordDefect::Leftover(left)
+            RecordErrorKind::TooFew { declared: self.count }
+        } else if remaining > 0 {
+            RecordErrorKind::Leftover(remaining)
         } else {
             return None;
         };
-        Some(RecordFault { at: self.next_position(), index: self.index, length: None, what })
+        Some(RecordError { position: self.next_position(), index: self.index, length: None, kind })
     }
 }
 
 impl<'a> Iterator for Records<'a> {
-    type Item = Result<Record<'a>, RecordFault>;
+    type Item = Result<Record<'a>, RecordError>;
 
     #[inline(always)]
     fn next(&mut self) -> Option<Self::Item> {
-        if let Some(record) = self.peek_usual() {
-            self.pass(&record);
+        if let Some(record) = self.peek_typical() {
+            self.skip_record(&record);
             return Some(Ok(record));
         }
-        self.next_unusual()
+        self.next_general()
     }
 }
 
 impl<'a> Records<'a> {
-    fn next_unusual(&mut self) -> Option<Result<Record<'a>, RecordFault>> {
-        if self.done {
+    fn next_general(&mut self) -> Option<Result<Record<'a>, RecordError>> {
+        if self.is_done {
             return None;
         }
-        if i64::from(self.index) >= i64::from(self.count) || self.at >= self.bytes.len() {
-            return self.end().map(Err);
+        if i64::from(self.index) >= i64::from(self.count) || self.position >= self.bytes.len() {
+            return self.finish().map(Err);
         }
-        let read = self.frame.any(self.bytes, self.at, self.index);
+        let read = self.parser.read_general(self.bytes, self.position, self.index);
         self.index = self.index.saturating_add(1);
         match read {
             Ok((record, end)) => {
-                self.at = end;
+                self.position = end;
                 Some(Ok(record))
             }
-            Err(fault) => {
-                match fault.length {
-                    Some(length) => self.at = self.at.saturating_add(length as usize),
-                    None => self.done = true,
+            Err(error) => {
+                match error.length {
+                    Some(length) => self.position = self.position.saturating_add(length as usize),
+                    None => self.is_done = true,
                 }
-                Some(Err(fault))
+                Some(Err(error))
             }
         }
     }

@@ -3,16 +3,16 @@
 //! Only names, lengths, checksums and epochs matter here. Record contents are checked later.
 // Kafka: LogLoader, LogSegment.recover, LeaderEpochFileCache, KafkaRaftLog.createLog.
 
-use super::expand::Limits;
+use super::expand::DecompressionLimits;
 use super::file::FileKind;
-use super::misnamed::{checkpoint_id, offset_in};
+use super::misnamed::{parse_log_file_offset, parse_snapshot_id};
 use super::scan::scan;
-use super::side_files::{LeaderEpochs, Unread};
-use super::table::Entry;
-use super::trust::KafkaCut;
+use super::side_files::{LeaderEpochs, SideFileError};
+use super::table::BatchEntry;
+use super::trust::Truncation;
 use super::writer::segment_name;
-use super::{Log, Options};
-use crate::error::Place;
+use super::{Log, LogOptions};
+use crate::error::Location;
 use crate::ids::{Epoch, Offset, Position};
 use crate::problem::Defects;
 use crate::source::{Files, Source};
@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 /// The log that a node has after recovery.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Recovery {
+pub struct RecoveredLog {
     /// The first offset of the log.
     pub start: Offset,
     /// The offset after its last one.
@@ -30,28 +30,28 @@ pub struct Recovery {
     /// The epoch of its last record.
     pub epoch: Epoch,
     /// The newest snapshot, by its name: end and epoch.
-    pub checkpoint: Option<(Offset, Epoch)>,
+    pub snapshot: Option<(Offset, Epoch)>,
     /// The truncations, in order.
-    pub cuts: Vec<KafkaCut>,
+    pub truncations: Vec<Truncation>,
     /// Whether all segments are deleted because the snapshot is ahead of them.
     pub drops_log: bool,
 }
 
 /// Why Kafka refuses to open the directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub enum RecoveryFailure {
     /// A file name has no valid offset.
-    Name(PathBuf),
+    InvalidFileName(PathBuf),
     /// `leader-epoch-checkpoint` cannot be parsed.
-    Epochs,
+    InvalidEpochFile,
     /// A batch is too far from the offset in the name of its segment.
-    TooFar(Place),
+    OffsetTooFar(Location),
     /// Offsets decrease in a segment that has no index.
-    Falls(Place),
+    OffsetDecreases(Location),
     /// No snapshot covers the log start at this offset.
     StartNotCovered(Offset),
     /// There is a snapshot, but the log's epoch is unknown.
-    NoEpoch,
+    UnknownEpoch,
 }
 
 /// Log bytes between two index entries.
@@ -59,90 +59,108 @@ const INDEX_INTERVAL: u64 = 4096;
 
 /// What recovery needs to know about a segment.
 #[derive(Clone, Debug)]
-pub(super) struct Walked {
+pub(super) struct SegmentSummary {
     path: Arc<Path>,
     base: Offset,
     size: u64,
     /// The length of the valid prefix, in bytes.
-    right: u64,
+    valid_bytes: u64,
     /// The offset after the last valid batch.
-    next: Option<Offset>,
+    next_offset: Option<Offset>,
     /// Each new highest epoch and its start offset.
     epochs: Vec<(Epoch, Offset)>,
-    stop: Option<Stop>,
+    stop: Option<StopReason>,
 }
 
 /// Why recovery stops at an otherwise valid batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stop {
-    TooFar,
-    Falls,
+enum StopReason {
+    OffsetTooFar,
+    OffsetDecreases,
 }
 
-impl Walked {
+impl SegmentSummary {
     /// Walks the batches of a segment.
-    pub(super) fn of<'e>(path: &Arc<Path>, base: Offset, size: u64, entries: impl Iterator<Item = &'e Entry>) -> Self {
-        let mut walked =
-            Self { path: Arc::clone(path), base, size, right: 0, next: None, epochs: Vec::new(), stop: None };
+    pub(super) fn from_entries<'e>(
+        path: &Arc<Path>,
+        base: Offset,
+        size: u64,
+        entries: impl Iterator<Item = &'e BatchEntry>,
+    ) -> Self {
+        let mut summary = Self {
+            path: Arc::clone(path),
+            base,
+            size,
+            valid_bytes: 0,
+            next_offset: None,
+            epochs: Vec::new(),
+            stop: None,
+        };
         let kind = FileKind::Segment { base };
         // The state before the first batch that is too far.
-        let mut near = None;
-        let (mut indexed, mut indexed_at) = (None, 0u64);
-        for entry in entries.take_while(|entry| entry.is(Entry::CRC) && !entry.is(Entry::OFFERED)) {
+        let mut before_overflow = None;
+        let (mut indexed, mut indexed_position) = (None, 0u64);
+        for entry in
+            entries.take_while(|entry| entry.has_flag(BatchEntry::VALID_CRC) && !entry.has_flag(BatchEntry::SALVAGED))
+        {
             let last = entry.next_offset().plus(-1);
-            if near.is_none() && !kind.can_hold(last) {
-                near = Some(walked.clone());
+            if before_overflow.is_none() && !kind.can_hold_offset(last) {
+                before_overflow = Some(summary.clone());
             }
-            if walked.right.saturating_sub(indexed_at) > INDEX_INTERVAL {
+            if summary.valid_bytes.saturating_sub(indexed_position) > INDEX_INTERVAL {
                 if indexed.is_some_and(|before| last <= before) {
-                    walked.stop = Some(Stop::Falls);
+                    summary.stop = Some(StopReason::OffsetDecreases);
                     break;
                 }
-                (indexed, indexed_at) = (Some(last), walked.right);
+                (indexed, indexed_position) = (Some(last), summary.valid_bytes);
             }
-            walked.right = walked.right.saturating_add(entry.length.into());
-            walked.next = Some(entry.next_offset());
-            if entry.epoch.0 >= 0 && walked.epochs.last().is_none_or(|(epoch, _)| entry.epoch > *epoch) {
-                walked.epochs.push((entry.epoch, entry.base_offset));
+            summary.valid_bytes = summary.valid_bytes.saturating_add(entry.length.into());
+            summary.next_offset = Some(entry.next_offset());
+            if entry.epoch.0 >= 0 && summary.epochs.last().is_none_or(|(epoch, _)| entry.epoch > *epoch) {
+                summary.epochs.push((entry.epoch, entry.base_offset));
             }
         }
         // Kafka splits a segment whose last offset is too great, and keeps all of it.
-        let splits = walked.next.is_some_and(|next| next > base && !kind.can_hold(next.plus(-1)));
-        match near {
-            Some(near) if !splits => Self { stop: Some(Stop::TooFar), ..near },
-            _ => walked,
+        let splits = summary
+            .next_offset
+            .is_some_and(|next_offset| next_offset > base && !kind.can_hold_offset(next_offset.plus(-1)));
+        match before_overflow {
+            Some(before_overflow) if !splits => Self { stop: Some(StopReason::OffsetTooFar), ..before_overflow },
+            _ => summary,
         }
     }
 
-    fn place(&self) -> Place {
-        Place::file(Arc::clone(&self.path)).at(Position(self.right)).offset(self.next.unwrap_or(self.base))
+    fn location(&self) -> Location {
+        Location::file(Arc::clone(&self.path))
+            .with_position(Position(self.valid_bytes))
+            .with_offset(self.next_offset.unwrap_or(self.base))
     }
 
     /// Truncates to the valid prefix. Returns `None` if the segment is intact.
-    fn cut(&mut self, later: usize) -> Option<KafkaCut> {
-        if self.right >= self.size {
+    fn truncate(&mut self, later: usize) -> Option<Truncation> {
+        if self.valid_bytes >= self.size {
             return None;
         }
-        self.size = self.right;
-        Some(KafkaCut { place: self.place(), segments: later })
+        self.size = self.valid_bytes;
+        Some(Truncation { location: self.location(), deleted_segments: later })
     }
 
     /// Marks the whole segment for truncation.
-    fn empty(&mut self) {
-        (self.right, self.next) = (0, None);
+    fn invalidate(&mut self) {
+        (self.valid_bytes, self.next_offset) = (0, None);
     }
 }
 
 /// The node's leader epoch cache: each epoch and its start offset.
-struct Epochs(Vec<(Epoch, Offset)>);
+struct EpochCache(Vec<(Epoch, Offset)>);
 
-impl Epochs {
+impl EpochCache {
     fn latest(&self) -> Option<Epoch> {
         self.0.last().map(|last| last.0)
     }
 
     /// Adds a segment's epochs. `leader-epoch-checkpoint` may have later ones than the log.
-    fn learn(&mut self, segment: &Walked) {
+    fn add_segment(&mut self, segment: &SegmentSummary) {
         for &(epoch, start) in &segment.epochs {
             if self.latest().is_none_or(|latest| epoch > latest) {
                 while self.0.pop_if(|(_, before)| *before >= start).is_some() {}
@@ -151,35 +169,35 @@ impl Epochs {
         }
     }
 
-    fn end_at(&mut self, end: Offset) {
+    fn truncate_from(&mut self, end: Offset) {
         while self.0.pop_if(|(_, start)| *start >= end).is_some() {}
     }
 }
 
 /// The files that matter for recovery.
 #[derive(Default)]
-struct Names {
+struct RecoveryFiles {
     segments: BTreeMap<Offset, Option<PathBuf>>,
     indexes: Vec<Offset>,
-    checkpoints: Vec<(Epoch, Offset)>,
+    snapshots: Vec<(Epoch, Offset)>,
 }
 
-impl Names {
-    fn of(storage: &Files, folder: &Path) -> Result<Self, Refusal> {
+impl RecoveryFiles {
+    fn list(storage: &Files, dir: &Path) -> Result<Self, RecoveryFailure> {
         let mut names = Self::default();
-        for path in storage.list(folder).unwrap_or_default() {
+        for path in storage.list(dir).unwrap_or_default() {
             let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            if let Some(id) = checkpoint_id(&name) {
-                let (end, epoch) = id.map_err(|()| Refusal::Name(path))?;
+            if let Some(id) = parse_snapshot_id(&name) {
+                let (end, epoch) = id.map_err(|()| RecoveryFailure::InvalidFileName(path))?;
                 if name.ends_with(".checkpoint") {
-                    names.checkpoints.push((epoch, end));
+                    names.snapshots.push((epoch, end));
                 }
                 continue;
             }
-            let Some(offset) = offset_in(&name).filter(|_| storage.is_file(&path)) else {
+            let Some(offset) = parse_log_file_offset(&name).filter(|_| storage.is_file(&path)) else {
                 continue;
             };
-            let base = offset.map_err(|()| Refusal::Name(path.clone()))?;
+            let base = offset.map_err(|()| RecoveryFailure::InvalidFileName(path.clone()))?;
             if name.ends_with(".index") {
                 names.indexes.push(base);
             } else if name == segment_name(base) {
@@ -193,72 +211,76 @@ impl Names {
     }
 }
 
-impl Recovery {
+impl RecoveredLog {
     /// Recovers a directory. `known` supplies segments that were already scanned.
-    pub(super) fn of_folder(
+    pub(super) fn from_dir(
         storage: &Files,
-        folder: &Path,
+        dir: &Path,
         epochs: Option<Vec<(Epoch, Offset)>>,
-        known: impl Fn(&Path, Offset) -> Option<Walked>,
-    ) -> Result<Self, Refusal> {
-        let names = Names::of(storage, folder)?;
-        let epochs = epochs.ok_or(Refusal::Epochs)?;
+        known: impl Fn(&Path, Offset) -> Option<SegmentSummary>,
+    ) -> Result<Self, RecoveryFailure> {
+        let names = RecoveryFiles::list(storage, dir)?;
+        let epochs = epochs.ok_or(RecoveryFailure::InvalidEpochFile)?;
         let segments = names.segments.iter().map(|(base, path)| {
-            let walked = path.as_ref().map(|path| known(path, *base).unwrap_or_else(|| walk(storage, path, *base)));
-            let empty = || Walked::of(&folder.join(segment_name(*base)).into(), *base, 0, std::iter::empty());
-            (names.indexes.contains(base), walked.unwrap_or_else(empty))
+            let summary =
+                path.as_ref().map(|path| known(path, *base).unwrap_or_else(|| summarize_file(storage, path, *base)));
+            let empty =
+                || SegmentSummary::from_entries(&dir.join(segment_name(*base)).into(), *base, 0, std::iter::empty());
+            (names.indexes.contains(base), summary.unwrap_or_else(empty))
         });
-        let mut recovery = Self::of_segments(segments.collect(), &mut Epochs(epochs))?;
-        recovery.choose(names.checkpoints)?;
+        let mut recovery = Self::from_segments(segments.collect(), &mut EpochCache(epochs))?;
+        recovery.select_snapshot(names.snapshots)?;
         Ok(recovery)
     }
 
     /// Recovers segments, each paired with whether its index exists.
-    fn of_segments(segments: Vec<(bool, Walked)>, epochs: &mut Epochs) -> Result<Self, Refusal> {
+    fn from_segments(segments: Vec<(bool, SegmentSummary)>, epochs: &mut EpochCache) -> Result<Self, RecoveryFailure> {
         let mut recovery = Self::default();
-        let mut left = Vec::new();
+        let mut loaded = Vec::new();
         // A segment without an index is recovered on load, and truncating it does not delete later ones.
         for (indexed, mut segment) in segments {
             match segment.stop {
-                Some(Stop::TooFar) => return Err(Refusal::TooFar(segment.place())),
-                Some(Stop::Falls) if !indexed => return Err(Refusal::Falls(segment.place())),
+                Some(StopReason::OffsetTooFar) => return Err(RecoveryFailure::OffsetTooFar(segment.location())),
+                Some(StopReason::OffsetDecreases) if !indexed => {
+                    return Err(RecoveryFailure::OffsetDecreases(segment.location()));
+                }
                 _ => {}
             }
             if !indexed {
-                epochs.learn(&segment);
-                recovery.cuts.extend(segment.cut(0));
+                epochs.add_segment(&segment);
+                recovery.truncations.extend(segment.truncate(0));
             }
-            left.push(segment);
+            loaded.push(segment);
         }
-        let count = left.len();
-        for (place, segment) in left.iter_mut().enumerate() {
-            epochs.learn(segment);
+        let count = loaded.len();
+        for (index, segment) in loaded.iter_mut().enumerate() {
+            epochs.add_segment(segment);
             if segment.stop.is_some() {
-                segment.empty();
+                segment.invalidate();
             }
-            let later = count.saturating_sub(place).saturating_sub(1);
-            if let Some(cut) = segment.cut(later) {
-                recovery.cuts.push(cut);
-                left.truncate(place.saturating_add(1));
+            let later = count.saturating_sub(index).saturating_sub(1);
+            if let Some(truncation) = segment.truncate(later) {
+                recovery.truncations.push(truncation);
+                loaded.truncate(index.saturating_add(1));
                 break;
             }
         }
-        recovery.start = left.first().map_or(Offset(0), |first| first.base);
-        recovery.end = left.last().map_or(Offset(0), |last| last.next.unwrap_or(last.base));
-        epochs.end_at(recovery.end);
+        recovery.start = loaded.first().map_or(Offset(0), |first| first.base);
+        recovery.end = loaded.last().map_or(Offset(0), |last| last.next_offset.unwrap_or(last.base));
+        epochs.truncate_from(recovery.end);
         recovery.epoch = epochs.latest().unwrap_or(Epoch(-1));
         Ok(recovery)
     }
 
     /// Chooses the snapshot, which may take the place of the log.
-    fn choose(&mut self, mut checkpoints: Vec<(Epoch, Offset)>) -> Result<(), Refusal> {
-        checkpoints.retain(|(_, end)| *end >= self.start);
-        let newest = checkpoints.into_iter().max();
+    fn select_snapshot(&mut self, mut snapshots: Vec<(Epoch, Offset)>) -> Result<(), RecoveryFailure> {
+        snapshots.retain(|(_, end)| *end >= self.start);
+        let newest = snapshots.into_iter().max();
         if self.start > Offset(0) && newest.is_none() {
-            return Err(Refusal::StartNotCovered(self.start));
+            return Err(RecoveryFailure::StartNotCovered(self.start));
         }
-        self.checkpoint = newest.map(|(epoch, end)| (end, epoch));
-        let Some((end, epoch)) = self.checkpoint else {
+        self.snapshot = newest.map(|(epoch, end)| (end, epoch));
+        let Some((end, epoch)) = self.snapshot else {
             self.epoch = self.epoch.max(Epoch(0));
             return Ok(());
         };
@@ -268,7 +290,7 @@ impl Recovery {
             (self.start, self.end, self.epoch) = (end, end, epoch);
         } else if self.epoch < Epoch(0) {
             if (self.start, self.end) != (end, end) {
-                return Err(Refusal::NoEpoch);
+                return Err(RecoveryFailure::UnknownEpoch);
             }
             self.epoch = epoch;
         }
@@ -277,52 +299,52 @@ impl Recovery {
 }
 
 /// The offset after the last sound batch of a segment that is not part of the log.
-pub(super) fn end_of(storage: &Files, path: &Path, base: Offset) -> Option<Offset> {
-    walk(storage, path, base).next
+pub(super) fn segment_end(storage: &Files, path: &Path, base: Offset) -> Option<Offset> {
+    summarize_file(storage, path, base).next_offset
 }
 
 /// Walks a file that was not read as part of the log.
-fn walk(storage: &Files, path: &Path, base: Offset) -> Walked {
+fn summarize_file(storage: &Files, path: &Path, base: Offset) -> SegmentSummary {
     /// Exceeds the maximum size of a metadata segment.
-    const LIMIT: u64 = 2 << 30;
+    const MAX_SEGMENT_BYTES: u64 = 2 << 30;
     let shared: Arc<Path> = path.into();
     let source = Source::new();
-    let Ok(buffer) = storage.open(&source, path, Options::default().opening, &mut Defects::default()) else {
-        return Walked::of(&shared, base, 0, std::iter::empty());
+    let Ok(buffer) = storage.open(&source, path, LogOptions::default().load_options, &mut Defects::default()) else {
+        return SegmentSummary::from_entries(&shared, base, 0, std::iter::empty());
     };
     let size = source.bytes(buffer).len() as u64;
-    let scan = scan(&source, buffer, &shared, &mut Limits::of_a_look(LIMIT));
-    Walked::of(&shared, base, size, scan.entries.iter())
+    let scan = scan(&source, buffer, &shared, &mut DecompressionLimits::for_probe(MAX_SEGMENT_BYTES));
+    SegmentSummary::from_entries(&shared, base, size, scan.entries.iter())
 }
 
 /// Simulates recovery of a directory in which no log was found.
 ///
 /// # Errors
 /// The outer error if the path cannot be opened; the inner one if the node would not start.
-pub fn recover(folder: &Path, options: &Options) -> crate::error::Result<Result<Recovery, Refusal>> {
-    let storage = options.storage(folder)?;
-    let epochs = epochs_of(&storage, folder);
-    Ok(Recovery::of_folder(&storage, folder, epochs, |_, _| None))
+pub fn recover(dir: &Path, options: &LogOptions) -> crate::error::Result<Result<RecoveredLog, RecoveryFailure>> {
+    let storage = options.storage(dir)?;
+    let epochs = read_leader_epochs(&storage, dir);
+    Ok(RecoveredLog::from_dir(&storage, dir, epochs, |_, _| None))
 }
 
 /// The entries of `leader-epoch-checkpoint`; `None` if it cannot be parsed.
-pub(super) fn epochs_of(storage: &Files, folder: &Path) -> Option<Vec<(Epoch, Offset)>> {
-    match LeaderEpochs::load(storage, folder) {
+pub(super) fn read_leader_epochs(storage: &Files, dir: &Path) -> Option<Vec<(Epoch, Offset)>> {
+    match LeaderEpochs::load(storage, dir) {
         Ok(file) => Some(file.map(|file| file.entries).unwrap_or_default()),
         // Kafka may have access even if this user does not.
-        Err(Unread::Denied(_)) => Some(Vec::new()),
-        Err(Unread::Bad(_)) => None,
+        Err(SideFileError::Denied(_)) => Some(Vec::new()),
+        Err(SideFileError::Invalid(_)) => None,
     }
 }
 
 impl Log {
     /// Simulates recovery of its directory; `None` if a single file was opened.
-    pub fn recovery(&self) -> Option<Result<Recovery, Refusal>> {
-        let folder = self.folder()?;
-        let epochs = epochs_of(&self.storage, folder);
-        Some(Recovery::of_folder(&self.storage, folder, epochs, |path, base| {
+    pub fn recovery(&self) -> Option<Result<RecoveredLog, RecoveryFailure>> {
+        let dir = self.dir()?;
+        let epochs = read_leader_epochs(&self.storage, dir);
+        Some(RecoveredLog::from_dir(&self.storage, dir, epochs, |path, base| {
             let file = self.segments().iter().find(|file| **file.path() == *path)?;
-            Some(Walked::of(file.path(), base, file.size(), self.entries.range(file.batches())))
+            Some(SegmentSummary::from_entries(file.path(), base, file.size(), self.entries.range(file.batches())))
         }))
     }
 }

@@ -8,30 +8,30 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{PoisonError, RwLock};
 
 #[derive(Debug, Default)]
-pub(super) struct StandIns {
+pub(super) struct ReencodedValues {
     /// Lets logs without substitutes skip the lock.
-    any: AtomicBool,
+    has_values: AtomicBool,
     by_record: RwLock<BTreeMap<RecordRef, BufferId>>,
 }
 
 impl Log {
     /// The record's substitute value, if any.
     #[inline]
-    pub fn stand_in(&self, at: RecordRef) -> Option<&[u8]> {
-        if !self.stand_ins.any.load(Ordering::Acquire) {
+    pub fn reencoded_value(&self, reference: RecordRef) -> Option<&[u8]> {
+        if !self.reencoded.has_values.load(Ordering::Acquire) {
             return None;
         }
-        let by_record = self.stand_ins.by_record.read();
-        let buffer = *by_record.unwrap_or_else(PoisonError::into_inner).get(&at)?;
+        let by_record = self.reencoded.by_record.read();
+        let buffer = *by_record.unwrap_or_else(PoisonError::into_inner).get(&reference)?;
         Some(self.source.bytes(buffer))
     }
 
     /// Sets the record's substitute value unless it has one, and returns the value in effect.
-    pub fn set_stand_in(&self, at: RecordRef, value: Vec<u8>) -> &[u8] {
-        let by_record = self.stand_ins.by_record.write();
+    pub fn set_reencoded_value(&self, reference: RecordRef, value: Vec<u8>) -> &[u8] {
+        let by_record = self.reencoded.by_record.write();
         let mut by_record = by_record.unwrap_or_else(PoisonError::into_inner);
-        let buffer = *by_record.entry(at).or_insert_with(|| self.source.add(value, None));
-        self.stand_ins.any.store(true, Ordering::Release);
+        let buffer = *by_record.entry(reference).or_insert_with(|| self.source.add(value, None));
+        self.reencoded.has_values.store(true, Ordering::Release);
         self.source.bytes(buffer)
     }
 }

@@ -1,46 +1,46 @@
 //! Searches past damage for batches, by header plausibility and CRC. Only the CRC validates the results, so they are
 //! reported but not applied by default.
 
-use super::batch::{BatchHeader, CRC_FROM, Codec, HEADER, LEAST_SIZE_V2, MAGIC_AT, total_length};
+use super::batch::{BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MIN_SIZE_V2, total_length};
 use super::span_crc::SpanCrc;
 use crate::ids::Position;
-use crate::problem::Offered;
+use crate::problem::SalvageableBatch;
 
 /// What a search found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Resync {
-    /// Batches with a valid CRC, in file order; at most [`KEPT`].
-    pub(crate) batches: Vec<Offered>,
+pub(crate) struct ResyncResult {
+    /// Batches with a valid CRC, in file order; at most [`MAX_STORED`].
+    pub(crate) batches: Vec<SalvageableBatch>,
     /// How many there are, kept or not.
     pub(crate) count: u64,
 }
 
 /// How many batches of a file are kept, so that hostile input cannot fill the memory.
-const KEPT: usize = 1000;
+const MAX_STORED: usize = 1000;
 
 /// Searches a file starting at position `from`.
-pub(crate) fn search(file: &[u8], from: usize) -> Resync {
-    search_up_to(file, from, KEPT)
+pub(crate) fn search(file: &[u8], from: usize) -> ResyncResult {
+    search_up_to(file, from, MAX_STORED)
 }
 
 /// Searches as [`search`] does and keeps all that it finds.
-pub(crate) fn search_all(file: &[u8], from: usize) -> Resync {
+pub(crate) fn search_all(file: &[u8], from: usize) -> ResyncResult {
     search_up_to(file, from, usize::MAX)
 }
 
 /// Resumes after an intact batch, and otherwise at the next byte. Time is linear for any input: a candidate's CRC has a
 /// bounded cost, whatever its declared length (see [`SpanCrc`]).
-fn search_up_to(file: &[u8], from: usize, kept: usize) -> Resync {
-    let (mut found, mut crcs, mut next) = (Resync::default(), SpanCrc::new(file), from);
-    while let Some(at) = next_magic(file, next) {
-        let intact = intact_batch(file, at, &mut crcs);
-        next = at.saturating_add(intact.map_or(1, |header| header.length as usize));
+fn search_up_to(file: &[u8], from: usize, max_stored: usize) -> ResyncResult {
+    let (mut found, mut crcs, mut next) = (ResyncResult::default(), SpanCrc::new(file), from);
+    while let Some(position) = next_magic(file, next) {
+        let intact = intact_batch(file, position, &mut crcs);
+        next = position.saturating_add(intact.map_or(1, |header| header.length as usize));
         // Metadata logs are never compacted, so there is a record for each offset.
         let Some(header) = intact.filter(|h| i64::from(h.count) > i64::from(h.last_offset_delta)) else { continue };
         found.count = found.count.saturating_add(1);
-        if found.batches.len() < kept {
-            found.batches.push(Offered {
-                position: Position(at as u64),
+        if found.batches.len() < max_stored {
+            found.batches.push(SalvageableBatch {
+                position: Position(position as u64),
                 bytes: header.length.into(),
                 offsets: (header.base_offset, header.last_offset()),
                 epoch: header.epoch,
@@ -53,29 +53,29 @@ fn search_up_to(file: &[u8], from: usize, kept: usize) -> Resync {
 }
 
 /// The first position at or after `at` where a batch would have magic 2.
-fn next_magic(file: &[u8], at: usize) -> Option<usize> {
-    let magics = file.get(at.checked_add(MAGIC_AT)?..)?;
-    at.checked_add(memchr::memchr(2, magics)?)
+fn next_magic(file: &[u8], position: usize) -> Option<usize> {
+    let magics = file.get(position.checked_add(MAGIC_POSITION)?..)?;
+    position.checked_add(memchr::memchr(2, magics)?)
 }
 
 /// The header of the batch at a position, if the batch is complete and its CRC is valid.
-fn intact_batch(file: &[u8], at: usize, crcs: &mut SpanCrc<'_>) -> Option<BatchHeader> {
-    let header = plausible(file.get(at..)?)?;
-    let end = at.checked_add(header.length as usize).filter(|end| *end <= file.len())?;
-    (crcs.of(at.checked_add(CRC_FROM as usize)?..end)? == header.crc).then_some(header)
+fn intact_batch(file: &[u8], position: usize, crcs: &mut SpanCrc<'_>) -> Option<BatchHeader> {
+    let header = parse_plausible_header(file.get(position..)?)?;
+    let end = position.checked_add(header.length as usize).filter(|end| *end <= file.len())?;
+    (crcs.checksum(position.checked_add(CRC_START as usize)?..end)? == header.crc).then_some(header)
 }
 
 /// Parses a header if its fields are plausible.
-fn plausible(rest: &[u8]) -> Option<BatchHeader> {
+fn parse_plausible_header(rest: &[u8]) -> Option<BatchHeader> {
     /// Minimum record size: one byte each for the length, five fields and the header count.
-    const RECORD: u64 = 7;
+    const MIN_RECORD_SIZE: u64 = 7;
     let header = BatchHeader::parse(rest).ok()?;
-    let least = total_length(LEAST_SIZE_V2);
+    let min_length = total_length(MIN_SIZE_V2);
     let last = i64::from(header.last_offset_delta);
-    let body = u64::from(header.length).saturating_sub(HEADER);
+    let body = u64::from(header.length).saturating_sub(HEADER_SIZE);
     let count = u64::try_from(header.count).ok()?;
-    let fits = header.magic == 2
-        && header.length >= least
+    let is_plausible = header.magic == 2
+        && header.length >= min_length
         && header.base_offset.0 >= 0
         && header.base_offset.0.checked_add(last).is_some()
         && header.epoch.0 >= 0
@@ -84,8 +84,8 @@ fn plausible(rest: &[u8]) -> Option<BatchHeader> {
         && i64::from(header.count) <= last.saturating_add(1)
         && header.attributes & !0x7f == 0
         && !matches!(header.codec(), Codec::Unknown(_))
-        && (header.codec() != Codec::None || count.saturating_mul(RECORD) <= body);
-    fits.then_some(header)
+        && (header.codec() != Codec::None || count.saturating_mul(MIN_RECORD_SIZE) <= body);
+    is_plausible.then_some(header)
 }
 
 #[cfg(test)]
@@ -102,11 +102,11 @@ mod tests {
     }
 
     #[test]
-    fn finds_what_is_whole_between_what_is_not() {
+    fn finds_intact_batches_between_damage() {
         let mut file = vec![0; 100];
         file.extend(batch(7));
-        let cut = batch(8);
-        file.extend(&cut[..50]);
+        let truncated = batch(8);
+        file.extend(&truncated[..50]);
         file.extend(batch(9));
         let mut wrong = batch(10);
         wrong[40] ^= 1;
@@ -120,7 +120,7 @@ mod tests {
 
     /// Overlapping headers that each declare a large body: naive checksumming would cover 50 GB.
     #[test]
-    fn bytes_made_to_look_like_batches_do_not_hide_one() {
+    fn fake_headers_do_not_hide_real_batch() {
         let mut file = Vec::new();
         for _ in 0..40_000 {
             let mut head = [0u8; 61];
@@ -129,10 +129,10 @@ mod tests {
             head[60] = 1;
             file.extend(head);
         }
-        let at = file.len();
+        let position = file.len();
         file.extend(batch(3));
         let found = search(&file, 0);
         let positions: Vec<_> = found.batches.iter().map(|b| b.position.0).collect();
-        assert_eq!(positions, [at as u64]);
+        assert_eq!(positions, [position as u64]);
     }
 }

@@ -1,19 +1,19 @@
 //! Finds metadata directories, log directories and what belongs to them, on disk and in archives alike.
 
 use super::FileKind;
-use super::directory::peek;
-use super::kind::Content;
-use super::listing::Listing;
-use super::side_files::{METADATA_TOPIC, partition_id};
+use super::directory::sniff_content;
+use super::kind::FileContent;
+use super::listing::DirListing;
+use super::side_files::{METADATA_TOPIC_ID, read_topic_id};
 use crate::error::{Error, Result};
-use crate::source::{Entry, EntryKind, Files};
+use crate::source::{DirEntry, EntryKind, Files};
 use std::collections::{BTreeSet, VecDeque};
 use std::ffi::OsStr;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 /// The name that Kafka gives the directory.
-pub(crate) const METADATA_FOLDER: &str = "__cluster_metadata-0";
+pub(crate) const METADATA_DIR: &str = "__cluster_metadata-0";
 
 /// Files that only a log directory has.
 // Kafka: MetaPropertiesEnsemble, LogManager, ReplicaManager, CleanShutdownFileHandler.
@@ -38,30 +38,29 @@ pub(crate) fn is_metadata_name(name: &OsStr) -> bool {
 }
 
 /// Whether a directory belongs to a data topic, judging by its name and the id in `partition.metadata`.
-pub(crate) fn is_topic(storage: &Files, folder: &Path) -> bool {
-    !folder.file_name().is_some_and(is_metadata_name)
-        && partition_id(storage, folder).is_some_and(|id| id != METADATA_TOPIC)
+pub(crate) fn is_data_partition(storage: &Files, dir: &Path) -> bool {
+    !dir.file_name().is_some_and(is_metadata_name)
+        && read_topic_id(storage, dir).is_some_and(|id| id != METADATA_TOPIC_ID)
 }
 
 /// Whether a directory directly contains metadata segments or snapshots, by its name or by the content of one of them.
 /// A file that the user may not read counts, so that opening the directory reports it.
-pub(crate) fn holds_metadata(storage: &Files, dir: &Path) -> bool {
-    let Ok(listing) = Listing::take(storage, dir) else { return false };
-    if !listing.is_state() || is_topic(storage, dir) {
+pub(crate) fn contains_metadata(storage: &Files, dir: &Path) -> bool {
+    let Ok(listing) = DirListing::load(storage, dir) else { return false };
+    if !listing.has_log_files() || is_data_partition(storage, dir) {
         return false;
     }
-    let mut first =
-        listing.checkpoints.iter().map(|c| &c.2).take(1).chain(listing.segments.iter().map(|s| &s.1).take(1));
+    let mut first = listing.snapshots.iter().map(|c| &c.2).take(1).chain(listing.segments.iter().map(|s| &s.1).take(1));
     dir.file_name().is_some_and(is_metadata_name)
-        || first.any(|path| match peek(storage, path) {
-            Ok(content) => matches!(content, Content::Segment | Content::Checkpoint),
+        || first.any(|path| match sniff_content(storage, path) {
+            Ok(content) => matches!(content, FileContent::Segment | FileContent::Snapshot),
             Err(error) => error.denied().is_some(),
         })
 }
 
 /// What a search found. Each list is sorted, and has no two paths that lead to the same place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Discovery {
+pub struct DiscoveredDirs {
     /// Directories with metadata segments or snapshots.
     pub metadata_dirs: Vec<PathBuf>,
     /// Metadata directories, by their name or their small files, that have neither.
@@ -75,13 +74,13 @@ pub struct Discovery {
     /// Files named `server.properties`.
     pub configs: Vec<PathBuf>,
     /// Directories that the current user cannot list, which may contain more.
-    pub denied: Vec<PathBuf>,
+    pub unreadable_dirs: Vec<PathBuf>,
 }
 
-impl Discovery {
+impl DiscoveredDirs {
     fn lists(&mut self) -> [&mut Vec<PathBuf>; 7] {
-        let Self { metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, denied } = self;
-        [metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, denied]
+        let Self { metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, unreadable_dirs } = self;
+        [metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, unreadable_dirs]
     }
 
     pub fn append(&mut self, mut other: Self) {
@@ -94,24 +93,24 @@ impl Discovery {
     }
 
     /// Records what a directory is, and returns those of its subdirectories that may hold more.
-    fn classify(&mut self, storage: &Files, dir: &Path, entries: Vec<Entry>) -> Vec<Entry> {
-        let name = |entry: &Entry| entry.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    fn classify(&mut self, storage: &Files, dir: &Path, entries: Vec<DirEntry>) -> Vec<DirEntry> {
+        let name = |entry: &DirEntry| entry.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let has = |wanted: &str| entries.iter().any(|entry| entry.path.ends_with(wanted));
-        if entries.iter().any(|entry| FileKind::of_name(&name(entry)).is_some()) && holds_metadata(storage, dir) {
+        if entries.iter().any(|entry| FileKind::from_name(&name(entry)).is_some()) && contains_metadata(storage, dir) {
             self.metadata_dirs.push(dir.into());
             return Vec::new();
         }
         // Kafka: KafkaRaftLog.createLog makes a segment before quorum-state is written.
-        if dir.ends_with(METADATA_FOLDER) || has("quorum-state") {
+        if dir.ends_with(METADATA_DIR) || has("quorum-state") {
             self.emptied_dirs.push(dir.into());
             return Vec::new();
         }
         let is_new_disk = entries.len() == 1 && has("lost+found");
         let has_own_files = LOG_DIR_FILES.iter().any(|name| has(name));
-        let is_dir = |entry: &Entry| {
-            entry.kind == EntryKind::Folder || entry.kind == EntryKind::Link && storage.is_dir(&entry.path)
+        let is_dir = |entry: &DirEntry| {
+            entry.kind == EntryKind::Dir || entry.kind == EntryKind::Link && storage.is_dir(&entry.path)
         };
-        let (mut dirs, files): (Vec<Entry>, Vec<Entry>) = entries.into_iter().partition(is_dir);
+        let (mut dirs, files): (Vec<DirEntry>, Vec<DirEntry>) = entries.into_iter().partition(is_dir);
         dirs.retain(|entry| !entry.path.ends_with("lost+found"));
         let count = dirs.len();
         dirs.retain(|entry| {
@@ -121,11 +120,9 @@ impl Discovery {
             let is_partition = is_named && !is_metadata_name(name.as_ref()) && {
                 let has = |file| storage.is_file(&entry.path.join(file));
                 if has_own_files {
-                    !has("quorum-state")
-                        && !has("meta.properties")
-                        && !storage.is_dir(&entry.path.join(METADATA_FOLDER))
+                    !has("quorum-state") && !has("meta.properties") && !storage.is_dir(&entry.path.join(METADATA_DIR))
                 } else {
-                    is_topic(storage, &entry.path)
+                    is_data_partition(storage, &entry.path)
                 }
             };
             !is_partition
@@ -138,7 +135,7 @@ impl Discovery {
                 self.configs.push(entry.path);
             } else if !is_log_dir
                 && name.ends_with(".checkpoint")
-                && matches!(peek(storage, &entry.path), Ok(Content::Checkpoint))
+                && matches!(sniff_content(storage, &entry.path), Ok(FileContent::Snapshot))
             {
                 self.files.push(entry.path);
             } else if !is_log_dir
@@ -156,8 +153,8 @@ impl Discovery {
 ///
 /// # Errors
 /// When `path` itself cannot be listed.
-pub fn discover(storage: &Files, path: &Path) -> Result<Discovery> {
-    let mut found = Discovery::default();
+pub fn discover(storage: &Files, path: &Path) -> Result<DiscoveredDirs> {
+    let mut found = DiscoveredDirs::default();
     let (mut direct, mut links) = (VecDeque::from([(path.to_owned(), 0u32)]), VecDeque::new());
     let mut seen = BTreeSet::new();
     while let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front()) {
@@ -166,9 +163,9 @@ pub fn discover(storage: &Files, path: &Path) -> Result<Discovery> {
         }
         match storage.entries(&dir) {
             Ok(entries) => {
-                let mut below = found.classify(storage, &dir, entries);
-                below.sort_by(|a, b| a.path.cmp(&b.path));
-                for entry in below {
+                let mut subdirs = found.classify(storage, &dir, entries);
+                subdirs.sort_by(|a, b| a.path.cmp(&b.path));
+                for entry in subdirs {
                     let queue = if entry.kind == EntryKind::Link { &mut links } else { &mut direct };
                     queue.push_back((entry.path, depth.saturating_add(1)));
                 }
@@ -176,7 +173,7 @@ pub fn discover(storage: &Files, path: &Path) -> Result<Discovery> {
             Err(error) if depth == 0 => return Err(Error::io(error, path)),
             // Opening it will report the error.
             Err(_) if dir.file_name().is_some_and(is_metadata_name) => found.metadata_dirs.push(dir),
-            Err(error) if error.kind() == ErrorKind::PermissionDenied => found.denied.push(dir),
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => found.unreadable_dirs.push(dir),
             // It was deleted in the meantime.
             Err(_) => {}
         }

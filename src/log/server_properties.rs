@@ -1,8 +1,8 @@
 //! A node's `server.properties`, for settings that are not in the log.
 
-use crate::error::{Error, ErrorKind, Place, Result};
+use crate::error::{Error, ErrorKind, Location, Result};
 use crate::source::Files;
-use crate::text::properties;
+use crate::text::parse_properties;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -11,13 +11,13 @@ use std::sync::Arc;
 pub const STATIC_VOTERS: &str = "controller.quorum.voters";
 
 /// Far larger than any real file.
-const LIMIT: u64 = 16 << 20;
+const MAX_FILE_SIZE: u64 = 16 << 20;
 
 /// A `server.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerProperties {
     pub path: Arc<Path>,
-    all: BTreeMap<String, String>,
+    properties: BTreeMap<String, String>,
 }
 
 impl ServerProperties {
@@ -34,19 +34,19 @@ impl ServerProperties {
     /// # Errors
     /// When it cannot be read, or is not a properties file.
     pub fn load(files: &Files, path: &Path) -> Result<Self> {
-        let io = |error| Error::new(ErrorKind::Io(error), Place::file(path));
-        let (bytes, _) = files.head(path, LIMIT.saturating_add(1)).map_err(io)?;
-        let parsed = if bytes.len() as u64 > LIMIT {
-            Err(format!("more than {LIMIT} bytes"))
+        let io = |error| Error::new(ErrorKind::Io(error), Location::file(path));
+        let (bytes, _) = files.head(path, MAX_FILE_SIZE.saturating_add(1)).map_err(io)?;
+        let parsed = if bytes.len() as u64 > MAX_FILE_SIZE {
+            Err(format!("more than {MAX_FILE_SIZE} bytes"))
         } else {
             // Java: Properties.load reads one character per byte, but comments are often UTF-8.
             match std::str::from_utf8(&bytes) {
-                Ok(text) => properties(text),
-                Err(_) => properties(&bytes.iter().copied().map(char::from).collect::<String>()),
+                Ok(text) => parse_properties(text),
+                Err(_) => parse_properties(&bytes.iter().copied().map(char::from).collect::<String>()),
             }
         };
-        let not_one = |what| io(std::io::Error::new(std::io::ErrorKind::InvalidData, what));
-        Ok(Self { path: path.into(), all: parsed.map_err(not_one)? })
+        let invalid_data = |message| io(std::io::Error::new(std::io::ErrorKind::InvalidData, message));
+        Ok(Self { path: path.into(), properties: parsed.map_err(invalid_data)? })
     }
 
     /// `metadata.log.dir` if it is set, then `log.dirs`.
@@ -57,11 +57,11 @@ impl ServerProperties {
 
     /// Its keys, in order.
     pub fn keys(&self) -> impl Iterator<Item = &str> {
-        self.all.keys().map(String::as_str)
+        self.properties.keys().map(String::as_str)
     }
 
     pub fn get(&self, key: &str) -> Option<&str> {
-        self.all.get(key).map(String::as_str)
+        self.properties.get(key).map(String::as_str)
     }
 
     /// `node.id`, or its older name `broker.id`.
@@ -77,10 +77,10 @@ impl ServerProperties {
         let Some(text) = self.get(STATIC_VOTERS) else {
             return Ok(Vec::new());
         };
-        voter_ids(text).map_err(|what| {
-            let what = format!("{STATIC_VOTERS}: {what}");
-            let error = std::io::Error::new(std::io::ErrorKind::InvalidData, what);
-            Error::new(ErrorKind::Io(error), Place::file(&*self.path))
+        parse_voter_ids(text).map_err(|message| {
+            let message = format!("{STATIC_VOTERS}: {message}");
+            let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
+            Error::new(ErrorKind::Io(error), Location::file(&*self.path))
         })
     }
 }
@@ -90,7 +90,7 @@ impl ServerProperties {
 /// # Errors
 /// When an entry does not start with an id, or an id is repeated.
 // Kafka: QuorumConfig.parseVoterConnections.
-pub fn voter_ids(text: &str) -> std::result::Result<Vec<i32>, String> {
+pub fn parse_voter_ids(text: &str) -> std::result::Result<Vec<i32>, String> {
     let mut ids = Vec::new();
     for entry in text.split(',').map(str::trim).filter(|e| !e.is_empty()) {
         let id = entry.split_once('@').map_or(entry, |(id, _)| id);
@@ -109,19 +109,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn voters_are_ids_with_or_without_their_places() {
-        assert_eq!(voter_ids("1@a:9093, 2@[::1]:9093"), Ok(vec![1, 2]));
-        assert_eq!(voter_ids("3,1,2"), Ok(vec![3, 1, 2]));
-        assert_eq!(voter_ids(""), Ok(vec![]));
+    fn voter_ids_parse_with_or_without_endpoints() {
+        assert_eq!(parse_voter_ids("1@a:9093, 2@[::1]:9093"), Ok(vec![1, 2]));
+        assert_eq!(parse_voter_ids("3,1,2"), Ok(vec![3, 1, 2]));
+        assert_eq!(parse_voter_ids(""), Ok(vec![]));
         for bad in ["a@b:1", "1,1", "-1", "1;2", "@h:1"] {
-            assert!(voter_ids(bad).is_err(), "{bad}");
+            assert!(parse_voter_ids(bad).is_err(), "{bad}");
         }
     }
 
     #[test]
-    fn a_properties_file_names_its_voters() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("server.properties");
+    fn static_voters_are_read_from_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("server.properties");
         std::fs::write(&path, "node.id=1\ncontroller.quorum.voters = 1@a:1,\\\n  2@b:1\n").unwrap();
         let read = ServerProperties::read(&path).unwrap();
         assert_eq!(read.get("node.id"), Some("1"));
@@ -130,8 +130,8 @@ mod tests {
         let read = ServerProperties::read(&path).unwrap();
         assert!(read.static_voters().unwrap().is_empty());
         std::fs::write(&path, "controller.quorum.voters=one\n").unwrap();
-        let told = ServerProperties::read(&path).unwrap().static_voters();
-        assert!(told.unwrap_err().to_string().contains("\"one\""));
-        assert!(ServerProperties::read(folder.path()).is_err());
+        let voters = ServerProperties::read(&path).unwrap().static_voters();
+        assert!(voters.unwrap_err().to_string().contains("\"one\""));
+        assert!(ServerProperties::read(dir.path()).is_err());
     }
 }

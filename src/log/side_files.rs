@@ -1,11 +1,11 @@
 //! The small files next to a metadata log. Errors in them are reported as defects and are never fatal.
 
 use super::BatchHeader;
-use crate::error::{Denied, Place};
+use crate::error::{Location, PermissionDenied};
 use crate::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::problem::{Code, Defect, Defects, Severity};
 use crate::source::Files;
-use crate::text::properties;
+use crate::text::parse_properties;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -37,7 +37,7 @@ pub struct MetaProperties {
     /// `directory.id`, since 3.7.
     pub directory_id: Option<Uuid>,
     /// All properties, uninterpreted.
-    pub all: BTreeMap<String, String>,
+    pub properties: BTreeMap<String, String>,
 }
 
 /// `quorum-state`, version 0 or 1.
@@ -78,47 +78,47 @@ pub struct PartitionMetadata {
 
 /// Why a side file could not be loaded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unread {
+pub enum SideFileError {
     /// The current user lacks permission, which does not affect Kafka.
-    Denied(Denied),
+    Denied(PermissionDenied),
     /// It is unreadable or invalid, for Kafka too. Contains the reason.
-    Bad(String),
+    Invalid(String),
 }
 
 impl MetaProperties {
     /// Returns `None` if the file is absent or cannot be loaded, and reports a defect in the latter case.
     pub fn read(path: &Path, defects: &mut Defects) -> Option<Self> {
-        read(&Files::Disk, path, defects, meta_properties)
+        load_or_report(&Files::Disk, path, defects, parse_meta_properties)
     }
 
     /// Reads the file from disk or an archive. Returns `None` if it is absent.
     ///
     /// # Errors
     /// When it cannot be read or parsed.
-    pub fn load(storage: &Files, path: &Path) -> Result<Option<Self>, Unread> {
-        parsed(storage, path, meta_properties).transpose()
+    pub fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
+        load_file(storage, path, parse_meta_properties).transpose()
     }
 }
 
 impl PartitionMetadata {
     /// Returns `None` if the file is absent or cannot be loaded, and reports a defect in the latter case.
     pub fn read(path: &Path, defects: &mut Defects) -> Option<Self> {
-        read(&Files::Disk, path, defects, partition_metadata)
+        load_or_report(&Files::Disk, path, defects, parse_partition_metadata)
     }
 
     /// Reads the file from disk or an archive. Returns `None` if it is absent.
     ///
     /// # Errors
     /// When it cannot be read or parsed.
-    pub fn load(storage: &Files, path: &Path) -> Result<Option<Self>, Unread> {
-        parsed(storage, path, partition_metadata).transpose()
+    pub fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
+        load_file(storage, path, parse_partition_metadata).transpose()
     }
 }
 
 impl LeaderEpochs {
     /// Reads the file in the directory of a partition. Returns `None` if it is absent.
-    pub(crate) fn load(storage: &Files, folder: &Path) -> Result<Option<Self>, Unread> {
-        parsed(storage, &folder.join("leader-epoch-checkpoint"), leader_epochs).transpose()
+    pub(crate) fn load(storage: &Files, dir: &Path) -> Result<Option<Self>, SideFileError> {
+        load_file(storage, &dir.join("leader-epoch-checkpoint"), parse_leader_epochs).transpose()
     }
 }
 
@@ -129,47 +129,47 @@ impl SideFiles {
     }
 
     /// Reads the side files of a metadata directory.
-    pub(crate) fn of_folder(storage: &Files, folder: &Path, defects: &mut Defects) -> Self {
+    pub(crate) fn for_metadata_dir(storage: &Files, dir: &Path, defects: &mut Defects) -> Self {
         let meta = "meta.properties";
-        let own = read(storage, &folder.join(meta), defects, meta_properties);
-        let above = storage.above(folder).map(|above| above.join(meta));
-        let meta_properties = own.or_else(|| read(storage, &above?, defects, meta_properties));
+        let own = load_or_report(storage, &dir.join(meta), defects, parse_meta_properties);
+        let parent = storage.parent(dir).map(|parent| parent.join(meta));
+        let meta_properties = own.or_else(|| load_or_report(storage, &parent?, defects, parse_meta_properties));
         match &meta_properties {
-            Some(file) => defects.extend(unusable(file)),
-            None => defects.extend(nameless(storage, folder)),
+            Some(file) => defects.extend(check_meta_properties(file)),
+            None => defects.extend(check_missing_meta_properties(storage, dir)),
         }
-        if let Some(above) = storage.above(folder) {
-            read(storage, &above.join("bootstrap.checkpoint"), defects, bootstrap);
+        if let Some(parent) = storage.parent(dir) {
+            load_or_report(storage, &parent.join("bootstrap.checkpoint"), defects, validate_bootstrap);
         }
         Self {
             meta_properties,
-            quorum_state: read(storage, &folder.join("quorum-state"), defects, quorum_state),
-            leader_epochs: read(storage, &folder.join("leader-epoch-checkpoint"), defects, leader_epochs),
-            partition_metadata: topic_id(storage, folder, defects),
+            quorum_state: load_or_report(storage, &dir.join("quorum-state"), defects, parse_quorum_state),
+            leader_epochs: load_or_report(storage, &dir.join("leader-epoch-checkpoint"), defects, parse_leader_epochs),
+            partition_metadata: read_checked_partition_metadata(storage, dir, defects),
         }
     }
 
     /// Reads the side files of a log directory that has no metadata directory.
-    pub(crate) fn of_log_dir(storage: &Files, log_dir: &Path, defects: &mut Defects) -> Self {
-        read(storage, &log_dir.join("bootstrap.checkpoint"), defects, bootstrap);
+    pub(crate) fn for_log_dir(storage: &Files, log_dir: &Path, defects: &mut Defects) -> Self {
+        load_or_report(storage, &log_dir.join("bootstrap.checkpoint"), defects, validate_bootstrap);
         Self {
-            meta_properties: read(storage, &log_dir.join("meta.properties"), defects, meta_properties),
+            meta_properties: load_or_report(storage, &log_dir.join("meta.properties"), defects, parse_meta_properties),
             ..Self::default()
         }
     }
 
     /// Reads the side files for a single opened file, if it is in a metadata directory: files next to a stray copy may
     /// be unrelated. For `bootstrap.checkpoint`, reads only `meta.properties`.
-    pub(crate) fn of_file(storage: &Files, path: &Path, defects: &mut Defects) -> Self {
-        let Some(folder) = path.parent() else {
+    pub(crate) fn for_file(storage: &Files, path: &Path, defects: &mut Defects) -> Self {
+        let Some(dir) = path.parent() else {
             return Self::default();
         };
-        if storage.is_file(&folder.join("quorum-state")) {
-            return Self::of_folder(storage, folder, defects);
+        if storage.is_file(&dir.join("quorum-state")) {
+            return Self::for_metadata_dir(storage, dir, defects);
         }
         if path.file_name().is_some_and(|n| n == "bootstrap.checkpoint") {
-            let path = folder.join("meta.properties");
-            let meta = read(storage, &path, defects, meta_properties);
+            let path = dir.join("meta.properties");
+            let meta = load_or_report(storage, &path, defects, parse_meta_properties);
             return Self { meta_properties: meta, ..Self::default() };
         }
         Self::default()
@@ -178,16 +178,16 @@ impl SideFiles {
 
 /// Reads `partition.metadata` and checks that it has the metadata topic's id.
 // Kafka: UnifiedLog throws InconsistentTopicIdException.
-fn topic_id(storage: &Files, folder: &Path, defects: &mut Defects) -> Option<PartitionMetadata> {
-    let path = folder.join("partition.metadata");
-    let file = read(storage, &path, defects, partition_metadata)?;
-    if file.topic_id != METADATA_TOPIC {
-        let words =
+fn read_checked_partition_metadata(storage: &Files, dir: &Path, defects: &mut Defects) -> Option<PartitionMetadata> {
+    let path = dir.join("partition.metadata");
+    let file = load_or_report(storage, &path, defects, parse_partition_metadata)?;
+    if file.topic_id != METADATA_TOPIC_ID {
+        let message =
             format!("partition.metadata has the topic id {}, which is not the metadata topic's id", file.topic_id);
         defects.push(
-            Defect::new(Code::SideFileMismatch, Place::file(path.as_path()), words)
+            Defect::new(Code::SideFileMismatch, Location::file(path.as_path()), message)
                 .severity(Severity::Error)
-                .values(METADATA_TOPIC.to_string(), file.topic_id.to_string())
+                .values(METADATA_TOPIC_ID.to_string(), file.topic_id.to_string())
                 .kafka("refuses to start: the topic id is not the one it expects"),
         );
     }
@@ -195,41 +195,41 @@ fn topic_id(storage: &Files, folder: &Path, defects: &mut Defects) -> Option<Par
 }
 
 /// Far larger than any real file.
-const LIMIT: u64 = 16 << 20;
+const MAX_FILE_SIZE: u64 = 16 << 20;
 
-type Parsed<T> = Result<T, String>;
+type ParseResult<T> = Result<T, String>;
 
 /// Reads and parses a file. Returns `None` if it is absent.
-fn parsed<T>(
+fn load_file<T>(
     storage: &Files,
     path: &Path,
-    parse: impl FnOnce(Arc<Path>, &[u8]) -> Parsed<T>,
-) -> Option<Result<T, Unread>> {
-    let parsed = match storage.head(path, LIMIT.saturating_add(1)) {
+    parse: impl FnOnce(Arc<Path>, &[u8]) -> ParseResult<T>,
+) -> Option<Result<T, SideFileError>> {
+    let parsed = match storage.head(path, MAX_FILE_SIZE.saturating_add(1)) {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => return None,
-        Err(e) => match Denied::of(&e, path) {
-            Some(denied) => return Some(Err(Unread::Denied(denied))),
+        Err(e) => match PermissionDenied::from_io_error(&e, path) {
+            Some(denied) => return Some(Err(SideFileError::Denied(denied))),
             None => Err(e.to_string()),
         },
-        Ok((_, size)) if size > LIMIT => Err(format!("more than {LIMIT} bytes")),
+        Ok((_, size)) if size > MAX_FILE_SIZE => Err(format!("more than {MAX_FILE_SIZE} bytes")),
         Ok((bytes, _)) => parse(path.into(), &bytes),
     };
-    Some(parsed.map_err(Unread::Bad))
+    Some(parsed.map_err(SideFileError::Invalid))
 }
 
-fn read<T>(
+fn load_or_report<T>(
     storage: &Files,
     path: &Path,
     defects: &mut Defects,
-    parse: impl FnOnce(Arc<Path>, &[u8]) -> Parsed<T>,
+    parse: impl FnOnce(Arc<Path>, &[u8]) -> ParseResult<T>,
 ) -> Option<T> {
-    match parsed(storage, path, parse)? {
+    match load_file(storage, path, parse)? {
         Ok(parsed) => Some(parsed),
-        Err(unread) => {
+        Err(error) => {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
-            defects.push(match unread {
-                Unread::Denied(denied) => Defect::denied(path, &denied),
-                Unread::Bad(what) => refused(path, format!("{name} cannot be parsed: {what}")),
+            defects.push(match error {
+                SideFileError::Denied(denied) => Defect::denied(path, &denied),
+                SideFileError::Invalid(what) => bad_side_file_defect(path, format!("{name} cannot be parsed: {what}")),
             });
             None
         }
@@ -238,68 +238,68 @@ fn read<T>(
 
 /// The defect for a side file that prevents the node from starting.
 // Kafka: FileQuorumStateStore, CheckpointFile, PartitionMetadataFile and MetaPropertiesEnsemble all throw.
-fn refused(path: &Path, words: String) -> Defect {
-    Defect::new(Code::BadSideFile, Place::file(path), words).kafka("refuses to start")
+fn bad_side_file_defect(path: &Path, message: String) -> Defect {
+    Defect::new(Code::BadSideFile, Location::file(path), message).kafka("refuses to start")
 }
 
 /// Reports a missing `meta.properties` if other files show that this is a complete log directory.
 // Kafka: KafkaRaftServer.initializeLogDirs: "No readable meta.properties files found".
-fn nameless(storage: &Files, folder: &Path) -> Defects {
+fn check_missing_meta_properties(storage: &Files, dir: &Path) -> Defects {
     let mut defects = Defects::default();
-    let Some(above) = storage.above(folder) else {
+    let Some(parent) = storage.parent(dir) else {
         return defects;
     };
-    let path = above.join("meta.properties");
-    let is_there = storage.is_file(&path) || storage.is_file(&folder.join("meta.properties"));
-    if is_there {
+    let path = parent.join("meta.properties");
+    let exists = storage.is_file(&path) || storage.is_file(&dir.join("meta.properties"));
+    if exists {
         return defects;
     }
-    let whole = OF_LOG_DIRS.iter().find(|name| storage.is_file(&above.join(name)));
-    let replica = || {
-        let mut beside = storage.list(&above).unwrap_or_default().into_iter().filter(|path| path != folder);
+    let log_dir_file = LOG_DIR_MARKERS.iter().find(|name| storage.is_file(&parent.join(name)));
+    let has_partitions = || {
+        let mut siblings = storage.list(&parent).unwrap_or_default().into_iter().filter(|path| path != dir);
         // Another copy of the metadata is not a topic partition.
-        beside.any(|folder| {
-            let name = folder.file_name().unwrap_or_default().to_string_lossy();
-            let is_named = name.rsplit_once('-').is_some_and(|(_, number)| number.parse::<u32>().is_ok());
+        siblings.any(|dir| {
+            let name = dir.file_name().unwrap_or_default().to_string_lossy();
+            let is_named = name.rsplit_once('-').is_some_and(|(_, parse_number)| parse_number.parse::<u32>().is_ok());
             let has_data = || {
                 is_named
-                    && storage.is_file(&folder.join("00000000000000000000.log"))
-                    && !super::search::holds_metadata(storage, &folder)
+                    && storage.is_file(&dir.join("00000000000000000000.log"))
+                    && !super::search::contains_metadata(storage, &dir)
             };
-            (storage.is_file(&folder.join("partition.metadata")) || has_data())
-                && !storage.is_file(&folder.join("quorum-state"))
+            (storage.is_file(&dir.join("partition.metadata")) || has_data())
+                && !storage.is_file(&dir.join("quorum-state"))
         })
     };
-    let beside = whole.copied().or_else(|| replica().then_some("partitions of topics"));
-    if let Some(beside) = beside {
-        let words = format!("the log directory has no meta.properties, but it has {beside}");
-        defects.push(Defect::new(Code::NoIdentity, Place::file(path), words).kafka("refuses to start"));
+    let siblings = log_dir_file.copied().or_else(|| has_partitions().then_some("partitions of topics"));
+    if let Some(siblings) = siblings {
+        let message = format!("the log directory has no meta.properties, but it has {siblings}");
+        defects.push(Defect::new(Code::NoIdentity, Location::file(path), message).kafka("refuses to start"));
     }
     defects
 }
 
 /// Files that a log directory has but a metadata-only copy would not.
-const OF_LOG_DIRS: [&str; 4] =
+const LOG_DIR_MARKERS: [&str; 4] =
     [".lock", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "bootstrap.checkpoint"];
 
 /// Validates `bootstrap.checkpoint`, which a node reads at every start regardless of its role and log.
 // Kafka: BootstrapDirectory.read; BatchFileReader checks no CRC, and treats a truncated last batch as EOF.
-fn bootstrap(_: Arc<Path>, bytes: &[u8]) -> Parsed<()> {
+fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
     if !bytes.is_empty() && bytes.iter().all(|byte| *byte == 0) {
         return Err("it has nothing but zeros".into());
     }
-    let (mut rest, mut has_level) = (bytes, false);
+    let (mut rest, mut has_metadata_version) = (bytes, false);
     while let Ok(header) = BatchHeader::parse(rest) {
         let Some((batch, after)) = rest.split_at_checked(header.length as usize) else { break };
         if batch.is_empty() || header.count <= 0 {
             return Err("a batch has no records".into());
         }
         // A compressed batch cannot be searched, and gets the benefit of the doubt.
-        has_level |= header.codec() != super::Codec::None
+        has_metadata_version |= header.codec() != super::Codec::None
             || batch.windows(METADATA_VERSION.len()).any(|text| text == METADATA_VERSION);
         rest = after;
     }
-    if has_level { Ok(()) } else { Err("it has no metadata.version".into()) }
+    if has_metadata_version { Ok(()) } else { Err("it has no metadata.version".into()) }
 }
 
 const METADATA_VERSION: &[u8] = b"metadata.version";
@@ -307,66 +307,66 @@ const METADATA_VERSION: &[u8] = b"metadata.version";
 /// Reports a `meta.properties` that parses but would still prevent the node from starting.
 // Kafka: KafkaRaftServer.initializeLogDirs: "node ID not found"; MetaPropertiesEnsemble.verify: "cluster ID not
 // found", "Invalid reserved directory ID".
-fn unusable(file: &MetaProperties) -> Defects {
+fn check_meta_properties(file: &MetaProperties) -> Defects {
     let mut defects = Defects::default();
     // Version 1 already fails to parse without it.
     if file.node_id.is_none() {
-        let words = "meta.properties (version 0) has no broker.id";
-        defects.push(refused(&file.path, words.to_owned()));
+        let message = "meta.properties (version 0) has no broker.id";
+        defects.push(bad_side_file_defect(&file.path, message.to_owned()));
     }
     if file.cluster_id.is_none() {
-        let words = "meta.properties has no cluster.id";
-        defects.push(refused(&file.path, words.to_owned()));
+        let message = "meta.properties has no cluster.id";
+        defects.push(bad_side_file_defect(&file.path, message.to_owned()));
     }
     if let Some(id) = file.directory_id.filter(Uuid::is_reserved) {
-        let words = format!("meta.properties has the directory.id {id}, which is reserved");
-        defects.push(refused(&file.path, words));
+        let message = format!("meta.properties has the directory.id {id}, which is reserved");
+        defects.push(bad_side_file_defect(&file.path, message));
     }
     defects
 }
 
 /// The message for an empty side file.
-pub(crate) const EMPTY: &str = "it is empty (0 bytes)";
+pub(crate) const EMPTY_FILE_MESSAGE: &str = "it is empty (0 bytes)";
 
 /// Rejects empty and all-zero files, as left by a full disk or a power loss.
-fn written(bytes: &[u8]) -> Parsed<()> {
+fn reject_blank(bytes: &[u8]) -> ParseResult<()> {
     match bytes {
-        [] => Err(EMPTY.into()),
+        [] => Err(EMPTY_FILE_MESSAGE.into()),
         _ if bytes.iter().all(|byte| *byte == 0) => Err("it holds only zero bytes".into()),
         _ => Ok(()),
     }
 }
 
 // Kafka: MetaProperties.
-fn meta_properties(path: Arc<Path>, bytes: &[u8]) -> Parsed<MetaProperties> {
-    written(bytes)?;
+fn parse_meta_properties(path: Arc<Path>, bytes: &[u8]) -> ParseResult<MetaProperties> {
+    reject_blank(bytes)?;
     let text = std::str::from_utf8(bytes).map_err(|e| e.to_string())?;
-    let all = properties(text)?;
+    let properties = parse_properties(text)?;
     // Kafka: KafkaRaftServer.initializeLogDirs, "node ID not found".
-    if all.is_empty() {
+    if properties.is_empty() {
         return Err("it has no keys".into());
     }
-    let version = match all.get("version") {
+    let version = match properties.get("version") {
         None => 0,
-        Some(text) => number(text.trim(), "version")?,
+        Some(text) => parse_number(text.trim(), "version")?,
     };
     if !(0..=1).contains(&version) {
         return Err(format!("version {version} is unknown"));
     }
     let id = if version == 0 { "broker.id" } else { "node.id" };
-    let node_id = all.get(id).map(|text| number(text, id)).transpose()?.map(NodeId);
-    let cluster_id = all.get("cluster.id").cloned();
+    let node_id = properties.get(id).map(|text| parse_number(text, id)).transpose()?.map(NodeId);
+    let cluster_id = properties.get("cluster.id").cloned();
     if version == 1 && node_id.is_none() {
         return Err("node.id is missing".into());
     }
     if version == 1 && cluster_id.is_none() {
         return Err("cluster.id is missing".into());
     }
-    let directory_id = match all.get("directory.id") {
+    let directory_id = match properties.get("directory.id") {
         None => None,
         Some(text) => Some(text.parse().map_err(|e| format!("directory.id {text:?}: {e}"))?),
     };
-    Ok(MetaProperties { path, version, node_id, cluster_id, directory_id, all })
+    Ok(MetaProperties { path, version, node_id, cluster_id, directory_id, properties })
 }
 
 /// Whitespace as defined by Java regexes.
@@ -374,20 +374,20 @@ fn is_space(c: char) -> bool {
     matches!(c, ' ' | '\t' | '\n' | '\x0b' | '\x0c' | '\r')
 }
 
-fn number<T: std::str::FromStr>(text: &str, what: &str) -> Parsed<T> {
+fn parse_number<T: std::str::FromStr>(text: &str, what: &str) -> ParseResult<T> {
     text.parse().map_err(|_| format!("{what} is {text:?}, not a number"))
 }
 
 // Kafka: FileQuorumStateStore reads the first JSON value of the first line; QuorumStateDataJsonConverter requires every
 // field of the version.
-fn quorum_state(path: Arc<Path>, bytes: &[u8]) -> Parsed<QuorumState> {
-    written(bytes)?;
+fn parse_quorum_state(path: Arc<Path>, bytes: &[u8]) -> ParseResult<QuorumState> {
+    reject_blank(bytes)?;
     let line = bytes.split(|b| *b == b'\n').next().unwrap_or_default();
     let mut values = serde_json::Deserializer::from_slice(line).into_iter::<Value>();
     let json = values.next().ok_or("its first line is empty")?;
     let json = json.map_err(|e| e.to_string())?;
     let missing = |name: &str| format!("{name} is missing or has the wrong type");
-    let whole = |name: &str| {
+    let integer = |name: &str| {
         let value = json.get(name).and_then(Value::as_i64);
         value.ok_or_else(|| missing(name))
     };
@@ -395,16 +395,16 @@ fn quorum_state(path: Arc<Path>, bytes: &[u8]) -> Parsed<QuorumState> {
         let value = json.get(name).and_then(Value::as_str);
         value.ok_or_else(|| missing(name))
     };
-    let small = |name: &str| {
-        let value = whole(name)?;
+    let int32 = |name: &str| {
+        let value = integer(name)?;
         i32::try_from(value).map_err(|_| format!("{name} {value} is out of range"))
     };
-    let data_version = whole("data_version")?;
+    let data_version = integer("data_version")?;
     let (mut voted_directory_id, mut current_voters) = (None, None);
     match data_version {
         0 => {
             text("clusterId")?;
-            whole("appliedOffset")?;
+            integer("appliedOffset")?;
             let voters = json.get("currentVoters").and_then(Value::as_array);
             let id = |v: &Value| i32::try_from(v.get("voterId")?.as_i64()?).ok().map(NodeId);
             let voters: Option<_> = voters.and_then(|voters| voters.iter().map(id).collect());
@@ -417,7 +417,7 @@ fn quorum_state(path: Arc<Path>, bytes: &[u8]) -> Parsed<QuorumState> {
         }
         _ => return Err(format!("data_version {data_version} is unknown")),
     }
-    let leader_id = NodeId(small("leaderId")?);
+    let leader_id = NodeId(int32("leaderId")?);
     // Kafka: ElectionState.withElectedLeader.
     if leader_id.0 < -1 {
         return Err(format!("leaderId {leader_id} is invalid"));
@@ -426,28 +426,28 @@ fn quorum_state(path: Arc<Path>, bytes: &[u8]) -> Parsed<QuorumState> {
         path,
         data_version,
         leader_id,
-        leader_epoch: Epoch(small("leaderEpoch")?),
-        voted_id: NodeId(small("votedId")?),
+        leader_epoch: Epoch(int32("leaderEpoch")?),
+        voted_id: NodeId(int32("votedId")?),
         voted_directory_id: voted_directory_id.filter(|id| *id != Uuid::ZERO),
         current_voters,
     })
 }
 
 // Kafka: CheckpointFile.
-fn leader_epochs(path: Arc<Path>, bytes: &[u8]) -> Parsed<LeaderEpochs> {
+fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpochs> {
     let text = std::str::from_utf8(bytes).map_err(|e| e.to_string())?;
     let mut lines = text.lines();
     let Some(version) = lines.next() else {
         return Ok(LeaderEpochs { path, entries: Vec::new() });
     };
-    written(bytes)?;
-    if number::<i64>(version, "version")? != 0 {
+    reject_blank(bytes)?;
+    if parse_number::<i64>(version, "version")? != 0 {
         return Err(format!("version {version} is unknown"));
     }
     let Some(count) = lines.next() else {
         return Ok(LeaderEpochs { path, entries: Vec::new() });
     };
-    let count: u64 = number(count, "entry count")?;
+    let count: u64 = parse_number(count, "entry count")?;
     let (mut entries, mut found): (Vec<(Epoch, Offset)>, u64) = (Vec::new(), 0);
     for line in lines {
         // Like Java's split: leading whitespace yields an empty first field.
@@ -460,7 +460,7 @@ fn leader_epochs(path: Arc<Path>, bytes: &[u8]) -> Parsed<LeaderEpochs> {
         let (Some(epoch), Some(offset), None) = (fields.next(), fields.next(), fields.next()) else {
             return Err(format!("{line:?} is not an epoch and an offset"));
         };
-        let entry = (Epoch(number(epoch, "epoch")?), Offset(number(offset, "offset")?));
+        let entry = (Epoch(parse_number(epoch, "epoch")?), Offset(parse_number(offset, "offset")?));
         found = found.saturating_add(1);
         // Kafka: EpochEntry.
         if entry.0.0 < 0 || entry.1.0 < 0 {
@@ -482,17 +482,17 @@ fn leader_epochs(path: Arc<Path>, bytes: &[u8]) -> Parsed<LeaderEpochs> {
 
 /// The fixed id of the metadata topic.
 // Kafka: Uuid.METADATA_TOPIC_ID.
-pub(crate) const METADATA_TOPIC: Uuid = Uuid::UNASSIGNED;
+pub(crate) const METADATA_TOPIC_ID: Uuid = Uuid::UNASSIGNED;
 
 /// The topic id in a directory's `partition.metadata`, if readable.
-pub(crate) fn partition_id(storage: &Files, folder: &Path) -> Option<Uuid> {
-    let path = folder.join("partition.metadata");
-    read(storage, &path, &mut Defects::default(), partition_metadata).map(|p| p.topic_id)
+pub(crate) fn read_topic_id(storage: &Files, dir: &Path) -> Option<Uuid> {
+    let path = dir.join("partition.metadata");
+    load_or_report(storage, &path, &mut Defects::default(), parse_partition_metadata).map(|p| p.topic_id)
 }
 
 // Kafka: PartitionMetadataFile relies on line order and ignores the key names.
-fn partition_metadata(path: Arc<Path>, bytes: &[u8]) -> Parsed<PartitionMetadata> {
-    written(bytes)?;
+fn parse_partition_metadata(path: Arc<Path>, bytes: &[u8]) -> ParseResult<PartitionMetadata> {
+    reject_blank(bytes)?;
     let text = std::str::from_utf8(bytes).map_err(|e| e.to_string())?;
     let mut lines = text.lines();
     let mut field = |name: &str| {
@@ -501,7 +501,7 @@ fn partition_metadata(path: Arc<Path>, bytes: &[u8]) -> Parsed<PartitionMetadata
         let value = value.map(|rest| rest.trim_start_matches(is_space));
         value.ok_or_else(|| format!("the {name} line is missing or malformed"))
     };
-    let version = number(field("version")?, "version")?;
+    let version = parse_number(field("version")?, "version")?;
     if version < 0 {
         return Err(format!("version {version} is unknown"));
     }

@@ -8,9 +8,9 @@ use std::ops::Range;
 use std::sync::OnceLock;
 
 /// Block size in bytes.
-const BLOCK: usize = 1 << 10;
+const BLOCK_SIZE: usize = 1 << 10;
 /// Shorter ranges are checksummed directly.
-const SHORT: usize = 4 * BLOCK;
+const MAX_DIRECT_BYTES: usize = 4 * BLOCK_SIZE;
 
 /// Computes CRCs of ranges of one slice.
 pub(crate) struct SpanCrc<'a> {
@@ -25,23 +25,23 @@ impl<'a> SpanCrc<'a> {
     }
 
     /// The CRC of a range; `None` if it is out of bounds.
-    pub(crate) fn of(&mut self, run: Range<usize>) -> Option<u32> {
-        let whole = self.bytes.get(run.clone())?;
-        if whole.len() < SHORT {
-            return Some(crc32c(whole));
+    pub(crate) fn checksum(&mut self, range: Range<usize>) -> Option<u32> {
+        let span = self.bytes.get(range.clone())?;
+        if span.len() < MAX_DIRECT_BYTES {
+            return Some(crc32c(span));
         }
-        let (first, last) = (run.start.div_ceil(BLOCK), run.end / BLOCK);
-        let (first_at, last_at) = (first.checked_mul(BLOCK)?, last.checked_mul(BLOCK)?);
-        let head = crc32c(self.bytes.get(run.start..first_at)?);
+        let (first, last) = (range.start.div_ceil(BLOCK_SIZE), range.end / BLOCK_SIZE);
+        let (first_position, last_position) = (first.checked_mul(BLOCK_SIZE)?, last.checked_mul(BLOCK_SIZE)?);
+        let head = crc32c(self.bytes.get(range.start..first_position)?);
         let (before, up_to) = (self.prefix(first)?, self.prefix(last)?);
         let inner = shifted(head ^ before, last.checked_sub(first)?)? ^ up_to;
-        Some(crc32c_append(inner, self.bytes.get(last_at..run.end)?))
+        Some(crc32c_append(inner, self.bytes.get(last_position..range.end)?))
     }
 
     fn prefix(&mut self, block: usize) -> Option<u32> {
         while self.prefixes.len() <= block {
-            let end = self.prefixes.len().checked_mul(BLOCK)?;
-            let bytes = self.bytes.get(end.checked_sub(BLOCK)?..end)?;
+            let end = self.prefixes.len().checked_mul(BLOCK_SIZE)?;
+            let bytes = self.bytes.get(end.checked_sub(BLOCK_SIZE)?..end)?;
             let before = *self.prefixes.last()?;
             self.prefixes.push(crc32c_append(before, bytes));
         }
@@ -54,7 +54,7 @@ const POLYNOMIAL: u32 = 0x82f6_3b78;
 /// The polynomial 1, reflected.
 const ONE: u32 = 1 << 31;
 /// Entries in each of the two power tables. Together they cover 4 GiB.
-const STEPS: usize = 1 << 11;
+const TABLE_SIZE: usize = 1 << 11;
 
 /// What a CRC becomes when this many blocks of zeros follow.
 fn shifted(crc: u32, blocks: usize) -> Option<u32> {
@@ -62,19 +62,19 @@ fn shifted(crc: u32, blocks: usize) -> Option<u32> {
     let [low, high] = POWERS.get_or_init(|| {
         // x to the power of the bits of a block, by squaring x.
         let mut block = ONE >> 1;
-        for _ in 0..(BLOCK * 8).trailing_zeros() {
+        for _ in 0..(BLOCK_SIZE * 8).trailing_zeros() {
             block = product(block, block);
         }
         let powers = |step: u32| {
             let next = |power: &u32| Some(product(*power, step));
-            std::iter::successors(Some(ONE), next).take(STEPS).collect()
+            std::iter::successors(Some(ONE), next).take(TABLE_SIZE).collect()
         };
         let low: Vec<u32> = powers(block);
         let many = product(low.last().copied().unwrap_or(ONE), block);
         [low, powers(many)]
     });
-    let crc = product(crc, *low.get(blocks % STEPS)?);
-    match blocks / STEPS {
+    let crc = product(crc, *low.get(blocks % TABLE_SIZE)?);
+    match blocks / TABLE_SIZE {
         0 => Some(crc),
         many => Some(product(crc, *high.get(many)?)),
     }
@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_run_has_the_crc_of_its_bytes() {
+    fn range_crc_equals_direct_crc() {
         let mut state = 7u32;
         let bytes: Vec<u8> = (0..5 << 20)
             .map(|_| {
@@ -106,7 +106,7 @@ mod tests {
             })
             .collect();
         let mut crcs = SpanCrc::new(&bytes);
-        for run in [
+        for range in [
             0..0,
             5..4100,
             0..bytes.len(),
@@ -117,9 +117,9 @@ mod tests {
             3..(2049 << 10) + 17,
             700..(4100 << 10),
         ] {
-            let known = crc32c(&bytes[run.clone()]);
-            assert_eq!(crcs.of(run.clone()), Some(known), "{run:?}");
+            let known = crc32c(&bytes[range.clone()]);
+            assert_eq!(crcs.checksum(range.clone()), Some(known), "{range:?}");
         }
-        assert_eq!(crcs.of(0..bytes.len() + 1), None);
+        assert_eq!(crcs.checksum(0..bytes.len() + 1), None);
     }
 }

@@ -1,20 +1,20 @@
 //! The batch table: a compact entry per batch, and a full view that is reparsed on demand.
 
-use super::batch::{BatchHeader, CRC_FROM, HEADER};
+use super::batch::{BatchHeader, CRC_START, HEADER_SIZE};
 use super::file::LogFile;
-use super::record::{Frame, Record, RecordDefect, RecordFault, Records};
+use super::record::{Record, RecordError, RecordErrorKind, RecordParser, Records};
 use super::{Log, legacy};
 use crate::bytes::crc32c;
-use crate::error::Place;
+use crate::error::Location;
 use crate::ids::{Epoch, Offset, Position, Timestamp};
-use crate::problem::{Code, Defect, Defects, Lost};
+use crate::problem::{Code, DataLoss, Defect, Defects};
 use crate::source::{BufferId, Source};
 use std::path::Path;
 use std::sync::Arc;
 
 /// Just enough to find a record's batch and know whether it is trusted. The rest is reparsed from the bytes.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Entry {
+pub(crate) struct BatchEntry {
     pub(crate) base_offset: Offset,
     pub(crate) position: Position,
     pub(crate) file: u32,
@@ -22,38 +22,38 @@ pub(crate) struct Entry {
     pub(crate) last_offset_delta: i32,
     pub(crate) epoch: Epoch,
     /// The buffer of the file, or of the decompressed records.
-    pub(crate) records: BufferId,
+    pub(crate) record_buffer: BufferId,
     pub(crate) flags: u8,
 }
 
-impl Entry {
+impl BatchEntry {
     /// The CRC is valid.
-    pub(crate) const CRC: u8 = 1;
+    pub(crate) const VALID_CRC: u8 = 1;
     pub(crate) const CONTROL: u8 = 2;
     /// Decompressed into a buffer of its own.
-    pub(crate) const INFLATED: u8 = 4;
+    pub(crate) const DECOMPRESSED: u8 = 4;
     /// Compressed, and could not be decompressed.
-    pub(crate) const ABSENT: u8 = 8;
+    pub(crate) const UNDECODABLE: u8 = 8;
     /// A magic other than 2.
     pub(crate) const OTHER_MAGIC: u8 = 16;
     /// The trust mode allows its records to be applied.
-    pub(crate) const COUNTS: u8 = 32;
+    pub(crate) const APPLICABLE: u8 = 32;
     /// Salvaged from the tail, not reached through trusted lengths.
-    pub(crate) const OFFERED: u8 = 64;
+    pub(crate) const SALVAGED: u8 = 64;
     /// Truncated.
-    pub(crate) const CUT: u8 = 128;
+    pub(crate) const TRUNCATED: u8 = 128;
 
-    pub(crate) fn is(&self, flag: u8) -> bool {
+    pub(crate) fn has_flag(&self, flag: u8) -> bool {
         self.flags & flag != 0
     }
 
     pub(crate) fn is_trusted(&self) -> bool {
-        self.is(Self::CRC) && !self.is(Self::OTHER_MAGIC)
+        self.has_flag(Self::VALID_CRC) && !self.has_flag(Self::OTHER_MAGIC)
     }
 
     /// Whether it may be applied, regardless of whether the snapshot covers it.
-    pub(crate) fn counts(&self) -> bool {
-        self.is(Self::COUNTS)
+    pub(crate) fn is_applicable(&self) -> bool {
+        self.has_flag(Self::APPLICABLE)
     }
 
     pub(crate) fn next_offset(&self) -> Offset {
@@ -66,19 +66,19 @@ impl Entry {
 
     pub(crate) fn header(&self, file: &[u8]) -> Option<BatchHeader> {
         let bytes = slice(file, self.position.0, self.end().0);
-        if self.is(Self::OTHER_MAGIC) && bytes.get(16).is_some_and(|m| (*m as i8) < 2) {
+        if self.has_flag(Self::OTHER_MAGIC) && bytes.get(16).is_some_and(|m| (*m as i8) < 2) {
             return legacy::parse(bytes).ok();
         }
         BatchHeader::parse(bytes).ok()
     }
 
     /// Returns the record buffer up to the end of the batch, and the position of the first record.
-    pub(crate) fn records<'a>(&self, source: &'a Source) -> (&'a [u8], usize) {
-        let bytes = source.bytes(self.records);
-        if self.is(Self::INFLATED) {
+    pub(crate) fn record_bytes<'a>(&self, source: &'a Source) -> (&'a [u8], usize) {
+        let bytes = source.bytes(self.record_buffer);
+        if self.has_flag(Self::DECOMPRESSED) {
             return (bytes, 0);
         }
-        let start = self.position.0.saturating_add(HEADER);
+        let start = self.position.0.saturating_add(HEADER_SIZE);
         (slice(bytes, 0, self.end().0), usize::try_from(start).unwrap_or(usize::MAX))
     }
 }
@@ -89,23 +89,23 @@ fn slice(bytes: &[u8], from: u64, to: u64) -> &[u8] {
 }
 
 /// Returns the stored and the computed CRC, using the format of `magic`.
-pub(crate) fn crc_of(whole: &[u8], magic: i8) -> Option<(u32, u32)> {
+pub(crate) fn stored_and_computed_crc(batch: &[u8], magic: i8) -> Option<(u32, u32)> {
     if magic < 2 {
-        return Some((legacy::parse(whole).ok()?.crc, legacy::crc(whole)));
+        return Some((legacy::parse(batch).ok()?.crc, legacy::crc(batch)));
     }
-    let header = BatchHeader::parse(whole).ok()?;
-    Some((header.crc, crc32c(whole.get(CRC_FROM as usize..)?)))
+    let header = BatchHeader::parse(batch).ok()?;
+    Some((header.crc, crc32c(batch.get(CRC_START as usize..)?)))
 }
 
 /// The records of a batch in the table.
-pub(crate) fn records<'a>(source: &'a Source, file: &[u8], entry: &Entry) -> Records<'a> {
+pub(crate) fn entry_records<'a>(source: &'a Source, file: &[u8], entry: &BatchEntry) -> Records<'a> {
     let Some(header) = entry.header(file) else {
-        return Records::absent(Frame::nothing(entry.records), 0);
+        return Records::unavailable(RecordParser::without_header(entry.record_buffer), 0);
     };
-    let frame = Frame::of(&header, entry.records);
-    let (bytes, start) = entry.records(source);
-    if entry.is(Entry::ABSENT) || header.magic < 2 {
-        return Records::absent(frame, start);
+    let frame = RecordParser::new(&header, entry.record_buffer);
+    let (bytes, start) = entry.record_bytes(source);
+    if entry.has_flag(BatchEntry::UNDECODABLE) || header.magic < 2 {
+        return Records::unavailable(frame, start);
     }
     Records::new(frame, bytes, start, header.count)
 }
@@ -114,7 +114,7 @@ pub(crate) fn records<'a>(source: &'a Source, file: &[u8], entry: &Entry) -> Rec
 pub struct Batch<'a> {
     pub(super) log: &'a Log,
     pub(super) file: &'a LogFile,
-    pub(super) entry: &'a Entry,
+    pub(super) entry: &'a BatchEntry,
     pub(super) index: usize,
     pub(super) header: BatchHeader,
 }
@@ -152,54 +152,54 @@ impl<'a> Batch<'a> {
 
     /// Recomputes the CRC.
     pub fn computed_crc(&self) -> u32 {
-        crc_of(self.bytes(), self.header.magic).map_or(0, |(_, computed)| computed)
+        stored_and_computed_crc(self.bytes(), self.header.magic).map_or(0, |(_, computed)| computed)
     }
 
     /// Whether the stored CRC matches its bytes.
-    pub fn is_crc_right(&self) -> bool {
-        self.entry.is(Entry::CRC)
+    pub fn has_valid_crc(&self) -> bool {
+        self.entry.has_flag(BatchEntry::VALID_CRC)
     }
 
     /// Whether it has magic 2 and a valid CRC, and was reached by following batch lengths.
     pub fn is_trusted(&self) -> bool {
-        self.entry.is_trusted() && !self.entry.is(Entry::OFFERED)
+        self.entry.is_trusted() && !self.entry.has_flag(BatchEntry::SALVAGED)
     }
 
     /// Whether its records may be applied: by default when it is trusted, see
     /// [`Trust`](super::Trust).
-    pub fn counts(&self) -> bool {
-        self.entry.counts()
+    pub fn is_applicable(&self) -> bool {
+        self.entry.is_applicable()
     }
 
     /// Whether it is truncated, so that only its first records are complete.
-    pub fn is_cut(&self) -> bool {
-        self.entry.is(Entry::CUT)
+    pub fn is_truncated(&self) -> bool {
+        self.entry.has_flag(BatchEntry::TRUNCATED)
     }
 
     /// Whether it is part of a snapshot. Its offsets then mean nothing for the log.
-    pub fn in_checkpoint(&self) -> bool {
-        self.file.kind.is_checkpoint()
+    pub fn in_snapshot(&self) -> bool {
+        self.file.kind.is_snapshot()
     }
 
     /// Whether its records are applied: those of the snapshot, and those of the log from [`Log::apply_from`] on. Also
     /// true for a batch that straddles that offset, so callers must check record offsets.
     pub fn is_applied(&self) -> bool {
-        self.counts() && (self.in_checkpoint() || self.header.last_offset() >= self.log.apply_from)
+        self.is_applicable() && (self.in_snapshot() || self.header.last_offset() >= self.log.apply_from)
     }
 
     /// The buffer that its records are in: the file's, or one of its own when it is compressed.
     pub fn record_buffer(&self) -> BufferId {
-        self.entry.records
+        self.entry.record_buffer
     }
 
     /// Whether it is compressed and could be decompressed.
-    pub fn is_inflated(&self) -> bool {
-        self.entry.is(Entry::INFLATED)
+    pub fn is_decompressed(&self) -> bool {
+        self.entry.has_flag(BatchEntry::DECOMPRESSED)
     }
 
     /// A record's bytes in [`Batch::record_buffer`], including the length prefix.
-    pub fn bytes_of(&self, record: &Record<'_>) -> &'a [u8] {
-        let (bytes, _) = self.entry.records(&self.log.source);
+    pub fn record_bytes(&self, record: &Record<'_>) -> &'a [u8] {
+        let (bytes, _) = self.entry.record_bytes(&self.log.source);
         let from = usize::try_from(record.reference().position().0).unwrap_or(usize::MAX);
         let to = from.saturating_add(record.length() as usize);
         bytes.get(from..to).unwrap_or_default()
@@ -207,19 +207,21 @@ impl<'a> Batch<'a> {
 
     /// Iterates over the records. See [`Records`] for how errors are handled.
     pub fn records(&self) -> Records<'a> {
-        records(&self.log.source, self.log.source.bytes(self.file.buffer), self.entry)
+        entry_records(&self.log.source, self.log.source.bytes(self.file.buffer), self.entry)
     }
 
-    pub fn place(&self) -> Place {
-        Place::file(Arc::clone(&self.file.path)).at(self.entry.position).offset(self.header.base_offset)
+    pub fn location(&self) -> Location {
+        Location::file(Arc::clone(&self.file.path))
+            .with_position(self.entry.position)
+            .with_offset(self.header.base_offset)
     }
 
     /// The origin of one of its records.
     pub fn origin(&self, record: &Record<'_>) -> Origin {
-        let in_checkpoint = self.in_checkpoint();
+        let in_snapshot = self.in_snapshot();
         let kind = self.file.kind;
-        let position = if self.is_inflated() { self.entry.position } else { record.reference().position() };
-        let (offset, epoch, time) = if in_checkpoint {
+        let position = if self.is_decompressed() { self.entry.position } else { record.reference().position() };
+        let (offset, epoch, time) = if in_snapshot {
             (
                 kind.end().map_or(Offset(-1), |end| end.plus(-1)),
                 kind.epoch().unwrap_or(self.header.epoch),
@@ -228,50 +230,50 @@ impl<'a> Batch<'a> {
         } else {
             (record.offset(), self.header.epoch, record.timestamp())
         };
-        Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_checkpoint }
+        Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_snapshot }
     }
 
     /// Returns a defect if the batch is empty, which no metadata writer produces.
     // Kafka: RecordsIterator, "Batch must contain at least one record".
-    pub fn without_records(&self) -> Option<Defect> {
-        let bare = self.header.count == 0 && self.bytes().len() as u64 == HEADER;
-        bare.then(|| {
-            let lost = Lost { records: Some(0), offsets: None, bytes: None };
-            let words = "a batch without records";
-            Defect::new(Code::RecordCountMismatch, self.place(), words)
+    pub fn check_not_empty(&self) -> Option<Defect> {
+        let is_empty = self.header.count == 0 && self.bytes().len() as u64 == HEADER_SIZE;
+        is_empty.then(|| {
+            let lost = DataLoss { records: Some(0), offsets: None, bytes: None };
+            let message = "a batch without records";
+            Defect::new(Code::RecordCountMismatch, self.location(), message)
                 .lost(lost)
                 .kafka("its Raft reader stops at this batch")
         })
     }
 
     /// Converts a record fault to a defect.
-    pub fn fault(&self, fault: &RecordFault) -> Defect {
-        let code = match fault.what {
-            RecordDefect::TooFew { .. } | RecordDefect::Leftover(_) | RecordDefect::NegativeCount(_) => {
+    pub fn record_error_defect(&self, record_error_defect: &RecordError) -> Defect {
+        let code = match record_error_defect.kind {
+            RecordErrorKind::TooFew { .. } | RecordErrorKind::Leftover(_) | RecordErrorKind::NegativeCount(_) => {
                 Code::RecordCountMismatch
             }
-            RecordDefect::NotInflated => Code::BadCompression,
+            RecordErrorKind::NotDecompressed => Code::BadCompression,
             _ => Code::BadRecordFrame,
         };
-        let position = if self.is_inflated() { self.entry.position } else { fault.at };
-        let leftover = matches!(fault.what, RecordDefect::Leftover(_));
-        let index = if leftover { 0 } else { fault.index };
+        let position = if self.is_decompressed() { self.entry.position } else { record_error_defect.position };
+        let leftover = matches!(record_error_defect.kind, RecordErrorKind::Leftover(_));
+        let index = if leftover { 0 } else { record_error_defect.index };
         let offset = self.header.base_offset.plus(i64::from(index));
-        let place = Place::file(Arc::clone(&self.file.path)).at(position).offset(offset);
-        let records = match fault.what {
-            RecordDefect::Frame(_) | RecordDefect::FrameLeftover(_) => Some(1),
-            RecordDefect::Leftover(_) => None,
-            _ => u64::try_from(i64::from(self.header.count).saturating_sub(fault.index.into())).ok(),
+        let location = Location::file(Arc::clone(&self.file.path)).with_position(position).with_offset(offset);
+        let records = match record_error_defect.kind {
+            RecordErrorKind::RecordParser(_) | RecordErrorKind::FrameLeftover(_) => Some(1),
+            RecordErrorKind::Leftover(_) => None,
+            _ => u64::try_from(i64::from(self.header.count).saturating_sub(record_error_defect.index.into())).ok(),
         };
-        let bytes = match fault.what {
-            RecordDefect::Leftover(bytes) => Some(bytes),
-            _ => fault.length.map(u64::from),
+        let bytes = match record_error_defect.kind {
+            RecordErrorKind::Leftover(bytes) => Some(bytes),
+            _ => record_error_defect.length.map(u64::from),
         };
-        let lost = Lost { records, offsets: None, bytes };
-        let words = format!("in the batch at byte {}: {fault}", self.entry.position);
-        let defect = Defect::new(code, place, words);
+        let lost = DataLoss { records, offsets: None, bytes };
+        let message = format!("in the batch at byte {}: {record_error_defect}", self.entry.position);
+        let defect = Defect::new(code, location, message);
         // Kafka: RecordsIterator reads the declared number of records, and requires at least one.
-        if leftover && fault.index > 0 {
+        if leftover && record_error_defect.index > 0 {
             return defect.kafka("reads only the declared number of records");
         }
         defect.lost(lost).kafka("its Raft reader stops at this batch")
@@ -280,18 +282,21 @@ impl<'a> Batch<'a> {
     /// Checks the frames of all records.
     pub fn check_records(&self, defects: &mut Defects) {
         // These batches cannot be fully parsed, and are already reported.
-        if self.entry.is(Entry::OTHER_MAGIC) || self.entry.is(Entry::ABSENT) || self.entry.is(Entry::CUT) {
+        if self.entry.has_flag(BatchEntry::OTHER_MAGIC)
+            || self.entry.has_flag(BatchEntry::UNDECODABLE)
+            || self.entry.has_flag(BatchEntry::TRUNCATED)
+        {
             return;
         }
         let mut index = 0i64;
         for record in self.records() {
             match record {
                 Ok(record) => self.check_record(index, &record, defects),
-                Err(fault) => defects.push(self.fault(&fault)),
+                Err(error) => defects.push(self.record_error_defect(&error)),
             }
             index = index.saturating_add(1);
         }
-        self.check_span(defects);
+        self.check_offset_span(defects);
     }
 
     /// Checks the offset delta and form of the batch's `index`th record.
@@ -301,7 +306,7 @@ impl<'a> Batch<'a> {
             defects.push(
                 Defect::new(
                     Code::BadRecordFrame,
-                    self.record_place(record),
+                    self.record_location(record),
                     format!("record {index} of the batch has offset delta {found}"),
                 )
                 .values(index.to_string(), found)
@@ -310,21 +315,21 @@ impl<'a> Batch<'a> {
         }
         if let Some(form) = self.unexpected_form(record) {
             defects.push(
-                Defect::new(Code::UnexpectedRecordForm, self.record_place(record), format!("a record with {form}"))
+                Defect::new(Code::UnexpectedRecordForm, self.record_location(record), format!("a record with {form}"))
                     .kafka("its Raft reader stops here"),
             );
         }
     }
 
     /// Checks that the header's offset range matches its record count.
-    pub fn check_span(&self, defects: &mut Defects) {
+    pub fn check_offset_span(&self, defects: &mut Defects) {
         // A batch without records may span offsets only in a compacted topic.
         let spanned = i64::from(self.header.last_offset_delta).saturating_add(1);
         if spanned != i64::from(self.header.count) {
             defects.push(
                 Defect::new(
                     Code::RecordCountMismatch,
-                    self.place(),
+                    self.location(),
                     format!("{} records declared for {spanned} offsets", self.header.count),
                 )
                 .values(spanned.to_string(), self.header.count.to_string())
@@ -333,9 +338,9 @@ impl<'a> Batch<'a> {
         }
     }
 
-    pub fn record_place(&self, record: &Record<'_>) -> Place {
+    pub fn record_location(&self, record: &Record<'_>) -> Location {
         let origin = self.origin(record);
-        Place::file(origin.file).at(origin.position).offset(record.offset())
+        Location::file(origin.file).with_position(origin.position).with_offset(record.offset())
     }
 
     // Kafka: RecordsIterator.
@@ -374,5 +379,5 @@ pub struct Origin {
     /// The time of the record, or the last contained time of the snapshot.
     pub time: Timestamp,
     /// Whether the record is in a snapshot.
-    pub in_checkpoint: bool,
+    pub in_snapshot: bool,
 }

@@ -5,12 +5,12 @@ use super::FileKind;
 use super::Log;
 use super::batch::{BatchHeader, Codec};
 
-use super::chain::Opened;
-use super::expand::Limits;
+use super::chain::ScannedFile;
+use super::expand::DecompressionLimits;
 use super::resync;
-use super::scan::{Scan, Tail, batch_at};
-use super::table::Entry;
-use crate::error::Place;
+use super::scan::{FileScan, Tail, salvaged_entry};
+use super::table::BatchEntry;
+use crate::error::Location;
 use crate::ids::{Offset, Position};
 use crate::problem::Code;
 use crate::source::{BufferId, Source};
@@ -33,32 +33,40 @@ pub enum Trust {
 
 /// Where Kafka would truncate the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KafkaCut {
+pub struct Truncation {
     /// The first byte removed, and its offset if known.
-    pub place: Place,
+    pub location: Location,
     /// The number of later segments deleted.
-    pub segments: usize,
+    pub deleted_segments: usize,
 }
 
 /// Adds the salvageable batches in a file's tail to its scan.
-pub(super) fn read_tail(source: &Source, buffer: BufferId, path: &Arc<Path>, limits: &mut Limits, scan: &mut Scan) {
+pub(super) fn salvage_tail(
+    source: &Source,
+    buffer: BufferId,
+    path: &Arc<Path>,
+    limits: &mut DecompressionLimits,
+    scan: &mut FileScan,
+) {
     let bytes = source.bytes(buffer);
     match scan.tail {
-        Tail::None | Tail::Zero => {}
-        Tail::Cut { whole, .. } => scan.entries.extend(cut(bytes, buffer, scan.read_to, whole)),
-        Tail::Other(_) => {
-            let from = usize::try_from(scan.read_to.0).unwrap_or(usize::MAX);
-            let kept = scan.resync.batches.len() as u64;
-            let found = if scan.resync.count > kept {
+        Tail::None | Tail::Zeros => {}
+        Tail::Truncated { complete_records, .. } => {
+            scan.entries.extend(truncated_entry(bytes, buffer, scan.scanned_to, complete_records))
+        }
+        Tail::Garbage(_) => {
+            let from = usize::try_from(scan.scanned_to.0).unwrap_or(usize::MAX);
+            let stored = scan.resync.batches.len() as u64;
+            let found = if scan.resync.count > stored {
                 resync::search_all(bytes, from.saturating_add(1)).batches
             } else {
                 scan.resync.batches.clone()
             };
-            for offered in found {
-                let range = (offered.position, offered.bytes);
+            for salvageable in found {
+                let range = (salvageable.position, salvageable.bytes);
                 let defects = &mut scan.defects;
-                if let Some(mut entry) = batch_at(source, buffer, path, range, limits, defects) {
-                    entry.flags |= Entry::OFFERED;
+                if let Some(mut entry) = salvaged_entry(source, buffer, path, range, limits, defects) {
+                    entry.flags |= BatchEntry::SALVAGED;
                     scan.entries.push(entry);
                 }
             }
@@ -67,27 +75,27 @@ pub(super) fn read_tail(source: &Source, buffer: BufferId, path: &Arc<Path>, lim
 }
 
 /// The entry for a truncated batch, if it has complete records.
-fn cut(file: &[u8], buffer: BufferId, at: Position, whole: u64) -> Option<Entry> {
-    let rest = file.get(usize::try_from(at.0).ok()?..)?;
+fn truncated_entry(file: &[u8], buffer: BufferId, position: Position, complete_records: u64) -> Option<BatchEntry> {
+    let rest = file.get(usize::try_from(position.0).ok()?..)?;
     let header = BatchHeader::parse(rest).ok()?;
     if header.codec() != Codec::None {
         return None;
     }
-    let control = if header.is_control() { Entry::CONTROL } else { 0 };
-    Some(Entry {
+    let control = if header.is_control() { BatchEntry::CONTROL } else { 0 };
+    Some(BatchEntry {
         base_offset: header.base_offset,
-        position: at,
+        position,
         file: 0,
         length: u32::try_from(rest.len()).ok()?,
-        last_offset_delta: i32::try_from(whole.checked_sub(1)?).ok()?,
+        last_offset_delta: i32::try_from(complete_records.checked_sub(1)?).ok()?,
         epoch: header.epoch,
-        records: buffer,
-        flags: Entry::OFFERED | Entry::CUT | control,
+        record_buffer: buffer,
+        flags: BatchEntry::SALVAGED | BatchEntry::TRUNCATED | control,
     })
 }
 
 /// Marks the snapshot batches that may be applied.
-pub(super) fn mark_checkpoint(file: &mut Opened, trust: Trust) {
+pub(super) fn mark_snapshot(file: &mut ScannedFile, trust: Trust) {
     let mut stopped = false;
     for entry in &mut file.scan.entries {
         // Kafka: RecordsIterator, which checks every CRC, and throws.
@@ -98,100 +106,111 @@ pub(super) fn mark_checkpoint(file: &mut Opened, trust: Trust) {
 
 /// Marks the log batches that may be applied, and returns where Kafka would truncate. `none` is the first file that is
 /// named like a segment but is not one, with the number of segments before it.
-pub(super) fn mark_segments(segments: &mut [Opened], none: Option<(usize, Place)>, trust: Trust) -> Option<KafkaCut> {
-    let mut cut: Option<KafkaCut> = None;
+pub(super) fn mark_segments(
+    segments: &mut [ScannedFile],
+    invalid_segment: Option<(usize, Location)>,
+    trust: Trust,
+) -> Option<Truncation> {
+    let mut truncation: Option<Truncation> = None;
     let mut stopped = false;
     let mut next: Option<Offset> = None;
-    let (before, none) = none.unzip();
-    let to_nothing = |place: Place| KafkaCut { place, segments: 0 };
+    let (invalid_index, invalid_segment) = invalid_segment.unzip();
+    let truncate_at = |location: Location| Truncation { location, deleted_segments: 0 };
     for (index, file) in segments.iter_mut().enumerate() {
-        if cut.is_none() && before == Some(index) {
-            cut = none.clone().map(to_nothing);
+        if truncation.is_none() && invalid_index == Some(index) {
+            truncation = invalid_segment.clone().map(truncate_at);
             stopped |= trust == Trust::AsKafka;
         }
-        if let Some(cut) = &mut cut {
-            cut.segments = cut.segments.saturating_add(1);
+        if let Some(truncation) = &mut truncation {
+            truncation.deleted_segments = truncation.deleted_segments.saturating_add(1);
         }
         for entry in &mut file.scan.entries {
-            if entry.is(Entry::OFFERED) {
+            if entry.has_flag(BatchEntry::SALVAGED) {
                 mark(entry, trust, stopped);
                 continue;
             }
-            if cut.is_none() && !entry.is(Entry::CRC) {
-                let place = Place::file(Arc::clone(&file.path)).at(entry.position);
-                cut = Some(KafkaCut { place: place.offset(next.unwrap_or(entry.base_offset)), segments: 0 });
+            if truncation.is_none() && !entry.has_flag(BatchEntry::VALID_CRC) {
+                let location = Location::file(Arc::clone(&file.path)).with_position(entry.position);
+                truncation = Some(Truncation {
+                    location: location.with_offset(next.unwrap_or(entry.base_offset)),
+                    deleted_segments: 0,
+                });
             }
             stopped |= trust == Trust::AsKafka && !is_readable_by_kafka(entry);
             mark(entry, trust, stopped);
             next = Some(entry.next_offset());
         }
-        if cut.is_none() && file.scan.tail != Tail::None {
-            let place = Place::file(Arc::clone(&file.path)).at(file.scan.read_to);
+        if truncation.is_none() && file.scan.tail != Tail::None {
+            let location = Location::file(Arc::clone(&file.path)).with_position(file.scan.scanned_to);
             // Before the first batch, only the file name gives the offset.
             let named = match file.kind {
-                FileKind::Segment { base } if file.scan.read_to.0 == 0 => Some(base),
+                FileKind::Segment { base } if file.scan.scanned_to.0 == 0 => Some(base),
                 _ => None,
             };
-            cut = Some(KafkaCut { place: Place { offset: next.or(named), ..place }, segments: 0 });
+            truncation =
+                Some(Truncation { location: Location { offset: next.or(named), ..location }, deleted_segments: 0 });
         }
-        stopped |= trust == Trust::AsKafka && cut.is_some();
+        stopped |= trust == Trust::AsKafka && truncation.is_some();
     }
-    cut.or(none.map(to_nothing))
+    truncation.or(invalid_segment.map(truncate_at))
 }
 
 /// Unsupported magics and bad compression pass Kafka's recovery, but stop its Raft reader.
-fn is_readable_by_kafka(entry: &Entry) -> bool {
-    entry.is_trusted() && !entry.is(Entry::ABSENT)
+fn is_readable_by_kafka(entry: &BatchEntry) -> bool {
+    entry.is_trusted() && !entry.has_flag(BatchEntry::UNDECODABLE)
 }
 
-fn mark(entry: &mut Entry, trust: Trust, stopped: bool) {
-    let counts = match trust {
-        Trust::Checked => entry.is_trusted() && !entry.is(Entry::OFFERED),
-        Trust::Untrusted => entry.is_trusted() || !(entry.is(Entry::OTHER_MAGIC) || entry.is(Entry::ABSENT)),
-        Trust::AsKafka => entry.is_trusted() && !entry.is(Entry::OFFERED) && !stopped,
+fn mark(entry: &mut BatchEntry, trust: Trust, stopped: bool) {
+    let is_applicable = match trust {
+        Trust::Checked => entry.is_trusted() && !entry.has_flag(BatchEntry::SALVAGED),
+        Trust::Untrusted => {
+            entry.is_trusted() || !(entry.has_flag(BatchEntry::OTHER_MAGIC) || entry.has_flag(BatchEntry::UNDECODABLE))
+        }
+        Trust::AsKafka => entry.is_trusted() && !entry.has_flag(BatchEntry::SALVAGED) && !stopped,
     };
-    if counts {
-        entry.flags |= Entry::COUNTS;
+    if is_applicable {
+        entry.flags |= BatchEntry::APPLICABLE;
     } else {
-        entry.flags &= !Entry::COUNTS;
+        entry.flags &= !BatchEntry::APPLICABLE;
     }
 }
 
 impl Log {
     /// Describes how the log was read, if that was unusual.
-    pub fn trust_words(&self) -> Option<String> {
+    pub fn trust_note(&self) -> Option<String> {
         match self.options.trust {
-            Trust::Checked => self.base_words.clone(),
-            Trust::Untrusted => Some(match self.untrusted_applied() {
+            Trust::Checked => self.snapshot_note.clone(),
+            Trust::Untrusted => Some(match self.applied_untrusted_count() {
                 0 => "untrusted: no damaged batch needed to be applied".to_owned(),
                 1 => "untrusted: 1 batch is applied although it failed its checks".to_owned(),
                 n => format!("untrusted: {n} batches are applied although they failed their checks"),
             }),
-            Trust::AsKafka => Some(format!("as Kafka starts: {}", self.kafka_words())),
+            Trust::AsKafka => Some(format!("as Kafka starts: {}", self.describe_kafka_startup())),
         }
     }
 
-    fn kafka_words(&self) -> String {
-        let mut words = match &self.kafka_cut {
+    fn describe_kafka_startup(&self) -> String {
+        let mut description = match &self.truncation {
             None => "it leaves the log intact".to_owned(),
-            Some(cut) => {
-                let later = match cut.segments {
+            Some(truncation) => {
+                let later = match truncation.deleted_segments {
                     0 => String::new(),
                     1 => " and deletes the later segment".to_owned(),
                     n => format!(" and deletes {n} later segments"),
                 };
-                format!("it truncates the log at {}{later}", cut.place)
+                format!("it truncates the log at {}{later}", truncation.location)
             }
         };
         let is_ahead = |(code, ..): (Code, _, _)| code == Code::SnapshotAhead;
         if self.defects.counts().any(is_ahead) {
-            words.push_str("; then it drops the log for the snapshot, which is ahead of it");
+            description.push_str("; then it drops the log for the snapshot, which is ahead of it");
         }
-        if let Some(checkpoint) = self.checkpoint()
-            && let Some(bad) = self.batches_of(checkpoint).find(|batch| !batch.counts())
+        if let Some(snapshot) = self.snapshot()
+            && let Some(bad) = self.file_batches(snapshot).find(|batch| !batch.is_applicable())
         {
-            words.push_str(&format!("; it stops at byte {} of the snapshot and does not come up", bad.position()));
+            description
+                .push_str(&format!("; it stops at byte {} of the snapshot and does not come up", bad.position()));
         }
-        words
+        description
     }
 }

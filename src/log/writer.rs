@@ -1,6 +1,6 @@
 //! Writes batches, segments and snapshots as Kafka writes them: uncompressed, magic 2.
 
-use super::batch::{CRC_FROM, HEADER, OVERHEAD};
+use super::batch::{CRC_START, HEADER_SIZE, LOG_OVERHEAD};
 use crate::bytes::{crc32c, put_varlong};
 use crate::ids::{Epoch, Offset, Timestamp};
 
@@ -80,7 +80,7 @@ impl BatchWriter {
     /// Appends the batch. The records are taken as they are, compressed already or not.
     pub fn write(&self, out: &mut Vec<u8>) {
         let start = out.len();
-        let size = (self.records.len() as u64).saturating_add(HEADER).saturating_sub(OVERHEAD);
+        let size = (self.records.len() as u64).saturating_add(HEADER_SIZE).saturating_sub(LOG_OVERHEAD);
         out.extend(self.base_offset.0.to_be_bytes());
         out.extend((size as i32).to_be_bytes());
         out.extend(self.epoch.0.to_be_bytes());
@@ -95,21 +95,21 @@ impl BatchWriter {
         out.extend((-1i32).to_be_bytes()); // base sequence
         out.extend(self.count.to_be_bytes());
         out.extend(&self.records);
-        seal(out.get_mut(start..).unwrap_or_default());
+        update_crc(out.get_mut(start..).unwrap_or_default());
     }
 
     /// Compresses the records using `with`, and sets the codec attribute.
-    pub fn compressed(mut self, codec: i16, with: impl FnOnce(&[u8]) -> Vec<u8>) -> Self {
-        self.records = with(&self.records);
+    pub fn compressed(mut self, codec: i16, compress: impl FnOnce(&[u8]) -> Vec<u8>) -> Self {
+        self.records = compress(&self.records);
         self.attributes(codec)
     }
 }
 
 /// Computes and stores the CRC of a magic 2 batch.
-pub fn seal(batch: &mut [u8]) {
-    let crc = crc32c(batch.get(CRC_FROM as usize..).unwrap_or_default());
-    if let Some(place) = batch.get_mut(17..21) {
-        place.copy_from_slice(&crc.to_be_bytes());
+pub fn update_crc(batch: &mut [u8]) {
+    let crc = crc32c(batch.get(CRC_START as usize..).unwrap_or_default());
+    if let Some(field) = batch.get_mut(17..21) {
+        field.copy_from_slice(&crc.to_be_bytes());
     }
 }
 
@@ -126,43 +126,43 @@ fn put_bytes(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
 /// Builds a snapshot: a header control batch, data batches, and a footer control batch. Offsets start at 0.
 // Kafka: RecordsSnapshotWriter.
 #[derive(Clone, Debug)]
-pub struct CheckpointWriter {
+pub struct SnapshotWriter {
     out: Vec<u8>,
     epoch: Epoch,
-    written: Timestamp,
+    write_time: Timestamp,
     next: Offset,
     batch: Option<BatchWriter>,
 }
 
-impl CheckpointWriter {
+impl SnapshotWriter {
     /// Bytes of records after which a new batch begins: 8 MiB less room for one header.
-    const BATCH_BYTES: usize = (8 << 20) - 61;
+    const MAX_BATCH_BYTES: usize = (8 << 20) - 61;
 
     /// A snapshot with its header batch. `last_contained` is the append time of the last log record
     /// in it, `written` the time that its batches get. `control` are further control records of the
     /// header batch as (type, value): the kraft.version and the voters.
-    pub fn new(epoch: Epoch, last_contained: Timestamp, written: Timestamp, control: &[(i16, &[u8])]) -> Self {
+    pub fn new(epoch: Epoch, last_contained: Timestamp, write_time: Timestamp, control: &[(i16, &[u8])]) -> Self {
         let mut value = vec![0, 0]; // version
         value.extend(last_contained.0.to_be_bytes());
         value.push(0); // no tagged fields
         let mut batch =
-            BatchWriter::new(Offset(0), epoch, written).control().record(Some(&control_key(3)), Some(&value));
+            BatchWriter::new(Offset(0), epoch, write_time).control().record(Some(&control_key(3)), Some(&value));
         for (kind, value) in control {
             batch = batch.record(Some(&control_key(*kind)), Some(value));
         }
         let next = batch.next_offset();
         let mut out = Vec::new();
         batch.write(&mut out);
-        Self { out, epoch, written, next, batch: None }
+        Self { out, epoch, write_time, next, batch: None }
     }
 
     /// Adds a data record.
     pub fn push(&mut self, value: &[u8]) {
-        let (base, epoch, written) = (self.next, self.epoch, self.written);
-        let batch = self.batch.take().unwrap_or_else(|| BatchWriter::new(base, epoch, written));
+        let (base, epoch, write_time) = (self.next, self.epoch, self.write_time);
+        let batch = self.batch.take().unwrap_or_else(|| BatchWriter::new(base, epoch, write_time));
         let batch = batch.record(None, Some(value));
         self.next = batch.next_offset();
-        let full = batch.size().0.saturating_add(value.len()) > Self::BATCH_BYTES;
+        let full = batch.size().0.saturating_add(value.len()) > Self::MAX_BATCH_BYTES;
         self.batch = Some(batch);
         if full {
             self.flush();
@@ -179,7 +179,7 @@ impl CheckpointWriter {
     /// Appends the footer and returns the bytes.
     pub fn finish(mut self) -> Vec<u8> {
         self.flush();
-        BatchWriter::new(self.next, self.epoch, self.written)
+        BatchWriter::new(self.next, self.epoch, self.write_time)
             .control()
             .record(Some(&control_key(4)), Some(&[0, 0, 0]))
             .write(&mut self.out);
@@ -199,7 +199,7 @@ pub fn segment_name(base: Offset) -> String {
 }
 
 /// The file name of a snapshot.
-pub fn checkpoint_name(end: Offset, epoch: Epoch) -> String {
+pub fn snapshot_name(end: Offset, epoch: Epoch) -> String {
     format!("{:020}-{:010}.checkpoint", end.0, epoch.0)
 }
 
@@ -209,7 +209,7 @@ mod tests {
 
     // The footer batch of a real snapshot.
     #[test]
-    fn a_footer_batch_is_kafkas() {
+    fn footer_batch_matches_kafka() {
         let mut out = Vec::new();
         BatchWriter::new(Offset(10), Epoch(0), Timestamp(0x01a2_2b0e_1128))
             .control()

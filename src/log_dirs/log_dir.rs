@@ -1,50 +1,50 @@
 //! Reads a log directory's identity and partition directories from disk, without consulting the metadata.
 
-use super::name::{FolderName, Suffix};
+use super::name::{DirName, DirSuffix};
 use crate::error::{Error, Result};
 use crate::ids::{Epoch, Uuid};
-use crate::log::{LeaderEpochs, MetaProperties, Options, PartitionMetadata, Unread, offset_in};
-use crate::source::{Entry, EntryKind, Files};
+use crate::log::{LeaderEpochs, LogOptions, MetaProperties, PartitionMetadata, SideFileError, parse_log_file_offset};
+use crate::source::{DirEntry, EntryKind, Files};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The topic id from a directory's `partition.metadata`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TopicId {
-    Of(Uuid),
+pub enum TopicIdFile {
+    Valid(Uuid),
     /// There is no such file.
     Missing,
     /// The file cannot be parsed, for the given reason.
-    Bad(Box<str>),
+    Malformed(Box<str>),
     /// The directory was not read, for the given reason.
     Unread(Box<str>),
 }
 
 /// Why the `meta.properties` of a log directory is unavailable.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NoIdentity {
+pub enum IdentityError {
     /// It was not read, which does not affect Kafka.
     Unread(String),
     /// It is invalid, for Kafka too.
-    Bad(String),
+    Malformed(String),
 }
 
 /// A partition directory on disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Found {
+pub struct PartitionDir {
     pub name: Box<str>,
     topic: usize,
     /// Parsed from the name.
     pub partition: i32,
     /// Parsed from the name.
-    pub suffix: Option<Suffix>,
-    pub topic_id: TopicId,
+    pub suffix: Option<DirSuffix>,
+    pub topic_id: TopicIdFile,
     /// The last leader epoch in its `leader-epoch-checkpoint`.
     pub leader_epoch: Option<Epoch>,
 }
 
-impl Found {
+impl PartitionDir {
     /// The topic part of the name.
     pub fn topic(&self) -> &str {
         self.name.get(..self.topic).unwrap_or_default()
@@ -55,21 +55,21 @@ impl Found {
 pub struct LogDir {
     pub path: Arc<Path>,
     /// Its `meta.properties`; `Ok(None)` if the file is absent.
-    pub identity: std::result::Result<Option<MetaProperties>, NoIdentity>,
+    pub identity: std::result::Result<Option<MetaProperties>, IdentityError>,
     /// Directories of partitions, by topic and number.
-    pub folders: Vec<Found>,
+    pub partitions: Vec<PartitionDir>,
     /// Directories that Kafka would not create here.
-    pub unexpected: Vec<Box<str>>,
+    pub unexpected_dirs: Vec<Box<str>>,
     /// Files whose names lack the offset that Kafka expects: the first in each partition directory.
-    pub misnamed: Vec<PathBuf>,
+    pub misnamed_files: Vec<PathBuf>,
     /// The metadata log, when it is here.
-    pub metadata: Option<PathBuf>,
+    pub metadata_dir: Option<PathBuf>,
     /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
     pub clean_shutdown: Option<i64>,
     /// The partitions that the broker last had here, by its offset files.
-    pub listed: BTreeSet<(String, i32)>,
+    pub checkpointed: BTreeSet<(String, i32)>,
     /// Offset files that Kafka cannot parse.
-    pub malformed: Vec<&'static str>,
+    pub malformed_checkpoints: Vec<&'static str>,
 }
 
 impl LogDir {
@@ -77,56 +77,57 @@ impl LogDir {
     ///
     /// # Errors
     /// If it cannot be listed.
-    pub fn read(path: &Path, options: &Options) -> Result<Self> {
+    pub fn read(path: &Path, options: &LogOptions) -> Result<Self> {
         let storage = options.storage(path)?;
         let entries = storage.entries(path).map_err(|e| Error::io(e, path))?;
         let mut dir = Self {
             path: path.into(),
-            identity: identity(&storage, &path.join("meta.properties")),
-            folders: Vec::new(),
-            unexpected: Vec::new(),
-            misnamed: Vec::new(),
-            metadata: None,
-            clean_shutdown: clean_shutdown(&storage, path),
-            listed: BTreeSet::new(),
-            malformed: Vec::new(),
+            identity: read_identity(&storage, &path.join("meta.properties")),
+            partitions: Vec::new(),
+            unexpected_dirs: Vec::new(),
+            misnamed_files: Vec::new(),
+            metadata_dir: None,
+            clean_shutdown: read_clean_shutdown(&storage, path),
+            checkpointed: BTreeSet::new(),
+            malformed_checkpoints: Vec::new(),
         };
         for name in ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"]
         {
-            const LIMIT: u64 = 4 << 20;
+            const MAX_BYTES: u64 = 4 << 20;
             let file = Some(path.join(name)).filter(|file| !storage.is_link(file) && storage.is_file(file));
-            let read =
-                file.and_then(|file| storage.head(&file, LIMIT).ok()).filter(|(bytes, _)| (bytes.len() as u64) < LIMIT);
-            match read.map(|(bytes, _)| listed(&String::from_utf8_lossy(&bytes))) {
-                Some(Some(listed)) => dir.listed.extend(listed),
-                Some(None) => dir.malformed.push(name),
+            let read = file
+                .and_then(|file| storage.head(&file, MAX_BYTES).ok())
+                .filter(|(bytes, _)| (bytes.len() as u64) < MAX_BYTES);
+            match read.map(|(bytes, _)| parse_offset_checkpoint(&String::from_utf8_lossy(&bytes))) {
+                Some(Some(listed)) => dir.checkpointed.extend(listed),
+                Some(None) => dir.malformed_checkpoints.push(name),
                 None => {}
             }
         }
-        for (entry, looked) in looked_into(&storage, entries) {
-            dir.misnamed.extend(looked.misnamed);
-            dir.add(entry, looked.topic_id, looked.leader_epoch);
+        for (entry, contents) in read_subdirs(&storage, entries) {
+            dir.misnamed_files.extend(contents.misnamed);
+            dir.add(entry, contents.topic_id, contents.leader_epoch);
         }
-        dir.misnamed.sort();
-        dir.folders.sort_by(|a, b| {
-            let key = |f: &Found| (f.partition, f.suffix);
+        dir.misnamed_files.sort();
+        dir.partitions.sort_by(|a, b| {
+            let key = |f: &PartitionDir| (f.partition, f.suffix);
             let topics = a.topic().cmp(b.topic());
             topics.then_with(|| key(a).cmp(&key(b)).then_with(|| a.name.cmp(&b.name)))
         });
-        dir.unexpected.sort();
+        dir.unexpected_dirs.sort();
         Ok(dir)
     }
 
-    fn add(&mut self, entry: Entry, topic_id: Option<TopicId>, leader_epoch: Option<Epoch>) {
+    fn add(&mut self, entry: DirEntry, topic_id: Option<TopicIdFile>, leader_epoch: Option<Epoch>) {
         let Some(name) = entry.path.file_name() else {
             return;
         };
         let name = name.to_string_lossy();
-        match FolderName::parse(&name) {
-            FolderName::Partition { topic, partition, suffix } => {
+        match DirName::parse(&name) {
+            DirName::Partition { topic, partition, suffix } => {
                 // Gone since the listing: a running node renames and deletes directories.
                 let Some(topic_id) = topic_id else { return };
-                self.folders.push(Found {
+                self.partitions.push(PartitionDir {
                     topic: topic.len(),
                     partition,
                     suffix,
@@ -135,22 +136,22 @@ impl LogDir {
                     name: name.into(),
                 });
             }
-            FolderName::Metadata => self.metadata = Some(entry.path),
+            DirName::Metadata => self.metadata_dir = Some(entry.path),
             // A symlink may point to a file, so report only real directories.
-            FolderName::Unexpected if entry.kind == EntryKind::Folder => {
-                self.unexpected.push(name.into());
+            DirName::Unexpected if entry.kind == EntryKind::Dir => {
+                self.unexpected_dirs.push(name.into());
             }
-            FolderName::Unexpected | FolderName::IgnoredFile => {}
+            DirName::Unexpected | DirName::Ignored => {}
         }
     }
 
     /// Its directory id, when it has one.
-    pub fn id(&self) -> Option<Uuid> {
+    pub fn directory_id(&self) -> Option<Uuid> {
         self.properties()?.directory_id
     }
 
     /// The node id in its `meta.properties`.
-    pub fn node(&self) -> Option<i32> {
+    pub fn node_id(&self) -> Option<i32> {
         self.properties()?.node_id.map(|id| id.0)
     }
 
@@ -160,73 +161,73 @@ impl LogDir {
     }
 }
 
-const LINKED: &str = "it is a link, and links are not followed";
+const SYMLINK_REASON: &str = "it is a link, and links are not followed";
 
-fn identity(storage: &Files, path: &Path) -> std::result::Result<Option<MetaProperties>, NoIdentity> {
+fn read_identity(storage: &Files, path: &Path) -> std::result::Result<Option<MetaProperties>, IdentityError> {
     if storage.is_link(path) {
-        return Err(NoIdentity::Unread(LINKED.to_owned()));
+        return Err(IdentityError::Unread(SYMLINK_REASON.to_owned()));
     }
     MetaProperties::load(storage, path).map_err(|unread| match unread {
-        Unread::Denied(denied) => NoIdentity::Unread(denied.to_string()),
-        Unread::Bad(what) => NoIdentity::Bad(what),
+        SideFileError::Denied(denied) => IdentityError::Unread(denied.to_string()),
+        SideFileError::Invalid(reason) => IdentityError::Malformed(reason),
     })
 }
 
 /// The broker epoch in the clean shutdown file.
 // Kafka: CleanShutdownFileHandler.read.
-fn clean_shutdown(storage: &Files, log_dir: &Path) -> Option<i64> {
+fn read_clean_shutdown(storage: &Files, log_dir: &Path) -> Option<i64> {
     /// Kafka writes some 30 bytes.
-    const LIMIT: u64 = 4096;
+    const MAX_BYTES: u64 = 4096;
     let path = log_dir.join(".kafka_cleanshutdown");
     if storage.is_link(&path) {
         return None;
     }
-    let (bytes, _) = storage.head(&path, LIMIT).ok()?;
+    let (bytes, _) = storage.head(&path, MAX_BYTES).ok()?;
     let content: serde_json::Value = serde_json::from_slice(&bytes).ok()?;
     content.get("brokerEpoch")?.as_i64()
 }
 
 /// What was found in a subdirectory of a log directory.
 #[derive(Default)]
-struct Looked {
+struct DirContents {
     /// `None` if the directory has disappeared.
-    topic_id: Option<TopicId>,
+    topic_id: Option<TopicIdFile>,
     misnamed: Option<PathBuf>,
     leader_epoch: Option<Epoch>,
 }
 
 /// The directories and links of a log directory, with what was found in them.
-fn looked_into(storage: &Files, entries: Vec<Entry>) -> Vec<(Entry, Looked)> {
+fn read_subdirs(storage: &Files, entries: Vec<DirEntry>) -> Vec<(DirEntry, DirContents)> {
     /// The reads are I/O-bound, and a disk serves several at once.
-    const THREADS: usize = 8;
+    const MAX_THREADS: usize = 8;
     /// Directories per chunk of work.
-    const PART: usize = 500;
-    let mut folders: Vec<(Entry, Looked)> = entries
+    const CHUNK_SIZE: usize = 500;
+    let mut dirs: Vec<(DirEntry, DirContents)> = entries
         .into_iter()
-        .filter(|entry| matches!(entry.kind, EntryKind::Folder | EntryKind::Link))
-        .map(|entry| (entry, Looked::default()))
+        .filter(|entry| matches!(entry.kind, EntryKind::Dir | EntryKind::Link))
+        .map(|entry| (entry, DirContents::default()))
         .collect();
-    let read = |part: &mut [(Entry, Looked)]| {
-        for (entry, looked) in part {
+    let read = |chunk: &mut [(DirEntry, DirContents)]| {
+        for (entry, contents) in chunk {
             let is_link = entry.kind == EntryKind::Link;
-            looked.topic_id = match is_link {
-                true => Some(TopicId::Unread(LINKED.into())),
-                false => topic_id(storage, &entry.path),
+            contents.topic_id = match is_link {
+                true => Some(TopicIdFile::Unread(SYMLINK_REASON.into())),
+                false => read_topic_id(storage, &entry.path),
             };
-            looked.misnamed = (!is_link).then(|| misnamed(storage, &entry.path)).flatten();
+            contents.misnamed = (!is_link).then(|| find_misnamed_file(storage, &entry.path)).flatten();
             let epochs = (!is_link).then(|| LeaderEpochs::load(storage, &entry.path).ok().flatten()).flatten();
-            looked.leader_epoch = epochs.and_then(|file| Some(file.entries.last()?.0));
+            contents.leader_epoch = epochs.and_then(|file| Some(file.entries.last()?.0));
         }
     };
-    let threads = (folders.len() / PART).min(THREADS);
-    let parts = Mutex::new(folders.chunks_mut(PART));
+    let threads = (dirs.len() / CHUNK_SIZE).min(MAX_THREADS);
+    let chunks = Mutex::new(dirs.chunks_mut(CHUNK_SIZE));
     let next = || {
-        let mut parts = parts.lock().unwrap_or_else(PoisonError::into_inner);
-        parts.next()
+        let mut chunks = chunks.lock().unwrap_or_else(PoisonError::into_inner);
+        chunks.next()
     };
     let work = || {
-        while let Some(part) = next() {
-            read(part);
+        while let Some(chunk) = next() {
+            read(chunk);
         }
     };
     std::thread::scope(|scope| {
@@ -237,44 +238,44 @@ fn looked_into(storage: &Files, entries: Vec<Entry>) -> Vec<(Entry, Looked)> {
         }
         work();
     });
-    folders
+    dirs
 }
 
 /// Finds a file in a partition directory whose name stops Kafka.
 // Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which terminates the broker.
-fn misnamed(storage: &Files, folder: &Path) -> Option<PathBuf> {
-    let name = folder.file_name()?.to_string_lossy();
-    if !matches!(FolderName::parse(&name), FolderName::Partition { .. }) {
+fn find_misnamed_file(storage: &Files, dir: &Path) -> Option<PathBuf> {
+    let name = dir.file_name()?.to_string_lossy();
+    if !matches!(DirName::parse(&name), DirName::Partition { .. }) {
         return None;
     }
-    let entries = storage.entries(folder).ok()?;
+    let entries = storage.entries(dir).ok()?;
     let mut files = entries.into_iter().filter(|entry| entry.kind == EntryKind::File);
     let found = files.find(|entry| {
         let name = entry.path.file_name().unwrap_or_default().to_string_lossy();
-        matches!(offset_in(&name), Some(Err(())))
+        matches!(parse_log_file_offset(&name), Some(Err(())))
     });
     found.map(|entry| entry.path)
 }
 
-fn topic_id(storage: &Files, folder: &Path) -> Option<TopicId> {
-    let path = folder.join("partition.metadata");
+fn read_topic_id(storage: &Files, dir: &Path) -> Option<TopicIdFile> {
+    let path = dir.join("partition.metadata");
     if storage.is_link(&path) {
-        return Some(TopicId::Unread(format!("partition.metadata: {LINKED}").into()));
+        return Some(TopicIdFile::Unread(format!("partition.metadata: {SYMLINK_REASON}").into()));
     }
     Some(match PartitionMetadata::load(storage, &path) {
-        Ok(Some(read)) => TopicId::Of(read.topic_id),
-        Ok(None) if !storage.is_dir(folder) => return None,
-        Ok(None) => TopicId::Missing,
+        Ok(Some(read)) => TopicIdFile::Valid(read.topic_id),
+        Ok(None) if !storage.is_dir(dir) => return None,
+        Ok(None) => TopicIdFile::Missing,
         // The broker may have permissions that this user lacks.
-        Err(Unread::Denied(denied)) => TopicId::Unread(denied.to_string().into()),
-        Err(Unread::Bad(what)) if storage.head(&path, 1).is_err() => TopicId::Unread(what.into()),
-        Err(Unread::Bad(what)) => TopicId::Bad(what.into()),
+        Err(SideFileError::Denied(denied)) => TopicIdFile::Unread(denied.to_string().into()),
+        Err(SideFileError::Invalid(reason)) if storage.head(&path, 1).is_err() => TopicIdFile::Unread(reason.into()),
+        Err(SideFileError::Invalid(reason)) => TopicIdFile::Malformed(reason.into()),
     })
 }
 
 /// The partitions in an offset file; none if it is malformed.
 // Kafka: CheckpointFile.CheckpointReadBuffer, which accepts a file that ends before the count.
-fn listed(text: &str) -> Option<Vec<(String, i32)>> {
+fn parse_offset_checkpoint(text: &str) -> Option<Vec<(String, i32)>> {
     let mut lines = text.lines();
     if lines.next().is_some_and(|version| version != "0") {
         return None;

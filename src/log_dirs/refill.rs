@@ -9,14 +9,14 @@ use crate::kafka::features::ELR_VERSION;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", content = "from", rename_all = "kebab-case")]
-pub enum Refill {
+pub enum ReplicaRecovery {
     /// They are copied from the leader.
     Copied,
     /// There is no leader. They are copied once one of these brokers leads.
     Later(Vec<i32>),
     /// There is no leader. The empty replica is elected if its broker starts before these brokers, which have the
     /// records.
-    Raced(Vec<i32>, Cause),
+    Raced(Vec<i32>, ElectionRisk),
     /// No other replica is known to have them.
     Lost,
 }
@@ -25,7 +25,7 @@ pub enum Refill {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Cause {
+pub enum ElectionRisk {
     /// Its broker shut down cleanly, so the controller treats it as complete.
     CleanShutdown,
     /// unclean.leader.election.enable.
@@ -34,16 +34,16 @@ pub enum Cause {
 
 /// Models how the controller handles a broker's next start.
 #[derive(Debug)]
-pub(super) struct Restart<'a> {
+pub(super) struct BrokerRestart<'a> {
     image: &'a Image,
     node: i32,
-    elr: bool,
-    clean: bool,
+    has_elr: bool,
+    was_clean_shutdown: bool,
     unclean: UncleanElections<'a>,
 }
 
-impl<'a> Restart<'a> {
-    pub(super) fn of(image: &'a Image, node: i32, dirs: &[&LogDir]) -> Self {
+impl<'a> BrokerRestart<'a> {
+    pub(super) fn new(image: &'a Image, node: i32, dirs: &[&LogDir]) -> Self {
         // Kafka: ClusterControlManager.registerBroker checks the previous broker epoch, which
         // LogManager.readBrokerEpochFromCleanShutdownFiles returns only if all log directories have it.
         let epoch = image.cluster().brokers().get(&node).map(|b| b.epoch);
@@ -51,27 +51,27 @@ impl<'a> Restart<'a> {
         Self {
             image,
             node,
-            elr: image.features().level(ELR_VERSION) > 0,
-            clean: dirs.iter().all(clean),
-            unclean: UncleanElections::with(EffectiveConfigs::of(image, None)),
+            has_elr: image.features().level(ELR_VERSION) > 0,
+            was_clean_shutdown: dirs.iter().all(clean),
+            unclean: UncleanElections::new(EffectiveConfigs::new(image, None)),
         }
     }
 
     // Kafka: ReplicationControlManager.handleBrokerShutdown when it registers, handleBrokerUnfenced when it is up.
-    pub(super) fn refill(&self, topic: &Topic, view: &PartitionView<'_>) -> Refill {
+    pub(super) fn predict_recovery(&self, topic: &Topic, view: &PartitionView<'_>) -> ReplicaRecovery {
         let leader = view.partition.leader().0;
         if leader != -1 && leader != self.node {
-            return Refill::Copied;
+            return ReplicaRecovery::Copied;
         }
         let others =
             |all: crate::record::Array<'_, i32>| -> Vec<i32> { all.iter().filter(|id| *id != self.node).collect() };
         let has = |all: crate::record::Array<'_, i32>| all.iter().any(|id| id == self.node);
         // The broker leaves the ISR when it registers, unless it is the last member and ELR is off.
         let in_sync = others(view.isr);
-        let (stays, holders) = match (in_sync.is_empty(), self.elr) {
+        let (stays_eligible, holders) = match (in_sync.is_empty(), self.has_elr) {
             (false, _) => (false, in_sync),
             (true, false) => (has(view.isr), Vec::new()),
-            (true, true) => (self.clean && (has(view.isr) || has(view.elr)), others(view.elr)),
+            (true, true) => (self.was_clean_shutdown && (has(view.isr) || has(view.elr)), others(view.elr)),
         };
         let brokers = self.image.cluster().brokers();
         let is_active = |id: &i32| {
@@ -79,19 +79,21 @@ impl<'a> Restart<'a> {
             broker.is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown)
         };
         if holders.iter().any(is_active) {
-            return Refill::Copied;
+            return ReplicaRecovery::Copied;
         }
         match holders.is_empty() {
-            false if stays => Refill::Raced(holders, Cause::CleanShutdown),
-            false if self.unclean.of_topic(topic) => Refill::Raced(holders, Cause::UncleanElection),
-            false => Refill::Later(holders),
+            false if stays_eligible => ReplicaRecovery::Raced(holders, ElectionRisk::CleanShutdown),
+            false if self.unclean.is_enabled(topic) => ReplicaRecovery::Raced(holders, ElectionRisk::UncleanElection),
+            false => ReplicaRecovery::Later(holders),
             true => {
                 // If this replica was not known to be complete either, the others may have just as much.
-                let had = has(view.isr) || has(view.elr) || has(view.last_known_elr);
+                let was_complete = has(view.isr) || has(view.elr) || has(view.last_known_elr);
                 match others(view.replicas) {
-                    others if others.is_empty() || had => Refill::Lost,
-                    others if self.unclean.of_topic(topic) => Refill::Raced(others, Cause::UncleanElection),
-                    others => Refill::Later(others),
+                    others if others.is_empty() || was_complete => ReplicaRecovery::Lost,
+                    others if self.unclean.is_enabled(topic) => {
+                        ReplicaRecovery::Raced(others, ElectionRisk::UncleanElection)
+                    }
+                    others => ReplicaRecovery::Later(others),
                 }
             }
         }

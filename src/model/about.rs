@@ -1,6 +1,6 @@
 //! Identifies the object that a record refers to.
 
-use super::{Id, Kind, Name, Object, Part, entity_name, mechanism_name};
+use super::{Id, Kind, NamePattern, Object, ObjectData, entity_name, mechanism_name};
 use crate::ids::{Epoch, Uuid};
 use crate::image::{Entity, Image, KRAFT_VERSION, Resource};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
@@ -12,7 +12,7 @@ use std::collections::HashMap;
 
 /// The subject of a record.
 #[derive(Clone, Debug, Default)]
-pub struct About<'l> {
+pub struct Subject<'l> {
     /// `None` if the record has no subject.
     pub kind: Option<Kind>,
     /// The object, where the record names one.
@@ -20,21 +20,21 @@ pub struct About<'l> {
     /// The topic name, if known. Empty means all topics.
     pub topic: Option<Text<'l>>,
     /// The principal of an ACL or token, or the leader of an epoch.
-    pub whose: Option<Cow<'l, str>>,
+    pub owner: Option<Cow<'l, str>>,
     /// The resources that an ACL applies to.
-    pub guards: Option<Guarded<'l>>,
+    pub acl_pattern: Option<AclPattern<'l>>,
 }
 
 /// The resources that an ACL applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Guarded<'l> {
+pub struct AclPattern<'l> {
     kind: AclResourceType,
     pattern: AclPatternType,
     name: Text<'l>,
 }
 
-impl<'l> Guarded<'l> {
-    fn of(record: &AccessControlEntryRecord<'l>) -> Self {
+impl<'l> AclPattern<'l> {
+    fn from_record(record: &AccessControlEntryRecord<'l>) -> Self {
         Self {
             kind: AclResourceType(record.resource_type),
             pattern: AclPatternType(record.pattern_type),
@@ -43,13 +43,13 @@ impl<'l> Guarded<'l> {
     }
 
     // Kafka: StandardAuthorizerData.checkSection.
-    pub(super) fn holds(&self, kind: AclResourceType, name: &Name) -> bool {
-        let own = self.name.to_str();
+    pub(super) fn matches(&self, kind: AclResourceType, name: &NamePattern) -> bool {
+        let pattern_name = self.name.to_str();
         self.kind == kind
             && match (self.pattern, &name.pattern) {
-                (AclPatternType::PREFIXED, Some(pattern)) => pattern.matches_prefix(&own),
-                (AclPatternType::PREFIXED, None) => name.starts_with(&*own),
-                _ => own == "*" || name.matches(&own),
+                (AclPatternType::PREFIXED, Some(pattern)) => pattern.matches_prefix(&pattern_name),
+                (AclPatternType::PREFIXED, None) => name.starts_with(&*pattern_name),
+                _ => pattern_name == "*" || name.matches(&pattern_name),
             }
     }
 }
@@ -115,29 +115,29 @@ impl Id {
     /// known.
     pub fn notation(&self, topic: Option<&str>) -> String {
         let topic = topic.map(|name| Text::new(name.as_bytes()));
-        About { kind: Some(self.kind()), id: Some(self.clone()), topic, ..About::default() }.query()
+        Subject { kind: Some(self.kind()), id: Some(self.clone()), topic, ..Subject::default() }.notation()
     }
 }
 
-impl About<'_> {
+impl Subject<'_> {
     /// The subject in query syntax, unescaped: `partition:orders-3`. Empty if there is no subject.
-    pub fn query(&self) -> String {
+    pub fn notation(&self) -> String {
         let Some(kind) = self.kind else {
             return String::new();
         };
-        let mut query = String::with_capacity(64);
-        let begin = query.add(kind.name()).add(":").len();
-        self.add_name(&mut query);
-        if query.len() == begin {
-            query.pop();
+        let mut notation = String::with_capacity(64);
+        let prefix_len = notation.add(kind.name()).add(":").len();
+        self.append_name(&mut notation);
+        if notation.len() == prefix_len {
+            notation.pop();
         }
-        query
+        notation
     }
 
     /// An unescaped description: `partition orders-3`. Empty if there is no subject.
-    pub fn words(&self) -> String {
+    pub fn describe(&self) -> String {
         match (&self.id, self.kind) {
-            (Some(id), _) => id.words(self.topic.map(Text::to_str).as_deref()),
+            (Some(id), _) => id.describe(self.topic.map(Text::to_str).as_deref()),
             (None, Some(kind)) => format!("{kind} {}", self.name()).trim_end().to_owned(),
             (None, None) => String::new(),
         }
@@ -146,14 +146,14 @@ impl About<'_> {
     /// The unescaped name without the kind, or an empty string.
     pub fn name(&self) -> String {
         let mut name = String::new();
-        self.add_name(&mut name);
+        self.append_name(&mut name);
         name
     }
 
-    fn add_name(&self, out: &mut String) {
+    fn append_name(&self, out: &mut String) {
         let topic = self.topic.map(Text::to_str);
         match &self.id {
-            Some(id) => id.add_name(topic.as_deref(), out),
+            Some(id) => id.append_name(topic.as_deref(), out),
             None => out.push_str(&topic.unwrap_or_default()),
         }
     }
@@ -161,18 +161,18 @@ impl About<'_> {
 
 impl Object<'_> {
     /// Describes the object for query matching under `id`, which is its current or former id.
-    pub fn about_as(&self, id: Id) -> About<'_> {
-        let About { whose, guards, .. } = match (self.part(), &id) {
-            (Part::EpochLeader(leader), _) => {
-                About { whose: Some(leader.leader.to_string().into()), ..About::default() }
+    pub fn subject_as(&self, id: Id) -> Subject<'_> {
+        let Subject { owner, acl_pattern, .. } = match (self.data(), &id) {
+            (ObjectData::EpochLeader(leader), _) => {
+                Subject { owner: Some(leader.leader.to_string().into()), ..Subject::default() }
             }
             (_, Id::Acl(_) | Id::Token(_)) => {
-                self.record().map(|record| TopicNames::default().of_record(record)).unwrap_or_default()
+                self.record().map(|record| TopicNames::default().record_subject(record)).unwrap_or_default()
             }
-            _ => About::default(),
+            _ => Subject::default(),
         };
         let topic = self.topic().map(|topic| Text::new(topic.name().as_bytes()));
-        About { kind: Some(id.kind()), topic, id: Some(id), whose, guards }
+        Subject { kind: Some(id.kind()), topic, id: Some(id), owner, acl_pattern }
     }
 }
 
@@ -186,18 +186,18 @@ pub struct TopicNames<'l> {
 
 impl<'l> TopicNames<'l> {
     /// Starts with the topic names in `before`.
-    pub fn of(before: &'l Image) -> Self {
+    pub fn from_image(before: &'l Image) -> Self {
         Self { seen: HashMap::default(), before: Some(before) }
     }
 
-    pub fn learn(&mut self, record: &MetadataRecord<'l>) {
+    pub fn insert(&mut self, record: &MetadataRecord<'l>) {
         if let MetadataRecord::Topic(topic) = record {
             self.seen.insert(topic.topic_id, topic.name);
         }
     }
 
     /// Records a name only if none is known yet, such as for a topic whose creation was never applied.
-    pub fn learn_new(&mut self, record: &MetadataRecord<'l>) {
+    pub fn insert_if_absent(&mut self, record: &MetadataRecord<'l>) {
         if let MetadataRecord::Topic(topic) = record
             && self.name(topic.topic_id).is_none()
         {
@@ -222,64 +222,66 @@ impl<'l> TopicNames<'l> {
     }
 
     /// Builds the subject for `id`, resolving its topic name.
-    pub fn about(&self, id: Id) -> About<'l> {
+    pub fn subject(&self, id: Id) -> Subject<'l> {
         let topic = id.topic().and_then(|topic| self.name(topic));
-        About { kind: Some(id.kind()), topic, id: Some(id), ..About::default() }
+        Subject { kind: Some(id.kind()), topic, id: Some(id), ..Subject::default() }
     }
 
     /// The subject of a control record written in `epoch`.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
-    pub fn of_control(&self, record: &ControlRecord<'l>, epoch: Epoch) -> About<'l> {
+    pub fn control_subject(&self, record: &ControlRecord<'l>, epoch: Epoch) -> Subject<'l> {
         match record {
             ControlRecord::LeaderChange(change) => {
-                About { whose: Some(change.leader_id.to_string().into()), ..self.about(Id::EpochLeader(epoch)) }
+                Subject { owner: Some(change.leader_id.to_string().into()), ..self.subject(Id::EpochLeader(epoch)) }
             }
-            ControlRecord::KRaftVersion(_) => self.about(Id::Feature(KRAFT_VERSION.into())),
-            ControlRecord::Voters(_) => About { kind: Some(Kind::Voter), ..About::default() },
+            ControlRecord::KRaftVersion(_) => self.subject(Id::Feature(KRAFT_VERSION.into())),
+            ControlRecord::Voters(_) => Subject { kind: Some(Kind::Voter), ..Subject::default() },
             ControlRecord::Abort { .. }
             | ControlRecord::Commit { .. }
             | ControlRecord::SnapshotHeader(_)
             | ControlRecord::SnapshotFooter(_)
-            | ControlRecord::Unknown { .. } => About::default(),
+            | ControlRecord::Unknown { .. } => Subject::default(),
         }
     }
 
     /// The subject of a metadata record.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
-    pub fn of_record(&self, record: &MetadataRecord<'l>) -> About<'l> {
+    pub fn record_subject(&self, record: &MetadataRecord<'l>) -> Subject<'l> {
         use MetadataRecord as R;
-        let owned = |id: Id, whose: Text<'l>| About { whose: Some(whose.to_str()), ..self.about(id) };
-        let kind = |kind| About { kind: Some(kind), ..About::default() };
+        let with_owner = |id: Id, owner: Text<'l>| Subject { owner: Some(owner.to_str()), ..self.subject(id) };
+        let kind = |kind| Subject { kind: Some(kind), ..Subject::default() };
         match record {
-            R::RegisterBroker(r) => self.about(Id::Broker(r.broker_id)),
-            R::UnregisterBroker(r) => self.about(Id::Broker(r.broker_id)),
-            R::FenceBroker(r) => self.about(Id::Broker(r.id)),
-            R::UnfenceBroker(r) => self.about(Id::Broker(r.id)),
-            R::BrokerRegistrationChange(r) => self.about(Id::Broker(r.broker_id)),
-            R::RegisterController(r) => self.about(Id::Controller(r.controller_id)),
-            R::UnregisterController(r) => self.about(Id::Controller(r.controller_id)),
-            R::Topic(r) => About { topic: Some(r.name), ..self.about(Id::Topic(r.topic_id)) },
-            R::RemoveTopic(r) => self.about(Id::Topic(r.topic_id)),
-            R::ClearElr(r) => About { topic: Some(r.topic_name), ..kind(Kind::Topic) },
-            R::MirrorTopicStateChange(r) => About { topic: Some(r.topic_name), ..kind(Kind::Topic) },
-            R::Partition(r) => self.about(Id::Partition(r.topic_id, r.partition_id)),
-            R::PartitionChange(r) => self.about(Id::Partition(r.topic_id, r.partition_id)),
+            R::RegisterBroker(r) => self.subject(Id::Broker(r.broker_id)),
+            R::UnregisterBroker(r) => self.subject(Id::Broker(r.broker_id)),
+            R::FenceBroker(r) => self.subject(Id::Broker(r.id)),
+            R::UnfenceBroker(r) => self.subject(Id::Broker(r.id)),
+            R::BrokerRegistrationChange(r) => self.subject(Id::Broker(r.broker_id)),
+            R::RegisterController(r) => self.subject(Id::Controller(r.controller_id)),
+            R::UnregisterController(r) => self.subject(Id::Controller(r.controller_id)),
+            R::Topic(r) => Subject { topic: Some(r.name), ..self.subject(Id::Topic(r.topic_id)) },
+            R::RemoveTopic(r) => self.subject(Id::Topic(r.topic_id)),
+            R::ClearElr(r) => Subject { topic: Some(r.topic_name), ..kind(Kind::Topic) },
+            R::MirrorTopicStateChange(r) => Subject { topic: Some(r.topic_name), ..kind(Kind::Topic) },
+            R::Partition(r) => self.subject(Id::Partition(r.topic_id, r.partition_id)),
+            R::PartitionChange(r) => self.subject(Id::Partition(r.topic_id, r.partition_id)),
             R::Config(r) => {
                 let resource = Resource { kind: r.resource_type, name: r.resource_name.to_str().into() };
-                self.about(Id::Config(resource, r.name.to_str().into()))
+                self.subject(Id::Config(resource, r.name.to_str().into()))
             }
-            R::ClientQuota(r) => self.about(Id::Quota(Entity::of(r), r.key.to_str().into())),
-            R::UserScramCredential(r) => self.about(Id::Scram(r.mechanism, r.name.to_str().into())),
-            R::RemoveUserScramCredential(r) => self.about(Id::Scram(r.mechanism, r.name.to_str().into())),
-            R::AccessControlEntry(r) => About { guards: Some(Guarded::of(r)), ..owned(Id::Acl(r.id), r.principal) },
-            R::RemoveAccessControlEntry(r) => self.about(Id::Acl(r.id)),
-            R::DelegationToken(r) => owned(Id::Token(r.token_id.to_str().into()), r.owner),
-            R::RemoveDelegationToken(r) => self.about(Id::Token(r.token_id.to_str().into())),
-            R::FeatureLevel(r) => self.about(Id::Feature(r.name.to_str().into())),
-            R::ProducerIds(_) => self.about(Id::ProducerIds),
-            R::ZkMigrationState(_) => self.about(Id::ZkMigration),
+            R::ClientQuota(r) => self.subject(Id::Quota(Entity::from_record(r), r.key.to_str().into())),
+            R::UserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
+            R::RemoveUserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
+            R::AccessControlEntry(r) => {
+                Subject { acl_pattern: Some(AclPattern::from_record(r)), ..with_owner(Id::Acl(r.id), r.principal) }
+            }
+            R::RemoveAccessControlEntry(r) => self.subject(Id::Acl(r.id)),
+            R::DelegationToken(r) => with_owner(Id::Token(r.token_id.to_str().into()), r.owner),
+            R::RemoveDelegationToken(r) => self.subject(Id::Token(r.token_id.to_str().into())),
+            R::FeatureLevel(r) => self.subject(Id::Feature(r.name.to_str().into())),
+            R::ProducerIds(_) => self.subject(Id::ProducerIds),
+            R::ZkMigrationState(_) => self.subject(Id::ZkMigration),
             R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) => kind(Kind::Transaction),
-            R::AccessControl(_) | R::NoOp(_) => About::default(),
+            R::AccessControl(_) | R::NoOp(_) => Subject::default(),
         }
     }
 }

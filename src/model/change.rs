@@ -1,6 +1,6 @@
 //! The changes a record makes to each object, and the differences between two versions of an object.
 
-use super::{Id, Kind, Object, Part, TopicNames, Value};
+use super::{Id, Kind, Object, ObjectData, TopicNames, Value};
 use crate::image::{Broker, Change, KRAFT_VERSION, Records, VoterSet};
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
@@ -10,35 +10,36 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct ObjectChange<'a> {
     pub id: Id,
-    pub before: Option<Part<'a>>,
-    pub after: Option<Part<'a>>,
+    pub before: Option<ObjectData<'a>>,
+    pub after: Option<ObjectData<'a>>,
     /// Whether it only changed along with the record's main object, like the partitions of a deleted topic.
     pub is_side_effect: bool,
 }
 
 /// Calls `each` for every object that `change` affects, starting with the record's main object.
 #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
-pub fn changes<'a>(change: &'a Change, records: Records<'a>, each: &mut dyn FnMut(ObjectChange<'a>)) {
-    let mut own = |id: Id, before: Option<Part<'a>>, after: Option<Part<'a>>| {
-        each(ObjectChange { id, before, after, is_side_effect: false });
+pub fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visit: &mut dyn FnMut(ObjectChange<'a>)) {
+    let mut emit = |id: Id, before: Option<ObjectData<'a>>, after: Option<ObjectData<'a>>| {
+        visit(ObjectChange { id, before, after, is_side_effect: false });
     };
-    let level = |side: &Option<(i16, _)>| side.map(|(level, at)| Part::Level(Some(level), Some(at)));
+    let level = |side: &Option<(i16, _)>| side.map(|(level, record)| ObjectData::Level(Some(level), Some(record)));
     match change {
         Change::None => {}
-        Change::Feature { name, before, after } => own(Id::Feature(name.clone()), level(before), level(after)),
+        Change::Feature { name, before, after } => emit(Id::Feature(name.clone()), level(before), level(after)),
         Change::KraftVersion { before, after } => {
-            own(Id::Feature(KRAFT_VERSION.into()), level(before), level(&Some(*after)));
+            emit(Id::Feature(KRAFT_VERSION.into()), level(before), level(&Some(*after)));
         }
         Change::Broker { id, before, after } => {
-            let part = |broker: &'a Option<Arc<Broker>>| broker.as_deref().map(Part::Broker);
-            own(Id::Broker(*id), part(before), part(after));
+            let part = |broker: &'a Option<Arc<Broker>>| broker.as_deref().map(ObjectData::Broker);
+            emit(Id::Broker(*id), part(before), part(after));
             let registered = |broker: &Option<Arc<Broker>>| broker.as_ref().map(|broker| broker.registration);
             if registered(before) == registered(after) {
                 return;
             }
-            let (old, new) = (reported(before.as_deref(), records), reported(after.as_deref(), records));
+            let (old, new) =
+                (static_config_keys(before.as_deref(), records), static_config_keys(after.as_deref(), records));
             for key in old.union(&new) {
-                each(ObjectChange {
+                visit(ObjectChange {
                     id: Id::StaticConfig(*id, key.clone()),
                     before: part(before).filter(|_| old.contains(key)),
                     after: part(after).filter(|_| new.contains(key)),
@@ -48,78 +49,87 @@ pub fn changes<'a>(change: &'a Change, records: Records<'a>, each: &mut dyn FnMu
         }
         Change::Controller { id, before, after } => {
             let (before, after) = (before.as_deref(), after.as_deref());
-            own(Id::Controller(*id), before.map(Part::Controller), after.map(Part::Controller));
+            emit(Id::Controller(*id), before.map(ObjectData::Controller), after.map(ObjectData::Controller));
         }
         Change::Topic { id, before, after } => {
-            own(Id::Topic(*id), before.as_deref().map(Part::Topic), after.as_deref().map(Part::Topic));
+            emit(Id::Topic(*id), before.as_deref().map(ObjectData::Topic), after.as_deref().map(ObjectData::Topic));
         }
         Change::TopicRemoved { before, configs } => {
-            own(Id::Topic(before.id()), Some(Part::Topic(before)), None);
-            let mut gone = |id, part| each(ObjectChange { id, before: Some(part), after: None, is_side_effect: true });
+            emit(Id::Topic(before.id()), Some(ObjectData::Topic(before)), None);
+            let mut emit_removed =
+                |id, part| visit(ObjectChange { id, before: Some(part), after: None, is_side_effect: true });
             for partition in before.partitions() {
-                gone(Id::Partition(before.id(), partition.id()), Part::Partition(Some(before), partition));
+                emit_removed(
+                    Id::Partition(before.id(), partition.id()),
+                    ObjectData::Partition(Some(before), partition),
+                );
             }
-            for (key, at) in configs.iter().flat_map(|configs| configs.iter()) {
+            for (key, record) in configs.iter().flat_map(|configs| configs.iter()) {
                 let kind = crate::kafka::codes::ConfigResourceType::TOPIC.0;
                 let resource = crate::image::Resource { kind, name: before.name().clone() };
-                gone(Id::Config(resource, key.clone()), Part::Record(*at));
+                emit_removed(Id::Config(resource, key.clone()), ObjectData::Record(*record));
             }
         }
         Change::Partition { topic, before, after } => {
             let id = Id::Partition(*topic, after.id());
-            own(id, before.as_ref().map(|p| Part::Partition(None, p)), Some(Part::Partition(None, after)));
+            emit(id, before.as_ref().map(|p| ObjectData::Partition(None, p)), Some(ObjectData::Partition(None, after)));
         }
         Change::Mirror { topic, before, after } => {
-            own(Id::Topic(*topic), Some(Part::Mirror(*before)), Some(Part::Mirror(*after)));
+            emit(Id::Topic(*topic), Some(ObjectData::Mirror(*before)), Some(ObjectData::Mirror(*after)));
         }
         Change::ElrCleared { partitions } => {
             for (topic, before, after) in partitions {
                 let id = Id::Partition(*topic, after.id());
-                own(id, Some(Part::Partition(None, before)), Some(Part::Partition(None, after)));
+                emit(id, Some(ObjectData::Partition(None, before)), Some(ObjectData::Partition(None, after)));
             }
         }
         Change::Config { resource, key, before, after } => {
-            own(Id::Config(resource.clone(), key.clone()), before.map(Part::Record), after.map(Part::Record));
+            emit(
+                Id::Config(resource.clone(), key.clone()),
+                before.map(ObjectData::Record),
+                after.map(ObjectData::Record),
+            );
         }
         Change::Quota { entity, key, before, after } => {
-            let part = |quota: crate::image::Quota| Part::Quota(quota.value, quota.record);
-            own(Id::Quota(entity.clone(), key.clone()), before.map(part), after.map(part));
+            let part = |quota: crate::image::Quota| ObjectData::Quota(quota.value, quota.record);
+            emit(Id::Quota(entity.clone(), key.clone()), before.map(part), after.map(part));
         }
         Change::ProducerIds { before, after } => {
-            let part = |(next, at)| Part::ProducerIds(Some(next), Some(at));
-            own(Id::ProducerIds, before.map(part), Some(part(*after)));
+            let part = |(next, record)| ObjectData::ProducerIds(Some(next), Some(record));
+            emit(Id::ProducerIds, before.map(part), Some(part(*after)));
         }
         Change::Record { before, after } => {
             let record = after.or(*before).and_then(|at| records.read(at));
-            if let Some(id) = record.and_then(|record| TopicNames::default().of_record(&record).id) {
-                own(id, before.map(Part::Record), after.map(Part::Record));
+            if let Some(id) = record.and_then(|record| TopicNames::default().record_subject(&record).id) {
+                emit(id, before.map(ObjectData::Record), after.map(ObjectData::Record));
             }
         }
         Change::Voters { before, after } => {
             let part = |set: Option<&'a VoterSet>, id: i32| {
                 let set = set?;
-                Some(Part::Voter(set.voters.iter().rfind(|voter| voter.id.0 == id)?, set.record))
+                Some(ObjectData::Voter(set.voters.iter().rfind(|voter| voter.id.0 == id)?, set.record))
             };
             let both = before.iter().chain([after]).flat_map(|set| &set.voters);
             let ids: BTreeSet<i32> = both.map(|voter| voter.id.0).collect();
             for id in ids {
                 let (old, new) = (part(before.as_deref(), id), part(Some(after), id));
                 // The record contains the whole voter set, so skip unchanged voters.
-                if !matches!((old, new), (Some(Part::Voter(old, _)), Some(Part::Voter(new, _))) if old == new) {
-                    own(Id::Voter(id), old, new);
+                if !matches!((old, new), (Some(ObjectData::Voter(old, _)), Some(ObjectData::Voter(new, _))) if old == new)
+                {
+                    emit(Id::Voter(id), old, new);
                 }
             }
         }
-        Change::Leader { after, .. } => own(Id::EpochLeader(after.epoch), None, Some(Part::EpochLeader(after))),
+        Change::Leader { after, .. } => emit(Id::EpochLeader(after.epoch), None, Some(ObjectData::EpochLeader(after))),
         Change::Migration { before, after } => {
-            let part = |(code, at)| Part::ZkMigration(code, at);
-            own(Id::ZkMigration, before.map(part), Some(part(*after)));
+            let part = |(code, record)| ObjectData::ZkMigration(code, record);
+            emit(Id::ZkMigration, before.map(part), Some(part(*after)));
         }
     }
 }
 
 /// The keys of the static configs that a broker reported.
-fn reported(broker: Option<&Broker>, records: Records<'_>) -> BTreeSet<Arc<str>> {
+fn static_config_keys(broker: Option<&Broker>, records: Records<'_>) -> BTreeSet<Arc<str>> {
     let configs = broker.and_then(|b| records.broker(b.registration)).and_then(|r| r.static_configs.present());
     configs.into_iter().flat_map(|all| all.iter().map(|config| config.name.to_str().into())).collect()
 }
@@ -133,18 +143,18 @@ pub struct FieldChange {
     pub before: Option<Value>,
     pub after: Option<Value>,
     /// Whether the field changes on its own in normal operation.
-    pub volatile: bool,
+    pub is_volatile: bool,
 }
 
 impl FieldChange {
     /// Whether the field is empty on both sides.
-    pub fn is_nothing(&self) -> bool {
-        [&self.before, &self.after].into_iter().flatten().all(Value::is_nothing)
+    pub fn is_empty(&self) -> bool {
+        [&self.before, &self.after].into_iter().flatten().all(Value::is_empty)
     }
 }
 
 /// The fields that differ between two states of an object; all of them when it is in one state only.
-pub fn compare(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> Vec<FieldChange> {
+pub fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> Vec<FieldChange> {
     let mut changes = Vec::new();
     for field in kind.compared_fields() {
         if before.zip(after).is_some_and(|(before, after)| field.is_same(before, after)) {
@@ -156,19 +166,19 @@ pub fn compare(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_
             continue;
         }
         let mut change = |name, before, after| {
-            changes.push(FieldChange { name, before, after, volatile: field.volatile });
+            changes.push(FieldChange { name, before, after, is_volatile: field.volatile });
         };
-        if field.has_parts() {
-            let (old, new) = (parts(field.name, old), parts(field.name, new));
-            let known: HashMap<&str, &Value> = old.iter().map(|(name, value)| (&**name, value)).collect();
+        if field.has_subfields() {
+            let (old, new) = (subfields(field.name, old), subfields(field.name, new));
+            let old_values: HashMap<&str, &Value> = old.iter().map(|(name, value)| (&**name, value)).collect();
             for (name, value) in &new {
-                let before = known.get(&**name).copied();
+                let before = old_values.get(&**name).copied();
                 if before != Some(value) {
                     change(name.clone().into(), before.cloned(), Some(value.clone()));
                 }
             }
-            let left: HashMap<&str, &Value> = new.iter().map(|(name, value)| (&**name, value)).collect();
-            for (name, value) in old.iter().filter(|(name, _)| !left.contains_key(&**name)) {
+            let new_values: HashMap<&str, &Value> = new.iter().map(|(name, value)| (&**name, value)).collect();
+            for (name, value) in old.iter().filter(|(name, _)| !new_values.contains_key(&**name)) {
                 change(name.clone().into(), Some(value.clone()), None);
             }
         } else {
@@ -179,16 +189,16 @@ pub fn compare(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_
 }
 
 /// Splits a field into named subfields. If a record repeats a name, the second becomes `NAME#2`.
-fn parts(field: &str, value: Option<Value>) -> Vec<(String, Value)> {
+fn subfields(field: &str, value: Option<Value>) -> Vec<(String, Value)> {
     let Some(Value::Fields(all)) = value else {
         return Vec::new();
     };
-    let mut met: HashMap<String, u32> = HashMap::new();
+    let mut occurrences: HashMap<String, u32> = HashMap::new();
     let named = all.into_iter().map(|part| {
         let name = format!("{field}.{}", part.name);
-        let nth = met.entry(name.clone()).or_default();
-        *nth = nth.saturating_add(1);
-        let name = if *nth == 1 { name } else { format!("{name}#{nth}") };
+        let occurrence = occurrences.entry(name.clone()).or_default();
+        *occurrence = occurrence.saturating_add(1);
+        let name = if *occurrence == 1 { name } else { format!("{name}#{occurrence}") };
         (name, part.value)
     });
     named.collect()

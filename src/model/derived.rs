@@ -1,11 +1,11 @@
 //! Values derived from a whole state, computed once on first use.
 
-use super::{Id, Kind, Object, Part, compare};
-use crate::analysis::{Agreement, BrokerConfigs, ControllerLife, MinIsr, NodeHistory, Since};
+use super::{Id, Kind, Object, ObjectData, diff_fields};
+use crate::analysis::{BrokerConfigs, ConfigAgreement, ControllerLifecycle, EventTime, MinIsr, NodeHistory};
 use crate::ids::Uuid;
 use crate::image::State;
 use crate::kafka::codes::{AclPatternType, AclResourceType};
-use crate::log::{Base, ServerProperties};
+use crate::log::{BaseSnapshot, ServerProperties};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use std::collections::{HashMap, HashSet};
@@ -13,15 +13,15 @@ use std::sync::OnceLock;
 
 /// A state, with caches for its derived fields.
 #[derive(Debug)]
-pub struct Derived<'a> {
+pub struct DerivedState<'a> {
     state: &'a State,
     min_isr: OnceLock<MinIsr<'a>>,
-    live: OnceLock<HashSet<i32, foldhash::fast::RandomState>>,
-    load: OnceLock<HashMap<i32, Load>>,
-    files: &'a [ServerProperties],
+    live_brokers: OnceLock<HashSet<i32, foldhash::fast::RandomState>>,
+    broker_load: OnceLock<HashMap<i32, BrokerLoad>>,
+    server_properties: &'a [ServerProperties],
     configs: OnceLock<BrokerConfigs<'a>>,
     history: OnceLock<NodeHistory>,
-    controllers: OnceLock<HashMap<i32, ControllerLife>>,
+    controllers: OnceLock<HashMap<i32, ControllerLifecycle>>,
     /// The same state, replayed from the oldest files. `None` if that is not wanted or would add nothing.
     replayed: Option<OnceLock<Option<State>>>,
     /// The ACLs on topics by resource name, each with whether the name is a prefix.
@@ -30,13 +30,13 @@ pub struct Derived<'a> {
 
 /// A broker's leader and replica counts.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Load {
-    pub(super) leads: u64,
+pub(super) struct BrokerLoad {
+    pub(super) leaders: u64,
     pub(super) replicas: u64,
 }
 
-impl<'a> Derived<'a> {
-    pub fn of(state: &'a State) -> Self {
+impl<'a> DerivedState<'a> {
+    pub fn new(state: &'a State) -> Self {
         Self::with_files(state, &[])
     }
 
@@ -45,9 +45,9 @@ impl<'a> Derived<'a> {
         Self {
             state,
             min_isr: OnceLock::new(),
-            live: OnceLock::new(),
-            load: OnceLock::new(),
-            files,
+            live_brokers: OnceLock::new(),
+            broker_load: OnceLock::new(),
+            server_properties: files,
             configs: OnceLock::new(),
             history: OnceLock::new(),
             controllers: OnceLock::new(),
@@ -68,34 +68,34 @@ impl<'a> Derived<'a> {
     }
 
     /// When the record was written that `pick` chooses among those of an object. A snapshot gives only an upper bound.
-    pub fn since(&self, object: &Object<'a>, pick: fn(&Object<'_>) -> Option<RecordRef>) -> Option<Since> {
-        let written = |object: &Object<'_>| match pick(object)? {
+    pub fn written_at(&self, object: &Object<'a>, pick: fn(&Object<'_>) -> Option<RecordRef>) -> Option<EventTime> {
+        let time_of = |object: &Object<'_>| match pick(object)? {
             // This origin is cached.
-            at if Some(at) == object.set_by() => object.origin().map(Since::from),
-            at => object.log().origin(at).as_ref().map(Since::from),
+            record if Some(record) == object.set_by() => object.origin().map(EventTime::from),
+            record => object.log().origin(record).as_ref().map(EventTime::from),
         };
-        let own = written(object)?;
-        let Some(replayed) = self.replayed.as_ref().filter(|_| !own.is_exact) else { return Some(own) };
+        let own_time = time_of(object)?;
+        let Some(replayed) = self.replayed.as_ref().filter(|_| !own_time.is_exact) else { return Some(own_time) };
         let replayed = replayed.get_or_init(|| {
             let image = self.state.image();
-            Some(State::read(image.log().again(Some(image.provenance().offset), Base::History).ok()?.into()))
+            Some(State::read(image.log().reopen(Some(image.provenance().offset), BaseSnapshot::History).ok()?.into()))
         });
         // If the log does not lead to what the snapshot has, its times say nothing about this object.
         let is_same = |other: &Object<'_>| match object.partition().zip(other.partition()) {
             Some((a, b)) => (a.leader(), a.partition_epoch()) == (b.leader(), b.partition_epoch()),
-            None => compare(object.id().kind(), Some(object), Some(other)).is_empty(),
+            None => diff_fields(object.id().kind(), Some(object), Some(other)).is_empty(),
         };
-        let same = replayed.as_ref().and_then(|state| Object::of(state, object.id().clone())).filter(is_same);
-        Some(same.as_ref().and_then(written).unwrap_or(own))
+        let same = replayed.as_ref().and_then(|state| Object::find(state, object.id().clone())).filter(is_same);
+        Some(same.as_ref().and_then(time_of).unwrap_or(own_time))
     }
 
     /// The ACLs that apply to a topic by its name, a prefix of it, or `*`.
     // Kafka: StandardAuthorizerData.checkSection.
-    pub fn acls_of_topic(&self, topic: &str) -> Vec<Uuid> {
+    pub fn topic_acl_ids(&self, topic: &str) -> Vec<Uuid> {
         let by_name = self.topic_acls.get_or_init(|| {
             let (image, mut by_name) = (self.state.image(), HashMap::<_, Vec<_>>::new());
-            for (_, at) in image.acls().iter() {
-                if let Some(MetadataRecord::AccessControlEntry(acl)) = image.records().read(at)
+            for (_, record) in image.acls().iter() {
+                if let Some(MetadataRecord::AccessControlEntry(acl)) = image.records().read(record)
                     && AclResourceType(acl.resource_type) == AclResourceType::TOPIC
                 {
                     let is_prefix = AclPatternType(acl.pattern_type) == AclPatternType::PREFIXED;
@@ -124,7 +124,7 @@ impl<'a> Derived<'a> {
             }
             Kind::ConfigDifference => {
                 let all = self.configs().compare_all().into_iter();
-                all.filter(|key| key.agreement <= Agreement::Overridden)
+                all.filter(|key| key.agreement <= ConfigAgreement::Overridden)
                     .map(|key| Id::ConfigDifference(key.key))
                     .collect()
             }
@@ -140,23 +140,23 @@ impl<'a> Derived<'a> {
     pub fn object(&self, id: Id) -> Option<Object<'a>> {
         let set_by = match &id {
             Id::EffectiveConfig(broker, key) => {
-                self.configs().in_force(*broker, key).and_then(|setting| setting.record)
+                self.configs().effective(*broker, key).and_then(|setting| setting.record)
             }
             _ => None,
         };
         match set_by {
-            Some(at) => Some(Object::new(self.state.image().log(), id, Part::Record(at))),
-            None => Object::of(self.state, id),
+            Some(record) => Some(Object::new(self.state.image().log(), id, ObjectData::Record(record))),
+            None => Object::find(self.state, id),
         }
     }
 
     pub(super) fn min_isr(&self) -> &MinIsr<'a> {
-        self.min_isr.get_or_init(|| MinIsr::of(self.state.image()))
+        self.min_isr.get_or_init(|| MinIsr::new(self.state.image()))
     }
 
     /// Whether a broker is registered and not fenced.
     pub(super) fn is_live(&self, broker: i32) -> bool {
-        let live = self.live.get_or_init(|| {
+        let live = self.live_brokers.get_or_init(|| {
             let brokers = self.state.image().cluster().brokers().values();
             brokers.filter(|b| !b.fenced).map(|b| b.id).collect()
         });
@@ -164,16 +164,16 @@ impl<'a> Derived<'a> {
     }
 
     /// A broker's load. The first call computes all loads in one pass over the partitions.
-    pub(super) fn load(&self, broker: i32) -> Load {
-        let all = self.load.get_or_init(|| {
+    pub(super) fn broker_load(&self, broker: i32) -> BrokerLoad {
+        let all = self.broker_load.get_or_init(|| {
             let image = self.state.image();
-            let mut all: HashMap<i32, Load> = HashMap::new();
+            let mut all: HashMap<i32, BrokerLoad> = HashMap::new();
             for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
-                let led = all.entry(partition.leader().0).or_default();
-                led.leads = led.leads.saturating_add(1);
+                let leader_load = all.entry(partition.leader().0).or_default();
+                leader_load.leaders = leader_load.leaders.saturating_add(1);
                 for replica in image.partition(partition).replicas.iter() {
-                    let held = all.entry(replica).or_default();
-                    held.replicas = held.replicas.saturating_add(1);
+                    let replica_load = all.entry(replica).or_default();
+                    replica_load.replicas = replica_load.replicas.saturating_add(1);
                 }
             }
             all
@@ -182,7 +182,7 @@ impl<'a> Derived<'a> {
     }
 
     pub fn configs(&self) -> &BrokerConfigs<'a> {
-        self.configs.get_or_init(|| BrokerConfigs::new(self.state.image(), self.files))
+        self.configs.get_or_init(|| BrokerConfigs::new(self.state.image(), self.server_properties))
     }
 
     /// The first call reads the log again.
@@ -190,8 +190,8 @@ impl<'a> Derived<'a> {
         self.history.get_or_init(|| NodeHistory::read(self.state.image()))
     }
 
-    pub(super) fn controller(&self, id: i32) -> Option<&ControllerLife> {
-        let all = || ControllerLife::all(self.state.image(), self.node_history());
+    pub(super) fn controller_lifecycle(&self, id: i32) -> Option<&ControllerLifecycle> {
+        let all = || ControllerLifecycle::all(self.state.image(), self.node_history());
         self.controllers.get_or_init(|| all().into_iter().map(|life| (life.id, life)).collect()).get(&id)
     }
 }

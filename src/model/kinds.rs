@@ -1,11 +1,11 @@
 //! The object kinds, with their names, fields, ids, tree paths and lookup in a state. Start here to add a kind.
 
 use super::fields::{Field, brokers, configs, features, files, quorum, security, topics};
-use super::{Derived, Part, SideFile};
+use super::{DerivedState, ObjectData, SideFile};
 use crate::ids::{Epoch, NodeId, Uuid};
 use crate::image::{Entity, Image, KRAFT_VERSION, METADATA_VERSION, Resource, State, Topic, names};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
-use crate::text::{Append as _, distance, path};
+use crate::text::{Append as _, edit_distance, path};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
@@ -83,7 +83,7 @@ impl Kind {
     }
 
     /// Looks up a kind by its singular or plural name.
-    pub fn named(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|kind| kind.name() == name || kind.plural() == name)
     }
 
@@ -91,14 +91,15 @@ impl Kind {
     ///
     /// # Errors
     /// Fails if there is no such field. The error suggests the closest name.
-    pub fn field(self, name: &str) -> Result<&'static Field, NoField> {
-        let wanted = folded(name);
-        if let Some(field) = self.fields().find(|field| folded(field.name) == wanted) {
+    pub fn field(self, name: &str) -> Result<&'static Field, UnknownField> {
+        let wanted = normalize_name(name);
+        if let Some(field) = self.fields().find(|field| normalize_name(field.name) == wanted) {
             return Ok(field);
         }
-        let near = self.fields().filter_map(|field| Some((distance(&wanted, &folded(field.name))?, field.name)));
-        let nearest = near.min_by_key(|(far, _)| *far).map(|(_, name)| name);
-        Err(NoField { kind: self, name: name.to_owned(), nearest })
+        let candidates =
+            self.fields().filter_map(|field| Some((edit_distance(&wanted, &normalize_name(field.name))?, field.name)));
+        let nearest = candidates.min_by_key(|(edits, _)| *edits).map(|(_, name)| name);
+        Err(UnknownField { kind: self, name: name.to_owned(), nearest })
     }
 
     /// Whether objects of this kind appear in diffs and histories.
@@ -112,7 +113,7 @@ impl Kind {
     }
 
     /// Whether Kafka's image tree includes this kind.
-    pub fn is_in_kafkas_tree(self) -> bool {
+    pub fn is_in_kafka_tree(self) -> bool {
         self.is_compared()
             && !matches!(
                 self,
@@ -127,13 +128,13 @@ impl fmt::Display for Kind {
     }
 }
 
-fn folded(name: &str) -> String {
+fn normalize_name(name: &str) -> String {
     name.chars().filter(|c| !matches!(c, '-' | '_')).flat_map(char::to_lowercase).collect()
 }
 
 /// The error for an unknown field name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NoField {
+pub struct UnknownField {
     pub kind: Kind,
     /// The name as it was given.
     pub name: String,
@@ -141,13 +142,13 @@ pub struct NoField {
     pub nearest: Option<&'static str>,
 }
 
-impl fmt::Display for NoField {
+impl fmt::Display for UnknownField {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} have no field {}", self.kind.plural(), self.name)
     }
 }
 
-impl std::error::Error for NoField {}
+impl std::error::Error for UnknownField {}
 
 /// The identity of an object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -179,7 +180,7 @@ pub enum Id {
     Token(Arc<str>),
     /// A file that was read, as an index into [`Log::files`](crate::log::Log::files).
     File(usize),
-    /// An ignored file, as an index into [`Log::passed_over`](crate::log::Log::passed_over).
+    /// An ignored file, as an index into [`Log::ignored_files`](crate::log::Log::ignored_files).
     IgnoredFile(usize),
     SideFile(SideFile),
     /// An index into the retained problems.
@@ -226,19 +227,19 @@ impl Id {
     /// The topic's name, if that name resolves to this topic. Two topics can share a name.
     pub fn topic_name<'a>(&self, image: &'a Image) -> Option<&'a str> {
         let topic = image.topics().by_id(self.topic()?)?;
-        image.topics().is_named(topic).then(|| &**topic.name())
+        image.topics().is_reachable_by_name(topic).then(|| &**topic.name())
     }
 
     /// The unescaped name without the kind: `orders-0`, `3`, `TOPIC:orders/retention.ms`. `topic` is the topic name, if
     /// known.
     pub fn name(&self, topic: Option<&str>) -> String {
         let mut name = String::new();
-        self.add_name(topic, &mut name);
+        self.append_name(topic, &mut name);
         name
     }
 
     /// Like `name`, but appends to `out`.
-    pub(super) fn add_name(&self, topic: Option<&str>, out: &mut String) {
+    pub(super) fn append_name(&self, topic: Option<&str>, out: &mut String) {
         let name = match self {
             // Avoids allocating: there can be millions of partitions.
             Self::Topic(id) | Self::Partition(id, _) => {
@@ -269,17 +270,17 @@ impl Id {
     }
 
     /// An unescaped description: `partition orders-0`, `broker 3`, `config retention.ms of topic orders`.
-    pub fn words(&self, topic: Option<&str>) -> String {
+    pub fn describe(&self, topic: Option<&str>) -> String {
         let kind = self.kind().name();
         match self {
             Self::Provenance | Self::ProducerIds => kind.replace('-', " "),
             Self::ZkMigration => "ZooKeeper migration".to_owned(),
             Self::Config(resource, key) => {
-                let of = ConfigResourceType(resource.kind).readable().to_string();
-                let of = of.to_lowercase().replace('_', " ");
+                let resource_type = ConfigResourceType(resource.kind).readable().to_string();
+                let resource_type = resource_type.to_lowercase().replace('_', " ");
                 match &*resource.name {
-                    "" => format!("{kind} {key} of every {of}"),
-                    name => format!("{kind} {key} of {of} {name}"),
+                    "" => format!("{kind} {key} of every {resource_type}"),
+                    name => format!("{kind} {key} of {resource_type} {name}"),
                 }
             }
             Self::StaticConfig(broker, key) => format!("static config {key} of broker {broker}"),
@@ -298,7 +299,7 @@ impl Id {
     /// problems and transactions are addressed by index.
     pub fn path(&self, topic: Option<&str>) -> String {
         let mut path = String::from("/");
-        self.descend(topic, &mut |name| {
+        self.visit_path(topic, &mut |name| {
             path::push(&mut path, name);
             true
         });
@@ -308,7 +309,7 @@ impl Id {
     /// The last component of the tree path, unescaped.
     pub fn leaf(&self) -> String {
         let mut leaf = String::new();
-        self.descend(None, &mut |name| {
+        self.visit_path(None, &mut |name| {
             name.clone_into(&mut leaf);
             true
         });
@@ -316,54 +317,56 @@ impl Id {
     }
 
     /// Passes each component of the tree path to `take` until it returns false. Returns whether all were accepted.
-    pub(super) fn descend(&self, topic: Option<&str>, take: &mut dyn FnMut(&str) -> bool) -> bool {
-        let mut at = |names: &[&str]| names.iter().all(|name| take(name));
+    pub(super) fn visit_path(&self, topic: Option<&str>, visit: &mut dyn FnMut(&str) -> bool) -> bool {
+        let mut visit_all = |names: &[&str]| names.iter().all(|name| visit(name));
         match self {
-            Self::Provenance => at(&["image", "provenance"]),
-            Self::Feature(name) if **name == *METADATA_VERSION => at(&["image", "features", "metadataVersion"]),
-            Self::Feature(name) if **name == *KRAFT_VERSION => at(&["quorum", KRAFT_VERSION]),
-            Self::Feature(name) => at(&["image", "features", &format!("finalized_{name}")]),
-            Self::Broker(id) | Self::EffectiveConfig(id, _) => at(&["image", "cluster", "brokers", &id.to_string()]),
-            Self::ConfigDifference(_) => at(&["static-configs"]),
-            Self::Controller(id) => at(&["image", "cluster", "controllers", &id.to_string()]),
-            Self::Voter(id) => at(&["quorum", "voters", &id.to_string()]),
-            Self::EpochLeader(epoch) => at(&["quorum", "epoch-leaders", &epoch.to_string()]),
-            Self::ZkMigration => at(&["quorum", "zk-migration"]),
+            Self::Provenance => visit_all(&["image", "provenance"]),
+            Self::Feature(name) if **name == *METADATA_VERSION => visit_all(&["image", "features", "metadataVersion"]),
+            Self::Feature(name) if **name == *KRAFT_VERSION => visit_all(&["quorum", KRAFT_VERSION]),
+            Self::Feature(name) => visit_all(&["image", "features", &format!("finalized_{name}")]),
+            Self::Broker(id) | Self::EffectiveConfig(id, _) => {
+                visit_all(&["image", "cluster", "brokers", &id.to_string()])
+            }
+            Self::ConfigDifference(_) => visit_all(&["static-configs"]),
+            Self::Controller(id) => visit_all(&["image", "cluster", "controllers", &id.to_string()]),
+            Self::Voter(id) => visit_all(&["quorum", "voters", &id.to_string()]),
+            Self::EpochLeader(epoch) => visit_all(&["quorum", "epoch-leaders", &epoch.to_string()]),
+            Self::ZkMigration => visit_all(&["quorum", "zk-migration"]),
             // Format lazily: there can be millions of these, and most are rejected early.
             Self::Topic(id) | Self::Partition(id, _) => {
-                at(&["image", "topics"])
+                visit_all(&["image", "topics"])
                     && match topic {
-                        Some(name) => at(&["byName", name]),
-                        None => at(&["byId"]) && at(&[&id.to_string()]),
+                        Some(name) => visit_all(&["byName", name]),
+                        None => visit_all(&["byId"]) && visit_all(&[&id.to_string()]),
                     }
                     && match self {
-                        Self::Partition(_, number) => at(&[&number.to_string()]),
+                        Self::Partition(_, number) => visit_all(&[&number.to_string()]),
                         _ => true,
                     }
             }
-            Self::Config(resource, key) => at(&["image", "configs", &names::resource(resource), key]),
-            Self::StaticConfig(broker, key) => at(&["static-configs", &broker.to_string(), key]),
-            Self::Quota(entity, key) => at(&["image", "clientQuotas", &names::entity(entity), key]),
-            Self::ProducerIds => at(&["image", "producerIds", "nextProducerId"]),
-            Self::Acl(id) => at(&["image", "acls", "byId", &id.to_string()]),
-            Self::Scram(mechanism, user) => at(&["image", "scram", &mechanism_name(*mechanism), user]),
-            Self::Token(id) => at(&["image", "delegationToken", id]),
-            Self::File(n) | Self::IgnoredFile(n) => at(&["files", &n.to_string()]),
-            Self::SideFile(file) => at(&["files", file.name()]),
-            Self::Problem(n) => at(&["problems", &n.to_string()]),
-            Self::Transaction(n) => at(&["transactions", &n.to_string()]),
+            Self::Config(resource, key) => visit_all(&["image", "configs", &names::resource(resource), key]),
+            Self::StaticConfig(broker, key) => visit_all(&["static-configs", &broker.to_string(), key]),
+            Self::Quota(entity, key) => visit_all(&["image", "clientQuotas", &names::entity(entity), key]),
+            Self::ProducerIds => visit_all(&["image", "producerIds", "nextProducerId"]),
+            Self::Acl(id) => visit_all(&["image", "acls", "byId", &id.to_string()]),
+            Self::Scram(mechanism, user) => visit_all(&["image", "scram", &mechanism_name(*mechanism), user]),
+            Self::Token(id) => visit_all(&["image", "delegationToken", id]),
+            Self::File(n) | Self::IgnoredFile(n) => visit_all(&["files", &n.to_string()]),
+            Self::SideFile(file) => visit_all(&["files", file.name()]),
+            Self::Problem(n) => visit_all(&["problems", &n.to_string()]),
+            Self::Transaction(n) => visit_all(&["transactions", &n.to_string()]),
         }
     }
 
     /// Whether Kafka's image tree includes this object. It omits quotas of default entities, credentials with unknown
     /// mechanisms, and everything outside the image.
     // Kafka: ClientQuotasImageNode, ScramImageNode.
-    pub fn is_in_kafkas_tree(&self) -> bool {
+    pub fn is_in_kafka_tree(&self) -> bool {
         match self {
             Self::Feature(name) => **name != *KRAFT_VERSION,
             Self::Quota(entity, _) => !entity.is_empty() && entity.parts().all(|(_, name)| name.is_some()),
             Self::Scram(mechanism, _) => ScramMechanism(*mechanism).name().is_some(),
-            _ => self.kind().is_in_kafkas_tree(),
+            _ => self.kind().is_in_kafka_tree(),
         }
     }
 }
@@ -380,68 +383,71 @@ pub fn entity_name(entity: &Entity) -> String {
 }
 
 /// Looks up an object's data in `state`.
-pub fn find<'a>(state: &'a State, id: &Id) -> Option<Part<'a>> {
+pub fn find_data<'a>(state: &'a State, id: &Id) -> Option<ObjectData<'a>> {
     let image = state.image();
     Some(match id {
-        Id::Transaction(n) => Part::Transaction(state.transactions().get(*n)?),
-        Id::File(n) => Part::File(image.log().files().get(*n)?),
-        Id::IgnoredFile(n) => Part::IgnoredFile(image.log().passed_over().get(*n)?),
-        Id::SideFile(_) => Part::Derived,
-        Id::Problem(n) => Part::Problem(state.defects().kept().get(*n)?, state.diagnosed().get(*n)),
+        Id::Transaction(n) => ObjectData::Transaction(state.transactions().get(*n)?),
+        Id::File(n) => ObjectData::File(image.log().files().get(*n)?),
+        Id::IgnoredFile(n) => ObjectData::IgnoredFile(image.log().ignored_files().get(*n)?),
+        Id::SideFile(_) => ObjectData::Derived,
+        Id::Problem(n) => ObjectData::Problem(state.defects().stored().get(*n)?, state.diagnosed().get(*n)),
         Id::Voter(id) if image.quorum().voters().is_none() => {
             let leader_change = image.quorum().leaders().last().map(|leader| leader.record);
-            image.quorum().voter_ids().contains(&NodeId(*id)).then_some(Part::StaticVoter(leader_change))?
+            image.quorum().voter_ids().contains(&NodeId(*id)).then_some(ObjectData::StaticVoter(leader_change))?
         }
-        _ => return find_in(image, id),
+        _ => return find_data_in_image(image, id),
     })
 }
 
 /// Looks up a cluster object's data in `image`.
-pub fn find_in<'a>(image: &'a Image, id: &Id) -> Option<Part<'a>> {
+pub fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<ObjectData<'a>> {
     let cluster = image.cluster();
     Some(match id {
-        Id::Provenance => Part::Provenance(image.provenance()),
+        Id::Provenance => ObjectData::Provenance(image.provenance()),
         Id::Feature(name) if **name == *METADATA_VERSION => {
             let level = image.features().metadata_version();
-            Part::Level(level.map(|(level, _)| level), level.map(|(_, at)| at))
+            ObjectData::Level(level.map(|(level, _)| level), level.map(|(_, record)| record))
         }
         Id::Feature(name) if **name == *KRAFT_VERSION => {
-            let at = image.quorum().kraft_version().map(|(_, at)| at);
-            Part::Level(image.kraft_level(), at)
+            let record = image.quorum().kraft_version().map(|(_, record)| record);
+            ObjectData::Level(image.kraft_level(), record)
         }
-        Id::Feature(name) => Part::Level(Some(image.features().level(name)), image.features().record(name)),
-        Id::Broker(id) => Part::Broker(cluster.brokers().get(id)?),
-        Id::StaticConfig(id, _) => Part::Broker(cluster.brokers().get(id)?),
-        Id::Controller(id) => Part::Controller(cluster.controllers().get(id)?),
+        Id::Feature(name) => ObjectData::Level(Some(image.features().level(name)), image.features().record(name)),
+        Id::Broker(id) => ObjectData::Broker(cluster.brokers().get(id)?),
+        Id::StaticConfig(id, _) => ObjectData::Broker(cluster.brokers().get(id)?),
+        Id::Controller(id) => ObjectData::Controller(cluster.controllers().get(id)?),
         Id::Voter(id) => {
             let set = image.quorum().voters()?;
             // If an id appears twice, the last entry wins.
-            Part::Voter(set.voters.iter().rfind(|voter| voter.id.0 == *id)?, set.record)
+            ObjectData::Voter(set.voters.iter().rfind(|voter| voter.id.0 == *id)?, set.record)
         }
-        Id::EpochLeader(epoch) => Part::EpochLeader(image.quorum().leader_of(*epoch)?),
+        Id::EpochLeader(epoch) => ObjectData::EpochLeader(image.quorum().leader_of(*epoch)?),
         Id::ZkMigration => {
-            let (code, at) = image.migration()?;
-            Part::ZkMigration(code, at)
+            let (code, record) = image.migration()?;
+            ObjectData::ZkMigration(code, record)
         }
-        Id::Topic(id) => Part::Topic(image.topics().by_id(*id)?),
+        Id::Topic(id) => ObjectData::Topic(image.topics().by_id(*id)?),
         Id::Partition(id, number) => {
             let topic = image.topics().by_id(*id)?;
-            Part::Partition(Some(topic), topic.partition(*number)?)
+            ObjectData::Partition(Some(topic), topic.partition(*number)?)
         }
-        Id::Config(resource, key) => Part::Record(*image.configs().get(resource)?.get(key)?),
-        Id::EffectiveConfig(..) | Id::ConfigDifference(_) => Part::Derived,
+        Id::Config(resource, key) => ObjectData::Record(*image.configs().get(resource)?.get(key)?),
+        Id::EffectiveConfig(..) | Id::ConfigDifference(_) => ObjectData::Derived,
         Id::Quota(entity, key) => {
             let quota = image.quotas().get(entity)?.get(key)?;
-            Part::Quota(quota.value, quota.record)
+            ObjectData::Quota(quota.value, quota.record)
         }
         Id::ProducerIds => {
             let next = image.producer_ids();
             // Kafka: ProducerIdsImage.EMPTY is -1, and a record can also contain -1.
-            Part::ProducerIds(next.map(|(next, _)| next).filter(|next| *next != -1), next.map(|(_, at)| at))
+            ObjectData::ProducerIds(
+                next.map(|(next, _)| next).filter(|next| *next != -1),
+                next.map(|(_, record)| record),
+            )
         }
-        Id::Acl(id) => Part::Record(image.acls().get(id)?),
-        Id::Scram(mechanism, user) => Part::Record(image.scram().get(&(*mechanism, user.clone()))?),
-        Id::Token(id) => Part::Record(image.tokens().get(id)?),
+        Id::Acl(id) => ObjectData::Record(image.acls().get(id)?),
+        Id::Scram(mechanism, user) => ObjectData::Record(image.scram().get(&(*mechanism, user.clone()))?),
+        Id::Token(id) => ObjectData::Record(image.tokens().get(id)?),
         Id::Transaction(_) | Id::File(_) | Id::IgnoredFile(_) | Id::SideFile(_) | Id::Problem(_) => return None,
     })
 }
@@ -451,25 +457,25 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
     let image = state.image();
     match kind {
         Kind::Transaction => (0..state.transactions().len()).map(Id::Transaction).collect(),
-        Kind::Problem => (0..state.defects().kept().len()).map(Id::Problem).collect(),
+        Kind::Problem => (0..state.defects().stored().len()).map(Id::Problem).collect(),
         Kind::File => {
             let read = (0..image.log().files().len()).map(Id::File);
             let side = SideFile::ALL.into_iter().filter(|file| file.content(image.log().side_files()).is_some());
-            let ignored = (0..image.log().passed_over().len()).map(Id::IgnoredFile);
+            let ignored = (0..image.log().ignored_files().len()).map(Id::IgnoredFile);
             read.chain(ignored).chain(side.map(Id::SideFile)).collect()
         }
-        Kind::EffectiveConfig | Kind::ConfigDifference => Derived::of(state).ids(kind),
+        Kind::EffectiveConfig | Kind::ConfigDifference => DerivedState::new(state).ids(kind),
         // Snapshots do not name static voters, so these are left out of diffs.
         Kind::Voter if image.quorum().voters().is_none() => {
             let voters: BTreeSet<_> = image.quorum().voter_ids().into_iter().collect();
             voters.into_iter().map(|id| Id::Voter(id.0)).collect()
         }
-        _ => ids_in(image, kind),
+        _ => ids_in_image(image, kind),
     }
 }
 
 /// Like `ids`, but only for kinds that appear in diffs.
-pub fn ids_in(image: &Image, kind: Kind) -> Vec<Id> {
+pub fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
     let cluster = image.cluster();
     match kind {
         Kind::Provenance => vec![Id::Provenance],
@@ -494,19 +500,19 @@ pub fn ids_in(image: &Image, kind: Kind) -> Vec<Id> {
             ids
         }
         Kind::ZkMigration => image.migration().map(|_| Id::ZkMigration).into_iter().collect(),
-        Kind::Topic => image.topics().by_order().map(|topic| Id::Topic(topic.id())).collect(),
+        Kind::Topic => image.topics().sorted_by_name().map(|topic| Id::Topic(topic.id())).collect(),
         Kind::Partition => {
-            let of_topic = |topic: &Arc<Topic>| {
+            let partition_ids = |topic: &Arc<Topic>| {
                 let id = topic.id();
                 topic.partitions().iter().map(|p| Id::Partition(id, p.id())).collect::<Vec<_>>()
             };
-            image.topics().by_order().flat_map(of_topic).collect()
+            image.topics().sorted_by_name().flat_map(partition_ids).collect()
         }
         Kind::Config => {
             let all = image.configs().iter();
             all.flat_map(|(resource, keys)| keys.keys().map(|key| Id::Config(resource.clone(), key.clone()))).collect()
         }
-        Kind::StaticConfig => cluster.brokers().keys().flat_map(|&id| static_configs(image, id)).collect(),
+        Kind::StaticConfig => cluster.brokers().keys().flat_map(|&id| static_config_ids(image, id)).collect(),
         Kind::Quota => {
             let all = image.quotas().iter();
             all.flat_map(|(entity, keys)| keys.keys().map(|key| Id::Quota(entity.clone(), key.clone()))).collect()
@@ -519,7 +525,7 @@ pub fn ids_in(image: &Image, kind: Kind) -> Vec<Id> {
 }
 
 /// The static configs that a broker reported, sorted by key.
-pub fn static_configs(image: &Image, broker: i32) -> Vec<Id> {
+pub fn static_config_ids(image: &Image, broker: i32) -> Vec<Id> {
     let registration = image.cluster().brokers().get(&broker).map(|broker| broker.registration);
     let record = registration.and_then(|at| image.records().broker(at));
     let configs = record.and_then(|record| record.static_configs.present());
@@ -536,22 +542,22 @@ mod tests {
     use std::collections::HashSet;
 
     #[test]
-    fn names_are_single_whatever_their_form() {
+    fn field_names_are_unique_after_normalization() {
         for kind in Kind::ALL.iter().copied() {
             let mut seen = HashSet::new();
             for field in kind.fields() {
                 let name = field.name;
-                assert!(seen.insert(folded(name)), "{kind} has two fields {name}");
+                assert!(seen.insert(normalize_name(name)), "{kind} has two fields {name}");
                 assert_eq!(kind.field(name), Ok(field));
-                assert!(!field.about.is_empty(), "{name}");
+                assert!(!field.description.is_empty(), "{name}");
                 assert!(name.chars().all(|c| c.is_ascii_alphanumeric()), "{name}");
                 // Filter keywords are reserved.
-                let taken = ["and", "or", "not", "in", "is", "null", "contains", "len"];
-                assert!(!taken.contains(&name), "{name}");
+                let reserved = ["and", "or", "not", "in", "is", "null", "contains", "len"];
+                assert!(!reserved.contains(&name), "{name}");
             }
             assert!(kind.fields().any(|field| field.usual), "{kind}");
-            assert_eq!(Kind::named(kind.name()), Some(kind));
-            assert_eq!(Kind::named(kind.plural()), Some(kind));
+            assert_eq!(Kind::from_name(kind.name()), Some(kind));
+            assert_eq!(Kind::from_name(kind.plural()), Some(kind));
         }
         assert_eq!(Kind::Partition.field("Under-Min_ISR").unwrap().name, "underMinIsr");
         assert_eq!(Kind::Partition.field("isrcount2").unwrap_err().nearest, Some("isrCount"));

@@ -13,13 +13,18 @@ mod object;
 mod query;
 mod value;
 
-pub use about::{About, Guarded, ObjectKey, TopicNames};
-pub use change::{FieldChange, ObjectChange, changes, compare};
-pub use derived::Derived;
-pub use fields::files::{SideFile, file_kind, origin_fields, place_fields, problem_fields};
-pub use fields::{Field, Type};
-pub use kinds::{Id, Kind, NoField, entity_name, find, find_in, ids, ids_in, mechanism_name, static_configs};
-pub use line::{Form, Line};
-pub use object::{Object, Part};
-pub use query::{Name, OBJECTS, Query, near, paths};
-pub use value::{Fields, Keep, Named, Put, Sink, TextLine, Value, directory_name, version_range};
+pub use about::{AclPattern, ObjectKey, Subject, TopicNames};
+pub use change::{FieldChange, ObjectChange, diff_fields, for_each_change};
+pub use derived::DerivedState;
+pub use fields::files::{SideFile, file_kind_name, location_fields, origin_fields, problem_fields};
+pub use fields::{Field, FieldType};
+pub use kinds::{
+    Id, Kind, UnknownField, entity_name, find_data, find_data_in_image, ids, ids_in_image, mechanism_name,
+    static_config_ids,
+};
+pub use line::{ValueFormat, ValueWriter};
+pub use object::{Object, ObjectData};
+pub use query::{NamePattern, SELECTOR_HELP, Selector, selected_paths, suggestions};
+pub use value::{
+    Fields, NamedValue, TextLine, Value, ValueBuilder, ValueSink, WriteValue, directory_name, version_range,
+};

@@ -1,6 +1,6 @@
 //! A view of one object: its data in the image, and its records, which are decoded once on first use.
 
-use super::{Derived, Fields, Id, Named, find};
+use super::{DerivedState, Fields, Id, NamedValue, find_data};
 use crate::image::{
     Broker, BrokerView, Controller, EpochLeader, Partition, PartitionView, Provenance, Records, State, Topic,
     Transaction, Voter,
@@ -13,7 +13,7 @@ use std::cell::OnceCell;
 
 /// The data that the image stores for an object.
 #[derive(Clone, Copy, Debug)]
-pub enum Part<'a> {
+pub enum ObjectData<'a> {
     Provenance(Provenance),
     /// A feature level and the record that set it. Level 0 may have no record.
     Level(Option<i16>, Option<RecordRef>),
@@ -44,21 +44,27 @@ pub enum Part<'a> {
     Derived,
 }
 
-impl Part<'_> {
+impl ObjectData<'_> {
     /// The record that last set it.
     #[inline(always)]
     fn set_by(self) -> Option<RecordRef> {
         match self {
-            Part::Level(_, at) | Part::ProducerIds(_, at) | Part::Mirror(at) | Part::StaticVoter(at) => at,
-            Part::Broker(broker) => Some(broker.last),
-            Part::Controller(controller) => Some(controller.registration),
-            Part::Voter(_, at) | Part::ZkMigration(_, at) | Part::Record(at) | Part::Quota(_, at) => Some(at),
-            Part::EpochLeader(leader) => Some(leader.record),
-            Part::Topic(topic) => Some(topic.record()),
-            Part::Partition(_, partition) => Some(partition.last()),
-            Part::Transaction(transaction) => Some(transaction.begin),
-            Part::Provenance(_) | Part::Derived | Part::Problem(..) => None,
-            Part::File(_) | Part::IgnoredFile(_) => None,
+            ObjectData::Level(_, handle)
+            | ObjectData::ProducerIds(_, handle)
+            | ObjectData::Mirror(handle)
+            | ObjectData::StaticVoter(handle) => handle,
+            ObjectData::Broker(broker) => Some(broker.last),
+            ObjectData::Controller(controller) => Some(controller.registration),
+            ObjectData::Voter(_, handle)
+            | ObjectData::ZkMigration(_, handle)
+            | ObjectData::Record(handle)
+            | ObjectData::Quota(_, handle) => Some(handle),
+            ObjectData::EpochLeader(leader) => Some(leader.record),
+            ObjectData::Topic(topic) => Some(topic.record()),
+            ObjectData::Partition(_, partition) => Some(partition.last()),
+            ObjectData::Transaction(transaction) => Some(transaction.begin),
+            ObjectData::Provenance(_) | ObjectData::Derived | ObjectData::Problem(..) => None,
+            ObjectData::File(_) | ObjectData::IgnoredFile(_) => None,
         }
     }
 
@@ -66,9 +72,9 @@ impl Part<'_> {
     #[inline(always)]
     pub fn only_record(self) -> Option<RecordRef> {
         match self {
-            Part::Broker(broker) if broker.last != broker.registration => None,
-            Part::Partition(_, partition) if partition.last() != partition.created() => None,
-            Part::Topic(_) | Part::Transaction(_) => None,
+            ObjectData::Broker(broker) if broker.last != broker.registration => None,
+            ObjectData::Partition(_, partition) if partition.last() != partition.created() => None,
+            ObjectData::Topic(_) | ObjectData::Transaction(_) => None,
             part => part.set_by(),
         }
     }
@@ -79,7 +85,7 @@ impl Part<'_> {
 pub struct Object<'a> {
     log: &'a Log,
     id: Id,
-    part: Part<'a>,
+    data: ObjectData<'a>,
     partition: OnceCell<PartitionView<'a>>,
     broker: OnceCell<Option<BrokerView<'a>>>,
     record: OnceCell<Option<MetadataRecord<'a>>>,
@@ -89,11 +95,11 @@ pub struct Object<'a> {
 }
 
 impl<'a> Object<'a> {
-    pub fn new(log: &'a Log, id: Id, part: Part<'a>) -> Self {
+    pub fn new(log: &'a Log, id: Id, part: ObjectData<'a>) -> Self {
         Self {
             log,
             id,
-            part,
+            data: part,
             partition: OnceCell::new(),
             broker: OnceCell::new(),
             record: OnceCell::new(),
@@ -103,14 +109,14 @@ impl<'a> Object<'a> {
     }
 
     /// Looks up an object in `state`.
-    pub fn of(state: &'a State, id: Id) -> Option<Self> {
-        let part = find(state, &id)?;
+    pub fn find(state: &'a State, id: Id) -> Option<Self> {
+        let part = find_data(state, &id)?;
         Some(Self::new(state.image().log(), id, part))
     }
 
     /// Reuses this object for another partition of the same topic.
-    pub fn turn(&mut self, partition: &'a Partition) {
-        if let (Id::Partition(_, number), Part::Partition(_, part)) = (&mut self.id, &mut self.part) {
+    pub fn set_partition(&mut self, partition: &'a Partition) {
+        if let (Id::Partition(_, number), ObjectData::Partition(_, part)) = (&mut self.id, &mut self.data) {
             *number = partition.id();
             let (before, now) = (std::mem::replace(part, partition).last(), partition.last());
             self.partition = OnceCell::new();
@@ -128,8 +134,8 @@ impl<'a> Object<'a> {
         &self.id
     }
 
-    pub fn part(&self) -> Part<'a> {
-        self.part
+    pub fn data(&self) -> ObjectData<'a> {
+        self.data
     }
 
     pub fn log(&self) -> &'a Log {
@@ -137,61 +143,62 @@ impl<'a> Object<'a> {
     }
 
     pub fn records(&self) -> Records<'a> {
-        Records::of(self.log)
+        Records::from_log(self.log)
     }
 
     /// The topic itself, or the topic of a partition.
     pub fn topic(&self) -> Option<&'a Topic> {
-        match self.part {
-            Part::Topic(topic) | Part::Partition(Some(topic), _) => Some(topic),
+        match self.data {
+            ObjectData::Topic(topic) | ObjectData::Partition(Some(topic), _) => Some(topic),
             _ => None,
         }
     }
 
     #[inline]
     pub fn partition(&self) -> Option<&'a Partition> {
-        match self.part {
-            Part::Partition(_, partition) => Some(partition),
+        match self.data {
+            ObjectData::Partition(_, partition) => Some(partition),
             _ => None,
         }
     }
 
     /// The partition with its broker lists decoded.
     #[inline]
-    pub fn view(&self) -> Option<&PartitionView<'a>> {
+    pub fn partition_view(&self) -> Option<&PartitionView<'a>> {
         let partition = self.partition()?;
         Some(self.partition.get_or_init(|| self.records().partition(partition)))
     }
 
     /// The broker with its records decoded.
     pub fn broker(&self) -> Option<&BrokerView<'a>> {
-        let Part::Broker(broker) = self.part else {
+        let ObjectData::Broker(broker) = self.data else {
             return None;
         };
-        self.broker.get_or_init(|| self.records().registered(broker)).as_ref()
+        self.broker.get_or_init(|| self.records().broker_view(broker)).as_ref()
     }
 
     /// The decoded record of a single-record object, or a controller's registration.
     pub fn record(&self) -> Option<&MetadataRecord<'a>> {
-        let at = match self.part {
-            Part::Record(at) => at,
-            Part::Controller(controller) => controller.registration,
+        let handle = match self.data {
+            ObjectData::Record(handle) => handle,
+            ObjectData::Controller(controller) => controller.registration,
             _ => return None,
         };
-        self.record.get_or_init(|| self.records().read(at)).as_ref()
+        self.record.get_or_init(|| self.records().read(handle)).as_ref()
     }
 
     /// The record that last set it.
     pub fn set_by(&self) -> Option<RecordRef> {
-        match self.part {
-            Part::Broker(broker) if matches!(self.id, Id::StaticConfig(..)) => Some(broker.registration),
+        match self.data {
+            ObjectData::Broker(broker) if matches!(self.id, Id::StaticConfig(..)) => Some(broker.registration),
             part => part.set_by(),
         }
     }
 
     /// All fields with their values. Those that depend on the whole state are null if `derived` is `None`.
-    pub fn fields(&self, derived: Option<&Derived<'a>>) -> Fields {
-        let named = |field: &'static super::Field| Named { name: field.name.into(), value: field.value(self, derived) };
+    pub fn fields(&self, derived: Option<&DerivedState<'a>>) -> Fields {
+        let named =
+            |field: &'static super::Field| NamedValue { name: field.name.into(), value: field.value(self, derived) };
         self.id.kind().fields().map(named).collect()
     }
 

@@ -1,17 +1,17 @@
 //! The object query syntax shared by all commands: `broker:3`, `topic:orders`, `configs`,
 //! `/image/topics/byName/orders/3`.
 
-use super::{About, Id, Kind, Object, TopicNames, entity_name, find_in, ids_in};
+use super::{Id, Kind, Object, Subject, TopicNames, entity_name, find_data_in_image, ids_in_image};
 use crate::ids::Uuid;
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
 use crate::kafka::codes::{AclResourceType, ConfigResourceType};
 use crate::record::Text;
 use crate::text::path::{Component, split};
-use crate::text::{Pattern, distance};
+use crate::text::{Pattern, edit_distance};
 use std::str::FromStr;
 
 /// Help text for the query syntax.
-pub const OBJECTS: &str = "\
+pub const SELECTOR_HELP: &str = "\
 Objects:
   orders, topic:orders            a topic with its partitions and configs
   topic:ID                        one of several topics that had this name
@@ -30,33 +30,33 @@ Names take the wildcards * ? and {a,b}: 'topic:pay*', 'config:TOPIC:*'.";
 
 /// A selection of objects.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Query {
-    Anything,
+pub enum Selector {
+    All,
     /// All objects of a kind, and everything that belongs to them.
     Kind(Kind),
     /// A named object and everything that belongs to it. The name is that of [`Id::name`], or its part before or after
     /// a slash.
-    Named(Kind, Name),
+    Named(Kind, NamePattern),
     /// A partition of a topic by name or id.
-    Partition(Name, i32),
+    Partition(NamePattern, i32),
     /// The ACLs that match a resource by name, prefix or `*`.
-    Acls(AclResourceType, Name),
+    Acls(AclResourceType, NamePattern),
     /// Everything related to a user.
-    User(Name),
+    User(NamePattern),
     /// The quotas of a client id.
-    Client(Name),
+    Client(NamePattern),
     /// The nodes that match a path, and their descendants.
-    Path(Vec<Name>),
+    Path(Vec<NamePattern>),
 }
 
 /// A name in a query, possibly with wildcards. It dereferences to the text as typed; `From` takes a text literally.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Name {
+pub struct NamePattern {
     text: String,
     pub(super) pattern: Option<Pattern>,
 }
 
-impl Name {
+impl NamePattern {
     fn parse(text: &str) -> Self {
         Self { text: text.to_owned(), pattern: Pattern::new(text) }
     }
@@ -67,20 +67,20 @@ impl Name {
 
     /// Whether it matches an [`Id::name`], or its part before or after a slash.
     fn matches_part(&self, name: &str) -> bool {
-        let mut cuts = name.match_indices('/').map(|(index, _)| name.split_at(index));
+        let mut splits = name.match_indices('/').map(|(index, _)| name.split_at(index));
         // A wildcard for a resource must not run on into the key.
         ((self.contains('/') || !name.contains('/')) && self.matches(name))
-            || cuts.any(|(owner, key)| self.matches(owner) || self.matches(key.get(1..).unwrap_or_default()))
+            || splits.any(|(owner, key)| self.matches(owner) || self.matches(key.get(1..).unwrap_or_default()))
     }
 }
 
-impl<T: Into<String>> From<T> for Name {
+impl<T: Into<String>> From<T> for NamePattern {
     fn from(text: T) -> Self {
         Self { text: text.into(), pattern: None }
     }
 }
 
-impl std::ops::Deref for Name {
+impl std::ops::Deref for NamePattern {
     type Target = str;
 
     fn deref(&self) -> &str {
@@ -89,7 +89,7 @@ impl std::ops::Deref for Name {
 }
 
 /// The places in the tree that hold objects of a state, whether or not there are any.
-const PLACES: &[(&[&str], Kind)] = &[
+const OBJECT_DIRS: &[(&[&str], Kind)] = &[
     (&["image", "provenance"], Kind::Provenance),
     (&["image", "features"], Kind::Feature),
     (&["image", "cluster", "brokers"], Kind::Broker),
@@ -112,22 +112,22 @@ const PLACES: &[(&[&str], Kind)] = &[
 ];
 
 /// The places that are above or below a path.
-fn places(path: &[Name]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
-    PLACES.iter().filter(|(place, _)| path.iter().zip(*place).all(|(part, name)| part.matches(name)))
+fn object_dirs(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
+    OBJECT_DIRS.iter().filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
 }
 
-impl Query {
+impl Selector {
     /// Parses a tree path.
-    pub fn path(text: &str) -> Self {
+    pub fn from_path(text: &str) -> Self {
         let part = |component| match component {
-            Component::Exact(name) => Name::from(name),
-            Component::Typed(name) => Name::parse(&name),
+            Component::Quoted(name) => NamePattern::from(name),
+            Component::Unquoted(name) => NamePattern::parse(&name),
         };
         let mut path: Vec<_> = split(text.strip_suffix("...").unwrap_or(text)).into_iter().map(part).collect();
         // Some objects have several nodes.
         match path.as_slice() {
             [first, ..] if &**first == "decommissioned" => {
-                path.splice(..1, ["image", "cluster", "controllers"].map(Name::from));
+                path.splice(..1, ["image", "cluster", "controllers"].map(NamePattern::from));
             }
             [_, topics, _, _, field] if &**topics == "topics" && !is_number(field) => {
                 path.pop();
@@ -138,82 +138,86 @@ impl Query {
     }
 }
 
-fn is_number(name: &Name) -> bool {
+fn is_number(name: &NamePattern) -> bool {
     name.pattern.is_some() || name.parse::<i32>().is_ok()
 }
 
 /// The error for an invalid query.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NoQuery(String);
+pub struct SelectorError(String);
 
-impl std::fmt::Display for NoQuery {
+impl std::fmt::Display for SelectorError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(&self.0)
     }
 }
 
-impl std::error::Error for NoQuery {}
+impl std::error::Error for SelectorError {}
 
 /// A bare word that is not a kind is parsed as a topic name or id.
-impl FromStr for Query {
-    type Err = NoQuery;
+impl FromStr for Selector {
+    type Err = SelectorError;
 
-    fn from_str(text: &str) -> Result<Self, NoQuery> {
+    fn from_str(text: &str) -> Result<Self, SelectorError> {
         if text.starts_with('/') {
-            return Ok(Self::path(text));
+            return Ok(Self::from_path(text));
         }
         let Some((kind, name)) = text.split_once([':', ' ']).map(|(kind, name)| (kind, name.trim())) else {
-            return Ok(match Kind::named(text) {
+            return Ok(match Kind::from_name(text) {
                 Some(kind) => Self::Kind(kind),
                 None if matches!(text, METADATA_VERSION | KRAFT_VERSION) => Self::Named(Kind::Feature, text.into()),
-                None => Self::Named(Kind::Topic, Name::parse(text)),
+                None => Self::Named(Kind::Topic, NamePattern::parse(text)),
             });
         };
         match kind {
-            "user" => return Ok(Self::User(Name::parse(name))),
-            "client" => return Ok(Self::Client(Name::parse(name))),
+            "user" => return Ok(Self::User(NamePattern::parse(name))),
+            "client" => return Ok(Self::Client(NamePattern::parse(name))),
             _ => {}
         }
-        let Some(kind) = Kind::named(&kind.to_ascii_lowercase()) else {
+        let Some(kind) = Kind::from_name(&kind.to_ascii_lowercase()) else {
             let known = Kind::ALL.iter().filter(|kind| kind.is_compared()).map(|kind| kind.name());
             let all = known.clone().chain(["user", "client"]);
-            let near = all.filter_map(|known| Some((distance(kind, known)?, known))).min();
-            return Err(NoQuery(match near {
+            let near = all.filter_map(|known| Some((edit_distance(kind, known)?, known))).min();
+            return Err(SelectorError(match near {
                 Some((_, near)) => format!("there is no kind {kind}; did you mean {near}:{name}?"),
                 None => format!("there is no kind {kind}; use one of {}", known.collect::<Vec<_>>().join(", ")),
             }));
         };
-        let wrong = |as_in: &str| Err(NoQuery(format!("there is no {kind} {name}; write it as in {as_in}")));
-        let parsed = Name::parse(name);
+        let syntax_error =
+            |example: &str| Err(SelectorError(format!("there is no {kind} {name}; write it as in {example}")));
+        let parsed = NamePattern::parse(name);
         match kind {
             _ if name.is_empty() => Ok(Self::Kind(kind)),
             Kind::Partition => match name.rsplit_once(['-', '/']).and_then(|(topic, n)| Some((topic, n.parse().ok()?)))
             {
-                Some((topic, number)) => Ok(Self::Partition(Name::parse(topic), number)),
+                Some((topic, number)) => Ok(Self::Partition(NamePattern::parse(topic), number)),
                 None if parsed.pattern.is_some() => Ok(Self::Named(kind, parsed)),
-                None => wrong("partition:orders-3"),
+                None => syntax_error("partition:orders-3"),
             },
             Kind::Broker | Kind::Controller | Kind::Voter | Kind::EpochLeader if !is_number(&parsed) => {
-                wrong(&format!("{kind}:3"))
+                syntax_error(&format!("{kind}:3"))
             }
-            Kind::StaticConfig if !name.split('/').next().is_some_and(|id| is_number(&Name::parse(id))) => {
-                wrong("static-config:3/log.dirs")
+            Kind::StaticConfig if !name.split('/').next().is_some_and(|id| is_number(&NamePattern::parse(id))) => {
+                syntax_error("static-config:3/log.dirs")
             }
             Kind::Acl if name != "*" && name.parse::<Uuid>().is_err() => {
                 let resource = name.split_once(':').and_then(|(resource, name)| {
-                    Some(Self::Acls(AclResourceType::named(&type_name(resource))?, Name::parse(name)))
+                    Some(Self::Acls(AclResourceType::named(&type_name(resource))?, NamePattern::parse(name)))
                 });
-                resource.map_or_else(|| wrong("acl:topic:payments"), Ok)
+                resource.map_or_else(|| syntax_error("acl:topic:payments"), Ok)
             }
             Kind::Config => {
-                let (resource, rest) = name.split_once(':').map_or((name, None), |(of, rest)| (of, Some(rest)));
-                let resource = Name::parse(&type_name(resource));
+                let (resource, rest) =
+                    name.split_once(':').map_or((name, None), |(resource_type, rest)| (resource_type, Some(rest)));
+                let resource = NamePattern::parse(&type_name(resource));
                 let types = ConfigResourceType::ALL.iter().filter_map(|known| known.name());
                 let is_type = types.chain(["UNKNOWN"]).any(|known| resource.matches(known));
                 match rest {
-                    Some(rest) if is_type => Ok(Self::Named(kind, Name::parse(&format!("{}:{rest}", &*resource)))),
-                    Some(_) => wrong("config:TOPIC:orders"),
-                    None if is_type && parsed.pattern.is_none() => wrong(&format!("'config:{}:*'", &*resource)),
+                    Some(rest) if is_type => {
+                        Ok(Self::Named(kind, NamePattern::parse(&format!("{}:{rest}", &*resource))))
+                    }
+                    Some(_) => syntax_error("config:TOPIC:orders"),
+                    None if is_type && parsed.pattern.is_none() => syntax_error(&format!("'config:{}:*'", &*resource)),
                     None => Ok(Self::Named(kind, parsed)),
                 }
             }
@@ -228,8 +232,8 @@ fn type_name(typed: &str) -> String {
 }
 
 /// The kind of the object that `about` belongs to, if any.
-fn owner_kind(about: &About<'_>) -> Option<Kind> {
-    match (about.kind?, &about.id) {
+fn owner_kind(subject: &Subject<'_>) -> Option<Kind> {
+    match (subject.kind?, &subject.id) {
         (_, Some(Id::Config(resource, _))) => match ConfigResourceType(resource.kind) {
             ConfigResourceType::TOPIC => Some(Kind::Topic),
             ConfigResourceType::BROKER | ConfigResourceType::BROKER_LOGGER => Some(Kind::Broker),
@@ -242,47 +246,48 @@ fn owner_kind(about: &About<'_>) -> Option<Kind> {
     }
 }
 
-impl Query {
+impl Selector {
     /// Whether the query matches `about`.
-    pub fn fits(&self, about: &About<'_>) -> bool {
-        let Some(kind) = about.kind else {
-            return matches!(self, Self::Anything);
+    pub fn matches(&self, subject: &Subject<'_>) -> bool {
+        let Some(kind) = subject.kind else {
+            return matches!(self, Self::All);
         };
-        let topic = || about.topic.map(Text::to_str);
-        let is_topic = |name: &Name| {
+        let topic = || subject.topic.map(Text::to_str);
+        let is_topic = |name: &NamePattern| {
             topic().is_some_and(|topic| name.matches(&topic))
-                || about.id.as_ref().and_then(Id::topic).is_some_and(|id| name.parse() == Ok(id))
+                || subject.id.as_ref().and_then(Id::topic).is_some_and(|id| name.parse() == Ok(id))
                 // An empty name clears the ELR of all topics.
-                || (about.id.is_none() && about.topic.is_some_and(Text::is_empty))
+                || (subject.id.is_none() && subject.topic.is_some_and(Text::is_empty))
         };
-        let is_part = |part: Option<Option<&str>>, name: &Name| part.flatten().is_some_and(|part| name.matches(part));
+        let part_matches =
+            |part: Option<Option<&str>>, name: &NamePattern| part.flatten().is_some_and(|part| name.matches(part));
         match self {
-            Self::Anything => true,
-            Self::Kind(wanted) => kind == *wanted || owner_kind(about) == Some(*wanted),
+            Self::All => true,
+            Self::Kind(wanted) => kind == *wanted || owner_kind(subject) == Some(*wanted),
             Self::Partition(name, number) => {
-                matches!(&about.id, Some(Id::Partition(_, n)) if n == number) && is_topic(name)
+                matches!(&subject.id, Some(Id::Partition(_, n)) if n == number) && is_topic(name)
             }
-            Self::Named(wanted, _) if kind != *wanted && owner_kind(about) != Some(*wanted) => false,
-            Self::Named(wanted, name) => match (wanted, &about.id) {
+            Self::Named(wanted, _) if kind != *wanted && owner_kind(subject) != Some(*wanted) => false,
+            Self::Named(wanted, name) => match (wanted, &subject.id) {
                 (Kind::Topic | Kind::Broker, Some(Id::Config(resource, _))) => name.matches(&resource.name),
                 (Kind::Topic, _) => is_topic(name),
                 (Kind::Broker, Some(Id::StaticConfig(id, _))) => name.matches(&id.to_string()),
-                (Kind::Controller, Some(Id::EpochLeader(_))) => is_part(Some(about.whose.as_deref()), name),
+                (Kind::Controller, Some(Id::EpochLeader(_))) => part_matches(Some(subject.owner.as_deref()), name),
                 (_, id) => id.as_ref().is_some_and(|id| name.matches_part(&id.name(topic().as_deref()))),
             },
-            Self::Acls(kind, name) => about.guards.is_some_and(|guarded| guarded.holds(*kind, name)),
-            Self::User(name) => match &about.id {
+            Self::Acls(kind, name) => subject.acl_pattern.is_some_and(|pattern| pattern.matches(*kind, name)),
+            Self::User(name) => match &subject.id {
                 Some(Id::Scram(_, user)) => name.matches(user),
-                Some(Id::Quota(entity, _)) => is_part(entity.part("user"), name),
-                _ => is_part(about.whose.as_deref().map(|whose| whose.strip_prefix("User:")), name),
+                Some(Id::Quota(entity, _)) => part_matches(entity.part("user"), name),
+                _ => part_matches(subject.owner.as_deref().map(|whose| whose.strip_prefix("User:")), name),
             },
             Self::Client(name) => {
-                matches!(&about.id, Some(Id::Quota(entity, _)) if is_part(entity.part("client-id"), name))
+                matches!(&subject.id, Some(Id::Quota(entity, _)) if part_matches(entity.part("client-id"), name))
             }
-            Self::Path(path) => about.id.as_ref().is_some_and(|id| {
+            Self::Path(path) => subject.id.as_ref().is_some_and(|id| {
                 let is_below = |topic: Option<&str>| {
                     let mut path = path.iter();
-                    id.descend(topic, &mut |name| path.next().is_none_or(|part| part.matches(name)))
+                    id.visit_path(topic, &mut |name| path.next().is_none_or(|part| part.matches(name)))
                         && path.next().is_none()
                 };
                 is_below(None) || topic().is_some_and(|topic| is_below(Some(&topic)))
@@ -291,7 +296,7 @@ impl Query {
     }
 
     /// Whether the query targets `kind` directly, as opposed to including it as part of another object.
-    pub fn is_only(&self, kind: Kind) -> bool {
+    pub fn targets(&self, kind: Kind) -> bool {
         match self {
             Self::Kind(own) | Self::Named(own, _) => *own == kind,
             Self::Partition(..) => kind == Kind::Partition,
@@ -303,7 +308,7 @@ impl Query {
     /// Whether the query can match any object of this kind.
     pub fn can_match(&self, kind: Kind) -> bool {
         match self {
-            Self::Anything => true,
+            Self::All => true,
             Self::Kind(own) | Self::Named(own, _) if *own != kind => matches!(
                 (own, kind),
                 (Kind::Topic, Kind::Partition | Kind::Config)
@@ -312,20 +317,20 @@ impl Query {
             ),
             Self::User(_) => matches!(kind, Kind::Scram | Kind::Quota | Kind::Acl | Kind::Token),
             Self::Client(_) => kind == Kind::Quota,
-            Self::Path(path) => places(path).any(|(_, own)| *own == kind),
-            _ => self.is_only(kind),
+            Self::Path(path) => object_dirs(path).any(|(_, own)| *own == kind),
+            _ => self.targets(kind),
         }
     }
 
     /// Whether it names particular objects without a wildcard, so that matching none of them suggests a mistake.
     pub fn is_exact(&self) -> bool {
         match self {
-            Self::Anything | Self::Kind(_) => false,
+            Self::All | Self::Kind(_) => false,
             Self::Named(_, name) | Self::Partition(name, _) | Self::Acls(_, name) => name.pattern.is_none(),
             Self::User(name) | Self::Client(name) => name.pattern.is_none(),
             Self::Path(path) => {
                 path.iter().all(|part| part.pattern.is_none())
-                    && places(path).all(|(place, _)| place.len() < path.len())
+                    && object_dirs(path).all(|(dir, _)| dir.len() < path.len())
             }
         }
     }
@@ -333,50 +338,50 @@ impl Query {
     /// The objects of `image` that match, by kind.
     pub fn find<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Id> + 'a {
         let kinds = Kind::ALL.iter().filter(|kind| self.can_match(**kind));
-        kinds.flat_map(|kind| ids_in(image, *kind)).filter(|id| {
-            let object = find_in(image, id).map(|part| Object::new(image.log(), id.clone(), part));
-            object.is_some_and(|object| self.fits(&object.about_as(id.clone())))
+        kinds.flat_map(|kind| ids_in_image(image, *kind)).filter(|id| {
+            let object = find_data_in_image(image, id).map(|part| Object::new(image.log(), id.clone(), part));
+            object.is_some_and(|object| self.matches(&object.subject_as(id.clone())))
         })
     }
 }
 
 /// The tree paths of the objects that a query such as `topic:orders` names. Empty for kind and path queries.
-pub fn paths(query: &Query, state: &State) -> Vec<String> {
+pub fn selected_paths(selector: &Selector, state: &State) -> Vec<String> {
     let image = state.image();
     let topic = |name: &str| image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?));
-    let kinds: &[Kind] = match query {
-        Query::Named(Kind::Topic, name) if query.is_exact() => {
+    let kinds: &[Kind] = match selector {
+        Selector::Named(Kind::Topic, name) if selector.is_exact() => {
             return topic(name).map(|topic| Id::Topic(topic.id()).path(Some(topic.name()))).into_iter().collect();
         }
-        Query::Partition(name, number) if query.is_exact() => {
+        Selector::Partition(name, number) if selector.is_exact() => {
             let topic = topic(name).filter(|topic| topic.partition(*number).is_some());
             let path = topic.map(|topic| Id::Partition(topic.id(), *number).path(Some(topic.name())));
             return path.into_iter().collect();
         }
-        Query::Named(kind, _) => &[*kind],
-        Query::Partition(..) => &[Kind::Partition],
-        Query::Acls(..) => &[Kind::Acl],
-        Query::User(_) | Query::Client(_) => &[Kind::Scram, Kind::Quota, Kind::Acl, Kind::Token],
-        Query::Anything | Query::Kind(_) | Query::Path(_) => &[],
+        Selector::Named(kind, _) => &[*kind],
+        Selector::Partition(..) => &[Kind::Partition],
+        Selector::Acls(..) => &[Kind::Acl],
+        Selector::User(_) | Selector::Client(_) => &[Kind::Scram, Kind::Quota, Kind::Acl, Kind::Token],
+        Selector::All | Selector::Kind(_) | Selector::Path(_) => &[],
     };
-    let objects = kinds.iter().flat_map(|kind| super::ids(state, *kind)).filter_map(|id| Object::of(state, id));
-    let found = objects.filter(|object| query.fits(&object.about_as(object.id().clone())));
+    let objects = kinds.iter().flat_map(|kind| super::ids(state, *kind)).filter_map(|id| Object::find(state, id));
+    let found = objects.filter(|object| selector.matches(&object.subject_as(object.id().clone())));
     found.map(|object| object.id().path(object.id().topic_name(image))).collect()
 }
 
 /// Suggests up to three similar objects for a query with no match, in unescaped query syntax.
-pub fn near(query: &Query, image: &Image, names: &TopicNames<'_>) -> Vec<String> {
-    const NEAREST: usize = 3;
+pub fn suggestions(selector: &Selector, image: &Image, names: &TopicNames<'_>) -> Vec<String> {
+    const MAX_SUGGESTIONS: usize = 3;
     let topics = || names.iter().map(|(_, name)| name.to_str().into_owned());
-    let (kind, wanted, known): (_, _, Vec<String>) = match query {
-        Query::Partition(Name { text: topic, .. }, _) => match image.topics().by_name(topic) {
+    let (kind, wanted, known): (_, _, Vec<String>) = match selector {
+        Selector::Partition(NamePattern { text: topic, .. }, _) => match image.topics().by_name(topic) {
             Some(found) => {
-                let numbers = found.partitions().iter().take(NEAREST);
+                let numbers = found.partitions().iter().take(MAX_SUGGESTIONS);
                 return numbers.map(|p| format!("partition:{topic}-{}", p.id())).collect();
             }
             None => (Kind::Topic, topic.clone(), topics().collect()),
         },
-        Query::Named(Kind::Topic, Name { text: name, .. }) => {
+        Selector::Named(Kind::Topic, NamePattern { text: name, .. }) => {
             // Prefer objects of other kinds with this exact name.
             let partition = name.rsplit_once('-').and_then(|(topic, n)| {
                 image.topics().by_name(topic)?.partition(n.parse().ok()?).map(|_| Kind::Partition)
@@ -391,8 +396,8 @@ pub fn near(query: &Query, image: &Image, names: &TopicNames<'_>) -> Vec<String>
             }
             (Kind::Topic, name.clone(), topics().collect())
         }
-        Query::Named(kind, Name { text: name, .. }) => {
-            let ids = ids_in(image, *kind);
+        Selector::Named(kind, NamePattern { text: name, .. }) => {
+            let ids = ids_in_image(image, *kind);
             let by_key = |id: &Id| match id {
                 Id::Config(_, key) if !name.contains(':') => key.to_string(),
                 Id::Config(resource, _) => format!("{}:{}", ConfigResourceType(resource.kind), resource.name),
@@ -404,10 +409,11 @@ pub fn near(query: &Query, image: &Image, names: &TopicNames<'_>) -> Vec<String>
         }
         _ => return Vec::new(),
     };
-    let mut near: Vec<_> = known.into_iter().filter_map(|known| Some((distance(&wanted, &known)?, known))).collect();
+    let mut near: Vec<_> =
+        known.into_iter().filter_map(|known| Some((edit_distance(&wanted, &known)?, known))).collect();
     near.sort();
     near.dedup();
-    near.into_iter().take(NEAREST).map(|(_, name)| format!("{kind}:{name}")).collect()
+    near.into_iter().take(MAX_SUGGESTIONS).map(|(_, name)| format!("{kind}:{name}")).collect()
 }
 
 #[cfg(test)]
@@ -415,23 +421,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn objects_are_named_alike_in_every_command() {
-        let named = |kind, name: &str| Ok(Query::Named(kind, name.into()));
-        for (text, query) in [
+    fn selectors_parse_and_invalid_ones_fail() {
+        let named = |kind, name: &str| Ok(Selector::Named(kind, name.into()));
+        for (text, selector) in [
             ("orders", named(Kind::Topic, "orders")),
             ("topic:voters", named(Kind::Topic, "voters")),
-            ("partition:my-topic-3", Ok(Query::Partition("my-topic".into(), 3))),
-            ("partition orders/0", Ok(Query::Partition("orders".into(), 0))),
+            ("partition:my-topic-3", Ok(Selector::Partition("my-topic".into(), 3))),
+            ("partition orders/0", Ok(Selector::Partition("orders".into(), 0))),
             ("broker:3", named(Kind::Broker, "3")),
-            ("brokers", Ok(Query::Kind(Kind::Broker))),
-            ("producer-ids", Ok(Query::Kind(Kind::ProducerIds))),
+            ("brokers", Ok(Selector::Kind(Kind::Broker))),
+            ("producer-ids", Ok(Selector::Kind(Kind::ProducerIds))),
             ("config:topic:a:b", named(Kind::Config, "TOPIC:a:b")),
             ("config:retention.ms", named(Kind::Config, "retention.ms")),
-            ("user:alice", Ok(Query::User("alice".into()))),
-            ("acl:topic:pay:ments", Ok(Query::Acls(AclResourceType::TOPIC, "pay:ments".into()))),
-            ("/quorum/voters", Ok(Query::path("/quorum/voters"))),
+            ("user:alice", Ok(Selector::User("alice".into()))),
+            ("acl:topic:pay:ments", Ok(Selector::Acls(AclResourceType::TOPIC, "pay:ments".into()))),
+            ("/quorum/voters", Ok(Selector::from_path("/quorum/voters"))),
         ] {
-            assert_eq!(text.parse(), query, "{text}");
+            assert_eq!(text.parse(), selector, "{text}");
         }
         for text in [
             "partition:orders",
@@ -442,7 +448,7 @@ mod tests {
             "config:TOPIC",
             "config:topcs:a",
         ] {
-            assert!(text.parse::<Query>().is_err(), "{text}");
+            assert!(text.parse::<Selector>().is_err(), "{text}");
         }
     }
 }

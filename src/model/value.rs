@@ -1,10 +1,10 @@
 //! Field values.
 //!
-//! A field writes its value to a [`Sink`], which prints or stores it. A [`Value`] is the stored form, used for
+//! A field writes its value to a [`ValueSink`], which prints or stores it. A [`Value`] is the stored form, used for
 //! comparing, sorting and showing a single object.
 
-use super::line::{Form, Line};
-use crate::analysis::Since;
+use super::line::{ValueFormat, ValueWriter};
+use crate::analysis::EventTime;
 use crate::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
 use crate::kafka::{codes, secrets};
 use crate::record::{Array, Text};
@@ -44,25 +44,25 @@ pub enum Value {
 
 /// Named values in display order.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Fields(Vec<Named>);
+pub struct Fields(Vec<NamedValue>);
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Named {
+pub struct NamedValue {
     /// A camel-case name, or a name from the input.
     pub name: Cow<'static, str>,
     pub value: Value,
 }
 
 /// Where a field writes its value.
-pub trait Sink {
+pub trait ValueSink {
     /// Writes a value that is neither text nor a collection.
     fn scalar(&mut self, value: &Value);
     // Fast paths: sinks can override these to avoid building millions of `Value`s.
     fn null(&mut self) {
         self.scalar(&Value::Null);
     }
-    fn bool(&mut self, yes: bool) {
-        self.scalar(&Value::Bool(yes));
+    fn bool(&mut self, flag: bool) {
+        self.scalar(&Value::Bool(flag));
     }
     /// Writes an identifying number, such as an id or offset.
     fn int(&mut self, number: i64) {
@@ -70,7 +70,7 @@ pub trait Sink {
     }
     fn text(&mut self, text: &str);
     fn secret(&mut self, text: &str);
-    /// Begins a list; [`Sink::end`] ends it.
+    /// Begins a list; [`ValueSink::end`] ends it.
     fn list(&mut self);
     /// Writes a list of identifying numbers.
     fn ints(&mut self, numbers: Array<'_, i32>) {
@@ -85,17 +85,17 @@ pub trait Sink {
 }
 
 /// A type that can be written as a field value.
-pub trait Put {
-    fn put(self, to: &mut dyn Sink);
+pub trait WriteValue {
+    fn put(self, sink: &mut dyn ValueSink);
 }
 
-impl dyn Sink + '_ {
-    pub fn put(&mut self, value: impl Put) {
+impl dyn ValueSink + '_ {
+    pub fn put(&mut self, value: impl WriteValue) {
         value.put(self);
     }
 
     /// Writes a list.
-    pub fn all<T: Put>(&mut self, items: impl Iterator<Item = T>) {
+    pub fn all<T: WriteValue>(&mut self, items: impl Iterator<Item = T>) {
         self.list();
         items.for_each(|item| item.put(self));
         self.end();
@@ -104,8 +104,8 @@ impl dyn Sink + '_ {
 
 macro_rules! scalars {
     ($($type:ty => $make:expr;)*) => {
-        $(impl Put for $type {
-            fn put(self, to: &mut dyn Sink) {
+        $(impl WriteValue for $type {
+            fn put(self, to: &mut dyn ValueSink) {
                 to.scalar(&$make(self));
             }
         })*
@@ -114,8 +114,8 @@ macro_rules! scalars {
 
 macro_rules! ints {
     ($($type:ty => $number:expr;)*) => {
-        $(impl Put for $type {
-            fn put(self, to: &mut dyn Sink) {
+        $(impl WriteValue for $type {
+            fn put(self, to: &mut dyn ValueSink) {
                 let number: fn($type) -> i64 = $number;
                 to.int(number(self));
             }
@@ -142,85 +142,85 @@ ints! {
     Position => |v| i64::try_from(v.0).unwrap_or(i64::MAX);
 }
 
-impl Put for bool {
-    fn put(self, to: &mut dyn Sink) {
-        to.bool(self);
+impl WriteValue for bool {
+    fn put(self, sink: &mut dyn ValueSink) {
+        sink.bool(self);
     }
 }
 
-impl Put for usize {
-    fn put(self, to: &mut dyn Sink) {
-        (self as u64).put(to);
+impl WriteValue for usize {
+    fn put(self, sink: &mut dyn ValueSink) {
+        (self as u64).put(sink);
     }
 }
 
-impl Put for &str {
-    fn put(self, to: &mut dyn Sink) {
-        to.text(self);
+impl WriteValue for &str {
+    fn put(self, sink: &mut dyn ValueSink) {
+        sink.text(self);
     }
 }
 
-impl Put for String {
-    fn put(self, to: &mut dyn Sink) {
-        to.text(&self);
+impl WriteValue for String {
+    fn put(self, sink: &mut dyn ValueSink) {
+        sink.text(&self);
     }
 }
 
-impl Put for Cow<'_, str> {
-    fn put(self, to: &mut dyn Sink) {
-        to.text(&self);
+impl WriteValue for Cow<'_, str> {
+    fn put(self, sink: &mut dyn ValueSink) {
+        sink.text(&self);
     }
 }
 
-impl Put for Text<'_> {
-    fn put(self, to: &mut dyn Sink) {
-        to.text(&self.to_str());
+impl WriteValue for Text<'_> {
+    fn put(self, sink: &mut dyn ValueSink) {
+        sink.text(&self.to_str());
     }
 }
 
-impl Put for Array<'_, i32> {
-    fn put(self, to: &mut dyn Sink) {
-        to.ints(self);
+impl WriteValue for Array<'_, i32> {
+    fn put(self, sink: &mut dyn ValueSink) {
+        sink.ints(self);
     }
 }
 
-impl<T: Put> Put for Option<T> {
-    fn put(self, to: &mut dyn Sink) {
+impl<T: WriteValue> WriteValue for Option<T> {
+    fn put(self, sink: &mut dyn ValueSink) {
         match self {
-            Some(value) => value.put(to),
-            None => to.null(),
+            Some(value) => value.put(sink),
+            None => sink.null(),
         }
     }
 }
 
-impl Put for &Value {
-    fn put(self, to: &mut dyn Sink) {
+impl WriteValue for &Value {
+    fn put(self, sink: &mut dyn ValueSink) {
         match self {
-            Value::Text(text) => to.text(text),
-            Value::Secret(text) => to.secret(text),
-            Value::List(list) => to.all(list.iter()),
-            Value::Fields(fields) => fields.put(to),
-            scalar => to.scalar(scalar),
+            Value::Text(text) => sink.text(text),
+            Value::Secret(text) => sink.secret(text),
+            Value::List(list) => sink.all(list.iter()),
+            Value::Fields(fields) => fields.put(sink),
+            scalar => sink.scalar(scalar),
         }
     }
 }
 
-impl Put for &Fields {
-    fn put(self, to: &mut dyn Sink) {
-        to.fields();
-        for Named { name, value } in &self.0 {
-            to.name(name);
-            value.put(to);
+impl WriteValue for &Fields {
+    fn put(self, sink: &mut dyn ValueSink) {
+        sink.fields();
+        for NamedValue { name, value } in &self.0 {
+            sink.name(name);
+            value.put(sink);
         }
-        to.end();
+        sink.end();
     }
 }
 
-impl<T: Put> From<T> for Value {
+impl<T: WriteValue> From<T> for Value {
     fn from(value: T) -> Self {
-        let mut kept = Keep::default();
-        value.put(&mut kept);
-        kept.value()
+        let mut builder = ValueBuilder::default();
+        value.put(&mut builder);
+        builder.finish()
     }
 }
 
@@ -244,28 +244,28 @@ impl From<Vec<Value>> for Value {
 
 /// A sink that builds a `Value`.
 #[derive(Debug, Default)]
-pub struct Keep {
+pub struct ValueBuilder {
     open: Vec<Value>,
     names: Vec<String>,
-    done: Option<Value>,
+    result: Option<Value>,
 }
 
-impl Keep {
+impl ValueBuilder {
     /// The value written, or null if there was none.
-    pub fn value(self) -> Value {
-        self.done.unwrap_or(Value::Null)
+    pub fn finish(self) -> Value {
+        self.result.unwrap_or(Value::Null)
     }
 
     fn add(&mut self, value: Value) {
         match self.open.last_mut() {
             Some(Value::List(list)) => list.push(value),
             Some(Value::Fields(fields)) => fields.add(self.names.pop().unwrap_or_default(), value),
-            _ => self.done = Some(value),
+            _ => self.result = Some(value),
         }
     }
 }
 
-impl Sink for Keep {
+impl ValueSink for ValueBuilder {
     fn scalar(&mut self, value: &Value) {
         self.add(value.clone());
     }
@@ -299,15 +299,15 @@ impl Sink for Keep {
     }
 
     fn end(&mut self) {
-        if let Some(whole) = self.open.pop() {
-            self.add(whole);
+        if let Some(collection) = self.open.pop() {
+            self.add(collection);
         }
     }
 }
 
-impl Put for Since {
-    fn put(self, to: &mut dyn Sink) {
-        to.scalar(&if self.is_exact { Value::Time(self.time) } else { Value::Before(self.time) });
+impl WriteValue for EventTime {
+    fn put(self, sink: &mut dyn ValueSink) {
+        sink.scalar(&if self.is_exact { Value::Time(self.time) } else { Value::Before(self.time) });
     }
 }
 
@@ -315,19 +315,19 @@ impl Value {
     /// Formats the value on one line, unescaped and with secrets masked.
     pub fn inline(&self) -> String {
         let mut out = String::new();
-        (&mut Line::new(&mut out, Form::Line, false).raw() as &mut dyn Sink).put(self);
+        (&mut ValueWriter::new(&mut out, ValueFormat::Inline, false).raw() as &mut dyn ValueSink).put(self);
         out
     }
 
     /// Formats the value on one line in `form`, escaped for a terminal and with secrets masked.
-    pub fn written(&self, form: Form) -> String {
+    pub fn format(&self, format: ValueFormat) -> String {
         let mut out = String::new();
-        (&mut Line::new(&mut out, form, false) as &mut dyn Sink).put(self);
+        (&mut ValueWriter::new(&mut out, format, false) as &mut dyn ValueSink).put(self);
         out
     }
 
     /// Whether the value is null or an empty collection.
-    pub fn is_nothing(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         match self {
             Self::Null => true,
             Self::List(list) => list.is_empty(),
@@ -346,7 +346,7 @@ impl Value {
         }
     }
 
-    pub fn number(&self) -> Option<i64> {
+    pub fn as_i64(&self) -> Option<i64> {
         match self {
             Self::Int(number) => Some(*number),
             Self::Count(number) | Self::Size(number) => i64::try_from(*number).ok(),
@@ -427,21 +427,21 @@ impl Fields {
     }
 
     pub fn add(&mut self, name: impl Into<Cow<'static, str>>, value: impl Into<Value>) {
-        self.0.push(Named { name: name.into(), value: value.into() });
+        self.0.push(NamedValue { name: name.into(), value: value.into() });
     }
 
     /// Converts secrets to plain text.
     pub fn revealed(self) -> Self {
-        self.into_iter().map(|Named { name, value }| Named { name, value: value.revealed() }).collect()
+        self.into_iter().map(|NamedValue { name, value }| NamedValue { name, value: value.revealed() }).collect()
     }
 
     /// Appends `others`.
-    pub fn and(mut self, others: Self) -> Self {
+    pub fn chain(mut self, others: Self) -> Self {
         self.0.extend(others.0);
         self
     }
 
-    pub fn iter(&self) -> std::slice::Iter<'_, Named> {
+    pub fn iter(&self) -> std::slice::Iter<'_, NamedValue> {
         self.0.iter()
     }
 
@@ -456,22 +456,22 @@ impl Fields {
     /// Lines of readable text: each name with its value, nested fields indented below theirs.
     pub fn lines(&self) -> Vec<TextLine> {
         let mut lines = Vec::new();
-        self.lines_at(0, &mut lines);
+        self.append_lines(0, &mut lines);
         lines
     }
 
-    fn lines_at(&self, depth: usize, lines: &mut Vec<TextLine>) {
-        let below = depth.saturating_add(1);
-        for Named { name, value } in &self.0 {
+    fn append_lines(&self, depth: usize, lines: &mut Vec<TextLine>) {
+        let child_depth = depth.saturating_add(1);
+        for NamedValue { name, value } in &self.0 {
             let label = name.clone().into_owned();
             match value {
                 Value::Fields(fields) if !fields.is_empty() => {
                     lines.push(TextLine { depth, label, value: String::new() });
-                    fields.lines_at(below, lines);
+                    fields.append_lines(child_depth, lines);
                 }
                 Value::List(rows) if matches!(rows.first(), Some(Value::Fields(_))) => {
                     lines.push(TextLine { depth, label, value: String::new() });
-                    let row = |row: &Value| TextLine { depth: below, label: String::new(), value: row.inline() };
+                    let row = |row: &Value| TextLine { depth: child_depth, label: String::new(), value: row.inline() };
                     lines.extend(rows.iter().map(row));
                 }
                 value => lines.push(TextLine { depth, label, value: value.inline() }),
@@ -481,16 +481,16 @@ impl Fields {
 }
 
 impl IntoIterator for Fields {
-    type Item = Named;
-    type IntoIter = std::vec::IntoIter<Named>;
+    type Item = NamedValue;
+    type IntoIter = std::vec::IntoIter<NamedValue>;
 
     fn into_iter(self) -> Self::IntoIter {
         self.0.into_iter()
     }
 }
 
-impl FromIterator<Named> for Fields {
-    fn from_iter<I: IntoIterator<Item = Named>>(all: I) -> Self {
+impl FromIterator<NamedValue> for Fields {
+    fn from_iter<I: IntoIterator<Item = NamedValue>>(all: I) -> Self {
         Self(all.into_iter().collect())
     }
 }
@@ -498,7 +498,7 @@ impl FromIterator<Named> for Fields {
 impl Serialize for Fields {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(Some(self.0.len()))?;
-        for Named { name, value } in &self.0 {
+        for NamedValue { name, value } in &self.0 {
             map.serialize_entry(name, value)?;
         }
         map.end()
@@ -552,7 +552,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_value_reads_as_lines_cells_and_json() {
+    fn value_formats_as_lines_cells_and_json() {
         let fields = Fields::new()
             .with("leaderEpoch", 7)
             .with("rack", None::<&str>)
@@ -576,21 +576,21 @@ mod tests {
                 "1|x|0+",
             ]
         );
-        let whole = Value::from(fields);
+        let collection = Value::from(fields);
         assert_eq!(
-            whole.written(Form::Cell),
+            collection.format(ValueFormat::Cell),
             "leaderEpoch 7,rack -,records 12,345,directories LOST,MIGRATING,incarnationId AAAAAAAAAAAAAAAAAAAAAA,\
              endpoints TLS [::1]:9093 SSL,features x 0+"
         );
-        assert_eq!(whole.written(Form::Json), serde_json::to_string(&whole).unwrap());
+        assert_eq!(collection.format(ValueFormat::Json), serde_json::to_string(&collection).unwrap());
         assert_eq!(
-            serde_json::to_value(&whole).unwrap()["endpoints"],
+            serde_json::to_value(&collection).unwrap()["endpoints"],
             serde_json::json!({"TLS": {"host": "::1", "port": 9093, "securityProtocol": "SSL"}})
         );
     }
 
     #[test]
-    fn a_secret_is_compared_and_shown_only_when_revealed() {
+    fn secret_is_compared_but_masked_until_revealed() {
         let secret = |text: &str| Value::Secret(text.to_owned());
         assert_ne!(secret("one"), secret("two"));
         assert_eq!(secret("one").inline(), "[redacted]");

@@ -3,17 +3,17 @@
 use super::summary::formatted_level;
 use super::{Page, Row, Tone};
 use crate::analysis::PartitionCounts;
-use crate::diagnosis::Backup;
+use crate::diagnosis::BackupStatus;
 use crate::evidence::Node;
 use crate::ids::Timestamp;
 use crate::image::{Image, METADATA_VERSION, QuorumKind, State, TransactionEnd, TypeTally, Voter};
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{Base, Batch, Log, LogFile};
-use crate::model::{directory_name, static_configs};
+use crate::log::{BaseSnapshot, Batch, Log, LogFile};
+use crate::model::{directory_name, static_config_ids};
 use crate::plan::Assessment;
 use crate::problem::Code;
 use crate::source::RecordRef;
-use crate::text::{ByteSize, Thousands, Utc, counted, listed};
+use crate::text::{ByteSize, Thousands, Utc, counted, join_and};
 use crate::tree::level_name;
 use crate::tree::quote;
 use std::collections::BTreeMap;
@@ -28,22 +28,22 @@ impl Page {
     /// The files of every node, then the quorum, the objects and the records of the copy to keep.
     pub fn inventory(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
         for node in &cluster.nodes {
-            self.gap();
-            self.line(node.log.folder().unwrap_or(node.path()).to_string_lossy(), Tone::Heading);
-            self.rows(files(node));
+            self.blank_line();
+            self.line(node.log.dir().unwrap_or(node.path()).to_string_lossy(), Tone::Heading);
+            self.rows(file_rows(node));
         }
         let state = cluster.best_node().state();
-        for rows in [quorum(state.image()), objects(state, diagnosis.judged.image())] {
-            self.gap();
+        for rows in [quorum_rows(state.image()), object_rows(state, diagnosis.audited_state.image())] {
+            self.blank_line();
             self.rows(rows);
         }
-        self.gap();
-        self.table(records(state));
+        self.blank_line();
+        self.table(record_table(state));
     }
 }
 
 /// A row for each of the first few texts, and how many more there are.
-fn some(label: &str, max: usize, texts: impl Iterator<Item = String>) -> Vec<Row> {
+fn limited_rows(label: &str, max: usize, texts: impl Iterator<Item = String>) -> Vec<Row> {
     let mut texts = texts.fuse();
     let mut rows: Vec<Row> = texts.by_ref().take(max).map(|text| Row::new("", text)).collect();
     rows.extend(Some(texts.count()).filter(|more| *more > 0).map(|more| Row::new("", format!("and {more} more"))));
@@ -52,15 +52,15 @@ fn some(label: &str, max: usize, texts: impl Iterator<Item = String>) -> Vec<Row
 }
 
 /// `, 2026-01-01 00:00:03 UTC`.
-fn time(time: impl Into<Option<Timestamp>>) -> String {
-    time.into().filter(|time| time.0 > 0).map_or_else(String::new, |time| format!(", {}", Utc(time)))
+fn time_suffix(time_suffix: impl Into<Option<Timestamp>>) -> String {
+    time_suffix.into().filter(|time| time.0 > 0).map_or_else(String::new, |time| format!(", {}", Utc(time)))
 }
 
-fn since(log: &Log, record: RecordRef) -> String {
+fn since_suffix(log: &Log, record: RecordRef) -> String {
     match log.origin(record) {
         None => String::new(),
-        Some(at) if at.in_checkpoint => format!(", since offset {} or before", at.offset),
-        Some(at) => format!(", since offset {}{}", at.offset, time(at.time)),
+        Some(origin) if origin.in_snapshot => format!(", since offset {} or before", origin.offset),
+        Some(origin) => format!(", since offset {}{}", origin.offset, time_suffix(origin.time)),
     }
 }
 
@@ -68,14 +68,17 @@ fn file_name(path: &Path) -> std::path::Display<'_> {
     Path::new(path.file_name().unwrap_or_default()).display()
 }
 
-fn files(node: &Node) -> Vec<Row> {
+fn file_rows(node: &Node) -> Vec<Row> {
     let (log, state) = (&node.log, node.state());
-    let at = state.image().provenance();
+    let origin = state.image().provenance();
     let mut rows: Vec<Row> = node.directory_id().iter().map(|id| Row::new("directory.id", id.to_string())).collect();
-    if at.offset.0 >= 0 {
-        rows.push(Row::new("state", format!("up to offset {}, epoch {}{}", at.offset, at.epoch, time(at.time))));
+    if origin.offset.0 >= 0 {
+        rows.push(Row::new(
+            "state",
+            format!("up to offset {}, epoch {}{}", origin.offset, origin.epoch, time_suffix(origin.time)),
+        ));
     }
-    rows.extend(log.checkpoint().map(|file| {
+    rows.extend(log.snapshot().map(|file| {
         let content = match file.kind().end() {
             Some(end) if end.0 <= 0 => "bootstrap records, not yet the state of a cluster".to_owned(),
             Some(end) => format!("up to offset {}", end.plus(-1)),
@@ -83,7 +86,7 @@ fn files(node: &Node) -> Vec<Row> {
         };
         Row::new("snapshot", format!("{}: {content}, {:#}", file_name(file.path()), ByteSize(file.size())))
     }));
-    let first = log.segments().iter().find_map(|file| log.batches_of(file).next());
+    let first = log.segments().iter().find_map(|file| log.file_batches(file).next());
     if let Some((first, end)) = first.zip(log.log_end()) {
         let segments = counted(Thousands(log.segments().len() as u64), "segment", "segments");
         let size = ByteSize(log.segments().iter().map(LogFile::size).sum());
@@ -100,30 +103,40 @@ fn files(node: &Node) -> Vec<Row> {
             ));
         }
     }
-    rows.push(Row::new("as a backup", Backup::of(state).words()));
+    rows.push(Row::new("as a backup", BackupStatus::from_state(state).describe()));
     // `--at` also reads the files that Kafka was about to delete.
-    let reach = log
-        .again(None, Base::History)
-        .map_or_else(|_| log.reach(), |history| history.reach())
+    let ranges = log
+        .reopen(None, BaseSnapshot::History)
+        .map_or_else(|_| log.available_offsets(), |history| history.available_offsets())
         .into_iter()
         .filter(|run| run.last.0 >= 0);
-    let reach = reach.map(|run| {
-        format!("offset {}{} to offset {}{}", run.first, time(run.first_time), run.last, time(run.last_time))
+    let ranges = ranges.map(|run| {
+        format!(
+            "offset {}{} to offset {}{}",
+            run.first,
+            time_suffix(run.first_time),
+            run.last,
+            time_suffix(run.last_time)
+        )
     });
-    rows.extend(some("--at takes", 6, reach));
-    rows.extend(some(
+    rows.extend(limited_rows("--at takes", 6, ranges));
+    rows.extend(limited_rows(
         "ignored",
         6,
-        log.passed_over().iter().map(|file| format!("{}: {}", file_name(&file.path), file.why)),
+        log.ignored_files().iter().map(|file| format!("{}: {}", file_name(&file.path), file.reason)),
     ));
-    rows.extend(some("large", 6, log.batches().filter(Batch::counts).filter_map(|batch| describe_large(&batch))));
-    let schemas = log.schemas().given().iter().flat_map(|record| {
-        log.schemas().news(record).into_iter().map(move |(first, last, overrides)| {
+    rows.extend(limited_rows(
+        "large",
+        6,
+        log.batches().filter(Batch::is_applicable).filter_map(|batch| describe_large(&batch)),
+    ));
+    let schemas = log.schemas().supplied().iter().flat_map(|record| {
+        log.schemas().added_versions(record).into_iter().map(move |(first, last, overrides)| {
             let overrides = if overrides { ", replacing the built-in schema" } else { "" };
             format!("{} ({}) versions {first} to {last}{overrides}", record.name(), record.key)
         })
     });
-    rows.extend(some("--schema", 6, schemas));
+    rows.extend(limited_rows("--schema", 6, schemas));
     rows
 }
 
@@ -143,7 +156,7 @@ fn describe_large(batch: &Batch<'_>) -> Option<String> {
 }
 
 /// Who votes, who leads, and which controllers are registered.
-fn quorum(image: &Image) -> Vec<Row> {
+fn quorum_rows(image: &Image) -> Vec<Row> {
     /// More than any real cluster has.
     const MAX_NODES: usize = 100;
     let (log, quorum, controllers) = (image.log(), image.quorum(), image.cluster().controllers());
@@ -161,13 +174,11 @@ fn quorum(image: &Image) -> Vec<Row> {
     };
     let mut rows = vec![Row::new("quorum", kind)];
     let voter_ids = quorum.voter_ids();
-    rows.extend((quorum.voters().is_none() && !voter_ids.is_empty()).then(|| Row::new("voters", listed(&voter_ids))));
+    rows.extend((quorum.voters().is_none() && !voter_ids.is_empty()).then(|| Row::new("voters", join_and(&voter_ids))));
     let leader = quorum.leaders().last();
-    rows.extend(
-        leader.map(|last| {
-            Row::new("leader", format!("{} of epoch {}{}", last.leader, last.epoch, since(log, last.record)))
-        }),
-    );
+    rows.extend(leader.map(|last| {
+        Row::new("leader", format!("{} of epoch {}{}", last.leader, last.epoch, since_suffix(log, last.record)))
+    }));
     rows.extend(log.side_files().quorum_state.as_ref().map(|file| {
         let leader = if file.leader_id.0 < 0 { "no leader".to_owned() } else { format!("leader {}", file.leader_id) };
         let voted = if file.voted_id.0 < 0 { String::new() } else { format!(", voted for {}", file.voted_id) };
@@ -176,23 +187,23 @@ fn quorum(image: &Image) -> Vec<Row> {
     let describe = |voter: &Voter| {
         let directory = directory_name(voter.directory).map_or_else(|| voter.directory.to_string(), str::to_owned);
         let endpoints = voter.endpoints.iter().map(|e| format!("{} {}:{}", e.name, e.host, e.port)).collect::<Vec<_>>();
-        format!("{}  {directory}  {}", voter.id, listed(&endpoints))
+        format!("{}  {directory}  {}", voter.id, join_and(&endpoints))
     };
     let note = |voter: &Voter| if controllers.contains_key(&voter.id.0) { "" } else { ", not registered" };
     let voters = quorum.voters().into_iter().flat_map(|set| &set.voters);
-    rows.extend(some("voters", MAX_NODES, voters.map(|voter| describe(voter) + note(voter))));
+    rows.extend(limited_rows("voters", MAX_NODES, voters.map(|voter| describe(voter) + note(voter))));
     let removed = quorum.voter_history().windows(2).flat_map(|sets| {
         let is_kept = |old: &Voter| sets[1].voters.iter().any(|new| (new.id, new.directory) == (old.id, old.directory));
         let gone = sets[0].voters.iter().filter(move |old| !is_kept(old));
-        gone.map(|old| format!("{}{}", describe(old), since(log, sets[1].record)))
+        gone.map(|old| format!("{}{}", describe(old), since_suffix(log, sets[1].record)))
     });
-    rows.extend(some("removed", 6, removed));
+    rows.extend(limited_rows("removed", 6, removed));
     let registered = controllers.values().map(|controller| {
-        let role = match (controller.mark, voter_ids.iter().any(|id| id.0 == controller.id)) {
+        let role = match (controller.decommission, voter_ids.iter().any(|id| id.0 == controller.id)) {
             (Some(_), is_voter) => format!(
                 "{}decommissioned{}",
                 if is_voter { "voter, " } else { "" },
-                since(log, controller.registration)
+                since_suffix(log, controller.registration)
             ),
             (None, true) => "voter".to_owned(),
             (None, false) => if voter_ids.is_empty() { "registered" } else { "not a voter" }.to_owned(),
@@ -208,15 +219,15 @@ fn quorum(image: &Image) -> Vec<Row> {
         });
         format!("{}: {role}{range}", controller.id)
     });
-    rows.extend(some("controllers", MAX_NODES, registered));
+    rows.extend(limited_rows("controllers", MAX_NODES, registered));
     rows
 }
 
-fn features(state: &State) -> String {
+fn describe_features(state: &State) -> String {
     let features = state.image().features();
     let level = |level: i16| format!("{} ({level})", level_name(level));
     let is_missing = state.defects().counts().any(|(code, ..)| code == Code::NoMetadataVersion);
-    let has_data = [state.checkpoint_tally(), state.log_tally()].iter().any(|tally| tally.metadata().next().is_some());
+    let has_data = [state.snapshot_tally(), state.log_tally()].iter().any(|tally| tally.metadata().next().is_some());
     let version = match (
         features.metadata_version(),
         formatted_level(state).filter(|_| !has_data && !state.defects().is_damaged()),
@@ -234,12 +245,12 @@ fn features(state: &State) -> String {
 }
 
 /// What the state holds, counted. Partitions are counted in `judged`, as they were before a shutdown.
-fn objects(state: &State, judged: &Image) -> Vec<Row> {
-    let (image, mut rows) = (state.image(), vec![Row::new("features", features(state))]);
-    let ids = |is: &dyn Fn(&crate::image::Broker) -> bool| {
-        image.cluster().brokers().values().filter(|b| is(b)).map(|b| b.id).collect::<Vec<_>>()
+fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
+    let (image, mut rows) = (state.image(), vec![Row::new("features", describe_features(state))]);
+    let ids = |predicate: &dyn Fn(&crate::image::Broker) -> bool| {
+        image.cluster().brokers().values().filter(|b| predicate(b)).map(|b| b.id).collect::<Vec<_>>()
     };
-    let reporting = ids(&|broker| !static_configs(image, broker.id).is_empty());
+    let reporting = ids(&|broker| !static_config_ids(image, broker.id).is_empty());
     for (ids, status) in [
         (ids(&|broker| broker.fenced), "fenced"),
         (ids(&|broker| !broker.fenced && broker.in_controlled_shutdown), "in controlled shutdown"),
@@ -247,9 +258,9 @@ fn objects(state: &State, judged: &Image) -> Vec<Row> {
         (reporting.clone(), "reported static configs"),
     ] {
         let label = if ids.len() == 1 { "broker" } else { "brokers" };
-        rows.extend((!ids.is_empty()).then(|| Row::new(label, format!("{}: {status}", listed(&ids)))));
+        rows.extend((!ids.is_empty()).then(|| Row::new(label, format!("{}: {status}", join_and(&ids)))));
     }
-    let partitions = PartitionCounts::of(judged);
+    let partitions = PartitionCounts::new(before_shutdown);
     if partitions.partitions > 0 {
         let counts = [
             (partitions.offline, "offline"),
@@ -266,10 +277,11 @@ fn objects(state: &State, judged: &Image) -> Vec<Row> {
         let sources = partitions
             .min_isr_sources
             .iter()
-            .map(|(source, count)| format!("{} for {}", source.words(), Thousands(*count)));
+            .map(|(source, count)| format!("{} for {}", source.describe(), Thousands(*count)));
         rows.push(Row::new("min ISR", format!("set by {}", sources.collect::<Vec<_>>().join(", "))));
     }
-    let transactions = |is: fn(&TransactionEnd) -> bool| state.transactions().iter().filter(|t| is(&t.end)).count();
+    let transactions =
+        |predicate: fn(&TransactionEnd) -> bool| state.transactions().iter().filter(|t| predicate(&t.end)).count();
     let others = [
         (image.configs().iter().map(|(_, configs)| configs.len()).sum(), "config", "configs"),
         (image.acls().len(), "ACL", "ACLs"),
@@ -293,21 +305,25 @@ fn objects(state: &State, judged: &Image) -> Vec<Row> {
     rows.extend(state.open_transaction().map(|open| {
         let name = open.name.as_ref().map_or_else(String::new, |name| format!("{} ", quote(name)));
         let pending = counted(Thousands(open.records as u64), "record", "records");
-        Row::new("transaction", format!("{name}open{}: {pending} pending", since(image.log(), open.begin)))
+        Row::new("transaction", format!("{name}open{}: {pending} pending", since_suffix(image.log(), open.begin)))
     }));
     rows.extend(image.migration().map(|(code, record)| {
         Row::new(
             "ZooKeeper",
-            format!("migration state {} ({code}){}", ZkMigrationState(code).readable(), since(image.log(), record)),
+            format!(
+                "migration state {} ({code}){}",
+                ZkMigrationState(code).readable(),
+                since_suffix(image.log(), record)
+            ),
         )
     }));
     rows
 }
 
 /// Records by type, those of the snapshot beside those of the log, the most bytes first.
-fn records(state: &State) -> Vec<Vec<String>> {
+fn record_table(state: &State) -> Vec<Vec<String>> {
     let mut types: BTreeMap<String, [TypeTally; 2]> = BTreeMap::new();
-    for (column, tally) in [state.checkpoint_tally(), state.log_tally()].into_iter().enumerate() {
+    for (column, tally) in [state.snapshot_tally(), state.log_tally()].into_iter().enumerate() {
         let data = tally.metadata().map(|(key, count)| (false, Some(key), count));
         let control = tally.control().map(|(key, count)| (true, Some(key), count));
         for (is_control, key, count) in

@@ -1,15 +1,15 @@
 //! The nodes of a cluster side by side: their logs for `compare`, their files and log directories for `verify`.
 
 use super::{Page, Row, Tone};
-use crate::evidence::{Cluster, CommitProof, NodeRef, changes};
+use crate::evidence::{Cluster, CommitProof, NodeRef, state_changes};
 use crate::log::LogFile;
-use crate::log_dirs::Class;
+use crate::log_dirs::DirClass;
 use crate::plan::Assessment;
-use crate::text::{ByteSize, Thousands, counted, listed};
+use crate::text::{ByteSize, Thousands, counted, join_and};
 use std::collections::BTreeMap;
 
 /// How the logs of a cluster relate, if there is no problem between them.
-pub fn agreement(cluster: &Cluster) -> String {
+pub fn describe_agreement(cluster: &Cluster) -> String {
     let (count, best) = (cluster.nodes.len(), cluster.best_node());
     let is_one_node = best.id().is_some() && cluster.nodes.iter().all(|node| node.id() == best.id());
     if count == 1 {
@@ -31,7 +31,7 @@ pub fn agreement(cluster: &Cluster) -> String {
 
 impl Page {
     /// How far each node's log goes, and what is known to be committed.
-    pub fn logs(&mut self, Assessment { cluster, .. }: &Assessment) {
+    pub fn log_table(&mut self, Assessment { cluster, .. }: &Assessment) {
         let nodes = cluster.histories.iter().flat_map(|history| &history.nodes);
         let mut rows: Vec<Row> = nodes.map(|&node| log_row(cluster, node)).collect();
         let history = cluster.history_of(cluster.best);
@@ -65,14 +65,19 @@ impl Page {
             rows.extend(events.iter().map(|event| Row::new("at start", format!("Kafka {}", event.description))));
             let is_refused =
                 diagnosis.problems().any(|cause| cause.nodes.contains(&index) && cause.problem.effect.is_some());
-            if events.is_empty() && !is_refused && node.log.folder().is_some() && node.has_records() {
-                let needs =
-                    if node.identity().is_some() { "" } else { ", but only with meta.properties, which is not here" };
+            if events.is_empty() && !is_refused && node.log.dir().is_some() && node.has_records() {
+                let needs = if node.meta_properties().is_some() {
+                    ""
+                } else {
+                    ", but only with meta.properties, which is not here"
+                };
                 rows.push(Row::new("at start", format!("Kafka loads everything{needs}")));
             }
-            for (dir, judgements) in node.log_dirs.iter().zip(&diagnosis.disks[index].judgements) {
-                let mut classes: BTreeMap<Class, u64> = BTreeMap::new();
-                judgements.iter().for_each(|judgement| *classes.entry(judgement.class).or_default() += 1);
+            for (dir, classifications) in node.log_dirs.iter().zip(&diagnosis.disks[index].classifications) {
+                let mut classes: BTreeMap<DirClass, u64> = BTreeMap::new();
+                classifications
+                    .iter()
+                    .for_each(|classification| *classes.entry(classification.class).or_default() += 1);
                 let classes: Vec<String> = classes
                     .into_iter()
                     .map(|(class, count)| format!("{} {}", Thousands(count), describe_class(class)))
@@ -81,14 +86,18 @@ impl Page {
                     continue;
                 }
                 let partitions = if classes.is_empty() { "none".to_owned() } else { classes.join(", ") };
-                let id = dir.id().map_or_else(String::new, |id| format!(" ({id})"));
+                let id = dir.directory_id().map_or_else(String::new, |id| format!(" ({id})"));
                 rows.push(Row::new("partitions", format!("in {}{id}: {partitions}", dir.path.display())));
-                let renamed: Vec<&str> =
-                    dir.folders.iter().filter(|found| found.suffix.is_some()).map(|found| &*found.name).collect();
-                rows.extend((!renamed.is_empty()).then(|| Row::new("set aside", listed(&renamed))));
+                let renamed: Vec<&str> = dir
+                    .partitions
+                    .iter()
+                    .filter(|partition_dir| partition_dir.suffix.is_some())
+                    .map(|partition_dir| &*partition_dir.name)
+                    .collect();
+                rows.extend((!renamed.is_empty()).then(|| Row::new("set aside", join_and(&renamed))));
             }
-            self.gap();
-            self.line_if((cluster.nodes.len() > 1).then(|| cluster.label(index)), Some(Tone::Quiet));
+            self.blank_line();
+            self.line_if((cluster.nodes.len() > 1).then(|| cluster.label(index)), Some(Tone::Dim));
             self.rows(rows);
         }
     }
@@ -109,14 +118,15 @@ fn log_row(cluster: &Cluster, index: NodeRef) -> Row {
         (Some(newest), _) => {
             parts.push(format!("{} behind", counted(newest.0.saturating_sub(end.0), "offset", "offsets")))
         }
-        (None, Some(second)) => parts.push(match changes(&node.log, second).count() as u64 {
+        (None, Some(second)) => parts.push(match state_changes(&node.log, second).count() as u64 {
             0 => "no change that is only here".to_owned(),
             count => format!("{} that no other copy has", counted(Thousands(count), "change", "changes")),
         }),
         (None, None) => {}
     }
     let is_other_history = !cluster.agrees_with_best(index) && cluster.damaged_headers.is_empty();
-    let is_older_copy = node.id().is_some() && node.metadata_dir().is_some() && !cluster.current().contains(&index);
+    let is_older_copy =
+        node.id().is_some() && node.metadata_dir().is_some() && !cluster.current_nodes().contains(&index);
     let quorum = cluster.best_node().state().image().quorum();
     let mut former = quorum.voter_history().iter().flat_map(|set| &set.voters).map(|voter| voter.id);
     let is_removed = former.any(|id| node.id() == Some(id) && !quorum.voter_ids().contains(&id));
@@ -127,25 +137,25 @@ fn log_row(cluster: &Cluster, index: NodeRef) -> Row {
         (is_removed, "removed from the voters"),
     ];
     parts.extend(notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()));
-    Row::new(cluster.name(index), parts.join("; ")).toned(is_damaged.then_some(Tone::Bad))
+    Row::new(cluster.name(index), parts.join("; ")).with_tone(is_damaged.then_some(Tone::Error))
 }
 
-fn describe_class(class: Class) -> &'static str {
+fn describe_class(class: DirClass) -> &'static str {
     match class {
-        Class::Right => "as expected",
-        Class::WrongDirectory => "in another log directory",
-        Class::Duplicate => "there twice",
-        Class::Misnamed => "misnamed",
-        Class::Recreated => "of an older topic with the same name",
-        Class::UnknownTopic => "of an unknown topic",
-        Class::UnknownPartition => "of an unknown partition",
-        Class::NotAReplica => "of other brokers' partitions",
-        Class::NoTopicId => "without a topic id",
-        Class::BadTopicId => "with an unreadable topic id",
-        Class::Unread => "not read",
-        Class::Future => "being copied (-future)",
-        Class::Stray => "stray",
-        Class::Delete => "to be deleted",
-        Class::Unjudged => "without metadata to compare with",
+        DirClass::Expected => "as expected",
+        DirClass::WrongDirectory => "in another log directory",
+        DirClass::Duplicate => "there twice",
+        DirClass::Misnamed => "misnamed",
+        DirClass::Recreated => "of an older topic with the same name",
+        DirClass::UnknownTopic => "of an unknown topic",
+        DirClass::UnknownPartition => "of an unknown partition",
+        DirClass::NotAReplica => "of other brokers' partitions",
+        DirClass::NoTopicId => "without a topic id",
+        DirClass::BadTopicId => "with an unreadable topic id",
+        DirClass::Unread => "not read",
+        DirClass::Future => "being copied (-future)",
+        DirClass::Stray => "stray",
+        DirClass::Delete => "to be deleted",
+        DirClass::Unclassified => "without metadata to compare with",
     }
 }

@@ -5,9 +5,13 @@ use crate::plan::{Action, Assessment, Safety};
 
 /// What a start loses.
 pub fn loss_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
-    let tone = if plan.safety == Safety::DoNotStart { Tone::Bad } else { Tone::Notice };
+    let tone = if plan.safety == Safety::DoNotStart { Tone::Error } else { Tone::Warning };
     let mut label = "a start loses";
-    plan.loss.describe().into_iter().map(|phrase| Row::new(std::mem::take(&mut label), phrase).toned(tone)).collect()
+    plan.loss
+        .describe()
+        .into_iter()
+        .map(|phrase| Row::new(std::mem::take(&mut label), phrase).with_tone(tone))
+        .collect()
 }
 
 /// The numbered steps. The advice of a single problem is included if `shows` accepts the index of its cause.

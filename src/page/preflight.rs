@@ -1,15 +1,16 @@
 //! The page of `preflight`: yes or no, what blocks it, and what to type.
 
 use super::{Page, Row, Tone};
-use crate::analysis::Since;
+use crate::analysis::EventTime;
 use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use crate::preflight::{
-    Action, Answer, Blocker, BlockerCause, Condition, ConfigProblem, KRAFT_UPGRADES, NodeStatus, Preflight,
-    RangeSource, Reading, RetireKind, Retirement, Verdict, VoterSource, Who, gains, name_nodes,
+    Blocker, BlockerCause, BlockingNode, Condition, ConfigProblem, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict,
+    KafkaVariant, NodeStatus, Preflight, RangeSource, RemedyAction, RetireKind, Retirement, VariantAnswer, VoterSource,
+    find_gains, name_nodes,
 };
 use crate::problem::{Command, Fix};
-use crate::text::{Rfc3339, Thousands, listed};
+use crate::text::{Rfc3339, Thousands, join_and};
 use crate::tree::level_name;
 use std::collections::BTreeMap;
 
@@ -22,7 +23,7 @@ pub fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     let Some((answer, others)) = preflight.answers.split_first() else { return page };
     let layout = Layout { preflight, answer };
     let (headline, is_about_nodes) = layout.headline();
-    page.line(headline, if preflight.is_yes() { Tone::Heading } else { Tone::Bad });
+    page.line(headline, if preflight.is_yes() { Tone::Heading } else { Tone::Error });
 
     let mut rows = Vec::new();
     match group_blockers(&answer.blockers).as_slice() {
@@ -40,7 +41,7 @@ pub fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     }
     rows.extend(layout.notes());
     if !rows.is_empty() {
-        page.gap();
+        page.blank_line();
         page.rows(rows);
     }
     if verbose {
@@ -52,7 +53,7 @@ pub fn preflight(preflight: &Preflight, verbose: bool) -> Page {
 struct Layout<'a> {
     preflight: &'a Preflight,
     /// The answer that determines the result.
-    answer: &'a Answer,
+    answer: &'a VariantAnswer,
 }
 
 impl Layout<'_> {
@@ -90,31 +91,34 @@ impl Layout<'_> {
         }
         let remedy = self.answer.remedy.as_ref()?;
         let first = remedy.actions.iter().find_map(|action| match action {
-            Action::FinishMigration if cluster.left_behind.is_empty() => {
+            RemedyAction::FinishMigration if cluster.left_behind.is_empty() => {
                 Some("the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it".to_owned())
             }
-            Action::FinishMigration => {
-                let left: Vec<Who> = cluster.left_behind.iter().map(|id| Who::Broker(*id)).collect();
+            RemedyAction::FinishMigration => {
+                let left: Vec<BlockingNode> = cluster.left_behind.iter().map(|id| BlockingNode::Broker(*id)).collect();
                 Some(format!(
                     "the migration left {} in ZooKeeper mode, which Kafka 4.x does not have",
                     name_nodes(&left)
                 ))
             }
-            Action::RaiseFirst { .. } => {
+            RemedyAction::RaiseFirst { .. } => {
                 let level = level_name(cluster.level(METADATA_VERSION));
                 Some(format!("Kafka 4.x does not start on {METADATA_VERSION} {level}, which the cluster has"))
             }
             _ => None,
         });
-        let is_decisive = self.answer.blockers.is_empty() || !remedy.stuck.is_empty() || remedy.turns_into_downgrade();
+        let is_decisive =
+            self.answer.blockers.is_empty() || !remedy.unresolved.is_empty() || remedy.turns_into_downgrade();
         let mut verdicts = self.answer.verdicts.iter().filter(|_| is_decisive);
-        first.or_else(|| verdicts.find_map(Verdict::describe_refusal))
+        first.or_else(|| verdicts.find_map(FeatureVerdict::describe_refusal))
     }
 
     fn blocked_headline(&self) -> String {
         let blockers = &self.answer.blockers;
         let (nodes, target) = (name_blockers(blockers), self.target());
-        let release = |action: &Action| if let Action::Run { release, .. } = action { Some(*release) } else { None };
+        let release = |action: &RemedyAction| {
+            if let RemedyAction::RunRelease { release, .. } = action { Some(*release) } else { None }
+        };
         let releases: Option<Vec<_>> = self.answer.remedy.iter().flat_map(|r| &r.actions).map(release).collect();
         match releases.and_then(|releases| releases.into_iter().max()) {
             Some(needed) if self.preflight.request.release.is_some() && blockers.iter().all(is_only_outdated) => {
@@ -127,14 +131,15 @@ impl Layout<'_> {
     fn accepted_headline(&self) -> String {
         let (retirements, verdicts) = (&self.preflight.retirements, &self.answer.verdicts);
         let retire = |kind: RetireKind| {
-            let ids: Vec<_> = retirements.iter().filter(|r| r.kind == kind).map(|r| Who::Controller(r.id)).collect();
+            let ids: Vec<_> =
+                retirements.iter().filter(|r| r.kind == kind).map(|r| BlockingNode::Controller(r.id)).collect();
             (!ids.is_empty()).then(|| format!("{} can {kind} {}", variant_for(kind), name_nodes(&ids)))
         };
         let mut parts: Vec<String> = RetireKind::ALL.into_iter().filter_map(retire).collect();
         let then = if parts.is_empty() { "" } else { "then " };
         match verdicts.first() {
             None => {}
-            Some(_) if verdicts.iter().all(Verdict::changes_nothing) && parts.is_empty() => {
+            Some(_) if verdicts.iter().all(FeatureVerdict::changes_nothing) && parts.is_empty() => {
                 return format!("Yes, but nothing would change: the cluster is already at {}", self.target());
             }
             Some(first) => {
@@ -148,12 +153,12 @@ impl Layout<'_> {
 
     /// The requested target, or the part of it that is refused.
     fn target(&self) -> String {
-        let is_relevant = |verdict: &&Verdict| self.answer.accepted || !verdict.refusals.is_empty();
-        let verdicts: Vec<&Verdict> = self.answer.verdicts.iter().filter(is_relevant).collect();
+        let is_relevant = |verdict: &&FeatureVerdict| self.answer.accepted || !verdict.refusals.is_empty();
+        let verdicts: Vec<&FeatureVerdict> = self.answer.verdicts.iter().filter(is_relevant).collect();
         // People know a release by its metadata.version.
         match verdicts.iter().find(|verdict| verdict.change.feature == METADATA_VERSION) {
             Some(main) if self.preflight.request.release.is_some() => name_change(main),
-            _ => listed(&verdicts.into_iter().map(name_change).collect::<Vec<_>>()),
+            _ => join_and(&verdicts.into_iter().map(name_change).collect::<Vec<_>>()),
         }
     }
 
@@ -165,15 +170,15 @@ impl Layout<'_> {
         }
         let rows = by_value.into_iter().map(|((key, value, reason), problems)| {
             let files: Vec<_> = problems.iter().filter_map(|problem| problem.file.as_ref()).collect();
-            let source = if files.is_empty() { "its server.properties".to_owned() } else { listed(&files) };
+            let source = if files.is_empty() { "its server.properties".to_owned() } else { join_and(&files) };
             let message = format!("change {key}={value} in {source}: {}", reason.as_deref().unwrap_or_default());
-            Row::new(name_config_owners(&problems), message).toned(Tone::Bad)
+            Row::new(name_config_owners(&problems), message).with_tone(Tone::Error)
         });
         limited(rows.collect())
     }
 
     /// What to do first, on stock and on patched Kafka where they differ, and then what to type.
-    fn steps(&self, other: Option<&Answer>) -> Vec<Row> {
+    fn steps(&self, other: Option<&VariantAnswer>) -> Vec<Row> {
         let Self { preflight, answer } = self;
         let mut rows = Vec::new();
         for retirement in &preflight.retirements {
@@ -192,7 +197,7 @@ impl Layout<'_> {
             rows.extend(command_rows("command", &answer.commands));
         }
         if preflight.has_no_effect() {
-            rows.push(Row::new("first", format!("upgrade every node to Kafka {KRAFT_UPGRADES} or later")));
+            rows.push(Row::new("first", format!("upgrade every node to Kafka {FIRST_KRAFT_UPGRADE_RELEASE} or later")));
         }
         let first = if answer.commands.is_empty() { "next" } else { "first" };
         match other.filter(|other| other.accepted != answer.accepted || other.fixes != answer.fixes) {
@@ -202,7 +207,7 @@ impl Layout<'_> {
                     answer.fixes.iter().cloned().partition(|f| other.fixes.contains(f));
                 let mut theirs: Vec<_> = other.fixes.iter().filter(|fix| !shared.contains(fix)).cloned().collect();
                 if other.accepted {
-                    let skipped: Vec<_> = other.skipped.iter().map(|id| Who::Controller(*id)).collect();
+                    let skipped: Vec<_> = other.skipped.iter().map(|id| BlockingNode::Controller(*id)).collect();
                     theirs.push(Fix::new(format!("accepts it: it ignores decommissioned {}", name_nodes(&skipped))));
                 } else if let (true, Some(group)) = (answer.accepted, group_blockers(&other.blockers).first()) {
                     let (nodes, reason) = (name_blockers(group.iter().copied()), describe_blockers(group));
@@ -222,7 +227,7 @@ impl Layout<'_> {
     /// What an accepted request brings and loses, and whether it can be undone.
     fn effects(&self) -> Vec<Row> {
         let Preflight { cluster, request, losses, .. } = self.preflight;
-        let gains = Some(gains(cluster, request)).filter(|gains| !gains.is_empty());
+        let gains = Some(find_gains(cluster, request)).filter(|gains| !gains.is_empty());
         let mut rows: Vec<Row> = gains.map(|gains| Row::new("brings", gains.join(", "))).into_iter().collect();
         let from = cluster.level(METADATA_VERSION);
         let raised = request.changes.iter().find(|change| change.feature == METADATA_VERSION && change.level > from);
@@ -232,7 +237,9 @@ impl Layout<'_> {
                 Row::new("no way back", format!("Kafka cannot downgrade below {} afterwards", level.name))
             }),
         );
-        if self.preflight.raises_kraft_version() && cluster.local.release >= Some(KRAFT_UPGRADES) {
+        if self.preflight.raises_kraft_version()
+            && cluster.active_controller.release >= Some(FIRST_KRAFT_UPGRADE_RELEASE)
+        {
             let edit = "replace controller.quorum.voters with controller.quorum.bootstrap.servers, node by node";
             rows.push(Row::new("afterwards", edit));
             rows.push(Row::new("no way back", "a dynamic quorum cannot become static again"));
@@ -240,17 +247,15 @@ impl Layout<'_> {
         let lost: Vec<_> = losses.iter().flat_map(|loss| &loss.brought).map(|what| Fix::new(*what)).collect();
         rows.extend(fix_rows("you lose", &lost));
         let deleted = losses.iter().flat_map(|loss| &loss.held);
-        rows.extend(
-            deleted.map(|held| {
-                Row::new("deleted", format!("{} {}", Thousands(held.count), held.what)).toned(Tone::Notice)
-            }),
-        );
+        rows.extend(deleted.map(|held| {
+            Row::new("deleted", format!("{} {}", Thousands(held.count), held.what)).with_tone(Tone::Warning)
+        }));
         rows
     }
 
     /// What else matters for the decision, and what could not be checked.
     fn notes(&self) -> Vec<Row> {
-        let Preflight { cluster, configs, remarks, request, retirements, .. } = self.preflight;
+        let Preflight { cluster, configs, notes: remarks, request, retirements, .. } = self.preflight;
         let is_pending = |condition: &&Condition| **condition != Condition::NoEffect || self.preflight.is_yes();
         let conditions = self.answer.verdicts.iter().flat_map(|verdict| &verdict.conditions).filter(is_pending);
         let mut rows: Vec<Row> = conditions.map(|c| Row::new("condition", describe_condition(*c))).collect();
@@ -265,14 +270,16 @@ impl Layout<'_> {
         });
         rows.extend(limited(removed.collect()));
 
-        let are_all_voters_checked = cluster.controllers_count()
+        let are_all_voters_checked = cluster.checks_controllers()
             && cluster
                 .live_voters
                 .as_ref()
                 .is_some_and(|ids| ids.iter().all(|id| cluster.controllers.contains_key(id)));
-        let is_assumed = !matches!(cluster.local.source, RangeSource::Given | RangeSource::Registration);
-        if let Some(release) =
-            cluster.local.release.filter(|_| is_assumed && !are_all_voters_checked && !request.changes.is_empty())
+        let is_assumed = !matches!(cluster.active_controller.source, RangeSource::Given | RangeSource::Registration);
+        if let Some(release) = cluster
+            .active_controller
+            .release
+            .filter(|_| is_assumed && !are_all_voters_checked && !request.changes.is_empty())
         {
             rows.push(Row::new(
                 "assumed",
@@ -280,24 +287,24 @@ impl Layout<'_> {
             ));
         }
         let lacks_voters = cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Nowhere;
-        if (lacks_voters && cluster.controllers_count())
+        if (lacks_voters && cluster.checks_controllers())
             || retirements.iter().any(|r| r.voter.is_none() && r.is_accepted())
         {
             rows.push(Row::new("not checked", "controller.quorum.voters; add --server-properties FILE"));
         }
         if !configs.unchecked_brokers.is_empty() && !self.answer.commands.is_empty() {
-            let brokers: Vec<_> = configs.unchecked_brokers.iter().map(|id| Who::Broker(*id)).collect();
+            let brokers: Vec<_> = configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id)).collect();
             let message =
                 format!("the static configs of {}; add --server-properties FILE for each", name_nodes(&brokers));
             rows.push(Row::new("not checked", message));
         }
-        let vital = remarks.iter().filter(|remark| remark.is_vital());
-        rows.extend(vital.map(|remark| Row::new("note", &remark.message).toned(Tone::Notice)));
+        let important = remarks.iter().filter(|note| note.is_important());
+        rows.extend(important.map(|note| Row::new("note", &note.message).with_tone(Tone::Warning)));
         rows
     }
 
     fn details(&self, page: &mut Page) {
-        let Preflight { answers, cluster, configs, remarks, .. } = self.preflight;
+        let Preflight { answers, cluster, configs, notes: remarks, .. } = self.preflight;
         let head = ["feature", "now", "asked"].into_iter().chain(answers.iter().map(|a| variant_name(a.reading)));
         let mut table = vec![head.map(str::to_owned).collect::<Vec<_>>()];
         for (index, verdict) in self.answer.verdicts.iter().enumerate() {
@@ -308,13 +315,14 @@ impl Layout<'_> {
             table.push([feature.clone()].into_iter().chain(levels).chain(accepted).collect());
         }
         if table.len() > 1 {
-            page.gap();
+            page.blank_line();
             page.table(table);
         }
 
-        let leader = cluster.local.leader.map(|leader| format!("controller {} (epoch {})", leader.id, leader.epoch));
-        let release = cluster.local.release.map(|release| format!("Kafka {release}"));
-        let source = match cluster.local.source {
+        let leader =
+            cluster.active_controller.leader.map(|leader| format!("controller {} (epoch {})", leader.id, leader.epoch));
+        let release = cluster.active_controller.release.map(|release| format!("Kafka {release}"));
+        let source = match cluster.active_controller.source {
             RangeSource::Given => "according to --release",
             RangeSource::Registration => "according to its registration",
             RangeSource::Controllers => "like the newest registered controller",
@@ -324,8 +332,8 @@ impl Layout<'_> {
         let (leader, release) = (leader.as_deref().unwrap_or("an unknown controller"), release.as_deref());
         let voters = match cluster.required_voters() {
             [] => "none has to be registered".to_owned(),
-            ids if cluster.asks_live_voters() => format!("{} must be registered", listed(ids)),
-            ids => format!("{} must be registered ({})", listed(ids), cluster.static_voters.source.words()),
+            ids if cluster.checks_live_voters() => format!("{} must be registered", join_and(ids)),
+            ids => format!("{} must be registered ({})", join_and(ids), cluster.static_voters.source.describe()),
         };
         let mut rows = vec![
             Row::new("decided by", format!("{leader} on {}, {source}", release.unwrap_or("an unknown release"))),
@@ -339,9 +347,9 @@ impl Layout<'_> {
             Some(Row::new(name_blockers([blocker]), message))
         });
         rows.extend(limited(blockers.collect()));
-        rows.extend((!configs.files.is_empty()).then(|| Row::new("checked", listed(&configs.files))));
-        rows.extend(remarks.iter().filter(|remark| !remark.is_vital()).map(|remark| Row::new("note", &remark.message)));
-        page.gap();
+        rows.extend((!configs.files.is_empty()).then(|| Row::new("checked", join_and(&configs.files))));
+        rows.extend(remarks.iter().filter(|note| !note.is_important()).map(|note| Row::new("note", &note.message)));
+        page.blank_line();
         page.rows(rows);
     }
 }
@@ -366,43 +374,45 @@ fn command_rows(mut label: &str, commands: &[Command]) -> Vec<Row> {
     commands.iter().map(|command| Row::command(std::mem::take(&mut label), command)).collect()
 }
 
-fn variant_name(reading: Reading) -> &'static str {
-    match reading {
-        Reading::Stock => "stock Kafka",
-        Reading::Patched => "patched Kafka",
+fn variant_name(variant: KafkaVariant) -> &'static str {
+    match variant {
+        KafkaVariant::Stock => "stock Kafka",
+        KafkaVariant::Patched => "patched Kafka",
     }
 }
 
 fn variant_for(kind: RetireKind) -> &'static str {
-    if kind == RetireKind::Decommission { variant_name(Reading::Patched) } else { "Kafka" }
+    if kind == RetireKind::Decommission { variant_name(KafkaVariant::Patched) } else { "Kafka" }
 }
 
 fn name_level(feature: &str, level: i16) -> String {
     if feature == METADATA_VERSION { level_name(level).into_owned() } else { level.to_string() }
 }
 
-fn name_change(verdict: &Verdict) -> String {
+fn name_change(verdict: &FeatureVerdict) -> String {
     format!("{} {}", verdict.change.feature, name_level(&verdict.change.feature, verdict.change.level))
 }
 
 fn describe_condition(condition: Condition) -> String {
     match condition {
         Condition::NoEffect => {
-            format!("{KRAFT_VERSION} stays 0, because only Kafka {KRAFT_UPGRADES} and later raise it")
+            format!("{KRAFT_VERSION} stays 0, because only Kafka {FIRST_KRAFT_UPGRADE_RELEASE} and later raise it")
         }
         Condition::EveryVoterUp => {
-            format!("{KRAFT_VERSION} is raised only while every voter is up with Kafka {KRAFT_UPGRADES} or later")
+            format!(
+                "{KRAFT_VERSION} is raised only while every voter is up with Kafka {FIRST_KRAFT_UPGRADE_RELEASE} or later"
+            )
         }
     }
 }
 
 /// The nodes that have these configs; a file stands for a node that is not registered.
 fn name_config_owners(problems: &[&ConfigProblem]) -> String {
-    let nodes: Vec<Who> = problems.iter().filter_map(|problem| problem.node).collect();
+    let nodes: Vec<BlockingNode> = problems.iter().filter_map(|problem| problem.node).collect();
     let mut files: Vec<_> = problems.iter().filter(|p| p.node.is_none()).filter_map(|p| p.file.as_ref()).collect();
     files.dedup();
     let files = files.into_iter().map(|file| format!("the node of {file}"));
-    listed(&(!nodes.is_empty()).then(|| name_nodes(&nodes)).into_iter().chain(files).collect::<Vec<_>>())
+    join_and(&(!nodes.is_empty()).then(|| name_nodes(&nodes)).into_iter().chain(files).collect::<Vec<_>>())
 }
 
 /// Whether a node is in use and merely runs an older release.
@@ -444,7 +454,7 @@ fn describe_blockers(group: &[&Blocker]) -> String {
         BlockerCause::DecommissionedVoter => format!("{is} decommissioned, but still among the voters"),
         BlockerCause::Registration => {
             let times = group.iter().filter_map(|blocker| blocker.registered).filter(|since| since.time.0 >= 0);
-            let day = |since: Since| Rfc3339(since.time).to_string().chars().take(10).collect::<String>();
+            let day = |since: EventTime| Rfc3339(since.time).to_string().chars().take(10).collect::<String>();
             let when = match (times.clone().map(day).min(), times.clone().map(day).max()) {
                 (_, Some(last)) if times.clone().any(|since| !since.is_exact) => format!(" on {last} or earlier"),
                 (Some(first), Some(last)) if first != last => format!(" between {first} and {last}"),

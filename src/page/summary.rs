@@ -1,7 +1,7 @@
 //! The page of `info`: the answer, why, what to do, and whose files these are.
 
 use super::plan::{fix_rows, loss_rows, step_rows};
-use super::problem::about;
+use super::problem::evidence_rows;
 use super::{Page, Row, Tone};
 use crate::activity::Stop;
 use crate::diagnosis::Situation;
@@ -10,7 +10,7 @@ use crate::image::{Image, State};
 use crate::log_dirs::Roles;
 use crate::plan::Assessment;
 use crate::problem::Severity;
-use crate::text::{Thousands, counted, listed, sentence};
+use crate::text::{Thousands, counted, join_and, sentence};
 use crate::tree::level_name;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -29,7 +29,10 @@ impl Page {
     /// and the evidence. `notes` are further rows that must not be missed.
     pub fn summary(&mut self, assessment: &Assessment, mut notes: Vec<Row>, lines: usize) {
         let Assessment { cluster, diagnosis, plan } = assessment;
-        self.line(assessment.headline(), diagnosis.worst().and_then(Tone::of).unwrap_or(Tone::Heading));
+        self.line(
+            assessment.headline(),
+            diagnosis.worst_severity().and_then(Tone::from_severity).unwrap_or(Tone::Heading),
+        );
         let first = diagnosis.problems().next();
         let (next, mut steps) = next_steps(assessment);
         self.line_if(next.clone(), None);
@@ -44,10 +47,11 @@ impl Page {
         if let Some(second) = diagnosis.problems().nth(1) {
             let label = if others.len() == 1 { "also".to_owned() } else { format!("{} more", others.len()) };
             notes.push(
-                Row::new(label, others[..others.len().min(2)].join(" ")).toned(Tone::of(second.problem.severity)),
+                Row::new(label, others[..others.len().min(2)].join(" "))
+                    .with_tone(Tone::from_severity(second.problem.severity)),
             );
         }
-        notes.extend(cluster.best_node().log.trust_words().map(|note| Row::new("read", note).toned(Tone::Notice)));
+        notes.extend(cluster.best_node().log.trust_note().map(|note| Row::new("read", note).with_tone(Tone::Warning)));
         let room = room.saturating_sub(steps.len());
         shorten(&mut notes, room.min(3));
         let mut evidence: Vec<Row> = first
@@ -55,13 +59,13 @@ impl Page {
             .map(|kafka| Row::new("Kafka", kafka))
             .into_iter()
             .collect();
-        evidence.extend(first.into_iter().flat_map(about));
+        evidence.extend(first.into_iter().flat_map(evidence_rows));
         let room = room - notes.len();
-        let facts = facts(assessment, room.saturating_sub(evidence.len().min(2)));
-        evidence.truncate(room.saturating_sub(facts.len()));
+        let fact_rows = fact_rows(assessment, room.saturating_sub(evidence.len().min(2)));
+        evidence.truncate(room.saturating_sub(fact_rows.len()));
         evidence.append(&mut loss);
-        for rows in [[evidence, steps, notes].concat(), facts].into_iter().filter(|rows| !rows.is_empty()) {
-            self.gap();
+        for rows in [[evidence, steps, notes].concat(), fact_rows].into_iter().filter(|rows| !rows.is_empty()) {
+            self.blank_line();
             self.rows(rows);
         }
     }
@@ -75,25 +79,29 @@ impl Page {
         lines: usize,
     ) {
         let mut sorted: Vec<&Assessment> = all.iter().collect();
-        sorted.sort_by_key(|one| Reverse(one.diagnosis.worst()));
+        sorted.sort_by_key(|assessment| Reverse(assessment.diagnosis.worst_severity()));
         let count = counted(all.len(), "cluster", "clusters");
-        match (all.iter().filter(|one| one.diagnosis.worst().is_some()).count(), sorted.first()) {
+        match (all.iter().filter(|assessment| assessment.diagnosis.worst_severity().is_some()).count(), sorted.first())
+        {
             (bad @ 1.., Some(worst)) => {
                 let verb = if bad == 1 { "has a problem:" } else { "have problems; the worst is" };
                 let text = format!("{bad} of {count} {verb} {}. {}", cluster_label(worst, all), worst.headline());
-                self.line(text, worst.diagnosis.worst().and_then(Tone::of));
+                self.line(text, worst.diagnosis.worst_severity().and_then(Tone::from_severity));
             }
             _ => self.line(format!("{count} are here. No problem found in any of them."), Tone::Heading),
         }
-        self.gap();
+        self.blank_line();
         notes.extend(
-            describe_collisions(all, collisions).into_iter().map(|text| Row::new("note", text).toned(Tone::Notice)),
+            describe_collisions(all, collisions)
+                .into_iter()
+                .map(|text| Row::new("note", text).with_tone(Tone::Warning)),
         );
         shorten(&mut notes, lines / 3);
-        let row = |one: &&Assessment| {
-            let nodes = one.cluster.nodes.len();
+        let row = |assessment: &&Assessment| {
+            let nodes = assessment.cluster.nodes.len();
             let nodes = if nodes > 1 { format!(" ({nodes} nodes)") } else { String::new() };
-            Row::new(cluster_label(one, all), one.headline() + &nodes).toned(one.diagnosis.worst().and_then(Tone::of))
+            Row::new(cluster_label(assessment, all), assessment.headline() + &nodes)
+                .with_tone(assessment.diagnosis.worst_severity().and_then(Tone::from_severity))
         };
         let mut rows: Vec<Row> = sorted.iter().map(row).collect();
         shorten(&mut rows, lines.saturating_sub(2 + notes.len()));
@@ -106,24 +114,24 @@ impl Page {
 }
 
 /// The path of the copy that stands for a cluster, without what all paths have in common.
-pub fn cluster_label(one: &Assessment, all: &[Assessment]) -> String {
-    node_label(one.cluster.best_node(), all)
+pub fn cluster_label(assessment: &Assessment, all: &[Assessment]) -> String {
+    node_label(assessment.cluster.best_node(), all)
 }
 
 fn node_label(node: &Node, all: &[Assessment]) -> String {
-    short_path(node.path(), all.iter().flat_map(|one| &one.cluster.nodes).map(|node| node.path()))
+    short_path(node.path(), all.iter().flat_map(|assessment| &assessment.cluster.nodes).map(|node| node.path()))
 }
 
 /// What clusters that share an id or a beginning have to do with each other, in sentences.
 pub fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]) -> Vec<String> {
     let nodes = |cluster: usize| {
-        listed(&all[cluster].cluster.nodes.iter().map(|node| node_label(node, all)).collect::<Vec<_>>())
+        join_and(&all[cluster].cluster.nodes.iter().map(|node| node_label(node, all)).collect::<Vec<_>>())
     };
     let with = |relation| collisions.iter().filter(move |pair| pair.relation == relation);
     let clusters = |relation| {
         let indexes: BTreeSet<usize> = with(relation).flat_map(|pair| [pair.older, pair.newer]).collect();
         (!indexes.is_empty())
-            .then(|| listed(&indexes.into_iter().map(|index| cluster_label(&all[index], all)).collect::<Vec<_>>()))
+            .then(|| join_and(&indexes.into_iter().map(|index| cluster_label(&all[index], all)).collect::<Vec<_>>()))
     };
     let replaced = with(Relation::Replaced).map(|pair| {
         let (newer, older) = (nodes(pair.newer), nodes(pair.older));
@@ -148,8 +156,8 @@ pub fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]) -> Ve
 /// The second line of the page, and the steps that are not in it.
 fn next_steps(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
     let Assessment { cluster, diagnosis, plan } = assessment;
-    if diagnosis.worst().is_none() {
-        return (outlook(assessment), Vec::new());
+    if diagnosis.worst_severity().is_none() {
+        return (describe_outlook(assessment), Vec::new());
     }
     if !plan.has_only_fixes() {
         return (plan.summary(cluster), step_rows(assessment, &|index| index == 0));
@@ -159,17 +167,19 @@ fn next_steps(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
         fix.when.is_none() && fix.command.is_none() && condition.is_none()
     };
     let plain = assessment.fixes(0).take_while(|fix| is_plain(*fix)).count();
-    let sentences: Vec<String> = rows.drain(..plain).map(|row| sentence(&row.words)).collect();
+    let sentences: Vec<String> = rows.drain(..plain).map(|row| sentence(&row.text)).collect();
     ((plain > 0).then(|| sentences.join(" ")), rows)
 }
 
 /// What happens next in a cluster without problems.
-fn outlook(assessment: &Assessment) -> Option<String> {
+fn describe_outlook(assessment: &Assessment) -> Option<String> {
     let Assessment { cluster, diagnosis, plan } = assessment;
     if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
         let start = assessment.next_step().filter(|_| plan.steps.len() == 1);
         return Some(
-            format!("{} {}", super::nodes::agreement(cluster), start.unwrap_or_default()).trim_end().to_owned(),
+            format!("{} {}", super::nodes::describe_agreement(cluster), start.unwrap_or_default())
+                .trim_end()
+                .to_owned(),
         );
     }
     match diagnosis.situation {
@@ -187,13 +197,13 @@ fn outlook(assessment: &Assessment) -> Option<String> {
             })
         }
         Situation::Stopped { how: Stop::Clean, .. } if diagnosis.caveat().is_none() && plan.loss.is_empty() => {
-            let whose = match diagnosis.judged.image().topics().partition_count() {
+            let partitions_text = match diagnosis.audited_state.image().topics().partition_count() {
                 0 => return None,
                 1 => "the only partition gets its leader".to_owned(),
                 2 => "both partitions get their leaders".to_owned(),
                 all => format!("all {} partitions get their leaders", Thousands(all as u64)),
             };
-            Some(format!("When the brokers start, {whose} back without loss."))
+            Some(format!("When the brokers start, {partitions_text} back without loss."))
         }
         _ => None,
     }
@@ -202,11 +212,11 @@ fn outlook(assessment: &Assessment) -> Option<String> {
 /// The metadata.version that formatting chose, for a state without records.
 pub(super) fn formatted_level(state: &State) -> Option<i16> {
     let level = |state: &State| state.image().features().metadata_version().map(|(level, _)| level);
-    level(state).or_else(|| level(&State::read(Arc::new(state.image().log().bootstrap()?))))
+    level(state).or_else(|| level(&State::read(Arc::new(state.image().log().open_bootstrap()?))))
 }
 
 /// At most `room` rows about the cluster. The least important go first.
-fn facts(assessment: &Assessment, room: usize) -> Vec<Row> {
+fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
     let Assessment { cluster, diagnosis, .. } = assessment;
     let (best, image) = (cluster.best_node(), cluster.best_node().state().image());
     let id = match cluster.id() {
@@ -218,19 +228,24 @@ fn facts(assessment: &Assessment, room: usize) -> Vec<Row> {
     let mut rows = vec![(5, Row::new("cluster", format!("{id}{level}")))];
     let mut state = Vec::new();
     if best.has_records() {
-        let judged = diagnosis.judged.image();
+        let judged = diagnosis.audited_state.image();
         state = vec![
             (3, Row::new("quorum", quorum(image))),
             (2, Row::new("brokers", brokers(judged, &diagnosis.situation))),
         ];
         state.push((4, Row::new("topics", topics(judged, &diagnosis.situation))));
     }
-    state.extend(not_seen(assessment).map(|row| (if diagnosis.worst() < Some(Severity::Error) { 0 } else { 6 }, row)));
+    state.extend(
+        not_seen_row(assessment)
+            .map(|row| (if diagnosis.worst_severity() < Some(Severity::Error) { 0 } else { 6 }, row)),
+    );
     if cluster.nodes.len() == 1 {
         rows.push((1, Row::new("this copy", describe_node(best, image))));
     } else if 1 + cluster.nodes.len() + state.len() <= room {
         rows.extend(
-            cluster.refs().map(|node| (1, Row::new(cluster.label(node), describe_node(&cluster.nodes[node], image)))),
+            cluster
+                .node_refs()
+                .map(|node| (1, Row::new(cluster.label(node), describe_node(&cluster.nodes[node], image)))),
         );
     } else {
         let text = format!("{}; this is the state on {}", cluster.nodes.len(), describe_node(best, image));
@@ -245,14 +260,14 @@ fn facts(assessment: &Assessment, room: usize) -> Vec<Row> {
 }
 
 /// What the answer could not take into account.
-pub fn not_seen(Assessment { diagnosis, .. }: &Assessment) -> Option<Row> {
+pub fn not_seen_row(Assessment { diagnosis, .. }: &Assessment) -> Option<Row> {
     (!diagnosis.not_seen.is_empty()).then(|| Row::new("not seen", diagnosis.not_seen.join("; ")))
 }
 
 /// `controller`, `broker`, both or neither, according to `image`.
 pub fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
     let Some(id) = node.id() else { return Vec::new() };
-    let roles = Roles::of(image, id.0);
+    let roles = Roles::from_image(image, id.0);
     let has_voted = image.quorum().voter_history().iter().flat_map(|set| &set.voters).any(|voter| voter.id == id);
     let all = [(roles.controller || roles.voter || has_voted, "controller"), (roles.broker, "broker")];
     all.into_iter().filter_map(|(has, role)| has.then_some(role)).collect()
@@ -285,13 +300,13 @@ fn quorum(image: &Image) -> String {
     let mut parts = vec![match named.as_slice() {
         [] if image.kraft_level() == Some(0) => "voters are in controller.quorum.voters of each node".to_owned(),
         [] => "voters unknown: their records are missing".to_owned(),
-        [one] => format!("voter {one}"),
-        all => format!("voters {}", listed(all)),
+        [assessment] => format!("voter {assessment}"),
+        all => format!("voters {}", join_and(all)),
     }];
     parts.extend(leader.filter(|id| !voters.contains(id)).map(|id| format!("last leader {id}")));
-    let decommissioned: Vec<i32> = image.marked().map(|(controller, _)| controller.id).collect();
+    let decommissioned: Vec<i32> = image.decommissioned_controllers().map(|(controller, _)| controller.id).collect();
     let noun = if decommissioned.len() == 1 { "controller" } else { "controllers" };
-    parts.extend((!decommissioned.is_empty()).then(|| format!("{noun} {} decommissioned", listed(&decommissioned))));
+    parts.extend((!decommissioned.is_empty()).then(|| format!("{noun} {} decommissioned", join_and(&decommissioned))));
     parts.join("; ")
 }
 
@@ -314,12 +329,12 @@ fn brokers(image: &Image, situation: &Situation) -> String {
         (all, 0) => format!("{all}, none up"),
         (1, _) => format!("1, up{until}"),
         (all, _) if down.is_empty() => format!("{all}, all up{until}"),
-        (all, up) => format!("{all}: {up} up{until}, {} down ({})", down.len(), listed(&down)),
+        (all, up) => format!("{all}: {up} up{until}, {} down ({})", down.len(), join_and(&down)),
     }
 }
 
 fn topics(image: &Image, situation: &Situation) -> String {
-    let (topics, offline) = (image.topics(), image.topics().sums().offline as u64);
+    let (topics, offline) = (image.topics(), image.topics().partition_counts().offline as u64);
     let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
     match Thousands(topics.len() as u64) {
         Thousands(0) => "none".to_owned(),

@@ -5,12 +5,12 @@ use crate::diagnosis::name_voters;
 use crate::evidence::{Cluster, NodeRef};
 use crate::predict::{Loss, ReplicaFate};
 use crate::problem::Command;
-use crate::text::{Thousands, counted, listed, shell_word};
+use crate::text::{Thousands, counted, join_and, shell_quote};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 fn quote(path: &Path) -> String {
-    shell_word(&path.to_string_lossy()).into_owned()
+    shell_quote(&path.to_string_lossy()).into_owned()
 }
 
 /// Every path: a step that leaves one out cannot be followed.
@@ -19,10 +19,10 @@ fn quote_all(paths: &[PathBuf]) -> String {
 }
 
 /// Running nodes by their ids. Unlike in other lists, none is left out.
-fn name_all(cluster: &Cluster, nodes: &[NodeRef]) -> String {
+fn name_every_node(cluster: &Cluster, nodes: &[NodeRef]) -> String {
     let ids: Option<Vec<String>> = nodes.iter().map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
     match ids.as_deref() {
-        _ if nodes.len() > 1 && nodes.len() == cluster.current().len() => "all nodes".to_owned(),
+        _ if nodes.len() > 1 && nodes.len() == cluster.current_nodes().len() => "all nodes".to_owned(),
         Some([id]) => format!("node {id}"),
         Some([first @ .., last]) => format!("nodes {} and {last}", first.join(", ")),
         _ => cluster.names(nodes),
@@ -46,7 +46,7 @@ impl Action {
         match self {
             Self::Stop { nodes } => {
                 let them = if nodes.len() == 1 { "it" } else { "them" };
-                format!("stop {}, and keep {them} from restarting", name_all(cluster, nodes))
+                format!("stop {}, and keep {them} from restarting", name_every_node(cluster, nodes))
             }
             Self::Backup { paths } => format!("save a copy of {}", quote_all(paths)),
             Self::Inspect { voters } if voters.is_empty() => {
@@ -59,7 +59,7 @@ impl Action {
                 "look for a complete copy of the metadata, on any broker or in a backup, and audit it together with these".to_owned()
             }
             Self::Edit { edit, .. } => edit.describe(),
-            Self::Start { nodes } => format!("start {}", name_all(cluster, nodes)),
+            Self::Start { nodes } => format!("start {}", name_every_node(cluster, nodes)),
             Self::WaitForLeader { offset, .. } => {
                 format!("wait until there is a leader, and a majority of the voters is past offset {offset}")
             }
@@ -134,8 +134,8 @@ impl Loss {
         let mut phrases = Vec::new();
         if !ranges.is_empty() {
             let objects =
-                if self.objects.is_empty() { String::new() } else { format!(", with {}", listed(&self.objects)) };
-            phrases.push(format!("the metadata at offsets {}{objects}", listed(&ranges)));
+                if self.objects.is_empty() { String::new() } else { format!(", with {}", join_and(&self.objects)) };
+            phrases.push(format!("the metadata at offsets {}{objects}", join_and(&ranges)));
         }
         for (fate, how) in [
             (ReplicaFate::Strayed, "renamed to -stray"),
@@ -150,7 +150,7 @@ impl Loss {
                 replicas.clone().map(|replica| &*replica.topic).collect::<BTreeSet<_>>().into_iter().collect();
             if !topics.is_empty() {
                 let count = counted(Thousands(replicas.count() as u64), "replica", "replicas");
-                phrases.push(format!("the messages in {count} of {}, {how}", listed(&topics)));
+                phrases.push(format!("the messages in {count} of {}, {how}", join_and(&topics)));
             }
         }
         phrases
@@ -161,10 +161,10 @@ impl Plan {
     /// What matters most, in a sentence. `None` if the steps speak for themselves.
     pub fn summary(&self, cluster: &Cluster) -> Option<String> {
         let stopped = self.steps.iter().find_map(|step| match &step.action {
-            Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.current().len() => {
+            Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.current_nodes().len() => {
                 Some("any node".to_owned())
             }
-            Action::Stop { nodes } => Some(name_all(cluster, nodes)),
+            Action::Stop { nodes } => Some(name_every_node(cluster, nodes)),
             _ => None,
         })?;
         Some(match self.safety {

@@ -1,11 +1,11 @@
 //! Builds a plan in fixed phases: stop, back up, repair files and identities, start the voters that may lead, wait,
 //! start the rest, run admin commands.
 
-use super::repair::{fall_back_to_snapshot, repair};
+use super::repair::{fall_back_to_snapshot, repair_node};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::analysis::admin_endpoints;
 use crate::audit::means_no_leader;
-use crate::diagnosis::{Cause, Diagnosis, Scope, Situation, load_known};
+use crate::diagnosis::{Cause, Diagnosis, Scope, Situation, load_reference_state};
 use crate::evidence::{Cluster, ForkKind, Node, NodeRef, Voters};
 use crate::ids::Offset;
 use crate::image::State;
@@ -22,12 +22,12 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         cluster,
         diagnosis,
         voters: cluster.voters(),
-        current: cluster.current(),
+        current: cluster.current_nodes(),
         simulation: Simulation::new(cluster),
         handled: Vec::new(),
         plan: Plan::default(),
     };
-    let is_troubled = diagnosis.problems().any(|cause| match cause.scope {
+    let needs_repair = diagnosis.problems().any(|cause| match cause.scope {
         Scope::Quorum | Scope::Files => true,
         Scope::Node if cause.problem.code == Code::REPLACED_VOTER_DIRECTORY => {
             cause.nodes.iter().any(|&node| !cluster.nodes[node].has_records())
@@ -36,10 +36,10 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         Scope::State => false,
     });
     // Where disks are in the wrong machines, every id that the plan would go by is in doubt.
-    if is_troubled && !planner.current.is_empty() && !planner.has_swapped_disks() {
-        planner.repair();
+    if needs_repair && !planner.current.is_empty() && !planner.has_swapped_disks() {
+        planner.plan_repair();
     } else {
-        planner.check_sound_start();
+        planner.plan_plain_start();
     }
     planner.replace_lost_voters();
     planner.add_fixes();
@@ -66,7 +66,7 @@ struct Restart {
     /// The voters to start first. Any leader that they elect has all that can be kept.
     first: Vec<NodeRef>,
     /// The nodes that drop their log once there is a leader, and fetch it again.
-    refilled: Vec<NodeRef>,
+    refetching: Vec<NodeRef>,
 }
 
 impl Planner<'_> {
@@ -112,10 +112,10 @@ impl Planner<'_> {
     }
 
     /// The metadata needs no repair, but a start may still cost partitions.
-    fn check_sound_start(&mut self) {
+    fn plan_plain_start(&mut self) {
         let best = self.cluster.best_node();
         self.plan.loss = self.replica_loss(best.state(), Loss::default());
-        if !self.refuse_if_lossy(best.state()) && self.current.len() > 1 && self.diagnosis.worst().is_none() {
+        if !self.refuse_if_lossy(best.state()) && self.current.len() > 1 && self.diagnosis.worst_severity().is_none() {
             let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
             if is_stopped && self.controllers().len() >= self.voters.majority() {
                 self.push(Action::Start { nodes: self.members() }, None);
@@ -123,9 +123,9 @@ impl Planner<'_> {
         }
     }
 
-    fn repair(&mut self) {
+    fn plan_repair(&mut self) {
         for node in self.current.clone() {
-            self.simulation = repair(self.simulation.clone(), node, &self.diagnosis.causes);
+            self.simulation = repair_node(self.simulation.clone(), node, &self.diagnosis.causes);
         }
         for node in self.nodes_with(Code::TwoMetadataLogs) {
             self.edit(
@@ -139,37 +139,38 @@ impl Planner<'_> {
         let repaired = self.simulation.cluster();
         let election = Election::new(&repaired);
         let broken = self.broken_nodes(&election);
-        let mut intact = election.voting();
+        let mut intact = election.voting_nodes();
         intact.retain(|node| !broken.contains(node) && repaired.nodes[*node].has_records());
         let can_others_elect = intact.len() + self.cluster.absent_voters().len() >= self.voters.majority();
         let has_fork =
             self.cluster.forks.iter().any(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reformatted))
                 && self.cluster.damaged_headers.is_empty();
         if self.has_unknown_voters() && (can_others_elect || self.voters.ids.is_empty()) && !has_fork {
-            let is_complete = election.newest().is_some_and(|node| self.record_loss(&election, node).0.is_empty());
+            let is_complete =
+                election.newest_usable().is_some_and(|node| self.record_loss(&election, node).0.is_empty());
             if intact.len() < self.voters.majority() || !is_complete {
                 return self.rely_on_absent_voters(&election, &broken);
             }
         }
-        if election.newest().is_none()
+        if election.newest_usable().is_none()
             && let Some(next) = fall_back_to_snapshot(&self.simulation, repaired.best)
         {
             self.simulation = next;
         }
         let repaired = self.simulation.cluster();
         let election = Election::new(&repaired);
-        match election.newest() {
+        match election.newest_usable() {
             Some(source) => {
                 let mut restart = self.prepare_restart(&election, source, has_fork);
                 self.forget_former_leader(&mut restart);
                 self.simulate_restart(&restart);
             }
-            None => self.give_up(&election),
+            None => self.plan_without_usable_log(&election),
         }
     }
 
     fn edit(&mut self, node: NodeRef, edit: FileEdit) {
-        if let Some(next) = self.simulation.after(node, edit) {
+        if let Some(next) = self.simulation.with_edit(node, edit) {
             self.simulation = next;
         }
     }
@@ -184,11 +185,14 @@ impl Planner<'_> {
         let is_reformatted = self.nodes_with(Code::ReformattedVoter).contains(&index);
         let is_blank = (!node.has_records() || is_reformatted)
             && node.log_dirs.len() == 1
-            && dir.folders.is_empty()
+            && dir.partitions.is_empty()
             && !self.diagnosis.problems().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&index));
         let voter = self.voters.directories.get(&id).copied();
-        let directory =
-            if needs_vote || node.identity().is_none() { voter.or(node.directory_id()) } else { node.directory_id() };
+        let directory = if needs_vote || node.meta_properties().is_none() {
+            voter.or(node.directory_id())
+        } else {
+            node.directory_id()
+        };
         let is_right = node.cluster_id() == Some(cluster_id) && directory == node.directory_id();
         let may_change =
             is_blank && self.cluster.best_node().has_records() || needs_vote && node.cluster_id() == Some(cluster_id);
@@ -202,7 +206,7 @@ impl Planner<'_> {
 
     /// The current nodes that must not start with the log that they have.
     fn broken_nodes(&self, election: &Election<'_>) -> Vec<NodeRef> {
-        let (cluster, source) = (election.cluster, election.newest());
+        let (cluster, source) = (election.cluster, election.newest_usable());
         let standalone = self.nodes_with(Code::StandaloneVoter);
         let has_diverged = |node: NodeRef| {
             let side = cluster.history_of(node).nodes[0];
@@ -229,16 +233,16 @@ impl Planner<'_> {
                 self.voters.contains(own) && !repaired.has_records() && self.cluster.best_node().has_records();
             let mut loss = Loss::default();
             loss.add_records(&Cluster::new(vec![Arc::clone(own)]), repaired.state(), end);
-            let has_lost =
-                repaired.log.missing().is_some_and(|missing| missing.code == Code::MissingEnd) || !loss.is_empty();
-            broken.contains(&node) || is_empty_voter || has_lost || self.forgets_its_vote(node)
+            let has_lost = repaired.log.find_missing_records().is_some_and(|missing| missing.code == Code::MissingEnd)
+                || !loss.is_empty();
+            broken.contains(&node) || is_empty_voter || has_lost || self.loses_quorum_state(node)
         };
         let affected: Vec<NodeRef> = self.current.iter().copied().filter(is_affected).collect();
         let edited = self.edited_nodes();
         let all: Vec<NodeRef> =
-            self.cluster.refs().filter(|node| affected.contains(node) || edited.contains(node)).collect();
+            self.cluster.node_refs().filter(|node| affected.contains(node) || edited.contains(node)).collect();
         if all.is_empty() {
-            return self.check_sound_start();
+            return self.plan_plain_start();
         }
         self.push(Action::Stop { nodes: self.only_current(&all) }, None);
         self.back_up(&all);
@@ -253,20 +257,20 @@ impl Planner<'_> {
         for (node, edit) in self.simulation.edits().to_vec().into_iter().filter(|(node, _)| !broken.contains(node)) {
             self.push(Action::Edit { node, edit }, condition.clone());
         }
-        self.refill(broken, condition.clone());
+        self.push_refetch(broken, condition.clone());
         self.push(Action::Start { nodes: self.only_current(&all) }, condition);
         self.handled = all;
     }
 
     /// Whether an edit removes a voter's quorum-state. It could then vote twice in one epoch.
-    fn forgets_its_vote(&self, node: NodeRef) -> bool {
+    fn loses_quorum_state(&self, node: NodeRef) -> bool {
         let removes_it = |edit: &FileEdit| matches!(edit, FileEdit::MoveAway { paths } if paths.iter().any(|p| p.ends_with("quorum-state")));
         let is_voter = self.voters.ids.len() != 1 && (self.voters.ids.is_empty() || self.controllers().contains(&node));
         is_voter && self.simulation.edits().iter().any(|(own, edit)| *own == node && removes_it(edit))
     }
 
     fn edited_nodes(&self) -> Vec<NodeRef> {
-        self.cluster.refs().filter(|node| self.simulation.edits().iter().any(|(own, _)| own == node)).collect()
+        self.cluster.node_refs().filter(|node| self.simulation.edits().iter().any(|(own, _)| own == node)).collect()
     }
 
     fn only_current(&self, nodes: &[NodeRef]) -> Vec<NodeRef> {
@@ -277,12 +281,12 @@ impl Planner<'_> {
     }
 
     fn back_up(&mut self, nodes: &[NodeRef]) {
-        let dirs = nodes.iter().filter_map(|&node| self.cluster.nodes[node].log.folder());
+        let dirs = nodes.iter().filter_map(|&node| self.cluster.nodes[node].log.dir());
         self.push(Action::Backup { paths: dirs.map(Into::into).collect() }, None);
     }
 
     /// Adds the steps after which these nodes fetch the whole log from the leader.
-    fn refill(&mut self, nodes: &[NodeRef], condition: Option<Condition>) {
+    fn push_refetch(&mut self, nodes: &[NodeRef], condition: Option<Condition>) {
         for &node in nodes {
             let paths = self.cluster.nodes[node].metadata_dir().into_iter().collect();
             self.push(Action::Edit { node, edit: FileEdit::MoveAway { paths } }, condition.clone());
@@ -291,15 +295,16 @@ impl Planner<'_> {
 
     /// Makes sure that a majority of the voters can elect a leader with the log of `source`.
     fn prepare_restart(&mut self, election: &Election<'_>, source: NodeRef, has_fork: bool) -> Restart {
-        let mut refilled = self.broken_nodes(election);
-        let mut intact = election.voting();
-        intact.retain(|node| !refilled.contains(node) && election.cluster.nodes[*node].has_records());
-        let is_complete = |node: &NodeRef| election.lacks_from(*node, source).is_none();
+        let mut refetching = self.broken_nodes(election);
+        let mut intact = election.voting_nodes();
+        intact.retain(|node| !refetching.contains(node) && election.cluster.nodes[*node].has_records());
+        let is_complete = |node: &NodeRef| election.first_missing_offset(*node, source).is_none();
         let majority = self.voters.majority();
         // A voter that has forgotten its vote joins later, if the others can do without it.
-        let mindful: Vec<NodeRef> = intact.iter().copied().filter(|&node| !self.forgets_its_vote(node)).collect();
-        if mindful.len() >= majority && mindful.iter().any(is_complete) {
-            intact = mindful;
+        let with_vote_state: Vec<NodeRef> =
+            intact.iter().copied().filter(|&node| !self.loses_quorum_state(node)).collect();
+        if with_vote_state.len() >= majority && with_vote_state.iter().any(is_complete) {
+            intact = with_vote_state;
         }
         if intact.len() >= majority && intact.iter().any(is_complete) {
             let mut first = intact;
@@ -310,28 +315,28 @@ impl Planner<'_> {
                 first.sort_unstable();
             }
             let edited = self.edited_nodes();
-            let must_stop_all =
-                self.diagnosis.has(Code::VoterListsDiffer) || first.iter().any(|&node| self.forgets_its_vote(node));
+            let must_stop_all = self.diagnosis.has_code(Code::VoterListsDiffer)
+                || first.iter().any(|&node| self.loses_quorum_state(node));
             let is_stopped = |node: &NodeRef| {
                 has_fork
-                    || refilled.contains(node)
+                    || refetching.contains(node)
                     || edited.contains(node)
                     || self.controllers().contains(node) && (must_stop_all || !first.contains(node))
             };
-            let stopped: Vec<NodeRef> = self.cluster.refs().filter(is_stopped).collect();
-            return Restart { stopped: self.only_current(&stopped), first, refilled };
+            let stopped: Vec<NodeRef> = self.cluster.node_refs().filter(is_stopped).collect();
+            return Restart { stopped: self.only_current(&stopped), first, refetching };
         }
         // Checked with Kafka 4.4.0: voters on new disks with a copy of a broker's log elect a leader, and lose nothing.
         let first = self.controllers();
         for &node in &first {
             self.correct_identity(node, true);
             let dirs = election.cluster.nodes[source].metadata_dir().zip(election.cluster.nodes[node].metadata_dir());
-            if let Some((from, to)) = dirs.filter(|_| refilled.contains(&node) || !is_complete(&node)) {
+            if let Some((from, to)) = dirs.filter(|_| refetching.contains(&node) || !is_complete(&node)) {
                 self.edit(node, FileEdit::CopyLog { from, to });
             }
         }
-        refilled.retain(|node| !first.contains(node));
-        Restart { stopped: self.current.clone(), first, refilled }
+        refetching.retain(|node| !first.contains(node));
+        Restart { stopped: self.current.clone(), first, refetching }
     }
 
     /// A voter without its quorum-state must not hear from the others that it is their leader.
@@ -356,29 +361,31 @@ impl Planner<'_> {
     fn simulate_restart(&mut self, restart: &Restart) {
         let edited = self.simulation.cluster();
         let election = Election::new(&edited);
-        let mut running = election.voting();
+        let mut running = election.voting_nodes();
         running.retain(|node| restart.first.contains(node) && election.has_usable_log(*node));
         let leaders = election.possible_leaders(&running);
         // With too few voters here, the others have to join.
-        let leader = leaders.last().copied().or_else(|| election.newest().filter(|_| self.has_unknown_voters()));
-        let Some(leader) = leader else { return self.give_up(&election) };
-        let (mut loss, mut kept) = self.record_loss(&election, leader);
+        let leader = leaders.last().copied().or_else(|| election.newest_usable().filter(|_| self.has_unknown_voters()));
+        let Some(leader) = leader else { return self.plan_without_usable_log(&election) };
+        let (mut loss, mut surviving) = self.record_loss(&election, leader);
         // A leader that lacks nothing that matters stands for the newest log.
-        if let Some(source) = election.newest().filter(|&source| election.lacks_from(leader, source).is_none()) {
-            (loss, kept) = self.record_loss(&election, source);
+        if let Some(source) =
+            election.newest_usable().filter(|&source| election.first_missing_offset(leader, source).is_none())
+        {
+            (loss, surviving) = self.record_loss(&election, source);
             if self
                 .cluster
-                .refs()
+                .node_refs()
                 .all(|node| election.has_usable_log(node) && self.diagnosis.startups[node].events.is_empty())
                 && self.diagnosis.problems().all(|cause| cause.problem.lost.is_none() && cause.scope != Scope::Quorum)
             {
                 loss = Loss::default();
             }
         }
-        self.plan.loss = self.replica_loss(&kept, loss);
+        self.plan.loss = self.replica_loss(&surviving, loss);
         let mut rest = self.members();
         rest.retain(|node| !restart.first.contains(node));
-        let is_refused = self.refuse_if_lossy(&kept);
+        let is_refused = self.refuse_if_lossy(&surviving);
         let has_work = !self.simulation.edits().is_empty()
             || !restart.stopped.is_empty()
             || self.diagnosis.problems().any(|cause| cause.problem.lost.is_some());
@@ -387,14 +394,14 @@ impl Planner<'_> {
         }
         if !is_refused {
             self.push(Action::Stop { nodes: restart.stopped.clone() }, None);
-            let is_precious = |node: &NodeRef| {
+            let needs_backup = |node: &NodeRef| {
                 restart.stopped.len() == self.current.len()
-                    || self.diagnosis.has(Code::RecordsAtRisk)
+                    || self.diagnosis.has_code(Code::RecordsAtRisk)
                     || self.diagnosis.problems().any(|cause| cause.nodes.contains(node))
             };
-            self.back_up(&self.cluster.refs().filter(is_precious).collect::<Vec<_>>());
+            self.back_up(&self.cluster.node_refs().filter(needs_backup).collect::<Vec<_>>());
             if self.has_unknown_voters()
-                && (restart.stopped.len() == self.current.len() || self.diagnosis.has(Code::EmptyVoter))
+                && (restart.stopped.len() == self.current.len() || self.diagnosis.has_code(Code::EmptyVoter))
             {
                 self.plan.safety = Safety::Unknown;
                 self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
@@ -407,31 +414,32 @@ impl Planner<'_> {
             Safety::Safe => None,
         };
         for (node, edit) in
-            self.simulation.edits().to_vec().into_iter().filter(|(node, _)| !restart.refilled.contains(node))
+            self.simulation.edits().to_vec().into_iter().filter(|(node, _)| !restart.refetching.contains(node))
         {
             self.push(Action::Edit { node, edit }, condition.clone());
         }
-        let waits = !restart.refilled.is_empty() || rest.iter().any(|node| self.controllers().contains(node));
+        let waits = !restart.refetching.is_empty() || rest.iter().any(|node| self.controllers().contains(node));
         let first = if waits { restart.first.clone() } else { self.members() };
         self.push(Action::Start { nodes: first }, condition.clone());
         if waits {
             let offset = election.startups[leader].log_end.1.plus(-1);
-            let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(kept.image()));
+            let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(surviving.image()));
             self.push(Action::WaitForLeader { offset, command }, condition.clone());
-            self.refill(&restart.refilled, condition.clone());
+            self.push_refetch(&restart.refetching, condition.clone());
             self.push(Action::Start { nodes: rest }, condition);
         }
         self.handled = self.current.clone();
     }
 
     /// The plan if no node has a log to go on from.
-    fn give_up(&mut self, election: &Election<'_>) {
+    fn plan_without_usable_log(&mut self, election: &Election<'_>) {
         let best = election.cluster.best;
-        let (loss, kept) = self.record_loss(election, best);
-        self.plan.loss = self.replica_loss(&kept, loss);
-        let is_lost =
-            |node: NodeRef| !election.has_usable_log(node) || self.cluster.nodes[node].log.missing().is_some();
-        if !self.refuse_if_lossy(&kept) && self.current.iter().copied().any(is_lost) {
+        let (loss, surviving) = self.record_loss(election, best);
+        self.plan.loss = self.replica_loss(&surviving, loss);
+        let is_lost = |node: NodeRef| {
+            !election.has_usable_log(node) || self.cluster.nodes[node].log.find_missing_records().is_some()
+        };
+        if !self.refuse_if_lossy(&surviving) && self.current.iter().copied().any(is_lost) {
             self.refuse(self.current.clone(), true);
         } else if self.plan.safety == Safety::Safe {
             let nodes = self.edited_nodes();
@@ -448,19 +456,24 @@ impl Planner<'_> {
     fn record_loss(&self, election: &Election<'_>, leader: NodeRef) -> (Loss, State) {
         let (node, startup) = (&election.cluster.nodes[leader], &election.startups[leader]);
         let end = startup.applied_end();
-        let as_kafka = (!startup.events.is_empty()).then(|| node.log.as_kafka().ok()).flatten();
+        let as_kafka = (!startup.events.is_empty()).then(|| node.log.reopen_as_kafka().ok()).flatten();
         let read = |log: Log| State::read(Arc::new(log.up_to(Some(end.plus(-1)))));
-        let kept = as_kafka.map_or_else(|| node.state().clone(), read);
+        let surviving = as_kafka.map_or_else(|| node.state().clone(), read);
         let mut loss = Loss::default();
-        loss.add_records(self.cluster, &kept, end);
-        (loss, kept)
+        loss.add_records(self.cluster, &surviving, end);
+        (loss, surviving)
     }
 
-    fn replica_loss(&self, kept: &State, mut loss: Loss) -> Loss {
+    fn replica_loss(&self, surviving: &State, mut loss: Loss) -> Loss {
         let is_suspect = self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node) || !loss.is_empty();
         if is_suspect || !self.cluster.forks.is_empty() {
-            let is_behind = !loss.is_empty() || self.diagnosis.has(Code::MetadataBehindData);
-            loss.add_replicas(self.cluster, &load_known(kept, self.cluster), is_behind, &self.emptied_brokers());
+            let is_behind = !loss.is_empty() || self.diagnosis.has_code(Code::MetadataBehindData);
+            loss.add_replicas(
+                self.cluster,
+                &load_reference_state(surviving, self.cluster),
+                is_behind,
+                &self.emptied_brokers(),
+            );
         }
         loss
     }
@@ -481,20 +494,20 @@ impl Planner<'_> {
     }
 
     /// Turns the plan into "do not start" if its loss is one that nobody asked for.
-    fn refuse_if_lossy(&mut self, kept: &State) -> bool {
-        let brokers = self.diagnosis.judged.image().cluster().brokers();
+    fn refuse_if_lossy(&mut self, surviving: &State) -> bool {
+        let brokers = self.diagnosis.audited_state.image().cluster().brokers();
         // A broker that was down may have missed the deletion of a topic, in records that are gone by now.
         let was_up =
             |node: NodeRef| self.cluster.nodes[node].id().and_then(|id| brokers.get(&id.0)).is_none_or(|b| !b.fenced);
-        let is_certain = !self.has_unknown_voters() || kept.image().provenance().offset < Offset(0);
+        let is_certain = !self.has_unknown_voters() || surviving.image().provenance().offset < Offset(0);
         let strays = self.plan.loss.replicas.iter().filter(|replica| replica.fate == ReplicaFate::Strayed);
         let has_strays = is_certain && strays.clone().any(|replica| was_up(replica.node));
         let emptied = self.emptied_brokers();
         if !self.plan.loss.offsets.is_empty()
-            || self.diagnosis.has(Code::MetadataBehindData)
+            || self.diagnosis.has_code(Code::MetadataBehindData)
             || has_strays && !self.cluster.best_node().has_records()
         {
-            self.refuse(self.current.clone(), !self.diagnosis.has(Code::SplitBrain));
+            self.refuse(self.current.clone(), !self.diagnosis.has_code(Code::SplitBrain));
         } else if has_strays || !emptied.is_empty() {
             let is_affected = |node: &NodeRef| {
                 emptied.contains(node) || has_strays && strays.clone().any(|replica| replica.node == *node)
@@ -507,10 +520,10 @@ impl Planner<'_> {
     fn refuse(&mut self, nodes: Vec<NodeRef>, needs_copy: bool) {
         self.plan.safety = Safety::DoNotStart;
         let has_data = |&node: &NodeRef| self.plan.loss.replicas.iter().any(|replica| replica.node == node);
-        let paths = self.cluster.refs().flat_map(|index| {
+        let paths = self.cluster.node_refs().flat_map(|index| {
             let node = &self.cluster.nodes[index];
             let log_dirs = node.log_dirs.iter().filter(move |_| has_data(&index)).map(|dir| dir.path.to_path_buf());
-            log_dirs.chain(node.log.folder().filter(|_| !has_data(&index)).map(Into::into))
+            log_dirs.chain(node.log.dir().filter(|_| !has_data(&index)).map(Into::into))
         });
         let paths = paths.collect();
         self.handled = nodes.clone();
@@ -518,7 +531,7 @@ impl Planner<'_> {
         self.push(Action::Backup { paths }, None);
         if !self.cluster.absent_voters().is_empty() {
             self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
-        } else if needs_copy && self.cluster.best_node().log.folder().is_some() {
+        } else if needs_copy && self.cluster.best_node().log.dir().is_some() {
             self.push(Action::FindCopy, None);
         }
     }
@@ -528,7 +541,7 @@ impl Planner<'_> {
     fn replace_lost_voters(&mut self) {
         let absent = self.cluster.absent_voters();
         // That no controller is here raises no alarm, but those who have lost them all need the way back.
-        let has_only_observers = self.diagnosis.has(Code::TooFewVoters) && self.controllers().is_empty();
+        let has_only_observers = self.diagnosis.has_code(Code::TooFewVoters) && self.controllers().is_empty();
         let is_needed = has_only_observers || !self.nodes_with(Code::TooFewVoters).is_empty();
         if !is_needed || absent.is_empty() || self.plan.safety == Safety::DoNotStart {
             return;
@@ -547,7 +560,7 @@ impl Planner<'_> {
 
     /// Adds the advice of the problems that the steps so far leave open. What a start depends on goes before it.
     fn add_fixes(&mut self) {
-        let is_leaderless = self.diagnosis.problems().any(|cause| {
+        let has_no_leader = self.diagnosis.problems().any(|cause| {
             means_no_leader(cause.problem.code)
                 || cause.scope == Scope::Quorum && cause.problem.severity == Severity::Error
         });
@@ -564,7 +577,7 @@ impl Planner<'_> {
                 if !self.plan.has_only_fixes() && self.plan.steps.iter().any(is_same) {
                     continue;
                 }
-                let only_if = (needs_leader && is_leaderless && fix.when.is_none()).then_some(Condition::HasLeader);
+                let only_if = (needs_leader && has_no_leader && fix.when.is_none()).then_some(Condition::HasLeader);
                 // The fixes of one problem keep their order.
                 let is_late = is_for_later
                     || self.plan.steps[first_start..]
@@ -598,7 +611,7 @@ impl Planner<'_> {
             }
             Scope::Node => self.plan.steps.iter().any(|step| match &step.action {
                 Action::Edit { edit: FileEdit::MoveAway { paths }, .. } => {
-                    paths.iter().any(|path| Some(&**path) == cause.problem.place.file.as_deref())
+                    paths.iter().any(|path| Some(&**path) == cause.problem.location.file.as_deref())
                 }
                 _ => false,
             }),
@@ -619,7 +632,7 @@ fn lacks_replicas(Cause { problem, .. }: &Cause) -> bool {
 /// The last offset that a node has, or is known to have had.
 fn last_known_offset(node: &Node) -> Option<Offset> {
     let lost =
-        node.defects().kept().iter().filter(|problem| problem.code == Code::MissingEnd || problem.effect.is_some());
+        node.defects().stored().iter().filter(|problem| problem.code == Code::MissingEnd || problem.effect.is_some());
     let lost = lost.filter_map(|problem| Some(problem.lost.as_ref()?.offsets?.1));
     lost.chain([node.log_end().1.plus(-1)]).max().filter(|offset| *offset >= Offset(0))
 }

@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 const MAX_TRIES: usize = 12;
 
 /// Applies the edits that remove one of a node's problems without costing it a readable record.
-pub(super) fn repair(mut simulation: Simulation, node: NodeRef, causes: &[Cause]) -> Simulation {
+pub(super) fn repair_node(mut simulation: Simulation, node: NodeRef, causes: &[Cause]) -> Simulation {
     let own = causes.iter().filter(|cause| cause.needs_action() && cause.nodes.contains(&node));
     let mut edits: Vec<FileEdit> = Vec::new();
-    for edit in own.flat_map(Cause::problems).filter_map(|problem| propose(problem, simulation.node(node))) {
+    for edit in own.flat_map(Cause::problems).filter_map(|problem| propose_edit(problem, simulation.node(node))) {
         if !edits.contains(&edit) && edits.len() < MAX_TRIES {
             edits.push(edit);
         }
@@ -23,30 +23,31 @@ pub(super) fn repair(mut simulation: Simulation, node: NodeRef, causes: &[Cause]
     // A file that is in the wrong place may be the one that another problem misses.
     edits.sort_by_key(|edit| !matches!(edit, FileEdit::Rename { .. }));
     for edit in edits {
-        let next = simulation.after(node, edit).filter(|next| loses_nothing(simulation.node(node), next.node(node)));
+        let next =
+            simulation.with_edit(node, edit).filter(|next| loses_nothing(simulation.node(node), next.node(node)));
         simulation = next.unwrap_or(simulation);
     }
     simulation
 }
 
 /// The edit that might remove a problem, if it is one of this node's files.
-fn propose(problem: &Problem, node: &Node) -> Option<FileEdit> {
+fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
     let is_own = |path: &Path| {
         node.log_dirs.iter().any(|dir| path.starts_with(&dir.path))
-            || node.log.folder().is_some_and(|dir| path.starts_with(dir))
+            || node.log.dir().is_some_and(|dir| path.starts_with(dir))
     };
-    let path = problem.place.file.as_deref().filter(|path| is_own(path) && problem.severity > Severity::Info)?;
+    let path = problem.location.file.as_deref().filter(|path| is_own(path) && problem.severity > Severity::Info)?;
     if let Some((from, to)) = problem.rename.clone() {
         return Some(FileEdit::Rename { from, to });
     }
     if problem.code == Code::WrongOwner {
         return Some(FileEdit::ChangeOwner {
             path: node.path().into(),
-            uid: node.log.storage().access(node.log.folder()?)?.uid,
+            uid: node.log.storage().permissions(node.log.dir()?)?.uid,
         });
     }
     let name = path.file_name()?.to_string_lossy();
-    let is_dispensable = match FileKind::of_name(&name) {
+    let is_dispensable = match FileKind::from_name(&name) {
         _ if !problem.fixes.is_empty() || !node.log.storage().is_file(path) => false,
         Some(FileKind::Segment { .. }) if problem.code != Code::MisnamedFile => {
             let is_empty = node.log.segments().iter().any(|file| **file.path() == *path && file.batches().is_empty());
@@ -54,15 +55,15 @@ fn propose(problem: &Problem, node: &Node) -> Option<FileEdit> {
                 || problem.code == Code::NameMismatch && problem.effect == Some(StartupEffect::Refuses)
         }
         // An older snapshot that is damaged does no harm.
-        Some(FileKind::Checkpoint { .. }) if problem.code != Code::MisnamedFile => {
+        Some(FileKind::Snapshot { .. }) if problem.code != Code::MisnamedFile => {
             let is_bad = problem.code.is_damage() || problem.code == Code::SnapshotDiffers;
-            is_bad && problem.severity == Severity::Error && !problem.code.is_unread_record()
+            is_bad && problem.severity == Severity::Error && !problem.code.is_undecodable_record()
         }
         _ => matches!(problem.code, Code::BadSideFile | Code::MisnamedFile) || name == "partition.metadata",
     };
     let is_in_partition = path
         .parent()
-        .is_some_and(|dir| Some(dir) != node.log.folder() && node.log_dirs.iter().all(|own| *own.path != *dir));
+        .is_some_and(|dir| Some(dir) != node.log.dir() && node.log_dirs.iter().all(|own| *own.path != *dir));
     (is_dispensable && !is_in_partition && name != "meta.properties")
         .then(|| FileEdit::MoveAway { paths: vec![path.into()] })
 }
@@ -72,7 +73,7 @@ fn loses_nothing(before: &Node, after: &Node) -> bool {
         node.defects().counts().any(|(own, severity, _)| (own, severity) == (code, Severity::Error))
     };
     let is_new = |(code, severity, _)| severity == Severity::Error && !has_error(before, code);
-    let is_complete = after.log.missing().is_none_or(|problem| problem.code == Code::MissingEnd);
+    let is_complete = after.log.find_missing_records().is_none_or(|problem| problem.code == Code::MissingEnd);
     after.contiguous_end() >= before.contiguous_end()
         && !after.defects().counts().any(is_new)
         && (is_complete || !Startup::predict(after).log_fails())
@@ -81,10 +82,10 @@ fn loses_nothing(before: &Node, after: &Node) -> bool {
 /// The last resort for a log on which no node starts: going back to the snapshot before it.
 pub(super) fn fall_back_to_snapshot(simulation: &Simulation, node: NodeRef) -> Option<Simulation> {
     let log = &simulation.node(node).log;
-    let kept = log.checkpoint().filter(|file| !file.kind().is_format_time())?.path();
-    let newer = log.snapshot_paths().filter(|path| path.file_name() > kept.file_name());
+    let snapshot = log.snapshot().filter(|file| !file.kind().is_bootstrap())?.path();
+    let newer = log.snapshot_paths().filter(|path| path.file_name() > snapshot.file_name());
     let paths: Vec<PathBuf> =
         newer.chain(log.segments().iter().map(|file| file.path())).map(|path| path.to_path_buf()).collect();
-    let next = simulation.after(node, FileEdit::MoveAway { paths })?;
+    let next = simulation.with_edit(node, FileEdit::MoveAway { paths })?;
     (!Startup::predict(next.node(node)).log_fails()).then_some(next)
 }

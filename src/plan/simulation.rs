@@ -2,7 +2,7 @@
 
 use super::FileEdit;
 use crate::evidence::{Cluster, Node, NodeRef};
-use crate::log::Options;
+use crate::log::LogOptions;
 use crate::source::Overlay;
 use std::sync::Arc;
 
@@ -20,8 +20,8 @@ impl Simulation {
     }
 
     /// The simulation after one more edit. `None` if the node's files cannot be opened afterwards.
-    pub fn after(&self, node: NodeRef, edit: FileEdit) -> Option<Self> {
-        let options = |overlay: &Overlay| Options {
+    pub fn with_edit(&self, node: NodeRef, edit: FileEdit) -> Option<Self> {
+        let options = |overlay: &Overlay| LogOptions {
             overlay: Some(Arc::new(overlay.clone())),
             ..self.nodes[node].log.options().clone()
         };

@@ -4,7 +4,7 @@
 
 use super::Startup;
 use crate::activity::Shutdown;
-use crate::evidence::{Cluster, NodeRef, Voters, changes, first_difference};
+use crate::evidence::{Cluster, NodeRef, Voters, first_difference, state_changes};
 use crate::ids::Offset;
 use crate::image::DecodedRecord;
 use crate::log::{FileKind, LogFile, Record};
@@ -27,8 +27,8 @@ impl<'a> Election<'a> {
     }
 
     /// The nodes here that have a vote, whether or not they can start.
-    pub fn voting(&self) -> Vec<NodeRef> {
-        let mut nodes = self.cluster.current();
+    pub fn voting_nodes(&self) -> Vec<NodeRef> {
+        let mut nodes = self.cluster.current_nodes();
         nodes.retain(|&node| self.voters.contains(&self.cluster.nodes[node]));
         nodes
     }
@@ -39,19 +39,16 @@ impl<'a> Election<'a> {
     }
 
     /// The node whose log is the newest after a start, among the usable ones of the history to keep.
-    pub fn newest(&self) -> Option<NodeRef> {
+    pub fn newest_usable(&self) -> Option<NodeRef> {
         let cluster = self.cluster;
         let is_usable = |&node: &NodeRef| {
             let own = &cluster.nodes[node];
-            own.has_records()
-                && own.log.folder().is_some()
-                && cluster.agrees_with_best(node)
-                && self.has_usable_log(node)
+            own.has_records() && own.log.dir().is_some() && cluster.agrees_with_best(node) && self.has_usable_log(node)
         };
         let rank = |&node: &NodeRef| {
             (self.startups[node].log_end, self.startups[node].events.is_empty(), node == cluster.best)
         };
-        cluster.refs().rev().filter(is_usable).max_by_key(rank)
+        cluster.node_refs().rev().filter(is_usable).max_by_key(rank)
     }
 
     /// The nodes that can become leader if exactly these voters run, the newest log first. Empty if they are too few.
@@ -67,7 +64,7 @@ impl<'a> Election<'a> {
 
     /// The offset from which `node` lacks changes that `source` has, after both have started. `None` if all that it
     /// lacks is idle records, elections, or the last records of an orderly shutdown.
-    pub fn lacks_from(&self, node: NodeRef, source: NodeRef) -> Option<Offset> {
+    pub fn first_missing_offset(&self, node: NodeRef, source: NodeRef) -> Option<Offset> {
         let (own, log) = (&self.cluster.nodes[node], &self.cluster.nodes[source].log);
         let fork = (!self.cluster.history_of(source).nodes.contains(&node)).then(|| first_difference(log, &own.log));
         let (from, end) = (self.startups[node].log_end.1, self.startups[source].log_end.1);
@@ -79,11 +76,13 @@ impl<'a> Election<'a> {
             Some(FileKind::Segment { base }) => base <= from && log.log_end() >= Some(end),
             _ => false,
         };
-        let is_shutdown = !self.cluster.is_damaged(node) && Shutdown::of(log).is_some_and(|stop| stop.begin <= from);
+        let is_shutdown =
+            !self.cluster.is_damaged(node) && Shutdown::detect(log).is_some_and(|stop| stop.start_offset <= from);
         let matters = |record: Record<'_>| {
-            !(is_shutdown && DecodedRecord::of(log, &record).record().is_some_and(|record| Shutdown::writes(record)))
+            !(is_shutdown
+                && DecodedRecord::decode(log, &record).record().is_some_and(|record| Shutdown::explains_record(record)))
         };
-        let lacks_changes = || changes(log, from).take_while(|record| record.offset() < end).any(matters);
+        let lacks_changes = || state_changes(log, from).take_while(|record| record.offset() < end).any(matters);
         (!own.has_records() || !has_records_from || lacks_changes()).then_some(from)
     }
 
@@ -91,7 +90,7 @@ impl<'a> Election<'a> {
     // Kafka: UnifiedLog.appendAsFollower refuses a batch that begins before the log's end: "Unexpected offset in append".
     pub fn cannot_follow(&self, node: NodeRef, leader: NodeRef) -> bool {
         let end = self.startups[node].log_end.1;
-        let batch = self.cluster.nodes[leader].log.batch_with(end).filter(|_| self.cluster.agrees_with_best(node));
+        let batch = self.cluster.nodes[leader].log.batch_at_offset(end).filter(|_| self.cluster.agrees_with_best(node));
         batch.is_some_and(|batch| batch.header().base_offset < end)
     }
 }

@@ -1,10 +1,10 @@
 //! What a cluster loses if it goes on from a given log: records, objects, and replicas on the brokers' disks.
 
-use crate::evidence::{Cluster, ForkKind, Node, NodeRef, changes, first_difference};
+use crate::evidence::{Cluster, ForkKind, Node, NodeRef, first_difference, state_changes};
 use crate::ids::Offset;
 use crate::image::{DecodedRecord, State};
 use crate::log::Log;
-use crate::log_dirs::{AtStart, Class, Known, Suffix, TopicId, survey};
+use crate::log_dirs::{DirClass, DirFate, DirSuffix, ReferenceState, TopicIdFile, survey};
 use crate::model::{Id, TopicNames};
 use crate::problem::{Code, Severity};
 use serde::Serialize;
@@ -59,7 +59,7 @@ impl Loss {
 
     /// Compares the metadata of all nodes with `kept`, the state that the cluster would go on from, which ends before
     /// offset `end`.
-    pub fn add_records(&mut self, cluster: &Cluster, kept: &State, end: Offset) {
+    pub fn add_records(&mut self, cluster: &Cluster, surviving: &State, end: Offset) {
         let mut objects = BTreeSet::new();
         for (index, node) in cluster.nodes.iter().enumerate() {
             let is_dropped = cluster.forks.iter().any(|fork| {
@@ -70,7 +70,7 @@ impl Loss {
             if is_dropped && !cluster.agrees_with_best(index) {
                 continue;
             }
-            let fork = (!cluster.agrees_with_best(index)).then(|| first_difference(kept.image().log(), &node.log));
+            let fork = (!cluster.agrees_with_best(index)).then(|| first_difference(surviving.image().log(), &node.log));
             let has_damaged_header = cluster.damaged_headers.contains_key(&index);
             let from = match (has_damaged_header, fork.flatten()) {
                 (false, Some(fork)) => fork.min(end),
@@ -80,16 +80,17 @@ impl Loss {
             let own_end = if has_damaged_header { node.contiguous_end() } else { node.log_end().1 };
             let unread = unread_ranges(node, has_damaged_header).filter(|(_, last)| *last >= from);
             let unread: Vec<_> = unread.map(|(first, last)| (first.max(from), last)).collect();
-            let has_changes = changes(&node.log, from).any(|record| record.offset() < own_end);
+            let has_changes = state_changes(&node.log, from).any(|record| record.offset() < own_end);
             if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
                 self.offsets.push((from, own_end.plus(-1)));
-                objects.extend(lost_objects(node, from, Some(kept)));
+                objects.extend(lost_objects(node, from, Some(surviving)));
                 let topics = node.state().image().topics().iter();
-                let gone = topics.filter(|topic| {
+                let lost_topics = topics.filter(|topic| {
                     let origin = node.log.origin(topic.record());
-                    kept.image().topics().by_id(topic.id()).is_none() && origin.is_some_and(|at| at.offset >= from)
+                    surviving.image().topics().by_id(topic.id()).is_none()
+                        && origin.is_some_and(|origin| origin.offset >= from)
                 });
-                objects.extend(gone.take(MAX_OBJECTS).map(|topic| format!("topic:{}", topic.name())));
+                objects.extend(lost_topics.take(MAX_OBJECTS).map(|topic| format!("topic:{}", topic.name())));
             }
             self.offsets.extend(unread);
         }
@@ -107,11 +108,17 @@ impl Loss {
 
     /// Compares the partition directories of the current nodes with `kept`. `is_behind` says that this metadata is known
     /// to be older than the directories, so that it proves nothing about where replicas belong.
-    pub fn add_replicas(&mut self, cluster: &Cluster, kept: &Known, is_behind: bool, emptied: &[NodeRef]) {
-        let current = cluster.current();
+    pub fn add_replicas(
+        &mut self,
+        cluster: &Cluster,
+        surviving: &ReferenceState,
+        is_behind: bool,
+        emptied: &[NodeRef],
+    ) {
+        let current = cluster.current_nodes();
         let survey = |&index: &NodeRef| {
             let node = &cluster.nodes[index];
-            (index, survey(&node.log_dirs, Some(kept), node.id().map(|id| id.0), node.cluster_id()))
+            (index, survey(&node.log_dirs, Some(surviving), node.id().map(|id| id.0), node.cluster_id()))
         };
         let is_in_kraft = |index: &&NodeRef| {
             let node = &cluster.nodes[**index];
@@ -121,32 +128,39 @@ impl Loss {
         let empty_leaders = surveys.iter().filter(|(node, _)| emptied.contains(node));
         let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, disks)| &disks.last_copies).collect();
         for (node, disks) in &surveys {
-            let dirs = cluster.nodes[*node].log_dirs.iter().zip(&disks.judgements);
-            for (dir, judgements) in dirs {
-                for (found, judgement) in dir.folders.iter().zip(judgements) {
-                    let id = match found.topic_id {
-                        TopicId::Of(id) => Some(id),
+            let dirs = cluster.nodes[*node].log_dirs.iter().zip(&disks.classifications);
+            for (dir, classifications) in dirs {
+                for (partition_dir, classification) in dir.partitions.iter().zip(classifications) {
+                    let id = match partition_dir.topic_id {
+                        TopicIdFile::Valid(id) => Some(id),
                         _ => None,
                     };
-                    let is_live = id.is_some_and(|id| kept.state.image().topics().by_id(id).is_some());
-                    let fate = if found.suffix == Some(Suffix::Delete) && !is_live {
+                    let is_live = id.is_some_and(|id| surviving.state.image().topics().by_id(id).is_some());
+                    let fate = if partition_dir.suffix == Some(DirSuffix::Delete) && !is_live {
                         ReplicaFate::Deleted
-                    } else if judgement.at_start == AtStart::PutsAside {
-                        let is_deleted = id.is_some_and(|id| kept.removed(id).is_some());
-                        let has_moved = matches!(judgement.class, Class::NotAReplica | Class::Future) && !is_behind;
+                    } else if classification.fate == DirFate::RenamesToStray {
+                        let is_deleted = id.is_some_and(|id| surviving.deleted_topic(id).is_some());
+                        let has_moved =
+                            matches!(classification.class, DirClass::NotAReplica | DirClass::Future) && !is_behind;
                         if is_deleted || has_moved {
                             continue;
                         }
                         ReplicaFate::Strayed
-                    } else if found.suffix.is_none()
-                        && id.is_some_and(|id| last_copies.contains(&(id, found.partition)))
+                    } else if partition_dir.suffix.is_none()
+                        && id.is_some_and(|id| last_copies.contains(&(id, partition_dir.partition)))
                     {
                         ReplicaFate::Truncated
                     } else {
                         continue;
                     };
-                    let (topic, path) = (found.topic().to_owned(), dir.path.join(&*found.name));
-                    self.replicas.push(ReplicaLoss { node: *node, topic, partition: found.partition, path, fate });
+                    let (topic, path) = (partition_dir.topic().to_owned(), dir.path.join(&*partition_dir.name));
+                    self.replicas.push(ReplicaLoss {
+                        node: *node,
+                        topic,
+                        partition: partition_dir.partition,
+                        path,
+                        fate,
+                    });
                 }
             }
         }
@@ -156,8 +170,8 @@ impl Loss {
 /// The ranges of offsets that a node once had, and that cannot be read there any more.
 fn unread_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = (Offset, Offset)> {
     let is_segment = |file: &std::path::Path| node.log.segments().iter().any(|segment| **segment.path() == *file);
-    let defects = node.defects().kept().iter().filter(move |defect| {
-        let is_in_log = defect.code == Code::MissingEnd || defect.place.file.as_deref().is_some_and(is_segment);
+    let defects = node.defects().stored().iter().filter(move |defect| {
+        let is_in_log = defect.code == Code::MissingEnd || defect.location.file.as_deref().is_some_and(is_segment);
         let is_apparent = has_damaged_header && defect.code == Code::OffsetGap;
         defect.severity == Severity::Error && defect.code.is_damage() && is_in_log && !is_apparent
     });
@@ -168,17 +182,18 @@ fn unread_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = 
 /// has too are left out.
 pub fn lost_objects(node: &Node, from: Offset, other: Option<&State>) -> BTreeSet<String> {
     let log: &Log = &node.log;
-    let names = TopicNames::of(node.state().image());
+    let names = TopicNames::from_image(node.state().image());
     let mut objects = BTreeSet::new();
-    for record in changes(log, from) {
-        let decoded = DecodedRecord::of(log, &record);
-        let Some(about) = decoded.record().map(|record| names.of_record(record)) else { continue };
-        let has = |state: &State| matches!(about.id, Some(Id::Topic(id)) if state.image().topics().by_id(id).is_some());
+    for record in state_changes(log, from) {
+        let decoded = DecodedRecord::decode(log, &record);
+        let Some(subject) = decoded.record().map(|record| names.record_subject(record)) else { continue };
+        let has =
+            |state: &State| matches!(subject.id, Some(Id::Topic(id)) if state.image().topics().by_id(id).is_some());
         if has(node.state()) && other.is_some_and(has) {
             continue;
         }
-        if matches!(about.id, Some(Id::Topic(_) | Id::Config(..) | Id::Acl(_) | Id::Scram(..) | Id::Quota(..))) {
-            objects.insert(about.query());
+        if matches!(subject.id, Some(Id::Topic(_) | Id::Config(..) | Id::Acl(_) | Id::Scram(..) | Id::Quota(..))) {
+            objects.insert(subject.notation());
         }
         if objects.len() >= MAX_OBJECTS {
             break;

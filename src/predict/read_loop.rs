@@ -9,8 +9,8 @@ use crate::problem::{Code, StartupEffect};
 /// Finds the first such segment, which prevents the node from starting.
 // Kafka: KRaftControlRecordStateMachine.handleLog reads on from the end of the last batch, and gets the rest of the
 // same segment again. In the last segment, that offset is the end of the log.
-pub(super) fn find(log: &Log) -> Option<StartupEvent> {
-    let cut = log.kafka_cut().and_then(|cut| cut.place.file.as_ref());
+pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
+    let truncation = log.truncation().and_then(|truncation| truncation.location.file.as_ref());
     let later = log.segments().iter().skip(1);
     let base = |file: &LogFile| match file.kind() {
         FileKind::Segment { base } => Some(base),
@@ -18,26 +18,26 @@ pub(super) fn find(log: &Log) -> Option<StartupEvent> {
     };
     let mut pairs = log.segments().iter().zip(later.filter_map(base));
     pairs.find_map(|(file, next)| {
-        if next <= log.apply_from() || cut.is_some_and(|cut| file.path() >= cut) {
+        if next <= log.apply_from() || truncation.is_some_and(|truncation| file.path() >= truncation) {
             return None;
         }
         let end = |batch: &Batch<'_>| batch.header().last_offset().plus(1);
-        let last = log.batches_of(file).next_back()?;
-        let asked: Offset = end(&last);
-        let again = log.batches_of(file).find(|batch| end(batch) > asked);
-        let again = again.filter(|_| asked < next)?;
+        let last = log.file_batches(file).next_back()?;
+        let next_read: Offset = end(&last);
+        let reread = log.file_batches(file).find(|batch| end(batch) > next_read);
+        let reread = reread.filter(|_| next_read < next)?;
         let name = file.path().file_name().unwrap_or_default().to_string_lossy();
         let description = format!(
             "reads the end of {name} in a loop, and does not come up: its last batch ends at offset {}, and the \
              one at byte {} at {}",
-            asked.plus(-1),
-            again.position(),
-            again.header().last_offset(),
+            next_read.plus(-1),
+            reread.position(),
+            reread.header().last_offset(),
         );
         Some(StartupEvent {
             effect: StartupEffect::FailsReading,
             code: Code::OffsetOverlap,
-            place: last.place(),
+            location: last.location(),
             description,
             lost: None,
         })

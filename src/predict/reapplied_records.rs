@@ -10,25 +10,25 @@ use std::collections::BTreeMap;
 
 /// What a record does to its object, which determines whether the object must already exist.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Act {
+enum ObjectEffect {
     Creates,
     Needs,
     Removes,
 }
 
-fn act(record: &MetadataRecord<'_>) -> Option<(Id, Act)> {
+fn object_effect(record: &MetadataRecord<'_>) -> Option<(Id, ObjectEffect)> {
     use MetadataRecord as R;
     Some(match record {
-        R::Topic(r) => (Id::Topic(r.topic_id), Act::Creates),
-        R::Partition(r) => (Id::Topic(r.topic_id), Act::Needs),
-        R::PartitionChange(r) => (Id::Topic(r.topic_id), Act::Needs),
-        R::RemoveTopic(r) => (Id::Topic(r.topic_id), Act::Removes),
-        R::AccessControlEntry(r) => (Id::Acl(r.id), Act::Creates),
-        R::RemoveAccessControlEntry(r) => (Id::Acl(r.id), Act::Removes),
-        R::BrokerRegistrationChange(r) => (Id::Broker(r.broker_id), Act::Needs),
-        R::UnregisterBroker(r) => (Id::Broker(r.broker_id), Act::Removes),
+        R::Topic(r) => (Id::Topic(r.topic_id), ObjectEffect::Creates),
+        R::Partition(r) => (Id::Topic(r.topic_id), ObjectEffect::Needs),
+        R::PartitionChange(r) => (Id::Topic(r.topic_id), ObjectEffect::Needs),
+        R::RemoveTopic(r) => (Id::Topic(r.topic_id), ObjectEffect::Removes),
+        R::AccessControlEntry(r) => (Id::Acl(r.id), ObjectEffect::Creates),
+        R::RemoveAccessControlEntry(r) => (Id::Acl(r.id), ObjectEffect::Removes),
+        R::BrokerRegistrationChange(r) => (Id::Broker(r.broker_id), ObjectEffect::Needs),
+        R::UnregisterBroker(r) => (Id::Broker(r.broker_id), ObjectEffect::Removes),
         // The next id must increase, so repeating the record fails.
-        R::ProducerIds(_) => (Id::ProducerIds, Act::Creates),
+        R::ProducerIds(_) => (Id::ProducerIds, ObjectEffect::Creates),
         _ => return None,
     })
 }
@@ -36,40 +36,40 @@ fn act(record: &MetadataRecord<'_>) -> Option<(Id, Act)> {
 /// Finds the first record that cannot be applied twice and so stops a controller.
 // Kafka: the Raft client delivers whole batches, starting with the one that contains the snapshot's end. The control
 // managers throw if an object already exists or is gone.
-pub(super) fn find(log: &Log) -> Option<StartupEvent> {
+pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
     let end = log.apply_from();
-    log.checkpoint()?;
+    log.snapshot()?;
     let batch = log
         .segments()
         .iter()
-        .flat_map(|file| log.batches_of(file))
-        .filter(Batch::counts)
+        .flat_map(|file| log.file_batches(file))
+        .filter(Batch::is_applicable)
         .take_while(|batch| batch.header().base_offset < end)
         .last()
         .filter(|batch| end <= batch.header().last_offset() && !batch.header().is_control())?;
     let records = || {
         let all = batch.records().filter_map(Result::ok);
         all.take_while(|record| record.offset() < end).filter_map(|record| {
-            let decoded = DecodedRecord::of(log, &record);
-            let reading = decoded.reading()?;
-            Some((record, act(&reading.record)?, reading.frame.api_key))
+            let decoded = DecodedRecord::decode(log, &record);
+            let parsed = decoded.parsed()?;
+            Some((record, object_effect(&parsed.record)?, parsed.frame.api_key))
         })
     };
     // Which objects exist in the snapshot, inferred from these records.
-    let mut there: BTreeMap<Id, bool> = BTreeMap::new();
-    for (_, (key, act), _) in records() {
-        match act {
-            Act::Needs => {
-                there.entry(key).or_insert(true);
+    let mut existing: BTreeMap<Id, bool> = BTreeMap::new();
+    for (_, (key, effect), _) in records() {
+        match effect {
+            ObjectEffect::Needs => {
+                existing.entry(key).or_insert(true);
             }
             _ => {
-                there.insert(key, act == Act::Creates);
+                existing.insert(key, effect == ObjectEffect::Creates);
             }
         }
     }
-    for (record, (key, act), api_key) in records() {
-        let is_there = there.insert(key, act != Act::Removes).unwrap_or(true);
-        if is_there != (act == Act::Creates) {
+    for (record, (key, effect), api_key) in records() {
+        let exists = existing.insert(key, effect != ObjectEffect::Removes).unwrap_or(true);
+        if exists != (effect == ObjectEffect::Creates) {
             continue;
         }
         let schema = crate::schema::Schemas::builtin().metadata(api_key);
@@ -83,7 +83,7 @@ pub(super) fn find(log: &Log) -> Option<StartupEvent> {
         return Some(StartupEvent {
             effect: StartupEffect::FailsAtRecord,
             code: Code::SnapshotInsideBatch,
-            place: batch.record_place(&record),
+            location: batch.record_location(&record),
             description,
             lost: None,
         });

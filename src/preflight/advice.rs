@@ -1,17 +1,17 @@
 //! Turns refusals and remedies into sentences and commands. Nothing is escaped here.
 
-use super::cluster::Cluster;
-use super::decide::{Refusal, Verdict, Who};
-use super::loss::Loss;
-use super::remedy::{Action, Remedy};
-use super::request::{Change, Kind, RELEASE_VERSION, Request};
+use super::cluster::FeatureState;
+use super::decide::{BlockingNode, FeatureVerdict, Refusal};
+use super::loss::DowngradeLoss;
+use super::remedy::{Remedy, RemedyAction};
+use super::request::{FIRST_RELEASE_VERSION_TOOLS, FeatureChange, Request, UpgradeType};
 use crate::ids::NodeId;
 use crate::image::{BrokerList, Image};
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{LevelText, METADATA_VERSION};
 use crate::kafka::tools::{AdminCommand, Endpoints, FeatureUpdate};
 use crate::problem::{Command, Fix};
-use crate::text::{Thousands, counted, listed};
+use crate::text::{Thousands, counted, join_and};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Actions that are the same for several nodes, in the order in which they are advised.
@@ -27,22 +27,22 @@ enum Task {
 }
 
 /// `broker 1 and controllers 3, 4 and 5`, or `1,000 brokers`.
-pub fn name_nodes(nodes: &[Who]) -> String {
+pub fn name_nodes(nodes: &[BlockingNode]) -> String {
     let (mut brokers, mut controllers) = (Vec::new(), Vec::new());
     for node in nodes.iter().collect::<BTreeSet<_>>() {
         match node {
-            Who::Broker(id) => brokers.push(*id),
-            Who::Controller(id) => controllers.push(*id),
-            Who::Local => {}
+            BlockingNode::Broker(id) => brokers.push(*id),
+            BlockingNode::Controller(id) => controllers.push(*id),
+            BlockingNode::ActiveController => {}
         }
     }
     let name = |role: &str, ids: Vec<i32>| match ids.len() {
         0 => None,
-        1 => Some(format!("{role} {}", listed(&ids))),
-        2..=7 => Some(format!("{role}s {}", listed(&ids))),
+        1 => Some(format!("{role} {}", join_and(&ids))),
+        2..=7 => Some(format!("{role}s {}", join_and(&ids))),
         many => Some(format!("{} {role}s", Thousands(many as u64))),
     };
-    let active = nodes.contains(&Who::Local).then(|| "the active controller".to_owned());
+    let active = nodes.contains(&BlockingNode::ActiveController).then(|| "the active controller".to_owned());
     let all = [active, name("broker", brokers), name("controller", controllers)];
     all.into_iter().flatten().collect::<Vec<_>>().join(" and ")
 }
@@ -51,7 +51,7 @@ fn level_text(feature: &str, level: i16) -> String {
     if feature == METADATA_VERSION { LevelText(level).to_string() } else { level.to_string() }
 }
 
-impl Verdict {
+impl FeatureVerdict {
     /// Why the change is refused whatever the nodes run, as a clause; `None` if only nodes block it.
     pub fn describe_refusal(&self) -> Option<String> {
         let feature = self.change.feature.as_str();
@@ -71,7 +71,7 @@ impl Verdict {
             Refusal::CrossesChange { .. } => format!(
                 "{feature} cannot be downgraded from {from} to {to}. Metadata records changed at {}, and no release \
                  can downgrade past that",
-                Loss::lowest_reachable(self.from)?
+                DowngradeLoss::lowest_reachable(self.from)?
             ),
             Refusal::NoWayBack => format!("{KRAFT_VERSION} cannot be downgraded"),
             Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
@@ -88,78 +88,85 @@ impl Verdict {
 /// Builds the advice for one request.
 pub(super) struct Adviser<'a> {
     pub(super) image: &'a Image,
-    pub(super) cluster: &'a Cluster,
+    pub(super) cluster: &'a FeatureState,
     pub(super) request: &'a Request,
     pub(super) endpoints: &'a Endpoints,
 }
 
 impl Adviser<'_> {
     /// The commands that send the request, as the remedy has edited it; none if they would fail or change nothing.
-    pub(super) fn commands(&self, remedy: Option<&Remedy>, verdicts: &[Verdict]) -> Vec<Command> {
+    pub(super) fn commands(&self, remedy: Option<&Remedy>, verdicts: &[FeatureVerdict]) -> Vec<Command> {
         let changes = match remedy {
-            None if verdicts.iter().all(Verdict::changes_nothing) => return Vec::new(),
+            None if verdicts.iter().all(FeatureVerdict::changes_nothing) => return Vec::new(),
             None => self.request.changes.clone(),
             // The operator has not seen yet what a downgrade loses.
-            Some(remedy) if !remedy.stuck.is_empty() || remedy.turns_into_downgrade() => return Vec::new(),
+            Some(remedy) if !remedy.unresolved.is_empty() || remedy.turns_into_downgrade() => return Vec::new(),
             Some(remedy) => remedy.request(self.request),
         };
-        let command = |kind: Kind| {
+        let command = |kind: UpgradeType| {
             let levels = changes.iter().filter(|change| change.kind == kind);
-            let levels: Vec<_> = levels.map(|Change { feature, level, .. }| (feature.clone(), *level)).collect();
+            let levels: Vec<_> = levels.map(|FeatureChange { feature, level, .. }| (feature.clone(), *level)).collect();
             let update = match kind {
-                Kind::Upgrade => FeatureUpdate::Upgrade,
-                Kind::SafeDowngrade => FeatureUpdate::SafeDowngrade,
-                Kind::UnsafeDowngrade => FeatureUpdate::UnsafeDowngrade,
+                UpgradeType::Upgrade => FeatureUpdate::Upgrade,
+                UpgradeType::SafeDowngrade => FeatureUpdate::SafeDowngrade,
+                UpgradeType::UnsafeDowngrade => FeatureUpdate::UnsafeDowngrade,
             };
-            let is_old_tool = self.request.tools(self.cluster.local.release).is_some_and(|r| r < RELEASE_VERSION);
+            let is_old_tool = self
+                .request
+                .tools_release(self.cluster.active_controller.release)
+                .is_some_and(|r| r < FIRST_RELEASE_VERSION_TOOLS);
             Some(match self.request.version.clone().filter(|_| changes == self.request.changes) {
                 _ if levels.is_empty() => return None,
                 Some(version) => AdminCommand::UpdateRelease { update, version, metadata_only: is_old_tool },
                 None => AdminCommand::UpdateFeatures(update, levels),
             })
         };
-        let commands = [Kind::SafeDowngrade, Kind::UnsafeDowngrade, Kind::Upgrade].into_iter().filter_map(command);
+        let commands = [UpgradeType::SafeDowngrade, UpgradeType::UnsafeDowngrade, UpgradeType::Upgrade]
+            .into_iter()
+            .filter_map(command);
         commands.map(|command| command.command(self.endpoints)).collect()
     }
 
     /// The remedy's actions in order, with one fix for those that differ only in the node.
-    pub(super) fn fixes(&self, remedy: &Remedy, verdicts: &[Verdict]) -> Vec<Fix> {
+    pub(super) fn fixes(&self, remedy: &Remedy, verdicts: &[FeatureVerdict]) -> Vec<Fix> {
         if remedy.turns_into_downgrade() {
             return vec![Fix::new("add --downgrade to see whether that is possible, and what would be lost")];
         }
         let cluster = self.cluster;
         let mut fixes = Vec::new();
-        let mut tasks: BTreeMap<Task, Vec<Who>> = BTreeMap::new();
-        let mut add = |task, who| tasks.entry(task).or_default().push(cluster.resolve(who));
+        let mut tasks: BTreeMap<Task, Vec<BlockingNode>> = BTreeMap::new();
+        let mut add = |task, node_ref| tasks.entry(task).or_default().push(cluster.resolve(node_ref));
         let mut needed = String::new();
         let voters = cluster.voters();
         for action in &remedy.actions {
             match action {
-                Action::Run { who, release } => {
+                RemedyAction::RunRelease { node: node_ref, release } => {
                     needed = format!("Kafka {release} or later");
-                    match *who {
-                        Who::Local if cluster.is_local_listed_elsewhere() => {}
-                        Who::Controller(_) if cluster.member(*who).is_none() => add(Task::Register, *who),
-                        Who::Controller(id) if !voters.is_empty() && !voters.contains(&id) => {
-                            add(Task::RegisterOnce, *who);
+                    match *node_ref {
+                        BlockingNode::ActiveController if cluster.is_active_controller_listed() => {}
+                        BlockingNode::Controller(_) if cluster.member(*node_ref).is_none() => {
+                            add(Task::Register, *node_ref)
                         }
-                        _ => add(Task::Upgrade, *who),
+                        BlockingNode::Controller(id) if !voters.is_empty() && !voters.contains(&id) => {
+                            add(Task::RegisterOnce, *node_ref);
+                        }
+                        _ => add(Task::Upgrade, *node_ref),
                     }
                 }
-                Action::UnregisterBroker { id } => add(Task::RemoveBroker, Who::Broker(*id)),
-                Action::UnregisterController { id } => add(Task::RemoveController, Who::Controller(*id)),
-                Action::Decommission { id } => add(Task::Decommission, Who::Controller(*id)),
-                Action::LeaveStaticVoters { id } => add(Task::LeaveStaticVoters, Who::Controller(*id)),
-                Action::FinishMigration if cluster.left_behind.is_empty() => fixes.push(Fix::new(
+                RemedyAction::UnregisterBroker { id } => add(Task::RemoveBroker, BlockingNode::Broker(*id)),
+                RemedyAction::UnregisterController { id } => add(Task::RemoveController, BlockingNode::Controller(*id)),
+                RemedyAction::Decommission { id } => add(Task::Decommission, BlockingNode::Controller(*id)),
+                RemedyAction::LeaveStaticVoters { id } => add(Task::LeaveStaticVoters, BlockingNode::Controller(*id)),
+                RemedyAction::FinishMigration if cluster.left_behind.is_empty() => fixes.push(Fix::new(
                     "finish the migration from ZooKeeper on the current release: `kraftlens audit` shows what is \
                      missing",
                 )),
-                Action::FinishMigration => {
+                RemedyAction::FinishMigration => {
                     fixes.extend(cluster.left_behind.iter().map(|id| {
                         Fix::new(format!("restart broker {id} in KRaft mode, or unregister it if it is gone"))
                     }))
                 }
-                Action::RaiseFirst { release, is_newer } => {
+                RemedyAction::RaiseFirst { release, is_newer } => {
                     if *is_newer {
                         fixes.push(Fix::new(format!("upgrade all nodes to Kafka {release}, and no further")));
                     }
@@ -168,13 +175,13 @@ impl Adviser<'_> {
                         Fix::new(format!("raise {METADATA_VERSION} to that of Kafka {release}")).command(command),
                     );
                 }
-                Action::AskAs { .. } => {}
-                Action::AskAlso { feature, level } => {
+                RemedyAction::AskAs { .. } => {}
+                RemedyAction::AskAlso { feature, level } => {
                     fixes.push(Fix::new(format!("raise {feature} to {} as well", level_text(feature, *level))));
                 }
-                Action::LeaveOut { feature } => {
+                RemedyAction::LeaveOut { feature } => {
                     let verdict = verdicts.iter().find(|verdict| verdict.change.feature == *feature);
-                    let reason = verdict.and_then(Verdict::describe_refusal).map(|reason| format!(": {reason}"));
+                    let reason = verdict.and_then(FeatureVerdict::describe_refusal).map(|reason| format!(": {reason}"));
                     fixes.push(Fix::new(format!("leave out {feature}{}", reason.unwrap_or_default())));
                 }
             }
@@ -183,21 +190,21 @@ impl Adviser<'_> {
         fixes
     }
 
-    fn task_fixes(&self, task: Task, nodes: &[Who], release: &str) -> Vec<Fix> {
-        let named = name_nodes(nodes);
+    fn task_fixes(&self, task: Task, nodes: &[BlockingNode], release: &str) -> Vec<Fix> {
+        let names = name_nodes(nodes);
         let registers = if nodes.len() == 1 { "it registers" } else { "they register" };
         let action = match task {
-            Task::Upgrade => format!("upgrade {named} to {release}"),
-            Task::RegisterOnce => format!("start {named} once on {release}, on any machine, so that {registers} again"),
-            Task::Register => format!("start {named} on {release}, so that {registers}"),
-            Task::LeaveStaticVoters => format!("take {named} out of controller.quorum.voters on every node"),
+            Task::Upgrade => format!("upgrade {names} to {release}"),
+            Task::RegisterOnce => format!("start {names} once on {release}, on any machine, so that {registers} again"),
+            Task::Register => format!("start {names} on {release}, so that {registers}"),
+            Task::LeaveStaticVoters => format!("take {names} out of controller.quorum.voters on every node"),
             Task::RemoveBroker | Task::RemoveController | Task::Decommission => return self.removals(task, nodes),
         };
         vec![Fix::new(action)]
     }
 
     /// A command for each of the first few nodes.
-    fn removals(&self, task: Task, nodes: &[Who]) -> Vec<Fix> {
+    fn removals(&self, task: Task, nodes: &[BlockingNode]) -> Vec<Fix> {
         const MAX_COMMANDS: usize = 3;
         let (first, others) = nodes.split_at(nodes.len().min(MAX_COMMANDS));
         let fix = |id: i32| match task {

@@ -1,8 +1,8 @@
 //! The nodes that block a request, with what identifies them to an operator.
 
-use super::cluster::{Cluster, RangeSource};
-use super::decide::{Refusal, Verdict, Who};
-use crate::analysis::Since;
+use super::cluster::{FeatureState, RangeSource};
+use super::decide::{BlockingNode, FeatureVerdict, Refusal};
+use crate::analysis::EventTime;
 use crate::image::Image;
 use crate::kafka::releases::Release;
 use crate::source::RecordRef;
@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Blocker {
     /// The active controller is named by its id where that is known.
-    pub node: Who,
+    pub node: BlockingNode,
     pub cause: BlockerCause,
     /// The first feature that it blocks.
     pub feature: String,
@@ -27,7 +27,7 @@ pub struct Blocker {
     /// `host:port` of each listener.
     pub endpoints: Vec<String>,
     /// Its last registration.
-    pub registered: Option<Since>,
+    pub registered: Option<EventTime>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -57,36 +57,50 @@ pub enum NodeStatus {
 }
 
 /// The blocking nodes of all verdicts, each once, in the order in which Kafka checks them.
-pub(super) fn find_blockers(image: &Image, cluster: &Cluster, verdicts: &[Verdict]) -> Vec<Blocker> {
+pub(super) fn find_blockers(image: &Image, cluster: &FeatureState, verdicts: &[FeatureVerdict]) -> Vec<Blocker> {
     let is_stopped = cluster.brokers.values().all(|broker| broker.fenced);
     let voters = cluster.voters();
     let mut seen = BTreeSet::new();
     let mut blockers = Vec::new();
     for (verdict, refusal) in verdicts.iter().flat_map(|v| v.refusals.iter().map(move |refusal| (v, refusal))) {
-        let (who, cause) = match *refusal {
-            Refusal::Unsupported { who: Who::Local, .. } if cluster.is_local_listed_elsewhere() => continue,
-            Refusal::Unsupported { who: Who::Local, .. } if cluster.local.source != RangeSource::Registration => {
-                (Who::Local, BlockerCause::Software)
+        let (refused_by, cause) = match *refusal {
+            Refusal::Unsupported { node: BlockingNode::ActiveController, .. }
+                if cluster.is_active_controller_listed() =>
+            {
+                continue;
             }
-            Refusal::Unsupported { who, .. } => (who, BlockerCause::Registration),
-            Refusal::NotRegistered { id, decommissioned: false } => (Who::Controller(id), BlockerCause::NotRegistered),
-            Refusal::NotRegistered { id, .. } => (Who::Controller(id), BlockerCause::DecommissionedVoter),
-            Refusal::VoterTooOld { id } => (Who::Controller(id), BlockerCause::TooOld),
+            Refusal::Unsupported { node: BlockingNode::ActiveController, .. }
+                if cluster.active_controller.source != RangeSource::Registration =>
+            {
+                (BlockingNode::ActiveController, BlockerCause::Software)
+            }
+            Refusal::Unsupported { node: refused_by, .. } => (refused_by, BlockerCause::Registration),
+            Refusal::NotRegistered { id, decommissioned: false } => {
+                (BlockingNode::Controller(id), BlockerCause::NotRegistered)
+            }
+            Refusal::NotRegistered { id, .. } => (BlockingNode::Controller(id), BlockerCause::DecommissionedVoter),
+            Refusal::VoterTooOld { id } => (BlockingNode::Controller(id), BlockerCause::TooOld),
             _ => continue,
         };
-        let node = cluster.resolve(who);
+        let node = cluster.resolve(refused_by);
         if !seen.insert(node) {
             continue;
         }
         let member = cluster.member(node).filter(|_| cause != BlockerCause::Software);
-        let (ranges, release) = match (who, member) {
-            (Who::Local, _) => (Some(&cluster.local.ranges), cluster.local.release),
+        let (ranges, release) = match (refused_by, member) {
+            (BlockingNode::ActiveController, _) => {
+                (Some(&cluster.active_controller.ranges), cluster.active_controller.release)
+            }
             (_, member) => (member.map(|member| &member.ranges), member.and_then(|member| member.release())),
         };
         let status = match (node, member) {
-            (Who::Broker(_), Some(broker)) if broker.fenced && !is_stopped => Some(NodeStatus::Down),
-            (Who::Controller(_), Some(controller)) if controller.decommissioned => Some(NodeStatus::Decommissioned),
-            (Who::Controller(id), _) if !voters.is_empty() && !voters.contains(&id) => Some(NodeStatus::NotAVoter),
+            (BlockingNode::Broker(_), Some(broker)) if broker.fenced && !is_stopped => Some(NodeStatus::Down),
+            (BlockingNode::Controller(_), Some(controller)) if controller.decommissioned => {
+                Some(NodeStatus::Decommissioned)
+            }
+            (BlockingNode::Controller(id), _) if !voters.is_empty() && !voters.contains(&id) => {
+                Some(NodeStatus::NotAVoter)
+            }
             _ => None,
         };
         let registration = member.and_then(|member| member.registration);
@@ -98,7 +112,7 @@ pub(super) fn find_blockers(image: &Image, cluster: &Cluster, verdicts: &[Verdic
             release,
             status,
             endpoints: registration.map(|record| endpoints(image, record)).unwrap_or_default(),
-            registered: registration.and_then(|record| image.log().origin(record)).map(Since::from),
+            registered: registration.and_then(|record| image.log().origin(record)).map(EventTime::from),
         });
     }
     blockers

@@ -1,8 +1,8 @@
 //! Checks each node's static configs against the release that it is going to run.
 
-use super::cluster::{Cluster, Member};
-use super::decide::Who;
-use super::request::{Change, Kind, Request};
+use super::cluster::{FeatureState, RegisteredNode};
+use super::decide::BlockingNode;
+use super::request::{FeatureChange, Request, UpgradeType};
 use crate::analysis::BrokerConfigs;
 use crate::image::Image;
 use crate::kafka::configs::{self, Scope};
@@ -32,7 +32,7 @@ pub struct ConfigCheck {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ConfigProblem {
     /// Null for a file whose `node.id` is not registered.
-    pub node: Option<Who>,
+    pub node: Option<BlockingNode>,
     /// Null if the broker reported the value in its registration.
     pub file: Option<String>,
     /// The release that it was checked against.
@@ -45,21 +45,25 @@ pub struct ConfigProblem {
 }
 
 impl ConfigCheck {
-    pub(super) fn new(image: &Image, cluster: &Cluster, request: &Request, files: &[ServerProperties]) -> Self {
+    pub(super) fn new(image: &Image, cluster: &FeatureState, request: &Request, files: &[ServerProperties]) -> Self {
         let mut check = Self::default();
-        let is_upgrade = request.changes.iter().all(|change| change.kind == Kind::Upgrade);
+        let is_upgrade = request.changes.iter().all(|change| change.kind == UpgradeType::Upgrade);
         let target = match request.release {
             Some(level) => levels::first_release(level.level),
-            None => request.changes.iter().filter_map(Change::first_release).max().filter(|_| is_upgrade),
+            None => request.changes.iter().filter_map(FeatureChange::first_release).max().filter(|_| is_upgrade),
         };
         let Some(target) = target else { return check };
         // A node that already runs a newer release stays on it.
-        let release_for = |member: Option<&Member>| {
-            member.and_then(Member::release).filter(|_| is_upgrade).map_or(target, |own| own.max(target))
+        let release_for = |member: Option<&RegisteredNode>| {
+            member
+                .and_then(RegisteredNode::release)
+                .filter(|_| is_upgrade)
+                .map_or(target, |running| running.max(target))
         };
 
         for file in files {
-            let mut roles = file.node_id().into_iter().flat_map(|id| [Who::Broker(id), Who::Controller(id)]);
+            let mut roles =
+                file.node_id().into_iter().flat_map(|id| [BlockingNode::Broker(id), BlockingNode::Controller(id)]);
             let node = roles.find(|node| cluster.member(*node).is_some());
             let release = release_for(node.and_then(|node| cluster.member(node)));
             let path = file.path.display().to_string();
@@ -71,7 +75,7 @@ impl ConfigCheck {
         let configs = BrokerConfigs::new(image, files);
         for broker in cluster.brokers.values() {
             let release = release_for(Some(broker));
-            if !configs.knows_static_configs(broker.id) && broker.release().is_some_and(|own| own != release) {
+            if !configs.knows_static_configs(broker.id) && broker.release().is_some_and(|running| running != release) {
                 check.unchecked_brokers.push(broker.id);
             }
             // A given file is what the broker starts with next, whatever it reported at its last start.
@@ -80,14 +84,14 @@ impl ConfigCheck {
                 let Some(value) = &setting.value else { continue };
                 // Brokers report their defaults too, and another release brings its own.
                 if !configs::config(Scope::Broker, &setting.key).is_some_and(|known| known.is_default(value)) {
-                    check.add(Some(Who::Broker(broker.id)), None, release, &setting.key, value);
+                    check.add(Some(BlockingNode::Broker(broker.id)), None, release, &setting.key, value);
                 }
             }
         }
         check
     }
 
-    fn add(&mut self, node: Option<Who>, file: Option<&str>, release: Release, key: &str, value: &str) {
+    fn add(&mut self, node: Option<BlockingNode>, file: Option<&str>, release: Release, key: &str, value: &str) {
         let Some(definition) = configs::config(Scope::Broker, key) else { return };
         let problem = |reason| ConfigProblem {
             node,
@@ -99,7 +103,7 @@ impl ConfigCheck {
         };
         if definition.is_removed_in(release) && !definition.is_default(value) {
             self.removed.push(problem(None));
-        } else if let Some(reason) = configs::static_refusal(definition, value, release) {
+        } else if let Some(reason) = configs::static_value_error(definition, value, release) {
             self.refused.push(problem(Some(reason)));
         }
     }

@@ -1,7 +1,7 @@
 //! Decides whether Kafka accepts a feature update.
 
-use super::cluster::{Cluster, range};
-use super::request::{Change, Kind};
+use super::cluster::{FeatureState, range};
+use super::request::{FeatureChange, UpgradeType};
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION, MINIMUM_4X};
 use crate::kafka::releases::Release;
@@ -13,7 +13,7 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
     #[cfg_attr(test, derive(schemars::JsonSchema))]
     #[serde(rename_all = "kebab-case")]
-    pub enum Reading {
+    pub enum KafkaVariant {
         /// Released Kafka, which does not know about decommissioning.
         Stock = "stock",
         /// Patched Kafka ignores a decommissioned controller's registration: it neither blocks a level nor counts as a
@@ -26,10 +26,10 @@ named! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "role", content = "id", rename_all = "kebab-case")]
-pub enum Who {
+pub enum BlockingNode {
     /// The active controller, judged by its software rather than its registration.
     #[serde(rename = "active-controller")]
-    Local,
+    ActiveController,
     /// A registered broker, fenced or not.
     Broker(i32),
     /// A registered controller.
@@ -48,7 +48,7 @@ pub enum Refusal {
     /// The level is outside a node's supported range.
     Unsupported {
         #[serde(rename = "node")]
-        who: Who,
+        node: BlockingNode,
         /// The range; 0 to 0 when the feature is not listed.
         #[cfg_attr(test, schemars(with = "[i16; 2]"))]
         range: (i16, i16),
@@ -104,9 +104,9 @@ named! {
 /// The outcome of one change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Verdict {
+pub struct FeatureVerdict {
     #[serde(flatten)]
-    pub change: Change,
+    pub change: FeatureChange,
     /// The finalized level.
     pub from: i16,
     /// All reasons for refusal, in the order Kafka checks them. Kafka stops at the first, and visits brokers and
@@ -117,12 +117,12 @@ pub struct Verdict {
 }
 
 /// The first release that can upgrade kraft.version on a running cluster.
-pub const KRAFT_UPGRADES: Release = Release::new(4, 1);
+pub const FIRST_KRAFT_UPGRADE_RELEASE: Release = Release::new(4, 1);
 
 /// Decides each change, treating all as one request.
 // Kafka: FeatureControlManager.updateFeatures and updateFeature.
-pub fn decide(cluster: &Cluster, changes: &[Change], reading: Reading) -> Vec<Verdict> {
-    let one = |change: &Change| {
+pub fn decide(cluster: &FeatureState, changes: &[FeatureChange], variant: KafkaVariant) -> Vec<FeatureVerdict> {
+    let decide_one = |change: &FeatureChange| {
         let mut refusals = Vec::new();
         let mut conditions = Vec::new();
         if cluster.metadata_version.is_none() {
@@ -131,66 +131,66 @@ pub fn decide(cluster: &Cluster, changes: &[Change], reading: Reading) -> Vec<Ve
         if change.level < 0 {
             refusals.push(Refusal::Negative);
         } else {
-            unsupported(cluster, change, reading, &mut refusals);
+            check_support(cluster, change, variant, &mut refusals);
         }
-        direction(cluster, change, &mut refusals);
+        check_direction(cluster, change, &mut refusals);
         match &*change.feature {
-            METADATA_VERSION => metadata_version(cluster, change, &mut refusals),
-            KRAFT_VERSION => kraft_version(cluster, change, &mut refusals, &mut conditions),
-            _ => other(cluster, change, changes, &mut refusals),
+            METADATA_VERSION => check_metadata_version(cluster, change, &mut refusals),
+            KRAFT_VERSION => check_kraft_version(cluster, change, &mut refusals, &mut conditions),
+            _ => check_other_feature(cluster, change, changes, &mut refusals),
         }
         if !refusals.is_empty() {
             conditions.clear();
         }
-        Verdict { change: change.clone(), from: cluster.level(&change.feature), refusals, conditions }
+        FeatureVerdict { change: change.clone(), from: cluster.level(&change.feature), refusals, conditions }
     };
-    changes.iter().map(one).collect()
+    changes.iter().map(decide_one).collect()
 }
 
 // Kafka: FeatureControlManager.reasonNotSupported.
-fn unsupported(cluster: &Cluster, change: &Change, reading: Reading, refusals: &mut Vec<Refusal>) {
-    let Change { feature, level, .. } = change;
-    let mut hold = |who, range: (i16, i16)| {
-        let holds = (range.0..=range.1).contains(level);
-        if !holds {
-            refusals.push(Refusal::Unsupported { who, range });
+fn check_support(cluster: &FeatureState, change: &FeatureChange, variant: KafkaVariant, refusals: &mut Vec<Refusal>) {
+    let FeatureChange { feature, level, .. } = change;
+    let mut check_range = |node, range: (i16, i16)| {
+        let is_supported = (range.0..=range.1).contains(level);
+        if !is_supported {
+            refusals.push(Refusal::Unsupported { node, range });
         }
     };
-    hold(Who::Local, range(&cluster.local.ranges, feature));
+    check_range(BlockingNode::ActiveController, range(&cluster.active_controller.ranges, feature));
     for (id, broker) in &cluster.brokers {
-        hold(Who::Broker(*id), broker.range(feature));
+        check_range(BlockingNode::Broker(*id), broker.range(feature));
     }
-    if !cluster.controllers_count() {
+    if !cluster.checks_controllers() {
         return;
     }
-    let counts = |decommissioned: bool| reading == Reading::Stock || !decommissioned;
+    let is_checked = |decommissioned: bool| variant == KafkaVariant::Stock || !decommissioned;
     for (id, controller) in &cluster.controllers {
-        if Some(*id) != cluster.local.id() && counts(controller.decommissioned) {
-            hold(Who::Controller(*id), controller.range(feature));
+        if Some(*id) != cluster.active_controller.id() && is_checked(controller.decommissioned) {
+            check_range(BlockingNode::Controller(*id), controller.range(feature));
         }
     }
     for id in cluster.required_voters() {
         let registered = cluster.controllers.get(id);
-        let found = registered.is_some_and(|c| counts(c.decommissioned));
-        if Some(*id) != cluster.local.id() && !found {
+        let found = registered.is_some_and(|c| is_checked(c.decommissioned));
+        if Some(*id) != cluster.active_controller.id() && !found {
             refusals.push(Refusal::NotRegistered { id: *id, decommissioned: registered.is_some() });
         }
     }
 }
 
-fn direction(cluster: &Cluster, change: &Change, refusals: &mut Vec<Refusal>) {
+fn check_direction(cluster: &FeatureState, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
     let from = cluster.level(&change.feature);
-    if change.level < from && change.level >= 0 && change.kind == Kind::Upgrade {
+    if change.level < from && change.level >= 0 && change.kind == UpgradeType::Upgrade {
         refusals.push(Refusal::Lowers);
     }
-    if change.level > from && change.kind != Kind::Upgrade {
+    if change.level > from && change.kind != UpgradeType::Upgrade {
         refusals.push(Refusal::Raises);
     }
 }
 
 // Kafka: FeatureControlManager.updateMetadataVersion. An unsafe downgrade is refused like a safe one.
-fn metadata_version(cluster: &Cluster, change: &Change, refusals: &mut Vec<Refusal>) {
-    let lowest = cluster.local.release.map_or(MINIMUM_4X, levels::lowest);
+fn check_metadata_version(cluster: &FeatureState, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
+    let lowest = cluster.active_controller.release.map_or(MINIMUM_4X, levels::lowest_supported);
     if change.level < 0 {
         return;
     }
@@ -204,21 +204,27 @@ fn metadata_version(cluster: &Cluster, change: &Change, refusals: &mut Vec<Refus
 }
 
 // Kafka: LeaderState.maybeAppendUpgradedKRaftVersion; a downgrade to the same level is accepted.
-fn kraft_version(cluster: &Cluster, change: &Change, refusals: &mut Vec<Refusal>, conditions: &mut Vec<Condition>) {
+fn check_kraft_version(
+    cluster: &FeatureState,
+    change: &FeatureChange,
+    refusals: &mut Vec<Refusal>,
+    conditions: &mut Vec<Condition>,
+) {
     let from = cluster.kraft_version;
-    if change.level > 1 && change.kind == Kind::Upgrade {
+    if change.level > 1 && change.kind == UpgradeType::Upgrade {
         refusals.push(Refusal::NotALevel);
     } else if change.level < from && change.level >= 0 {
         refusals.push(Refusal::NoWayBack);
-    } else if change.level > from && change.kind == Kind::Upgrade {
-        if cluster.local.release.is_some_and(|r| r < KRAFT_UPGRADES) {
+    } else if change.level > from && change.kind == UpgradeType::Upgrade {
+        if cluster.active_controller.release.is_some_and(|r| r < FIRST_KRAFT_UPGRADE_RELEASE) {
             // Kafka: KAFKA-18979, and later releases skip the record.
             conditions.push(Condition::NoEffect);
         } else {
             // Kafka: LeaderState needs an UpdateVoter request from every voter, which a static one sends from 4.1 on.
             let is_too_old = |id: &&i32| {
                 let release = cluster.controllers.get(id).and_then(|voter| voter.release());
-                Some(**id) != cluster.local.id() && release.is_some_and(|release| release < KRAFT_UPGRADES)
+                Some(**id) != cluster.active_controller.id()
+                    && release.is_some_and(|release| release < FIRST_KRAFT_UPGRADE_RELEASE)
             };
             refusals.extend(cluster.static_voters.ids.iter().filter(is_too_old).map(|&id| Refusal::VoterTooOld { id }));
             conditions.push(Condition::EveryVoterUp);
@@ -227,7 +233,12 @@ fn kraft_version(cluster: &Cluster, change: &Change, refusals: &mut Vec<Refusal>
 }
 
 // Kafka: Feature.featureFromName, fromFeatureLevel and validateVersion.
-fn other(cluster: &Cluster, change: &Change, all: &[Change], refusals: &mut Vec<Refusal>) {
+fn check_other_feature(
+    cluster: &FeatureState,
+    change: &FeatureChange,
+    all: &[FeatureChange],
+    refusals: &mut Vec<Refusal>,
+) {
     let Some(feature) = features::feature(&change.feature) else {
         refusals.push(Refusal::NotAFeature);
         return;
@@ -253,11 +264,11 @@ fn other(cluster: &Cluster, change: &Change, all: &[Change], refusals: &mut Vec<
     }
 }
 
-impl Who {
+impl BlockingNode {
     /// Its `node.id`; `None` for the active controller.
     pub fn id(self) -> Option<i32> {
         match self {
-            Self::Local => None,
+            Self::ActiveController => None,
             Self::Broker(id) | Self::Controller(id) => Some(id),
         }
     }
@@ -270,14 +281,14 @@ impl Refusal {
     }
 }
 
-impl Verdict {
+impl FeatureVerdict {
     /// Whether the level stays as it is, even if Kafka accepts the change.
     pub fn changes_nothing(&self) -> bool {
         self.from == self.change.level || self.conditions.contains(&Condition::NoEffect)
     }
 }
 
-impl Change {
+impl FeatureChange {
     /// The first known release that supports the level, if any.
     pub fn first_release(&self) -> Option<Release> {
         if self.feature == METADATA_VERSION {

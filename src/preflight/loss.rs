@@ -1,37 +1,37 @@
 //! What a feature upgrade adds and a downgrade removes.
 
-use super::cluster::Cluster;
+use super::cluster::FeatureState;
 use super::request::Request;
 use crate::image::{Directories, Image};
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
-use crate::model::{Kind, find_in, ids_in};
+use crate::model::{Kind, find_data_in_image, ids_in_image};
 use crate::record::MetadataRecord;
 use serde::Serialize;
 
 /// What downgrading one feature removes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Loss {
+pub struct DowngradeLoss {
     pub feature: String,
     /// What each level above the target introduced, highest first.
     pub brought: Vec<&'static str>,
     /// Objects in the state that the target level cannot represent. Kafka refuses such a downgrade of metadata.version
     /// rather than lose them.
-    pub held: Vec<Held>,
+    pub held: Vec<LostObjects>,
 }
 
 /// A kind of object that would be lost, and its count.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Held {
+pub struct LostObjects {
     /// A plural noun phrase.
     pub what: &'static str,
     pub count: u64,
 }
 
 /// What each level introduced, for features other than metadata.version.
-const BROUGHT: &[(&str, i16, &str)] = &[
+const FEATURE_GATES: &[(&str, i16, &str)] = &[
     (ELR_VERSION, 1, "eligible leader replicas (KIP-966)"),
     ("group.version", 1, "the consumer group protocol of KIP-848"),
     ("share.version", 1, "share groups (KIP-932)"),
@@ -42,7 +42,7 @@ const BROUGHT: &[(&str, i16, &str)] = &[
 ];
 
 /// Returns the loss for each change that lowers a feature.
-pub fn losses(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Loss> {
+pub fn find_losses(image: &Image, cluster: &FeatureState, request: &Request) -> Vec<DowngradeLoss> {
     let lowered = request
         .changes
         .iter()
@@ -50,21 +50,21 @@ pub fn losses(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Loss> 
         .filter(|(c, from)| c.level >= 0 && c.level < *from);
     lowered
         .map(|(change, from)| {
-            let mut loss = Loss { feature: change.feature.to_string(), brought: Vec::new(), held: Vec::new() };
-            let gone = |level: i16| change.level < level && level <= from;
+            let mut loss = DowngradeLoss { feature: change.feature.to_string(), brought: Vec::new(), held: Vec::new() };
+            let is_lost = |level: i16| change.level < level && level <= from;
             if *change.feature == *METADATA_VERSION {
-                let gone = levels::LEVELS.iter().rev().filter(|l| gone(l.level));
-                let gates = gone.clone().filter(|l| !l.gates.starts_with("nothing"));
-                loss.brought = gates.map(|l| l.gates).collect();
-                let crossed = gone.filter(|l| l.changes_metadata).map(|l| l.level);
-                loss.held = held(image, &crossed.collect::<Vec<_>>());
+                let is_lost = levels::LEVELS.iter().rev().filter(|l| is_lost(l.level));
+                let gates = is_lost.clone().filter(|l| !l.description.starts_with("nothing"));
+                loss.brought = gates.map(|l| l.description).collect();
+                let crossed = is_lost.filter(|l| l.changes_metadata).map(|l| l.level);
+                loss.held = count_lost_objects(image, &crossed.collect::<Vec<_>>());
             } else {
-                let brought = BROUGHT.iter().rev();
-                let brought = brought.filter(|(name, level, _)| *name == &*change.feature && gone(*level));
+                let brought = FEATURE_GATES.iter().rev();
+                let brought = brought.filter(|(name, level, _)| *name == &*change.feature && is_lost(*level));
                 loss.brought = brought.map(|&(.., what)| what).collect();
                 // Kafka: FeaturesImage.isElrEnabled decides whether an image still writes the ELRs.
                 if *change.feature == *ELR_VERSION {
-                    loss.held = held(image, &[23]);
+                    loss.held = count_lost_objects(image, &[23]);
                 }
             }
             loss
@@ -73,21 +73,21 @@ pub fn losses(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Loss> 
 }
 
 /// Counts the objects in the state that need one of the `crossed` levels.
-fn held(image: &Image, crossed: &[i16]) -> Vec<Held> {
+fn count_lost_objects(image: &Image, crossed: &[i16]) -> Vec<LostObjects> {
     let mut all = Vec::new();
     let mut add = |what, count: u64| {
         if count > 0 {
-            all.push(Held { what, count });
+            all.push(LostObjects { what, count });
         }
     };
     let crosses = |level| crossed.contains(&level);
     let records = image.records();
     if crosses(32) {
-        let host = |at| match records.read(at) {
+        let host = |record| match records.read(record) {
             Some(MetadataRecord::AccessControlEntry(acl)) => acl.host.bytes().contains(&b'/'),
             _ => false,
         };
-        add("ACLs with a CIDR range as host", image.acls().iter().filter(|(_, at)| host(*at)).count() as u64);
+        add("ACLs with a CIDR range as host", image.acls().iter().filter(|(_, record)| host(*record)).count() as u64);
     }
     let brokers = || {
         let brokers = image.cluster().brokers().values();
@@ -97,21 +97,21 @@ fn held(image: &Image, crossed: &[i16]) -> Vec<Held> {
         add("brokers that report cordoned directories", brokers().filter(|b| b.cordoned.is_some()).count() as u64);
     }
     if crosses(23) || crosses(17) {
-        let (mut elr, mut placed) = (0u64, 0u64);
+        let (mut elr, mut with_dirs) = (0u64, 0u64);
         for partition in image.topics().iter().flat_map(|t| t.partitions()) {
             let view = image.partition(partition);
             if !view.elr.is_empty() || !view.last_known_elr.is_empty() {
                 elr = elr.saturating_add(1);
             }
-            if matches!(view.directories, Directories::Named(_)) {
-                placed = placed.saturating_add(1);
+            if matches!(view.directories, Directories::Listed(_)) {
+                with_dirs = with_dirs.saturating_add(1);
             }
         }
         if crosses(23) {
             add("partitions with eligible leader replicas", elr);
         }
         if crosses(17) {
-            add("partitions with the directories of their replicas", placed);
+            add("partitions with the directories of their replicas", with_dirs);
             add(
                 "brokers with the ids of their directories",
                 brokers().filter(|b| !b.log_dirs.is_empty()).count() as u64,
@@ -119,18 +119,19 @@ fn held(image: &Image, crossed: &[i16]) -> Vec<Held> {
         }
     }
     // Topic and partition records exist at every level.
-    let has_level = |kind: &&Kind| kind.is_in_kafkas_tree() && !matches!(kind, Kind::Topic | Kind::Partition);
+    let has_level = |kind: &&Kind| kind.is_in_kafka_tree() && !matches!(kind, Kind::Topic | Kind::Partition);
     for kind in Kind::ALL.iter().filter(has_level) {
-        let ids = ids_in(image, *kind);
-        let record = ids.first().and_then(|id| find_in(image, id)?.only_record());
-        if let Some(first) = record.and_then(|at| records.first_level(at)).filter(|first| crosses(first.level)) {
-            add(first.gates, ids.len() as u64);
+        let ids = ids_in_image(image, *kind);
+        let record = ids.first().and_then(|id| find_data_in_image(image, id)?.only_record());
+        if let Some(first) = record.and_then(|record| records.first_level(record)).filter(|first| crosses(first.level))
+        {
+            add(first.description, ids.len() as u64);
         }
     }
     all
 }
 
-impl Loss {
+impl DowngradeLoss {
     /// The lowest metadata.version reachable by a downgrade from `from`.
     pub fn lowest_reachable(from: i16) -> Option<LevelText> {
         let mut levels = levels::LEVELS.iter().rev();
@@ -140,15 +141,17 @@ impl Loss {
 }
 
 /// What a request adds: new kinds of metadata, and the levels of other features.
-pub fn gains(cluster: &Cluster, request: &Request) -> Vec<&'static str> {
-    let of_metadata =
-        levels::LEVELS.iter().filter(|row| row.changes_metadata).map(|row| (METADATA_VERSION, row.level, row.gates));
+pub fn find_gains(cluster: &FeatureState, request: &Request) -> Vec<&'static str> {
+    let metadata_gates = levels::LEVELS
+        .iter()
+        .filter(|row| row.changes_metadata)
+        .map(|row| (METADATA_VERSION, row.level, row.description));
     let is_reached = |feature: &str, level| {
         cluster.level(feature) < level
             && request.changes.iter().any(|change| *change.feature == *feature && change.level >= level)
     };
-    of_metadata
-        .chain(BROUGHT.iter().copied())
+    metadata_gates
+        .chain(FEATURE_GATES.iter().copied())
         .filter(|(feature, level, _)| is_reached(feature, *level))
         .map(|(.., what)| what)
         .collect()

@@ -25,13 +25,16 @@ mod tests;
 
 pub use advice::name_nodes;
 pub use blocker::{Blocker, BlockerCause, NodeStatus};
-pub use cluster::{Cluster, Given, Leader, Local, Member, RangeSource, Ranges, StaticVoters, VoterSource};
+pub use cluster::{
+    ActiveController, FeatureState, Leader, Overrides, RangeSource, RegisteredNode, StaticVoters, SupportedRanges,
+    VoterSource,
+};
 pub use configs::{ConfigCheck, ConfigProblem};
-pub use decide::{Condition, KRAFT_UPGRADES, Reading, Refusal, Verdict, Who, decide};
-pub use loss::{Loss, gains, losses};
-pub use remark::{Remark, remarks};
-pub use remedy::{Action, Remedy, remedy};
-pub use request::{Change, Kind, RELEASE_VERSION, Request};
+pub use decide::{BlockingNode, Condition, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict, KafkaVariant, Refusal, decide};
+pub use loss::{DowngradeLoss, find_gains, find_losses};
+pub use remark::{Note, collect_notes};
+pub use remedy::{Remedy, RemedyAction, find_remedy};
+pub use request::{FIRST_RELEASE_VERSION_TOOLS, FeatureChange, Request, UpgradeType};
 pub use retire::{RetireKind, RetireOutcome, Retirement};
 
 use crate::analysis::admin_endpoints;
@@ -55,29 +58,29 @@ pub struct Preflight {
     #[serde(skip)]
     pub request: Request,
     /// The cluster after the retirements.
-    pub cluster: Cluster,
+    pub cluster: FeatureState,
     pub retirements: Vec<Retirement>,
     /// One per requested variant of Kafka.
     #[serde(rename = "readings")]
-    pub answers: Vec<Answer>,
+    pub answers: Vec<VariantAnswer>,
     pub configs: ConfigCheck,
     /// One per downgraded feature.
-    pub losses: Vec<Loss>,
+    pub losses: Vec<DowngradeLoss>,
     /// Notes for the operator that do not affect the decision.
     #[serde(rename = "notes")]
-    pub remarks: Vec<Remark>,
+    pub notes: Vec<Note>,
 }
 
 /// What stock or patched Kafka answers to the feature changes.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Answer {
-    pub reading: Reading,
+pub struct VariantAnswer {
+    pub reading: KafkaVariant,
     /// Whether every change is accepted. One refusal fails the whole request.
     pub accepted: bool,
     /// One per requested change, in request order.
     #[serde(rename = "changes")]
-    pub verdicts: Vec<Verdict>,
+    pub verdicts: Vec<FeatureVerdict>,
     pub blockers: Vec<Blocker>,
     /// The decommissioned controllers that were ignored, by ascending id.
     pub skipped: Vec<i32>,
@@ -97,13 +100,14 @@ impl Preflight {
 
     /// Whether kraft.version was asked for by name, from a release that accepts it and then ignores it.
     pub fn has_no_effect(&self) -> bool {
-        let is_too_old = self.cluster.local.release.is_some_and(|release| release < KRAFT_UPGRADES);
+        let is_too_old =
+            self.cluster.active_controller.release.is_some_and(|release| release < FIRST_KRAFT_UPGRADE_RELEASE);
         self.request.release.is_none() && self.raises_kraft_version() && is_too_old
     }
 
     /// Whether the request turns a static quorum into a dynamic one.
     pub fn raises_kraft_version(&self) -> bool {
-        let is_raise = |c: &Change| c.feature == KRAFT_VERSION && c.level == 1 && c.kind == Kind::Upgrade;
+        let is_raise = |c: &FeatureChange| c.feature == KRAFT_VERSION && c.level == 1 && c.kind == UpgradeType::Upgrade;
         self.cluster.kraft_version == 0 && self.request.changes.iter().any(is_raise)
     }
 }
@@ -115,66 +119,70 @@ impl Preflight {
 pub fn preflight(
     state: &State,
     request: &Request,
-    given: &Given,
-    readings: &[Reading],
+    overrides: &Overrides,
+    variants: &[KafkaVariant],
     files: &[ServerProperties],
 ) -> Preflight {
     let image = state.image();
     let endpoints = &admin_endpoints(image);
-    let mut cluster = Cluster::of(image, given);
-    let request = request.of_tools(request.tools(cluster.local.release));
+    let mut cluster = FeatureState::from_image(image, overrides);
+    let request = request.for_tools(request.tools_release(cluster.active_controller.release));
     let retire = |&(kind, id): &(RetireKind, i32)| Retirement::decide(kind, id, &mut cluster, image, endpoints);
     let retirements: Vec<Retirement> = request.retire.iter().map(retire).collect();
     let adviser = Adviser { image, cluster: &cluster, request: &request, endpoints };
-    let answers: Vec<Answer> = readings.iter().map(|&reading| answer(&adviser, reading)).collect();
+    let answers: Vec<VariantAnswer> = variants.iter().map(|&reading| answer(&adviser, reading)).collect();
     let configs = ConfigCheck::new(image, &cluster, &request, files);
-    let mut remarks = remarks(image, &cluster, &request);
-    remarks.extend(open_levels(&cluster, &request, readings));
+    let mut notes = collect_notes(image, &cluster, &request);
+    notes.extend(describe_open_levels(&cluster, &request, variants));
 
     let accepted = retirements.iter().all(Retirement::is_accepted) && answers.first().is_none_or(|a| a.accepted);
     let safe = configs.refused.is_empty() && !retirements.iter().any(Retirement::is_unsafe);
-    let losses = losses(image, &cluster, &request);
+    let losses = find_losses(image, &cluster, &request);
     let mut preflight =
-        Preflight { accepted: None, safe, request, cluster, retirements, answers, configs, losses, remarks };
+        Preflight { accepted: None, safe, request, cluster, retirements, answers, configs, losses, notes };
     let accepted = accepted && !preflight.has_no_effect();
     preflight.accepted = (!accepted || state.unapplied().records == 0).then_some(accepted);
     preflight
 }
 
 /// Reports the outcome for the other levels that an upcoming release may end up with.
-fn open_levels(cluster: &Cluster, request: &Request, readings: &[Reading]) -> Option<Remark> {
-    let asked = request.release?;
+fn describe_open_levels(cluster: &FeatureState, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
+    let requested = request.release?;
     let kind = request.changes.first()?.kind;
-    let others = request.open.iter().filter_map(|&n| levels::level(n)).filter(|level| level.level != asked.level);
+    let others =
+        request.open_levels.iter().filter_map(|&n| levels::level(n)).filter(|level| level.level != requested.level);
     let others = others.map(|level| {
-        let other = Request::release(level, kind);
-        let other = other.of_tools(other.tools(cluster.local.release));
-        let refuses = |reading: &&Reading| {
+        let other = Request::for_release(level, kind);
+        let other = other.for_tools(other.tools_release(cluster.active_controller.release));
+        let refuses = |reading: &&KafkaVariant| {
             let verdicts = decide(cluster, &other.changes, **reading);
             verdicts.iter().any(|verdict| !verdict.refusals.is_empty())
         };
-        let refusing: Vec<_> = readings.iter().filter(refuses).map(|reading| reading.name()).collect();
+        let refusing: Vec<_> = variants.iter().filter(refuses).map(|reading| reading.name()).collect();
         let level = LevelText(level.level);
         match refusing.len() {
             0 => format!("{level} would be accepted"),
-            all if all == readings.len() => format!("{level} would be refused"),
+            all if all == variants.len() => format!("{level} would be refused"),
             _ => format!("{level} would be refused by {} Kafka", refusing.concat()),
         }
     });
     let others: Vec<_> = others.collect();
-    let message = format!("Kafka {} is not released, and its level may change: {}", levels::NEXT.0, others.join(", "));
-    (!others.is_empty()).then_some(Remark { name: "level-open", message })
+    let message =
+        format!("Kafka {} is not released, and its level may change: {}", levels::NEXT_RELEASE.0, others.join(", "));
+    (!others.is_empty()).then_some(Note { name: "level-open", message })
 }
 
-fn answer(adviser: &Adviser<'_>, reading: Reading) -> Answer {
+fn answer(adviser: &Adviser<'_>, reading: KafkaVariant) -> VariantAnswer {
     let Adviser { image, cluster, request, .. } = *adviser;
     let verdicts = decide(cluster, &request.changes, reading);
     let accepted = verdicts.iter().all(|verdict| verdict.refusals.is_empty());
-    let skips = reading == Reading::Patched && cluster.controllers_count();
-    let skipped =
-        cluster.controllers.values().filter(|c| skips && c.decommissioned && Some(c.id) != cluster.local.id());
-    let remedy = (!accepted).then(|| remedy(cluster, request, reading));
-    Answer {
+    let skips = reading == KafkaVariant::Patched && cluster.checks_controllers();
+    let skipped = cluster
+        .controllers
+        .values()
+        .filter(|c| skips && c.decommissioned && Some(c.id) != cluster.active_controller.id());
+    let remedy = (!accepted).then(|| find_remedy(cluster, request, reading));
+    VariantAnswer {
         reading,
         accepted,
         blockers: blocker::find_blockers(image, cluster, &verdicts),

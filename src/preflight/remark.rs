@@ -1,7 +1,7 @@
 //! Notes for the operator that do not affect the decision.
 
-use super::cluster::{Cluster, range};
-use super::request::{Kind, Request};
+use super::cluster::{FeatureState, range};
+use super::request::{Request, UpgradeType};
 use crate::analysis::MIN_ISR;
 use crate::image::{Image, Resource};
 use crate::kafka::features::{self, ELR_VERSION};
@@ -11,16 +11,16 @@ use serde::Serialize;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Remark {
+pub struct Note {
     /// The identifier used in JSON output.
     pub name: &'static str,
     /// The message, as one sentence.
     pub message: String,
 }
 
-impl Remark {
+impl Note {
     /// Whether it may affect the operator's next step.
-    pub fn is_vital(&self) -> bool {
+    pub fn is_important(&self) -> bool {
         matches!(
             self.name,
             "records-missing"
@@ -38,29 +38,30 @@ impl Remark {
 const BROKER: i8 = 4;
 
 /// The first metadata.version of Kafka 4: 4.0-IV0.
-const FIRST_OF_4: i16 = 22;
+const FIRST_4X_LEVEL: i16 = 22;
 
 /// What an operator should know about the request and this cluster.
-pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remark> {
+pub fn collect_notes(image: &Image, cluster: &FeatureState, request: &Request) -> Vec<Note> {
     let mut all = Vec::new();
-    let mut add = |name, message| all.push(Remark { name, message });
-    if let Some(missing) = image.log().missing() {
-        let place = &missing.place;
-        let message = format!("missing records may change the answer ({place}: {})", missing.summary);
+    let mut add = |name, message| all.push(Note { name, message });
+    if let Some(missing) = image.log().find_missing_records() {
+        let location = &missing.location;
+        let message = format!("missing records may change the answer ({location}: {})", missing.summary);
         add("records-missing", message + "; check a complete copy");
     }
-    let at_level = LevelText(cluster.metadata_version.unwrap_or(0));
+    let current_level = LevelText(cluster.metadata_version.unwrap_or(0));
     if cluster.metadata_version.is_some_and(|level| {
-        let (min, max) = range(&cluster.local.ranges, METADATA_VERSION);
+        let (min, max) = range(&cluster.active_controller.ranges, METADATA_VERSION);
         !(min..=max).contains(&level)
     }) {
-        let message =
-            format!("the release of the active controller does not start at the current metadata.version {at_level}");
+        let message = format!(
+            "the release of the active controller does not start at the current metadata.version {current_level}"
+        );
         add("finalised-out-of-range", message);
     }
-    if cluster.metadata_version.is_some() && !cluster.controllers_count() {
+    if cluster.metadata_version.is_some() && !cluster.checks_controllers() {
         let message = format!(
-            "controllers do not register at metadata.version {at_level}, so Kafka does not check them: make sure that \
+            "controllers do not register at metadata.version {current_level}, so Kafka does not check them: make sure that \
              each runs the new release"
         );
         add("controllers-not-checked", message);
@@ -68,7 +69,7 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
     let is_live = |id: &i32| cluster.live_voters.as_ref().is_some_and(|ids| ids.contains(id));
     for controller in cluster.controllers.values() {
         let id = controller.id;
-        if controller.permissive() && !controller.decommissioned {
+        if controller.has_open_ranges() && !controller.decommissioned {
             let message = format!(
                 "controller {id} claims to support every level up to 32767, so it blocks nothing, whatever it runs"
             );
@@ -100,26 +101,26 @@ pub fn remarks(image: &Image, cluster: &Cluster, request: &Request) -> Vec<Remar
         }
     }
     let members = [("broker", &cluster.brokers), ("controller", &cluster.controllers)];
-    for (word, members) in members {
+    for (role, members) in members {
         for member in members.values() {
             for name in &member.repeated {
                 add(
                     "repeated-feature",
-                    format!("{word} {} lists {name} more than once: the last entry wins", member.id),
+                    format!("{role} {} lists {name} more than once: the last entry wins", member.id),
                 );
             }
         }
     }
     for change in &request.changes {
-        if change.level == 0 && change.kind == Kind::Upgrade {
+        if change.level == 0 && change.kind == UpgradeType::Upgrade {
             add(
                 "tool-refuses",
                 format!("kafka-features.sh refuses {}=0 as an upgrade: use its downgrade", change.feature),
             );
         }
-        let to_4 = *change.feature == *METADATA_VERSION && change.level >= FIRST_OF_4;
-        if to_4 && change.kind == Kind::Upgrade {
-            let mut refused = image.refused_topic_configs();
+        let targets_4x = *change.feature == *METADATA_VERSION && change.level >= FIRST_4X_LEVEL;
+        if targets_4x && change.kind == UpgradeType::Upgrade {
+            let mut refused = image.invalid_topic_configs();
             if let Some(first) = refused.next() {
                 let others = match refused.count() {
                     0 => "has a value at which".to_owned(),

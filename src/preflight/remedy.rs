@@ -3,9 +3,9 @@
 //! One action fixes one node, whatever blocks it, and every action is necessary. The tests check this by applying the
 //! actions to a simulated cluster.
 
-use super::cluster::{Cluster, Member, ranges_of};
-use super::decide::{KRAFT_UPGRADES, Reading, Refusal, Verdict, Who, decide};
-use super::request::{Change, Kind, Request};
+use super::cluster::{FeatureState, RegisteredNode, release_ranges};
+use super::decide::{BlockingNode, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict, KafkaVariant, Refusal, decide};
+use super::request::{FeatureChange, Request, UpgradeType};
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
@@ -16,12 +16,12 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "action", rename_all = "kebab-case", rename_all_fields = "camelCase")]
-pub enum Action {
+pub enum RemedyAction {
     /// Run a node on this release or later. It registers again, which clears a decommission.
     #[serde(rename = "run-release")]
-    Run {
+    RunRelease {
         #[serde(rename = "node")]
-        who: Who,
+        node: BlockingNode,
         /// The oldest suitable release.
         release: Release,
     },
@@ -57,7 +57,7 @@ pub enum Action {
     AskAs {
         feature: String,
         /// The upgrade type to use instead.
-        kind: Kind,
+        kind: UpgradeType,
     },
     /// Also request this level, earlier or in the same request.
     AskAlso { feature: String, level: i16 },
@@ -70,20 +70,24 @@ pub enum Action {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Remedy {
     /// The required actions, in order. Empty if there is no remedy.
-    pub actions: Vec<Action>,
+    pub actions: Vec<RemedyAction>,
     /// The features that stay refused regardless, with the reason.
     #[serde(skip)]
-    pub stuck: Vec<(String, Refusal)>,
+    pub unresolved: Vec<(String, Refusal)>,
 }
 
 /// Finds the actions that make stock or patched Kafka accept a request.
-pub fn remedy(cluster: &Cluster, request: &Request, reading: Reading) -> Remedy {
+pub fn find_remedy(cluster: &FeatureState, request: &Request, variant: KafkaVariant) -> Remedy {
     let start = cluster;
     let (mut cluster, mut changes) = (start.clone(), request.changes.clone());
     let mut actions = Vec::new();
-    let first = changes.iter().filter(|change| change.kind == Kind::Upgrade).filter_map(Change::first_release).max();
+    let first = changes
+        .iter()
+        .filter(|change| change.kind == UpgradeType::Upgrade)
+        .filter_map(FeatureChange::first_release)
+        .max();
     if cluster.migrates && first.is_some_and(|release| release.major >= 4) {
-        actions.push(Action::FinishMigration);
+        actions.push(RemedyAction::FinishMigration);
     }
     if let Some(action) = raise_first(&cluster, first) {
         action.apply(&mut cluster, &mut changes);
@@ -91,12 +95,12 @@ pub fn remedy(cluster: &Cluster, request: &Request, reading: Reading) -> Remedy 
     }
     // Fix the request first, since it determines what the nodes must support. Each required feature adds one change,
     // and requirements are never nested.
-    const ROUNDS: usize = 8;
-    for _ in 0..ROUNDS {
-        let verdicts = decide(&cluster, &changes, reading);
-        let mut next = about_request(&verdicts, request);
+    const MAX_ROUNDS: usize = 8;
+    for _ in 0..MAX_ROUNDS {
+        let verdicts = decide(&cluster, &changes, variant);
+        let mut next = request_actions(&verdicts, request);
         if next.is_empty() {
-            next = about_nodes(&cluster, &changes, &verdicts, reading);
+            next = node_actions(&cluster, &changes, &verdicts, variant);
         }
         if next.is_empty() {
             break;
@@ -106,100 +110,107 @@ pub fn remedy(cluster: &Cluster, request: &Request, reading: Reading) -> Remedy 
             actions.push(action);
         }
     }
-    let mut stuck = Vec::new();
-    for verdict in decide(&cluster, &changes, reading) {
+    let mut unresolved = Vec::new();
+    for verdict in decide(&cluster, &changes, variant) {
         let feature = &verdict.change.feature;
-        stuck.extend(verdict.refusals.iter().map(|r| (feature.clone(), r.clone())));
+        unresolved.extend(verdict.refusals.iter().map(|r| (feature.clone(), r.clone())));
     }
     if changes.is_empty() {
         // Every change was dropped.
-        for verdict in decide(start, &request.changes, reading) {
+        for verdict in decide(start, &request.changes, variant) {
             let feature = &verdict.change.feature;
-            stuck.extend(verdict.refusals.iter().map(|r| (feature.clone(), r.clone())));
+            unresolved.extend(verdict.refusals.iter().map(|r| (feature.clone(), r.clone())));
         }
     }
-    if stuck.is_empty() {
-        spare_needless(&mut actions, start, &request.changes, reading);
+    if unresolved.is_empty() {
+        remove_needless_edits(&mut actions, start, &request.changes, variant);
     } else {
         actions.clear();
     }
-    Remedy { actions, stuck }
+    Remedy { actions, unresolved }
 }
 
 /// The intermediate upgrade for a cluster that is too old for 4.x to start on.
-fn raise_first(cluster: &Cluster, first: Option<Release>) -> Option<Action> {
+fn raise_first(cluster: &FeatureState, first: Option<Release>) -> Option<RemedyAction> {
     let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MINIMUM_4X);
     let (release, level) = levels::releases().filter(|(release, _)| release.major < 4).last()?;
-    let lacks = |member: &Member| member.range(METADATA_VERSION).1 < level;
-    let is_newer = cluster.local.release < Some(release) || cluster.brokers.values().any(lacks);
-    (is_old && first > Some(release)).then_some(Action::RaiseFirst { release, is_newer })
+    let lacks = |member: &RegisteredNode| member.range(METADATA_VERSION).1 < level;
+    let is_newer = cluster.active_controller.release < Some(release) || cluster.brokers.values().any(lacks);
+    (is_old && first > Some(release)).then_some(RemedyAction::RaiseFirst { release, is_newer })
 }
 
 /// Removes request edits that the node actions make unnecessary: upgraded software may support a dropped feature.
-fn spare_needless(actions: &mut Vec<Action>, cluster: &Cluster, changes: &[Change], reading: Reading) {
-    let passes = |actions: &[Action]| {
+fn remove_needless_edits(
+    actions: &mut Vec<RemedyAction>,
+    cluster: &FeatureState,
+    changes: &[FeatureChange],
+    variant: KafkaVariant,
+) {
+    let passes = |actions: &[RemedyAction]| {
         let (mut cluster, mut changes) = (cluster.clone(), changes.to_vec());
         for action in actions {
             action.apply(&mut cluster, &mut changes);
         }
-        let verdicts = decide(&cluster, &changes, reading);
+        let verdicts = decide(&cluster, &changes, variant);
         verdicts.iter().all(|v| v.refusals.is_empty())
     };
-    let mut at = 0;
-    while let Some(action) = actions.get(at) {
-        let about_request = matches!(action, Action::AskAs { .. } | Action::AskAlso { .. } | Action::LeaveOut { .. });
-        if about_request {
-            let action = actions.remove(at);
+    let mut index = 0;
+    while let Some(action) = actions.get(index) {
+        let edits_request =
+            matches!(action, RemedyAction::AskAs { .. } | RemedyAction::AskAlso { .. } | RemedyAction::LeaveOut { .. });
+        if edits_request {
+            let action = actions.remove(index);
             if passes(actions) {
                 continue;
             }
-            actions.insert(at, action);
+            actions.insert(index, action);
         }
-        at = at.saturating_add(1);
+        index = index.saturating_add(1);
     }
 }
 
-fn about_request(verdicts: &[Verdict], request: &Request) -> Vec<Action> {
+fn request_actions(verdicts: &[FeatureVerdict], request: &Request) -> Vec<RemedyAction> {
     let mut actions = Vec::new();
     for verdict in verdicts {
         let feature = verdict.change.feature.clone();
         let has = |is: fn(&Refusal) -> bool| verdict.refusals.iter().any(is);
-        let hopeless = has(|r| {
+        let is_hopeless = has(|r| {
             use Refusal as R;
             matches!(r, R::Negative | R::NotALevel | R::NotAFeature | R::NoWayBack | R::CrossesChange { .. })
         });
         // A release implies features that the user may not want; only metadata.version is essential.
-        let spare = request.changes.len() > 1 && *feature != *METADATA_VERSION;
+        let is_optional = request.changes.len() > 1 && *feature != *METADATA_VERSION;
         let unwanted = has(|r| matches!(r, Refusal::Lowers | Refusal::Raises));
-        let turned = match () {
-            () if has(|r| *r == Refusal::Lowers) => Some(Kind::SafeDowngrade),
-            () if has(|r| *r == Refusal::Raises) => Some(Kind::Upgrade),
+        let corrected_kind = match () {
+            () if has(|r| *r == Refusal::Lowers) => Some(UpgradeType::SafeDowngrade),
+            () if has(|r| *r == Refusal::Raises) => Some(UpgradeType::Upgrade),
             () => None,
         };
-        if hopeless || (unwanted && request.release.is_some()) {
-            if spare {
-                actions.push(Action::LeaveOut { feature });
+        if is_hopeless || (unwanted && request.release.is_some()) {
+            if is_optional {
+                actions.push(RemedyAction::LeaveOut { feature });
                 continue;
             }
-            if hopeless {
+            if is_hopeless {
                 continue;
             }
         }
-        if let Some(kind) = turned {
-            actions.push(Action::AskAs { feature, kind });
+        if let Some(kind) = corrected_kind {
+            actions.push(RemedyAction::AskAs { feature, kind });
         }
-        if verdict.change.kind != Kind::Upgrade {
+        if verdict.change.kind != UpgradeType::Upgrade {
             continue;
         }
         for refusal in &verdict.refusals {
             if let Refusal::Requires { feature, level, .. } = refusal {
                 let feature: String = (*feature).into();
                 // Keep only the highest required level.
-                actions
-                    .retain(|a| !matches!(a, Action::AskAlso { feature: f, level: l } if *f == feature && l <= level));
-                let known = |a: &Action| matches!(a, Action::AskAlso { feature: f, .. } if *f == feature);
+                actions.retain(
+                    |a| !matches!(a, RemedyAction::AskAlso { feature: f, level: l } if *f == feature && l <= level),
+                );
+                let known = |a: &RemedyAction| matches!(a, RemedyAction::AskAlso { feature: f, .. } if *f == feature);
                 if !actions.iter().any(known) {
-                    actions.push(Action::AskAlso { feature, level: *level });
+                    actions.push(RemedyAction::AskAlso { feature, level: *level });
                 }
             }
         }
@@ -207,17 +218,22 @@ fn about_request(verdicts: &[Verdict], request: &Request) -> Vec<Action> {
     actions
 }
 
-fn about_nodes(cluster: &Cluster, changes: &[Change], verdicts: &[Verdict], reading: Reading) -> Vec<Action> {
+fn node_actions(
+    cluster: &FeatureState,
+    changes: &[FeatureChange],
+    verdicts: &[FeatureVerdict],
+    variant: KafkaVariant,
+) -> Vec<RemedyAction> {
     let mut blocked = BTreeSet::new();
     let mut missing = BTreeSet::new();
     for refusal in verdicts.iter().flat_map(|v| &v.refusals) {
         match refusal {
-            Refusal::Unsupported { who, .. } => {
-                blocked.insert(*who);
+            Refusal::Unsupported { node, .. } => {
+                blocked.insert(*node);
             }
             // One that is also decommissioned leaves the voters instead.
             Refusal::VoterTooOld { id } if !missing.contains(&(*id, true)) => {
-                blocked.insert(Who::Controller(*id));
+                blocked.insert(BlockingNode::Controller(*id));
             }
             Refusal::NotRegistered { id, decommissioned } => {
                 missing.insert((*id, *decommissioned));
@@ -225,19 +241,21 @@ fn about_nodes(cluster: &Cluster, changes: &[Change], verdicts: &[Verdict], read
             _ => {}
         }
     }
-    let fitting = fitting(cluster, changes);
-    let run = |who| fitting.map(|release| Action::Run { who, release });
+    let fitting = first_fitting_release(cluster, changes);
+    let run = |node| fitting.map(|release| RemedyAction::RunRelease { node, release });
     let removable = cluster.metadata_version >= Some(levels::CONTROLLERS_UNREGISTER);
     // In a stopped cluster all brokers are fenced, which does not mean that they are gone.
     let stopped = cluster.brokers.values().all(|broker| broker.fenced);
     let is_gone = |id| !stopped && cluster.brokers.get(&id).is_some_and(|b| b.fenced);
-    let nodes = blocked.into_iter().map(|who| match who {
-        Who::Broker(id) if is_gone(id) => Some(Action::UnregisterBroker { id }),
-        Who::Controller(id) if !cluster.is_voter(id) && removable => Some(Action::UnregisterController { id }),
-        Who::Controller(id) if !cluster.is_voter(id) && reading == Reading::Patched => {
-            Some(Action::Decommission { id })
+    let nodes = blocked.into_iter().map(|node| match node {
+        BlockingNode::Broker(id) if is_gone(id) => Some(RemedyAction::UnregisterBroker { id }),
+        BlockingNode::Controller(id) if !cluster.is_voter(id) && removable => {
+            Some(RemedyAction::UnregisterController { id })
         }
-        who => run(who),
+        BlockingNode::Controller(id) if !cluster.is_voter(id) && variant == KafkaVariant::Patched => {
+            Some(RemedyAction::Decommission { id })
+        }
+        node => run(node),
     });
     let live = |id: &i32| match &cluster.live_voters {
         Some(ids) => ids.contains(id),
@@ -245,30 +263,31 @@ fn about_nodes(cluster: &Cluster, changes: &[Change], verdicts: &[Verdict], read
         None => true,
     };
     let voters = missing.into_iter().map(|(id, decommissioned)| {
-        if cluster.asks_live_voters() || (!decommissioned && live(&id)) {
-            run(Who::Controller(id))
+        if cluster.checks_live_voters() || (!decommissioned && live(&id)) {
+            run(BlockingNode::Controller(id))
         } else {
-            Some(Action::LeaveStaticVoters { id })
+            Some(RemedyAction::LeaveStaticVoters { id })
         }
     });
     nodes.chain(voters).flatten().collect()
 }
 
 /// The first release that supports all requested levels, and all finalized ones, which a node needs in order to start.
-fn fitting(cluster: &Cluster, changes: &[Change]) -> Option<Release> {
-    let finalised = cluster
+fn first_fitting_release(cluster: &FeatureState, changes: &[FeatureChange]) -> Option<Release> {
+    let finalized = cluster
         .features
         .iter()
         .map(|(name, level)| (&**name, *level))
         .chain(cluster.metadata_version.map(|level| (METADATA_VERSION, level)))
         .chain([(KRAFT_VERSION, cluster.kraft_version)]);
     let wanted = changes.iter().map(|c| (&*c.feature, c.level));
-    let all: Vec<(&str, i16)> = finalised.chain(wanted).collect();
+    let all: Vec<(&str, i16)> = finalized.chain(wanted).collect();
     // A leader before 4.1 ignores kraft.version, which is fine if a release merely implies it.
     let raises_kraft = changes.iter().any(|c| c.feature == KRAFT_VERSION && c.level > cluster.kraft_version)
-        && (cluster.local.release >= Some(KRAFT_UPGRADES) || changes.iter().all(|c| c.feature != METADATA_VERSION));
-    let releases = levels::with_next().map(|(release, _)| release);
-    releases.filter(|release| !raises_kraft || *release >= KRAFT_UPGRADES).find(|&release| {
+        && (cluster.active_controller.release >= Some(FIRST_KRAFT_UPGRADE_RELEASE)
+            || changes.iter().all(|c| c.feature != METADATA_VERSION));
+    let releases = levels::releases_with_next().map(|(release, _)| release);
+    releases.filter(|release| !raises_kraft || *release >= FIRST_KRAFT_UPGRADE_RELEASE).find(|&release| {
         let supports = |&(name, level): &(&str, i16)| {
             let (min, max) = features::supported_range(name, release).unwrap_or((0, 0));
             (min..=max).contains(&level)
@@ -280,40 +299,42 @@ fn fitting(cluster: &Cluster, changes: &[Change]) -> Option<Release> {
 impl Remedy {
     /// Whether an upgrade was requested that is in fact a downgrade.
     pub fn turns_into_downgrade(&self) -> bool {
-        self.actions.iter().any(|action| matches!(action, Action::AskAs { kind, .. } if *kind != Kind::Upgrade))
+        self.actions
+            .iter()
+            .any(|action| matches!(action, RemedyAction::AskAs { kind, .. } if *kind != UpgradeType::Upgrade))
     }
 
     /// The requested changes after applying the actions.
-    pub fn request(&self, request: &Request) -> Vec<Change> {
+    pub fn request(&self, request: &Request) -> Vec<FeatureChange> {
         let mut changes = request.changes.clone();
-        self.actions.iter().for_each(|action| action.ask(&mut changes));
+        self.actions.iter().for_each(|action| action.edit_request(&mut changes));
         changes
     }
 }
 
-impl Action {
+impl RemedyAction {
     /// Simulates the action on the cluster and the request.
-    pub(super) fn apply(&self, cluster: &mut Cluster, changes: &mut Vec<Change>) {
+    pub(super) fn apply(&self, cluster: &mut FeatureState, changes: &mut Vec<FeatureChange>) {
         match self {
-            Self::Run { who, release } => {
-                let member = |id, old: Option<&Member>| Member {
+            Self::RunRelease { node, release } => {
+                let member = |id, old: Option<&RegisteredNode>| RegisteredNode {
                     id,
-                    ranges: ranges_of(*release),
+                    ranges: release_ranges(*release),
                     decommissioned: false,
                     fenced: old.is_some_and(|m| m.fenced),
                     repeated: Vec::new(),
                     registration: None,
                 };
-                match who {
-                    Who::Local => {
-                        cluster.local.ranges = ranges_of(*release);
-                        cluster.local.release = Some(*release);
+                match node {
+                    BlockingNode::ActiveController => {
+                        cluster.active_controller.ranges = release_ranges(*release);
+                        cluster.active_controller.release = Some(*release);
                     }
-                    Who::Broker(id) => {
+                    BlockingNode::Broker(id) => {
                         let member = member(*id, cluster.brokers.get(id));
                         cluster.brokers.insert(*id, member);
                     }
-                    Who::Controller(id) => {
+                    BlockingNode::Controller(id) => {
                         let member = member(*id, None);
                         cluster.controllers.insert(*id, member);
                     }
@@ -322,10 +343,10 @@ impl Action {
             Self::RaiseFirst { release, is_newer } => {
                 cluster.metadata_version = levels::latest_production(*release);
                 if *is_newer {
-                    cluster.local.ranges = ranges_of(*release);
-                    cluster.local.release = Some(*release);
+                    cluster.active_controller.ranges = release_ranges(*release);
+                    cluster.active_controller.release = Some(*release);
                     for broker in cluster.brokers.values_mut() {
-                        broker.ranges = ranges_of(*release);
+                        broker.ranges = release_ranges(*release);
                     }
                 }
             }
@@ -342,12 +363,12 @@ impl Action {
                 }
             }
             Self::LeaveStaticVoters { id } => cluster.static_voters.ids.retain(|i| i != id),
-            Self::AskAs { .. } | Self::AskAlso { .. } | Self::LeaveOut { .. } => self.ask(changes),
+            Self::AskAs { .. } | Self::AskAlso { .. } | Self::LeaveOut { .. } => self.edit_request(changes),
         }
     }
 
     /// Applies the action to `changes`, if it edits the request.
-    fn ask(&self, changes: &mut Vec<Change>) {
+    fn edit_request(&self, changes: &mut Vec<FeatureChange>) {
         match self {
             Self::AskAs { feature, kind } => {
                 for change in changes.iter_mut().filter(|c| c.feature == *feature) {
@@ -356,10 +377,10 @@ impl Action {
             }
             Self::AskAlso { feature, level } => {
                 changes.retain(|c| c.feature != *feature);
-                changes.push(Change { feature: feature.clone(), level: *level, kind: Kind::Upgrade });
+                changes.push(FeatureChange { feature: feature.clone(), level: *level, kind: UpgradeType::Upgrade });
             }
             Self::LeaveOut { feature } => changes.retain(|c| c.feature != *feature),
-            Self::Run { .. }
+            Self::RunRelease { .. }
             | Self::FinishMigration
             | Self::RaiseFirst { .. }
             | Self::UnregisterBroker { .. }

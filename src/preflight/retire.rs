@@ -1,6 +1,6 @@
 //! Requests to decommission or unregister a controller.
 
-use super::cluster::{Cluster, VoterSource};
+use super::cluster::{FeatureState, VoterSource};
 use crate::ids::NodeId;
 use crate::image::Image;
 use crate::kafka::levels::{CONTROLLERS_REGISTER, CONTROLLERS_UNREGISTER, LevelText};
@@ -63,7 +63,13 @@ pub struct Retirement {
 impl Retirement {
     /// Decides a request, and applies it to `cluster` if Kafka accepts it.
     // Kafka: QuorumController.unregisterController and ClusterControlManager.unregisterController.
-    pub(super) fn decide(kind: RetireKind, id: i32, cluster: &mut Cluster, image: &Image, to: &Endpoints) -> Self {
+    pub(super) fn decide(
+        kind: RetireKind,
+        id: i32,
+        cluster: &mut FeatureState,
+        image: &Image,
+        endpoints: &Endpoints,
+    ) -> Self {
         use RetireOutcome as Outcome;
         let level = cluster.metadata_version.unwrap_or(0);
         let (needed, request) = match kind {
@@ -73,7 +79,7 @@ impl Retirement {
         let is_static_voter = cluster.static_voters.ids.contains(&id);
         let outcome = match cluster.controllers.get(&id) {
             _ if level < needed => Outcome::LevelTooLow,
-            _ if cluster.local.id() == Some(id) => Outcome::ActiveController,
+            _ if cluster.active_controller.id() == Some(id) => Outcome::ActiveController,
             _ if is_static_voter && kind == RetireKind::Decommission => Outcome::StaticVoter,
             None => Outcome::NotRegistered,
             Some(_) if level >= CONTROLLERS_UNREGISTER => Outcome::Unregisters,
@@ -101,7 +107,7 @@ impl Retirement {
         if outcome == Outcome::LevelTooLow && level >= CONTROLLERS_REGISTER {
             fixes.push(Fix::new(format!("patched Kafka can decommission it instead: check with --decommission {id}")));
         } else if !is_hopeless {
-            fixes.extend(leave_quorum(id, cluster, image, to));
+            fixes.extend(leave_quorum(id, cluster, image, endpoints));
         }
 
         match (outcome, cluster.controllers.get_mut(&id)) {
@@ -110,7 +116,7 @@ impl Retirement {
             _ => {}
         }
         let is_pointless = is_hopeless || outcome == Outcome::Unchanged;
-        Self { kind, id, outcome, voter, message, fixes, command: (!is_pointless).then(|| request.command(to)) }
+        Self { kind, id, outcome, voter, message, fixes, command: (!is_pointless).then(|| request.command(endpoints)) }
     }
 
     /// Whether Kafka accepts the request.
@@ -125,13 +131,13 @@ impl Retirement {
 }
 
 /// The steps that take a controller out of the quorum; none if it is not a voter.
-fn leave_quorum(id: i32, cluster: &Cluster, image: &Image, to: &Endpoints) -> Vec<Fix> {
+fn leave_quorum(id: i32, cluster: &FeatureState, image: &Image, endpoints: &Endpoints) -> Vec<Fix> {
     if cluster.voters().into_iter().eq([id]) {
         return vec![Fix::new("it is the only voter: add another controller to the quorum, and remove this one")];
     }
     let voters = image.quorum().voters().into_iter().flat_map(|set| &set.voters);
     let remove = voters.filter(|voter| voter.id == NodeId(id)).map(|voter| {
-        let command = AdminCommand::RemoveController(voter.id, voter.directory).command(to);
+        let command = AdminCommand::RemoveController(voter.id, voter.directory).command(endpoints);
         Fix::new(format!("remove controller {id} from the voters, and stop it")).command(command)
     });
     let edit =

@@ -59,7 +59,7 @@ codes! {
         "Found invalid messages in log segment *__cluster_metadata",
     ];
     /// Fewer bytes remain than the last batch declares.
-    CutBatch = "cut-batch", Warning, ["invalid bytes at the end of segment *__cluster_metadata"];
+    TruncatedBatch = "cut-batch", Warning, ["invalid bytes at the end of segment *__cluster_metadata"];
     /// Zero bytes up to the end of the file.
     ZeroTail = "zero-tail", Warning, ["Found record size * smaller than minimum record overhead"];
     /// Bytes that are not the start of a batch.
@@ -95,7 +95,7 @@ codes! {
     /// A batch whose base offset does not fit between its neighbors.
     MisnumberedBatch = "misnumbered-batch", Error, ["Split operation is only permitted for segments with overflow"];
     /// A leader epoch lower than that of an earlier batch.
-    EpochFalls = "epoch-falls", Error;
+    EpochDecreases = "epoch-falls", Error;
     /// A segment whose first offset does not match its name.
     NameMismatch = "name-mismatch", Error;
     /// A snapshot without its footer.
@@ -116,7 +116,7 @@ codes! {
     /// No batch in any file: a log that was never written, or one that was lost.
     EmptyLog = "empty-log", Info;
     /// A snapshot with a header and a footer, but no data.
-    HollowSnapshot = "hollow-snapshot", Error;
+    EmptySnapshot = "hollow-snapshot", Error;
     /// A snapshot whose epochs, offsets or times do not match its name or the log.
     SnapshotMismatch = "snapshot-mismatch", Error;
     /// A snapshot that ends inside a batch of the log.
@@ -238,7 +238,7 @@ codes! {
     /// A record removed something that was not there; Kafka's controller stops at it.
     RemovesNothing = "removes-nothing", Error;
     /// A decommissioned controller that is a live voter.
-    MarkedVoter = "decommissioned-voter", Error;
+    DecommissionedVoter = "decommissioned-voter", Error;
     /// No record of a metadata.version.
     NoMetadataVersion = "no-metadata-version", Warning, ["Unknown metadata version for Feature"];
     /// A record of a version that the finalized metadata.version does not write yet.
@@ -302,7 +302,7 @@ codes! {
     /// A replica without a directory.
     MissingReplica = "missing-replica", Warning;
     /// A directory or link that could not be read.
-    UnreadDirectory = "unread-directory", Warning;
+    UnreadableDirectory = "unread-directory", Warning;
 
     /// Partition directories that have seen leader epochs which the metadata lacks.
     MetadataBehindData = "metadata-behind-data", Error, [
@@ -378,7 +378,7 @@ codes! {
 
 impl Code {
     /// Whether the code means that a record could not be decoded.
-    pub fn is_unread_record(self) -> bool {
+    pub fn is_undecodable_record(self) -> bool {
         matches!(
             self,
             Self::BadFrame
@@ -416,7 +416,7 @@ impl Code {
                 | Self::SnapshotAhead
                 | Self::AbortedTransactionReturns
                 | Self::OpenTransaction
-                | Self::MarkedVoter
+                | Self::DecommissionedVoter
                 | Self::NoMetadataVersion
                 | Self::VersionAheadOfLevel
                 | Self::UnsupportedLevel

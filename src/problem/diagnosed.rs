@@ -1,9 +1,9 @@
 //! A problem as a diagnosis reports it.
 
-use super::{Code, Defect, Lost, Severity, StartupEffect};
-use crate::error::Place;
+use super::{Code, DataLoss, Defect, Severity, StartupEffect};
+use crate::error::Location;
 use crate::ids::NodeId;
-use crate::text::shell_word;
+use crate::text::shell_quote;
 use serde::Serialize;
 use std::borrow::{Borrow, BorrowMut};
 use std::fmt;
@@ -17,7 +17,7 @@ pub struct Problem {
     /// Further facts for people, each with a label.
     pub details: Vec<(String, String)>,
     /// The affected objects.
-    pub evidence: Option<Evidence>,
+    pub affected: Option<AffectedObjects>,
     /// The effects on partitions.
     pub consequences: Vec<Consequence>,
     /// Suggested fixes, starting with those that lose no data.
@@ -26,12 +26,12 @@ pub struct Problem {
 
 impl Problem {
     /// Creates a problem with the code's default severity.
-    pub fn new(code: Code, place: Place, summary: impl Into<String>) -> Self {
-        Self::without_advice(Defect::new(code, place, summary))
+    pub fn new(code: Code, location: Location, summary: impl Into<String>) -> Self {
+        Self::without_advice(Defect::new(code, location, summary))
     }
 
     pub(crate) fn without_advice(defect: Defect) -> Self {
-        Self { defect, details: Vec::new(), evidence: None, consequences: Vec::new(), fixes: Vec::new() }
+        Self { defect, details: Vec::new(), affected: None, consequences: Vec::new(), fixes: Vec::new() }
     }
 
     /// Overrides the code's default severity.
@@ -40,13 +40,13 @@ impl Problem {
     }
 
     /// Sets what Kafka does.
-    pub fn kafka(self, does: impl Into<String>) -> Self {
-        Self { defect: self.defect.kafka(does), ..self }
+    pub fn kafka(self, behavior: impl Into<String>) -> Self {
+        Self { defect: self.defect.kafka(behavior), ..self }
     }
 
     /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
-    pub fn at_start(self, effect: StartupEffect, does: impl Into<String>) -> Self {
-        Self { defect: self.defect.at_start(effect, does), ..self }
+    pub fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
+        Self { defect: self.defect.startup_effect(effect, behavior), ..self }
     }
 
     /// Sets the expected and the actual value.
@@ -55,23 +55,23 @@ impl Problem {
     }
 
     /// Sets the damage that caused it.
-    pub fn because(self, place: Place, why: impl Into<String>) -> Self {
-        Self { defect: self.defect.because(place, why), ..self }
+    pub fn because(self, location: Location, reason: impl Into<String>) -> Self {
+        Self { defect: self.defect.because(location, reason), ..self }
     }
 
     /// Sets the data that is lost.
-    pub fn lost(self, lost: Lost) -> Self {
+    pub fn lost(self, lost: DataLoss) -> Self {
         Self { defect: self.defect.lost(lost), ..self }
     }
 
     /// Sets the other side of the conflict.
-    pub fn against(self, place: Place, what: impl Into<String>) -> Self {
-        Self { defect: self.defect.against(place, what), ..self }
+    pub fn conflicts_with(self, location: Location, what: impl Into<String>) -> Self {
+        Self { defect: self.defect.conflicts_with(location, what), ..self }
     }
 
     /// Sets the affected objects.
-    pub fn evidence(mut self, evidence: Evidence) -> Self {
-        self.evidence = Some(evidence);
+    pub fn affected(mut self, affected: AffectedObjects) -> Self {
+        self.affected = Some(affected);
         self
     }
 
@@ -149,7 +149,7 @@ pub enum ConsequenceKind {
     /// They have a replica on a broker that is down.
     ReplicaDown,
     /// Their directories would be renamed to `-stray`.
-    Strayed,
+    MarkedStray,
     /// Some of a rule's partitions, counted under a label that only people read.
     Group(&'static str),
 }
@@ -164,7 +164,7 @@ impl ConsequenceKind {
             Self::LeaderDown => "led by it",
             Self::TooFewReplicas => "too few replicas",
             Self::ReplicaDown => "a replica is down",
-            Self::Strayed => "may become strays",
+            Self::MarkedStray => "may become strays",
             Self::Group(label) => label,
         }
     }
@@ -207,8 +207,8 @@ impl Command {
 
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let words: Vec<_> = self.argv.iter().map(|word| shell_word(word)).collect();
-        f.write_str(&words.join(" "))
+        let message: Vec<_> = self.argv.iter().map(|word| shell_quote(word)).collect();
+        f.write_str(&message.join(" "))
     }
 }
 
@@ -234,30 +234,30 @@ impl Fix {
     }
 
     /// The rest of the quorum works: what this node lacks can be copied from it.
-    pub const LED: &'static str = "the others have a leader";
+    pub const WHEN_QUORUM_HAS_LEADER: &'static str = "the others have a leader";
     /// A node that starts now takes part in the election.
-    pub const LEADERLESS: &'static str = "no leader yet";
+    pub const WHEN_NO_LEADER: &'static str = "no leader yet";
 }
 
 /// The objects that a problem affects. All are counted, but only the first few are listed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Evidence {
+pub struct AffectedObjects {
     pub count: u64,
     /// The first few objects.
-    pub objects: Vec<Witness>,
+    pub objects: Vec<AffectedObject>,
     /// Whether the problem's summary already describes the only object.
     pub is_in_summary: bool,
 }
 
 /// An object that a problem affects. Names from the input are not escaped.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Witness {
+pub struct AffectedObject {
     /// The display name, such as `partition orders-0`.
-    pub object: String,
+    pub name: String,
     /// Its node in the tree: `/image/topics/byName/orders/0`.
     pub path: String,
     /// What is wrong with the object.
-    pub what: String,
+    pub description: String,
     /// The record that caused it.
-    pub place: Place,
+    pub location: Location,
 }

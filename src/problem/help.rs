@@ -5,34 +5,34 @@ use super::Code;
 /// A problem's cause, how Kafka reacts, and what to do, all in complete sentences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Help {
-    pub means: &'static str,
+    pub meaning: &'static str,
     pub kafka: &'static str,
     pub advice: &'static str,
     /// Additional advice for when there are other controllers. May be empty.
-    pub others: &'static str,
+    pub quorum_advice: &'static str,
 }
 
-const fn help(means: &'static str, kafka: &'static str, advice: &'static str) -> Help {
-    Help { means, kafka, advice, others: "" }
+const fn help(meaning: &'static str, kafka: &'static str, advice: &'static str) -> Help {
+    Help { meaning, kafka, advice, quorum_advice: "" }
 }
 
 impl Help {
-    const fn others(self, others: &'static str) -> Self {
-        Self { others, ..self }
+    const fn quorum_advice(self, quorum_advice: &'static str) -> Self {
+        Self { quorum_advice, ..self }
     }
 
     /// `advice` and `others` combined.
     pub fn all_advice(&self) -> String {
-        [self.advice, self.others].join(" ").trim_end().to_owned()
+        [self.advice, self.quorum_advice].join(" ").trim_end().to_owned()
     }
 }
 
 const DAMAGED: &str = "The bytes changed after they were written: a bad disk, a bad copy, or an edited file.";
-const CUTS: &str =
+const KAFKA_TRUNCATES: &str =
     "At start Kafka truncates the segment there and deletes all later ones. A damaged snapshot stops the node.";
-const STOPS: &str = "Kafka stops reading at this batch: no node starts on this log.";
-const SAVE: &str = "Save a copy of the metadata directory before the node starts.";
-const COPY: &str = "If the other controllers have a leader, move the metadata directory away and start the node: it copies the \
+const KAFKA_STOPS: &str = "Kafka stops reading at this batch: no node starts on this log.";
+const SAVE_COPY: &str = "Save a copy of the metadata directory before the node starts.";
+const FETCH_FROM_LEADER: &str = "If the other controllers have a leader, move the metadata directory away and start the node: it copies the \
                     log. If they have none, start the other voters first, and never a voter with an empty directory.";
 const NOT_DECODED: &str = "No node starts with this record in its log, and a running node stops when it fetches it.";
 const SAME_RELEASE: &str = "Start the release that wrote the record.";
@@ -59,8 +59,8 @@ impl Code {
     /// The detailed explanation; `None` for audit rules, which provide their own.
     pub fn help(self) -> Option<Help> {
         Some(match self {
-            Self::CrcMismatch => help(DAMAGED, CUTS, SAVE).others(COPY),
-            Self::CutBatch => help(
+            Self::CrcMismatch => help(DAMAGED, KAFKA_TRUNCATES, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
+            Self::TruncatedBatch => help(
                 "The process or the machine stopped during a write, or the copy was taken from a running node.",
                 "Kafka truncates the partial batch at startup.",
                 "Nothing needs to be done at the end of the newest segment: the node had not finished writing the batch.",
@@ -70,42 +70,43 @@ impl Code {
                 "Kafka truncates the zero bytes at startup.",
                 NOTHING,
             )
-            .others("The node fetches the missing records from the leader."),
+            .quorum_advice("The node fetches the missing records from the leader."),
             Self::NotABatch => {
-                help("The file is damaged there, or a part of it comes from another file.", CUTS, SAVE).others(COPY)
+                help("The file is damaged there, or a part of it comes from another file.", KAFKA_TRUNCATES, SAVE_COPY)
+                    .quorum_advice(FETCH_FROM_LEADER)
             }
-            Self::UnsupportedMagic => {
-                help("The file is damaged, or it is not a metadata log.", STOPS, SAVE).others(COPY)
-            }
+            Self::UnsupportedMagic => help("The file is damaged, or it is not a metadata log.", KAFKA_STOPS, SAVE_COPY)
+                .quorum_advice(FETCH_FROM_LEADER),
             Self::BadCompression | Self::BadRecordFrame | Self::RecordCountMismatch => {
-                help(DAMAGED, STOPS, SAVE).others(COPY)
+                help(DAMAGED, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
             }
             Self::BatchTooLarge => help(
                 "kraftlens limits decompression, because a small file could fill the memory.",
                 "Kafka has no such limit.",
                 "Give a higher --max-batch if you trust the file.",
             ),
-            Self::UnexpectedRecordForm => help(ODD, STOPS, SAVE).others(COPY),
+            Self::UnexpectedRecordForm => help(ODD, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
             Self::OffsetGap => help(
                 "A segment was deleted, truncated, or left out of the copy.",
                 "Kafka opens the log and skips the missing records. If no record follows them, the node hangs.",
-                SAVE,
+                SAVE_COPY,
             )
-            .others(COPY),
+            .quorum_advice(FETCH_FROM_LEADER),
             Self::OffsetOverlap => help(
                 "Segments from two copies are in one directory, or a segment has a wrong name.",
                 "Kafka refuses to start, reads the offsets twice, or reuses them for new records.",
                 "Move away what belongs to another copy before the node starts.",
             ),
             Self::MisnumberedBatch => {
-                help(DAMAGED, "Kafka refuses to start, or reads the records at the wrong offsets.", SAVE).others(COPY)
+                help(DAMAGED, "Kafka refuses to start, or reads the records at the wrong offsets.", SAVE_COPY)
+                    .quorum_advice(FETCH_FROM_LEADER)
             }
-            Self::EpochFalls => help(
+            Self::EpochDecreases => help(
                 "Epochs only increase, so two different logs were spliced together.",
                 "Kafka opens the log without an error.",
                 MIXED,
             )
-            .others(COMPARE),
+            .quorum_advice(COMPARE),
             Self::NameMismatch => help(
                 "The file was renamed, or copied under the name of another one.",
                 "Kafka uses the name. It refuses to start when the offsets are too far from it.",
@@ -116,8 +117,10 @@ impl Code {
                 "Kafka checks only the file name, and silently loads what is there.",
                 "Do not delete older snapshots: one of them may hold more.",
             )
-            .others(COPY),
-            Self::NoHeader => help(DAMAGED, "The node stops while it loads the snapshot.", SAVE).others(COPY),
+            .quorum_advice(FETCH_FROM_LEADER),
+            Self::NoHeader => {
+                help(DAMAGED, "The node stops while it loads the snapshot.", SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
+            }
             Self::HistoryMissing => help(
                 "The segment was opened by itself, and what was before it is in other files.",
                 "Kafka never reads one segment alone.",
@@ -129,18 +132,18 @@ impl Code {
                 REFUSES,
                 "Look for the snapshots in the original directory.",
             )
-            .others(COPY),
+            .quorum_advice(FETCH_FROM_LEADER),
             Self::EmptyLog => help(
                 "The node has never had a leader, or it has lost its log.",
                 "Kafka starts with an empty log, and fetches the leader's.",
                 "Nothing needs to be done for a new node. One that had a log must not start before the other voters.",
             ),
-            Self::HollowSnapshot => help(
+            Self::EmptySnapshot => help(
                 "The data was lost, or another program wrote it.",
                 "Kafka silently starts with an empty state.",
-                SAVE,
+                SAVE_COPY,
             )
-            .others(COPY),
+            .quorum_advice(FETCH_FROM_LEADER),
             Self::SnapshotMismatch => help(
                 "The snapshot was renamed, or it is from another cluster.",
                 "Kafka uses the name. It may delete the whole log for a snapshot that seems to be ahead.",
@@ -149,22 +152,22 @@ impl Code {
             Self::SnapshotInsideBatch => help(
                 "Kafka makes snapshots between batches only.",
                 "It applies the whole batch again, so some records are applied twice. A controller may stop there.",
-                SAVE,
+                SAVE_COPY,
             )
-            .others("Compare with the snapshot of another controller."),
+            .quorum_advice("Compare with the snapshot of another controller."),
             Self::SnapshotDiffers => help(
                 "The snapshot lacks objects that the log has, or has others.",
                 "Kafka starts from the snapshot. Brokers treat the partitions of missing topics as strays.",
                 "Move the snapshot away before the node starts, if the log has everything.",
             )
-            .others("Otherwise compare with the other controllers."),
+            .quorum_advice("Otherwise compare with the other controllers."),
             Self::MissingEnd => help(
                 "The newest segments are gone, or the copy was made without its *.log files.",
                 "Kafka silently opens what is there, and forgets that there was more. Without any log it starts an \
                  empty cluster, and brokers treat all their partitions as strays.",
-                SAVE,
+                SAVE_COPY,
             )
-            .others(COPY),
+            .quorum_advice(FETCH_FROM_LEADER),
             Self::SnapshotAhead => help(
                 "A follower that was far behind copies a snapshot from the leader. The only voter cannot: its log was \
                  truncated, or replaced by an older one.",
@@ -187,13 +190,13 @@ impl Code {
                 "Kafka does not check it at start.",
                 MIXED,
             )
-            .others(COMPARE),
+            .quorum_advice(COMPARE),
             Self::SideFileMismatch => help(
                 "The file is older than the log, or from another copy.",
                 "Kafka usually keeps the file and trusts it.",
                 MIXED,
             )
-            .others("If they have a leader, the node can fetch everything from it."),
+            .quorum_advice("If they have a leader, the node can fetch everything from it."),
             Self::BadArchive => help(
                 "The archive was not written or copied completely.",
                 "The node itself may be fine.",
@@ -212,7 +215,7 @@ impl Code {
             ),
             Self::BadFrame | Self::BadRecord | Self::LeftoverBytes => {
                 help("The record is damaged, or a release wrote it in a nonstandard format.", NOT_DECODED, SAME_RELEASE)
-                    .others(ALL_HAVE_IT)
+                    .quorum_advice(ALL_HAVE_IT)
             }
             Self::PreviewFrame => help(
                 "Kafka 2.8 wrote this log, when KRaft was a preview.",
@@ -239,36 +242,38 @@ impl Code {
                 "Kafka applies the record like any other.",
                 MIXED,
             )
-            .others(COMPARE),
-            Self::BadControlRecord => help(DAMAGED, STOPS, SAVE).others(COPY),
+            .quorum_advice(COMPARE),
+            Self::BadControlRecord => help(DAMAGED, KAFKA_STOPS, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
             Self::UnknownTopic
             | Self::UnknownPartition
             | Self::UnknownBroker
             | Self::UnknownController
             | Self::UnknownAcl
-            | Self::RemovesNothing => help(NO_TARGET, STOPS_CONTROLLERS, SAVE).others(KEEP_ONE),
+            | Self::RemovesNothing => help(NO_TARGET, STOPS_CONTROLLERS, SAVE_COPY).quorum_advice(KEEP_ONE),
             Self::BrokerEpochMismatch => help(
                 "The record was meant for an earlier or later registration of the broker.",
                 STOPS_CONTROLLERS,
-                SAVE,
+                SAVE_COPY,
             )
-            .others(KEEP_ONE),
+            .quorum_advice(KEEP_ONE),
             Self::DuplicateTopicName | Self::DuplicateTopicId => help(
                 "Two controllers led at once, or parts of two logs were put together.",
                 "A controller stops at the second record. Brokers keep both topics, but find only one by name.",
-                SAVE,
+                SAVE_COPY,
             )
-            .others(KEEP_ONE),
+            .quorum_advice(KEEP_ONE),
             Self::InvalidValue | Self::DirectoryCountMismatch => help(
                 "The record is damaged, or a controller wrote what it should not have written.",
                 STOPS_CONTROLLERS,
-                SAVE,
+                SAVE_COPY,
             )
-            .others(KEEP_ONE),
-            Self::BadTransaction => {
-                help("A transaction began inside another one, or ended without a beginning.", STOPS_CONTROLLERS, SAVE)
-                    .others(KEEP_ONE)
-            }
+            .quorum_advice(KEEP_ONE),
+            Self::BadTransaction => help(
+                "A transaction began inside another one, or ended without a beginning.",
+                STOPS_CONTROLLERS,
+                SAVE_COPY,
+            )
+            .quorum_advice(KEEP_ONE),
             Self::AbortedTransactionReturns => help(
                 "Records follow the end of an aborted transaction in one batch.",
                 "Controllers drop the aborted records. Brokers apply them, so the two disagree.",
@@ -279,7 +284,7 @@ impl Code {
                 "The next active controller aborts the transaction.",
                 NOTHING,
             ),
-            Self::MarkedVoter => help(
+            Self::DecommissionedVoter => help(
                 "The controller was decommissioned but still votes.",
                 "Patched Kafka does not check it before it raises a level, which this voter may not be able to read.",
                 "Do not raise any feature. Restart the controller, so that it registers again, or remove it from the \
@@ -398,7 +403,7 @@ impl Code {
                  complete copy, its records are lost.",
                 "Bring the directory back before the broker starts. If other brokers have the data, start them first.",
             ),
-            Self::UnreadDirectory => help(
+            Self::UnreadableDirectory => help(
                 "You do not have permission to read the directory, or it is a broken link.",
                 READS,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",

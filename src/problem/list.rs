@@ -15,11 +15,11 @@ pub type Defects = BoundedList<Defect>;
 /// What a diagnosis found.
 pub type Problems = BoundedList<Problem>;
 
-/// Defects or problems in the order found. At most [`Self::KEPT`] per code and severity are stored, or fewer if they use too
+/// Defects or problems in the order found. At most [`Self::MAX_STORED`] per code and severity are stored, or fewer if they use too
 /// much memory. The rest are only counted.
 #[derive(Clone, Debug)]
 pub struct BoundedList<T> {
-    kept: Vec<T>,
+    stored: Vec<T>,
     counts: std::collections::BTreeMap<(Code, Severity), u64>,
     /// The size of the stored problems.
     bytes: usize,
@@ -36,43 +36,43 @@ pub struct Count {
 
 impl<T> Default for BoundedList<T> {
     fn default() -> Self {
-        Self { kept: Vec::new(), counts: Default::default(), bytes: 0 }
+        Self { stored: Vec::new(), counts: Default::default(), bytes: 0 }
     }
 }
 
 impl Defects {
     /// The same list as problems.
     pub(crate) fn convert<T: From<Defect>>(self) -> BoundedList<T> {
-        BoundedList { kept: self.kept.into_iter().map(T::from).collect(), counts: self.counts, bytes: self.bytes }
+        BoundedList { stored: self.stored.into_iter().map(T::from).collect(), counts: self.counts, bytes: self.bytes }
     }
 }
 
 impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     /// How many problems of one code and severity are stored, so that hostile input cannot fill the memory.
-    pub const KEPT: u64 = 1000;
+    pub const MAX_STORED: u64 = 1000;
     /// The memory budget for stored problems: 4 MiB.
-    const BYTES: usize = 4 << 20;
+    const MAX_STORED_BYTES: usize = 4 << 20;
     /// This many problems per code and severity are stored even over budget, so that no code is crowded out.
-    const SPARED: u64 = 10;
+    const MIN_STORED: u64 = 10;
     /// The maximum size in bytes of a problem stored over budget.
-    const SMALL: usize = 2 << 10;
+    const MAX_OVER_BUDGET_SIZE: usize = 2 << 10;
 
     pub fn push(&mut self, problem: T) {
         let count = self.counts.entry(problem.borrow().kind()).or_default();
         *count = count.saturating_add(1);
-        let bytes = problem.borrow().bytes();
-        let fits = self.bytes.saturating_add(bytes) <= Self::BYTES;
-        let spared = *count <= Self::SPARED && bytes <= Self::SMALL;
-        if *count <= Self::KEPT && (fits || spared) {
+        let bytes = problem.borrow().memory_size();
+        let fits = self.bytes.saturating_add(bytes) <= Self::MAX_STORED_BYTES;
+        let is_guaranteed = *count <= Self::MIN_STORED && bytes <= Self::MAX_OVER_BUDGET_SIZE;
+        if *count <= Self::MAX_STORED && (fits || is_guaranteed) {
             self.bytes = self.bytes.saturating_add(bytes);
-            self.kept.push(problem);
+            self.stored.push(problem);
         }
     }
 
     /// Adds another list's problems and counts.
     pub fn extend(&mut self, other: Self) {
         let mut uncounted = other.counts;
-        for problem in other.kept {
+        for problem in other.stored {
             if let Some(count) = uncounted.get_mut(&problem.borrow().kind()) {
                 *count = count.saturating_sub(1);
             }
@@ -87,32 +87,32 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Returns the problems that are not in `known`, the result of another pass over the same files.
-    pub fn beyond(mut self, known: &Self) -> Self {
+    pub fn without(mut self, known: &Self) -> Self {
         // Problems that were not stored can only be compared by count.
         for (key, count) in &mut self.counts {
-            *count = count.saturating_sub(known.not_kept(*key));
+            *count = count.saturating_sub(known.unstored_count(*key));
         }
-        self.retain(|problem| !known.kept.contains(problem));
+        self.retain(|problem| !known.stored.contains(problem));
         self
     }
 
     /// How many problems of a code and severity were counted but not stored.
-    pub fn not_kept(&self, key: (Code, Severity)) -> u64 {
-        let kept = self.kept.iter().filter(|f| (*f).borrow().kind() == key);
+    pub fn unstored_count(&self, key: (Code, Severity)) -> u64 {
+        let stored = self.stored.iter().filter(|f| (*f).borrow().kind() == key);
         let count = self.counts.get(&key).copied().unwrap_or_default();
-        count.saturating_sub(kept.count() as u64)
+        count.saturating_sub(stored.count() as u64)
     }
 
     /// The stored problems.
-    pub fn kept(&self) -> &[T] {
-        &self.kept
+    pub fn stored(&self) -> &[T] {
+        &self.stored
     }
 
     /// Groups the stored problems by file, so that per-file reports need not scan the whole list each time.
     pub fn by_file(&self) -> ByFile<'_> {
         let mut by_file = ByFile::new();
-        for found in self.kept.iter().map(T::borrow) {
-            let file = found.place.file.as_deref();
+        for found in self.stored.iter().map(T::borrow) {
+            let file = found.location.file.as_deref();
             by_file.entry(file).or_default().push(found);
         }
         by_file
@@ -120,7 +120,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
 
     /// Edits each stored problem, and updates the counts if its code or severity changes.
     pub fn edit(&mut self, mut change: impl FnMut(&mut T)) {
-        for problem in &mut self.kept {
+        for problem in &mut self.stored {
             let before = (*problem).borrow().kind();
             change(problem);
             let after = (*problem).borrow().kind();
@@ -136,8 +136,8 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Lowers all problems with these codes to info, whether stored or only counted.
-    pub fn make_remarks(&mut self, codes: &[Code]) {
-        for problem in self.kept.iter_mut().map(T::borrow_mut).filter(|problem| codes.contains(&problem.code)) {
+    pub fn downgrade_to_info(&mut self, codes: &[Code]) {
+        for problem in self.stored.iter_mut().map(T::borrow_mut).filter(|problem| codes.contains(&problem.code)) {
             problem.severity = Severity::Info;
         }
         let mut counts = std::collections::BTreeMap::new();
@@ -150,9 +150,9 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Drops the stored problems that `wanted` rejects.
-    pub fn retain(&mut self, mut wanted: impl FnMut(&T) -> bool) {
-        self.kept.retain(|problem| {
-            let keep = wanted(problem);
+    pub fn retain(&mut self, mut predicate: impl FnMut(&T) -> bool) {
+        self.stored.retain(|problem| {
+            let keep = predicate(problem);
             if !keep && let Some(count) = self.counts.get_mut(&problem.borrow().kind()) {
                 *count = count.saturating_sub(1);
             }
@@ -162,9 +162,9 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Drops all problems whose code `wanted` rejects, whether stored or only counted.
-    pub fn retain_codes(&mut self, mut wanted: impl FnMut(Code) -> bool) {
-        self.kept.retain(|problem| wanted(problem.borrow().code));
-        self.counts.retain(|(code, _), _| wanted(*code));
+    pub fn retain_codes(&mut self, mut predicate: impl FnMut(Code) -> bool) {
+        self.stored.retain(|problem| predicate(problem.borrow().code));
+        self.counts.retain(|(code, _), _| predicate(*code));
     }
 
     /// How many there are of each code and severity, kept or not.
@@ -187,7 +187,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// The greatest severity among them.
-    pub fn worst(&self) -> Option<Severity> {
+    pub fn max_severity(&self) -> Option<Severity> {
         self.counts().map(|c| c.1).max()
     }
 }
@@ -203,46 +203,46 @@ impl<T: BorrowMut<Defect> + PartialEq> FromIterator<T> for BoundedList<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::error::Place;
+    use crate::error::Location;
 
     fn problem(code: Code, bytes: usize) -> Defect {
-        Defect::new(code, Place::default(), "x".repeat(bytes))
+        Defect::new(code, Location::default(), "x".repeat(bytes))
     }
 
     #[test]
-    fn many_large_ones_are_counted_and_leave_room_for_a_few_of_every_code() {
+    fn large_problems_leave_room_for_every_code() {
         let mut all = Defects::default();
         for _ in 0..2000 {
             all.push(problem(Code::BadRecord, 30_000));
         }
-        let large = all.kept().len();
+        let large = all.stored().len();
         assert!((100..200).contains(&large), "{large} of 30 kB");
         for _ in 0..50 {
             all.push(problem(Code::BadUtf8, 300));
         }
         // Small problems are stored while the budget lasts, and ten are stored regardless.
-        let small = all.kept().len() - large;
+        let small = all.stored().len() - large;
         assert!((10..50).contains(&small), "{small} of another code");
         let counts: Vec<_> = all.counts().map(|c| c.2).collect();
         assert_eq!(counts, [2000, 50]);
     }
 
     #[test]
-    fn what_two_readings_give_is_known_once() {
+    fn difference_omits_known_problems() {
         let mut one = Defects::default();
         for n in 0..1500 {
             one.push(problem(Code::OffsetGap, n));
         }
         let mut more = one.clone();
         more.push(problem(Code::CrcMismatch, 10));
-        assert!(one.clone().beyond(&more).is_empty());
-        let beyond = more.beyond(&one);
-        assert_eq!(beyond.kept(), [problem(Code::CrcMismatch, 10)]);
-        assert_eq!(beyond.count(Severity::Error), 1);
+        assert!(one.clone().without(&more).is_empty());
+        let difference = more.without(&one);
+        assert_eq!(difference.stored(), [problem(Code::CrcMismatch, 10)]);
+        assert_eq!(difference.count(Severity::Error), 1);
     }
 
     #[test]
-    fn a_list_added_to_another_keeps_its_counts_and_the_bounds() {
+    fn extend_keeps_counts_and_bounds() {
         let mut one = Defects::default();
         for _ in 0..1500 {
             one.push(problem(Code::OffsetGap, 10));
@@ -250,6 +250,6 @@ mod tests {
         let mut all = one.clone();
         all.extend(one);
         assert_eq!(all.count(Severity::Error), 3000);
-        assert_eq!(all.kept().len(), 1000);
+        assert_eq!(all.stored().len(), 1000);
     }
 }

@@ -4,19 +4,19 @@
 //! layout, ignores the size of known tagged fields, and treats negative numbers as null or small. This module does the
 //! same, for the one output that must match Kafka's.
 
-use super::dynamic::{Decoded, Rules, decode_body};
-use super::frame::{Frame, FramePart};
+use super::dynamic::{DynamicRecord, Strictness, decode_body};
+use super::frame::{Frame, FrameField};
 use crate::bytes::Cursor;
 use crate::schema::Schemas;
 use std::fmt;
 
 /// Why Kafka does not read a record. Its text is the message after `Error at 7, skipping. `.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KafkaRefusal {
+pub enum KafkaDecodeError {
     /// A numeric frame field cannot be read.
-    Unreadable(FramePart),
+    Unreadable(FrameField),
     /// A numeric frame field is above 32767.
-    TooLarge(FramePart),
+    TooLarge(FrameField),
     /// Frame version 0.
     Preview,
     /// An unknown frame version.
@@ -29,11 +29,11 @@ pub enum KafkaRefusal {
     Leftover { bytes: usize, api_key: i16 },
 }
 
-impl fmt::Display for KafkaRefusal {
+impl fmt::Display for KafkaDecodeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Unreadable(part) => write!(f, "Error while reading {part}"),
-            Self::TooLarge(part) => write!(f, "Value for {part} was too large."),
+            Self::Unreadable(field) => write!(f, "Error while reading {field}"),
+            Self::TooLarge(field) => write!(f, "Value for {field} was too large."),
             Self::Preview => f.write_str(
                 "Could not deserialize metadata record with frame version 0. Note that upgrades \
                  from the preview release of KRaft in 2.8 to newer versions are not supported.",
@@ -56,10 +56,10 @@ impl fmt::Display for KafkaRefusal {
     }
 }
 
-impl std::error::Error for KafkaRefusal {}
+impl std::error::Error for KafkaDecodeError {}
 
 /// The apiKey of AccessControlRecord, which is in our schemas and not in those of Kafka 4.4.0.
-const RETIRED: i16 = 6;
+const RETIRED_API_KEY: i16 = 6;
 
 /// Reads the value of a metadata record as Kafka does. A null value is read as an empty one.
 /// `RegisterBrokerRecord` version 5, which Kafka 4.4.0 does not know, is read as our draft says.
@@ -67,32 +67,32 @@ const RETIRED: i16 = 6;
 /// # Errors
 /// When Kafka refuses the record.
 // Kafka: AbstractApiMessageSerde and MetadataRecordSerde.
-pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Decoded<'a>, KafkaRefusal> {
+pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<DynamicRecord<'a>, KafkaDecodeError> {
     let mut cursor = Cursor::new(value);
-    let frame_version = number(&mut cursor, FramePart::FrameVersion)?;
+    let frame_version = read_frame_field(&mut cursor, FrameField::FrameVersion)?;
     match frame_version {
         1 => {}
-        0 => return Err(KafkaRefusal::Preview),
-        other => return Err(KafkaRefusal::FrameVersion(other)),
+        0 => return Err(KafkaDecodeError::Preview),
+        other => return Err(KafkaDecodeError::FrameVersion(other)),
     }
-    let api_key = number(&mut cursor, FramePart::ApiKey)?;
-    let version = number(&mut cursor, FramePart::Version)?;
-    let (body, body_at) = (cursor.rest(), cursor.position());
-    let frame = Frame { frame_version: 1, api_key, version, body, body_at };
-    let schema = schemas.metadata(api_key).filter(|_| api_key != RETIRED);
-    let schema = schema.ok_or(KafkaRefusal::UnknownType(api_key))?;
-    let record = decode_body(schema, frame, value, Rules::Kafka).map_err(|_| KafkaRefusal::Body(api_key))?;
+    let api_key = read_frame_field(&mut cursor, FrameField::ApiKey)?;
+    let version = read_frame_field(&mut cursor, FrameField::Version)?;
+    let (body, body_start) = (cursor.rest(), cursor.position());
+    let frame = Frame { frame_version: 1, api_key, version, body, body_start };
+    let schema = schemas.metadata(api_key).filter(|_| api_key != RETIRED_API_KEY);
+    let schema = schema.ok_or(KafkaDecodeError::UnknownType(api_key))?;
+    let record = decode_body(schema, frame, value, Strictness::Kafka).map_err(|_| KafkaDecodeError::Body(api_key))?;
     match record.leftover.len() {
         0 => Ok(record),
-        bytes => Err(KafkaRefusal::Leftover { bytes, api_key }),
+        bytes => Err(KafkaDecodeError::Leftover { bytes, api_key }),
     }
 }
 
 /// Reads a frame field, checks as a signed int that it is at most 32767, and truncates it to 16 bits.
-fn number(cursor: &mut Cursor<'_>, part: FramePart) -> Result<i16, KafkaRefusal> {
-    let n = cursor.uvarint().map_err(|_| KafkaRefusal::Unreadable(part))? as i32;
+fn read_frame_field(cursor: &mut Cursor<'_>, field: FrameField) -> Result<i16, KafkaDecodeError> {
+    let n = cursor.uvarint().map_err(|_| KafkaDecodeError::Unreadable(field))? as i32;
     if n > i32::from(i16::MAX) {
-        return Err(KafkaRefusal::TooLarge(part));
+        return Err(KafkaDecodeError::TooLarge(field));
     }
     Ok(n as i16)
 }
@@ -106,13 +106,13 @@ mod tests {
     fn payload(value: &[u8]) -> String {
         match decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => record_json(&record),
-            Err(refusal) => refusal.to_string(),
+            Err(error) => error.to_string(),
         }
     }
 
     // kafka-dump-log 4.4.0 printed these texts for these bytes.
     #[test]
-    fn refusals_in_kafkas_words() {
+    fn errors_match_kafka_messages() {
         let preview = "Could not deserialize metadata record with frame version 0. Note that \
             upgrades from the preview release of KRaft in 2.8 to newer versions are not supported.";
         for (value, text) in [
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn what_kafka_reads_and_should_not() {
+    fn malformed_records_accepted_by_kafka_are_accepted() {
         // a version that does not exist
         let value = [1, 21, 3, 2, 0];
         let text = r#"{"type":"ZK_MIGRATION_STATE_RECORD","version":3,"data":{"zkMigrationState":2}}"#;

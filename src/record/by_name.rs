@@ -1,9 +1,9 @@
 //! Re-encodes records into layouts that the typed readers support, matching fields by name.
 
-use super::dynamic::{Decoded, Rules, Struct, Undecoded, Value, decode_body};
-use super::encode::{EncodeFault, encode, put_frame};
+use super::dynamic::{DecodeError, DynamicRecord, Strictness, Struct, Value, decode_body};
+use super::encode::{EncodeError, encode, put_frame};
 use super::frame::Frame;
-use super::owned::{Fields, Owned};
+use super::owned::{Fields, OwnedValue};
 use super::value::Field;
 use crate::schema::{self, Schemas, Type};
 
@@ -13,15 +13,16 @@ use crate::schema::{self, Schemas, Type};
 ///
 /// # Errors
 /// When a field has another type, or a value that does not fit.
-pub fn as_built_in(schemas: &Schemas, record: &Decoded<'_>) -> Result<Option<Vec<u8>>, EncodeFault> {
-    let Some(target) = schemas.built_in(record.schema.key).filter(|target| target.name() == record.schema.name())
+pub fn reencode_as_builtin(schemas: &Schemas, record: &DynamicRecord<'_>) -> Result<Option<Vec<u8>>, EncodeError> {
+    let Some(target) =
+        schemas.builtin_metadata(record.schema.key).filter(|target| target.name() == record.schema.name())
     else {
         return Ok(None);
     };
     let version = target.versions.highest();
     let mut out = Vec::new();
     put_frame(&mut out, target.key, version);
-    out.extend(encode(target, version, &fields_of(&target.layout, version, &record.data))?);
+    out.extend(encode(target, version, &matching_fields(&target.layout, version, &record.data))?);
     Ok(Some(out))
 }
 
@@ -29,34 +30,38 @@ pub fn as_built_in(schemas: &Schemas, record: &Decoded<'_>) -> Result<Option<Vec
 ///
 /// # Errors
 /// When the body cannot be decoded or has trailing bytes.
-pub fn by_newest<'a>(schemas: &'a Schemas, frame: Frame<'a>, value: &'a [u8]) -> Result<Decoded<'a>, Undecoded<'a>> {
+pub fn decode_as_newest<'a>(
+    schemas: &'a Schemas,
+    frame: Frame<'a>,
+    value: &'a [u8],
+) -> Result<DynamicRecord<'a>, DecodeError<'a>> {
     let newest = schemas
         .newest(frame.api_key)
         .filter(|newest| newest.versions.highest() < frame.version)
-        .ok_or(Undecoded::UnknownVersion(frame))?;
+        .ok_or(DecodeError::UnknownVersion(frame))?;
     let known = Frame { version: newest.versions.highest(), ..frame };
-    let decoded = decode_body(newest, known, value, Rules::Strict)?;
-    if decoded.leftover.is_empty() { Ok(decoded) } else { Err(Undecoded::UnknownVersion(frame)) }
+    let decoded = decode_body(newest, known, value, Strictness::Strict)?;
+    if decoded.leftover.is_empty() { Ok(decoded) } else { Err(DecodeError::UnknownVersion(frame)) }
 }
 
 /// Collects the source's values for the target's fields, including the source schema's defaults.
-fn fields_of(target: &schema::Struct, version: i16, source: &Struct<'_>) -> Fields {
+fn matching_fields(target: &schema::Struct, version: i16, source: &Struct<'_>) -> Fields {
     let mut fields = Fields::default();
     for view in source.fields() {
         let mut in_version = target.fields.iter().filter(|field| field.versions.contains(version));
         let wanted = in_version.find(|field| field.name == view.field.name);
         if let (Some(field), Field::Present(value) | Field::Default(value)) = (wanted, view.value) {
-            fields.put(&field.name, owned(&field.kind, version, value));
+            fields.put(&field.name, to_owned_value(&field.kind, version, value));
         }
     }
     fields
 }
 
-fn owned(kind: &Type, version: i16, value: Value<'_>) -> Owned {
+fn to_owned_value(kind: &Type, version: i16, value: Value<'_>) -> OwnedValue {
     match (kind, value) {
-        (Type::Struct(layout), Value::Struct(inner)) => fields_of(layout, version, &inner).into(),
+        (Type::Struct(layout), Value::Struct(inner)) => matching_fields(layout, version, &inner).into(),
         (Type::Array(item), Value::Array(list)) => {
-            Owned::List(list.iter().map(|(value, _)| owned(item, version, value)).collect())
+            OwnedValue::List(list.iter().map(|(value, _)| to_owned_value(item, version, value)).collect())
         }
         (_, value) => value.into(),
     }

@@ -3,8 +3,8 @@
 use super::generated::control::{
     KRaftVersionRecord, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, VotersRecord,
 };
-use super::value::Spans;
-use crate::bytes::{Cursor, Malformed, Read};
+use super::value::SpanSink;
+use crate::bytes::{Cursor, CursorError, CursorResult};
 use std::fmt;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -38,7 +38,7 @@ pub enum ControlRecord<'a> {
 
 /// A control record with its type, schema version and trailing bytes.
 #[derive(Clone, Debug, PartialEq)]
-pub struct ControlReading<'a> {
+pub struct ParsedControlRecord<'a> {
     /// The type in the key.
     pub type_id: i16,
     /// The schema version used for decoding.
@@ -50,7 +50,7 @@ pub struct ControlReading<'a> {
 
 /// Why a control record cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ControlFault {
+pub enum ControlRecordError {
     /// The key is shorter than 4 bytes.
     ShortKey(usize),
     /// The key's version is negative.
@@ -60,23 +60,23 @@ pub enum ControlFault {
         /// The type in the key.
         type_id: i16,
         /// The error, with a position relative to the start of the value.
-        fault: Malformed,
+        error: CursorError,
     },
 }
 
-impl fmt::Display for ControlFault {
+impl fmt::Display for ControlRecordError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::ShortKey(n) => write!(f, "control key of {n} bytes, but 4 are needed"),
             Self::KeyVersion(n) => write!(f, "control key of version {n}"),
-            Self::Value { type_id, fault } => {
-                write!(f, "control record of type {type_id}: {fault}")
+            Self::Value { type_id, error } => {
+                write!(f, "control record of type {type_id}: {error}")
             }
         }
     }
 }
 
-impl std::error::Error for ControlFault {}
+impl std::error::Error for ControlRecordError {}
 
 /// Reads a control record from its key and value. Pass an empty slice for null.
 ///
@@ -84,21 +84,21 @@ impl std::error::Error for ControlFault {}
 /// When the key or the value cannot be read.
 // Kafka: ControlRecordType and ControlRecord. A key version above 0 is read as 0, bytes after the key
 // and after the value are ignored.
-pub fn read_control<'a>(key: &[u8], value: &'a [u8]) -> Result<ControlRecord<'a>, ControlFault> {
-    read_control_with(key, value, &mut ()).map(|reading| reading.record)
+pub fn read_control<'a>(key: &[u8], value: &'a [u8]) -> Result<ControlRecord<'a>, ControlRecordError> {
+    read_control_with(key, value, &mut ()).map(|parsed| parsed.record)
 }
 
 /// The type in the key of a control record.
 ///
 /// # Errors
 /// When the key is shorter than 4 bytes or its version is negative.
-pub fn control_type(key: &[u8]) -> Result<i16, ControlFault> {
+pub fn control_type(key: &[u8]) -> Result<i16, ControlRecordError> {
     let mut cursor = Cursor::new(key);
-    let short = |_| ControlFault::ShortKey(key.len());
+    let short = |_| ControlRecordError::ShortKey(key.len());
     let version = cursor.i16().map_err(short)?;
     let type_id = cursor.i16().map_err(short)?;
     if version < 0 {
-        return Err(ControlFault::KeyVersion(version));
+        return Err(ControlRecordError::KeyVersion(version));
     }
     Ok(type_id)
 }
@@ -114,29 +114,34 @@ pub fn control_schema_version(type_id: i16, value: &[u8]) -> i16 {
 ///
 /// # Errors
 /// When the key or the value cannot be read.
-pub fn read_control_with<'a, S: Spans>(
+pub fn read_control_with<'a, S: SpanSink>(
     key: &[u8],
     value: &'a [u8],
     spans: &mut S,
-) -> Result<ControlReading<'a>, ControlFault> {
+) -> Result<ParsedControlRecord<'a>, ControlRecordError> {
     let type_id = control_type(key)?;
     let schema_version = control_schema_version(type_id, value);
     let mut cursor = Cursor::new(value);
-    let record =
-        body(type_id, schema_version, &mut cursor, spans).map_err(|fault| ControlFault::Value { type_id, fault })?;
+    let record = read_control_body(type_id, schema_version, &mut cursor, spans)
+        .map_err(|error| ControlRecordError::Value { type_id, error })?;
     let leftover = match record {
         ControlRecord::Unknown { .. } => &[],
         _ => cursor.rest(),
     };
-    Ok(ControlReading { type_id, schema_version, record, leftover })
+    Ok(ParsedControlRecord { type_id, schema_version, record, leftover })
 }
 
-fn body<'a, S: Spans>(type_id: i16, version: i16, cursor: &mut Cursor<'a>, spans: &mut S) -> Read<ControlRecord<'a>> {
+fn read_control_body<'a, S: SpanSink>(
+    type_id: i16,
+    version: i16,
+    cursor: &mut Cursor<'a>,
+    spans: &mut S,
+) -> CursorResult<ControlRecord<'a>> {
     // Kafka: EndTransactionMarker; a version above 0 is read as 0.
     let coordinator_epoch = |cursor: &mut Cursor<'a>| {
         let version = cursor.i16()?;
         if version < 0 {
-            return Err(Malformed { at: 0, what: crate::bytes::Fault::Version(version) });
+            return Err(CursorError { position: 0, kind: crate::bytes::CursorErrorKind::Version(version) });
         }
         cursor.i32()
     };
@@ -162,7 +167,7 @@ mod tests {
 
     // The test vector from format.md section 3.
     #[test]
-    fn a_leader_change() {
+    fn leader_change_decodes() {
         let key = [0, 0, 0, 2];
         let value = [
             0, 0, // version 0
@@ -180,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_that_nobody_knows_is_data() {
+    fn unknown_version_field_uses_layout_0() {
         let value = [
             0, 7, // version 7, which chooses no layout
             0, 0, 0, 1, // leader 1
@@ -195,12 +200,13 @@ mod tests {
     }
 
     #[test]
-    fn keys() {
+    fn control_keys_are_validated() {
         let footer = [0, 0, 0];
-        for (key, fault) in
-            [(&[0, 0, 4][..], ControlFault::ShortKey(3)), (&[0xff, 0xff, 0, 4], ControlFault::KeyVersion(-1))]
-        {
-            assert_eq!(read_control(key, &footer), Err(fault));
+        for (key, error) in [
+            (&[0, 0, 4][..], ControlRecordError::ShortKey(3)),
+            (&[0xff, 0xff, 0, 4], ControlRecordError::KeyVersion(-1)),
+        ] {
+            assert_eq!(read_control(key, &footer), Err(error));
         }
         // a later version and one byte too many
         let read = read_control(&[0, 9, 0, 4, 7], &footer);

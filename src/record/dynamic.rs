@@ -5,21 +5,21 @@
 
 mod reader;
 
-pub(super) use reader::Rules;
+pub(super) use reader::Strictness;
 
-use super::control::{ControlFault, control_schema_version, control_type};
-use super::frame::{Frame, FrameFault};
-use super::owned::{Fields, Owned};
+use super::control::{ControlRecordError, control_schema_version, control_type};
+use super::frame::{Frame, FrameError};
+use super::owned::{Fields, OwnedValue};
 use super::value::{Field, Text};
-use crate::bytes::{Cursor, Malformed};
+use crate::bytes::{Cursor, CursorError};
 use crate::ids::Uuid;
 use crate::schema::{self, Default, Record, Schemas, Type};
-use reader::{Reader, Tagged};
+use reader::{Reader, TaggedField};
 use std::ops::Range;
 
 /// A metadata record and the bytes after it.
 #[derive(Clone, Copy, Debug)]
-pub struct Decoded<'a> {
+pub struct DynamicRecord<'a> {
     /// The frame it came in.
     pub frame: Frame<'a>,
     pub schema: &'a Record,
@@ -30,20 +30,20 @@ pub struct Decoded<'a> {
 
 /// Why a value cannot be read by schema.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Undecoded<'a> {
+pub enum DecodeError<'a> {
     /// The value has no frame.
-    Frame(FrameFault),
+    Frame(FrameError),
     /// No record has this apiKey.
     UnknownType(Frame<'a>),
     /// The record is known, but not at a version this high.
     UnknownVersion(Frame<'a>),
     /// The body is malformed for its type and version. Positions are relative to the start of the value.
-    Body(Frame<'a>, Malformed),
+    Body(Frame<'a>, CursorError),
 }
 
 /// A control record that has a schema.
 #[derive(Clone, Copy, Debug)]
-pub struct DecodedControl<'a> {
+pub struct DynamicControlRecord<'a> {
     pub schema: &'a Record,
     pub data: Struct<'a>,
     /// Trailing bytes, which Kafka ignores.
@@ -53,29 +53,29 @@ pub struct DecodedControl<'a> {
 /// Reads the value of a metadata record by schema. A null value is read as an empty one.
 ///
 /// # Errors
-/// [`Undecoded`] says at which stage decoding failed.
-pub fn decode<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Decoded<'a>, Undecoded<'a>> {
-    let frame = Frame::parse(value).map_err(Undecoded::Frame)?;
-    let Some(schema) = schemas.metadata_at(frame.api_key, frame.version) else {
+/// [`DecodeError`] says at which stage decoding failed.
+pub fn decode<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<DynamicRecord<'a>, DecodeError<'a>> {
+    let frame = Frame::parse(value).map_err(DecodeError::Frame)?;
+    let Some(schema) = schemas.metadata_for_version(frame.api_key, frame.version) else {
         return Err(match schemas.metadata(frame.api_key) {
-            Some(_) => Undecoded::UnknownVersion(frame),
-            None => Undecoded::UnknownType(frame),
+            Some(_) => DecodeError::UnknownVersion(frame),
+            None => DecodeError::UnknownType(frame),
         });
     };
-    decode_body(schema, frame, value, Rules::Strict)
+    decode_body(schema, frame, value, Strictness::Strict)
 }
 
 pub(super) fn decode_body<'a>(
     schema: &'a Record,
     frame: Frame<'a>,
     value: &'a [u8],
-    rules: Rules,
-) -> Result<Decoded<'a>, Undecoded<'a>> {
-    let mut cursor = Cursor::at(value, frame.body_at);
+    rules: Strictness,
+) -> Result<DynamicRecord<'a>, DecodeError<'a>> {
+    let mut cursor = Cursor::at(value, frame.body_start);
     let data = Reader::new(schema, frame.version, rules)
-        .structure(&schema.layout, &mut cursor, value)
-        .map_err(|fault| Undecoded::Body(frame, fault))?;
-    Ok(Decoded { frame, schema, data, leftover: cursor.rest() })
+        .read_struct(&schema.layout, &mut cursor, value)
+        .map_err(|error| DecodeError::Body(frame, error))?;
+    Ok(DynamicRecord { frame, schema, data, leftover: cursor.rest() })
 }
 
 /// Reads a control record by schema; `None` for a type that has none.
@@ -86,17 +86,17 @@ pub fn decode_control<'a>(
     schemas: &'a Schemas,
     key: &[u8],
     value: &'a [u8],
-) -> Result<Option<DecodedControl<'a>>, ControlFault> {
+) -> Result<Option<DynamicControlRecord<'a>>, ControlRecordError> {
     let type_id = control_type(key)?;
     let Some(schema) = schemas.control(type_id) else {
         return Ok(None);
     };
     let version = control_schema_version(type_id, value);
     let mut cursor = Cursor::new(value);
-    let data = Reader::new(schema, version, Rules::Strict)
-        .structure(&schema.layout, &mut cursor, value)
-        .map_err(|fault| ControlFault::Value { type_id, fault })?;
-    Ok(Some(DecodedControl { schema, data, leftover: cursor.rest() }))
+    let data = Reader::new(schema, version, Strictness::Strict)
+        .read_struct(&schema.layout, &mut cursor, value)
+        .map_err(|error| ControlRecordError::Value { type_id, error })?;
+    Ok(Some(DynamicControlRecord { schema, data, leftover: cursor.rest() }))
 }
 
 /// A value of a field or list item.
@@ -137,15 +137,15 @@ pub struct Struct<'a> {
     reader: Reader,
     value: &'a [u8],
     start: usize,
-    tags_at: usize,
+    tags_start: usize,
     end: usize,
 }
 
 /// The start position of each tagged field's value, indexed by tag; 0 if absent.
 #[derive(Clone, Copy, Debug, Default)]
-struct Tags([usize; 32]);
+struct TagPositions([usize; 32]);
 
-impl Tags {
+impl TagPositions {
     fn start(&self, field: &schema::Field) -> Option<usize> {
         self.0.get(field.tag? as usize).copied().filter(|start| *start > 0)
     }
@@ -182,8 +182,8 @@ impl<'a> Struct<'a> {
     }
 
     /// The position of the tagged field count in the record value.
-    pub(super) fn tags_at(&self) -> usize {
-        self.tags_at
+    pub(super) fn tags_start(&self) -> usize {
+        self.tags_start
     }
 
     /// Every field of the schema in schema order, absent ones too.
@@ -193,25 +193,25 @@ impl<'a> Struct<'a> {
         let mut cursor = Cursor::at(self.value, self.start);
         this.layout.fields.iter().enumerate().map_while(move |(index, field)| {
             let mut tagged;
-            let from = if !field.versions.contains(this.reader.version) {
-                return Some(FieldView { index, field, value: Field::NotInVersion(default(field)), span: None });
+            let source = if !field.versions.contains(this.reader.version) {
+                return Some(FieldView { index, field, value: Field::NotInVersion(default_value(field)), span: None });
             } else if !field.is_tagged(this.reader.version) {
                 &mut cursor
             } else if let Some(start) = tags.start(field) {
                 tagged = Cursor::at(this.value, start);
                 &mut tagged
             } else {
-                return Some(FieldView { index, field, value: Field::Default(default(field)), span: None });
+                return Some(FieldView { index, field, value: Field::Default(default_value(field)), span: None });
             };
-            let start = from.position();
-            let value = this.reader.field(field, from, this.value).ok()?;
-            Some(FieldView { index, field, value: Field::Present(value), span: Some(start..from.position()) })
+            let start = source.position();
+            let value = this.reader.read_field(field, source, this.value).ok()?;
+            Some(FieldView { index, field, value: Field::Present(value), span: Some(start..source.position()) })
         })
     }
 
     /// Whether the record has tagged fields, known or not.
     fn has_tags(&self) -> bool {
-        self.value.get(self.tags_at) != Some(&0)
+        self.value.get(self.tags_start) != Some(&0)
     }
 
     /// A bit for the tag of each known tagged field that the record holds.
@@ -225,8 +225,8 @@ impl<'a> Struct<'a> {
     }
 
     /// Locates the known tagged fields. If a tag is repeated, the last one wins.
-    fn tags(&self) -> Tags {
-        let mut tags = Tags::default();
+    fn tags(&self) -> TagPositions {
+        let mut tags = TagPositions::default();
         if self.has_tags() {
             self.walk_tags(&mut |tag| {
                 if tag.is_known
@@ -270,9 +270,9 @@ impl<'a> Struct<'a> {
         });
     }
 
-    fn walk_tags(&self, visit: &mut dyn FnMut(Tagged)) {
-        let mut cursor = Cursor::at(self.value, self.tags_at);
-        let read = self.reader.tags(self.layout, &mut cursor, self.value, false, visit);
+    fn walk_tags(&self, visit: &mut dyn FnMut(TaggedField)) {
+        let mut cursor = Cursor::at(self.value, self.tags_start);
+        let read = self.reader.read_tags(self.layout, &mut cursor, self.value, false, visit);
         debug_assert!(read.is_ok(), "the section was walked when the struct was read");
     }
 
@@ -283,7 +283,7 @@ impl<'a> Struct<'a> {
 }
 
 /// The value of an absent field.
-pub fn default<'a>(field: &'a schema::Field) -> Value<'a> {
+pub fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
     match (&field.default, &field.kind) {
         (Default::Null, _) | (_, Type::Struct(_)) => Value::Null,
         (Default::Text(text), _) => Value::Text(Text::new(text.as_bytes())),
@@ -299,7 +299,7 @@ pub fn default<'a>(field: &'a schema::Field) -> Value<'a> {
         (Default::Zero, Type::String) => Value::Text(Text::default()),
         (Default::Zero, Type::Bytes) => Value::Bytes(&[]),
         (Default::Zero, Type::Array(item)) => {
-            let reader = Reader { version: 0, highest: 0, rules: Rules::Strict };
+            let reader = Reader { version: 0, highest_version: 0, strictness: Strictness::Strict };
             Value::Array(List { item, reader, value: &[], start: 0, len: 0 })
         }
         (Default::Zero, _) => Value::Int(0),
@@ -315,7 +315,7 @@ impl FieldView<'_> {
 
 /// Whether a value equals the field's default.
 fn is_default(field: &schema::Field, value: Value<'_>) -> bool {
-    match (value, default(field)) {
+    match (value, default_value(field)) {
         (Value::Null, Value::Null) => true,
         (Value::Bool(a), Value::Bool(b)) => a == b,
         (Value::Int(a), Value::Int(b)) => a == b,
@@ -344,13 +344,13 @@ impl<'a> List<'a> {
         let mut cursor = Cursor::at(self.value, self.start);
         (0..self.len).map_while(move |_| {
             let start = cursor.position();
-            let value = this.reader.item(this.item, &mut cursor, this.value).ok()?;
+            let value = this.reader.read_item(this.item, &mut cursor, this.value).ok()?;
             Some((value, start..cursor.position()))
         })
     }
 }
 
-impl From<Value<'_>> for Owned {
+impl From<Value<'_>> for OwnedValue {
     fn from(value: Value<'_>) -> Self {
         match value {
             Value::Null => Self::Null,

@@ -1,8 +1,8 @@
 //! Encodes records as Kafka does: tags are in ascending order, and tagged fields with default values are omitted.
 //! Arbitrary bytes can be added to create damaged records.
 
-use super::owned::{Fields, Owned};
-use super::value::MAX_STRING;
+use super::owned::{Fields, OwnedValue};
+use super::value::MAX_STRING_BYTES;
 use crate::bytes::put_uvarint;
 use crate::ids::Uuid;
 use crate::schema::{Default, Field, Record, Schemas, Struct, Type};
@@ -10,16 +10,16 @@ use std::fmt;
 
 /// Why a record cannot be written.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EncodeFault {
+pub struct EncodeError {
     /// The record and field, such as `TopicRecord.Name`.
     pub path: String,
-    pub what: EncodeFaultKind,
+    pub kind: EncodeErrorKind,
 }
 
 /// What is wrong with a record to be written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum EncodeFaultKind {
+pub enum EncodeErrorKind {
     /// No schema has this name.
     UnknownRecord,
     /// The schema does not know this version.
@@ -38,25 +38,25 @@ pub enum EncodeFaultKind {
     TooLong,
 }
 
-impl fmt::Display for EncodeFault {
+impl fmt::Display for EncodeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: ", self.path)?;
-        match self.what {
-            EncodeFaultKind::UnknownRecord => f.write_str("no record has this name"),
-            EncodeFaultKind::UnknownVersion(v) => write!(f, "version {v} is unknown"),
-            EncodeFaultKind::UnknownField => f.write_str("no such field"),
-            EncodeFaultKind::NotInVersion(v) => write!(f, "not in version {v}"),
-            EncodeFaultKind::WrongType => f.write_str("a value of the wrong type"),
-            EncodeFaultKind::OutOfRange => f.write_str("out of range for its type"),
-            EncodeFaultKind::Null => f.write_str("null in a non-nullable field"),
-            EncodeFaultKind::TooLong => f.write_str("too long"),
+        match self.kind {
+            EncodeErrorKind::UnknownRecord => f.write_str("no record has this name"),
+            EncodeErrorKind::UnknownVersion(v) => write!(f, "version {v} is unknown"),
+            EncodeErrorKind::UnknownField => f.write_str("no such field"),
+            EncodeErrorKind::NotInVersion(v) => write!(f, "not in version {v}"),
+            EncodeErrorKind::WrongType => f.write_str("a value of the wrong type"),
+            EncodeErrorKind::OutOfRange => f.write_str("out of range for its type"),
+            EncodeErrorKind::Null => f.write_str("null in a non-nullable field"),
+            EncodeErrorKind::TooLong => f.write_str("too long"),
         }
     }
 }
 
-impl std::error::Error for EncodeFault {}
+impl std::error::Error for EncodeError {}
 
-type Encode<T> = Result<T, EncodeFault>;
+type EncodeResult<T> = Result<T, EncodeError>;
 
 /// A record to be written, by its schema name.
 ///
@@ -86,7 +86,7 @@ pub fn record(name: &str, version: i16) -> RecordBuilder {
 
 impl RecordBuilder {
     /// Sets a field by its schema name.
-    pub fn set(mut self, name: &str, value: impl Into<Owned>) -> Self {
+    pub fn set(mut self, name: &str, value: impl Into<OwnedValue>) -> Self {
         self.fields.put(name, value.into());
         self
     }
@@ -112,7 +112,7 @@ impl RecordBuilder {
     ///
     /// # Errors
     /// When no such record, version or field exists, or a value does not fit its field.
-    pub fn to_bytes(&self) -> Encode<Vec<u8>> {
+    pub fn to_bytes(&self) -> EncodeResult<Vec<u8>> {
         let schema = self.schema()?;
         let mut out = Vec::new();
         if Schemas::builtin().metadata(schema.key).is_some_and(|r| r.name() == self.name) {
@@ -127,15 +127,15 @@ impl RecordBuilder {
     ///
     /// # Errors
     /// When no such record exists.
-    pub fn key(&self) -> Encode<Option<Vec<u8>>> {
+    pub fn key(&self) -> EncodeResult<Option<Vec<u8>>> {
         let schema = self.schema()?;
         let control = Schemas::builtin().control(schema.key).filter(|r| r.name() == self.name);
         Ok(control.map(|r| control_key(r.key).to_vec()))
     }
 
-    fn schema(&self) -> Encode<&'static Record> {
+    fn schema(&self) -> EncodeResult<&'static Record> {
         let found = Schemas::builtin().by_name(&self.name).map(|r| &**r);
-        found.ok_or_else(|| fault(&self.name, EncodeFaultKind::UnknownRecord))
+        found.ok_or_else(|| error(&self.name, EncodeErrorKind::UnknownRecord))
     }
 }
 
@@ -156,31 +156,31 @@ pub fn put_frame(out: &mut Vec<u8>, api_key: i16, version: i16) {
 ///
 /// # Errors
 /// When the schema does not know the version or a field, or a value does not fit its field.
-pub fn encode(schema: &Record, version: i16, fields: &Fields) -> Encode<Vec<u8>> {
+pub fn encode(schema: &Record, version: i16, fields: &Fields) -> EncodeResult<Vec<u8>> {
     if !schema.versions.contains(version) {
-        return Err(fault(schema.name(), EncodeFaultKind::UnknownVersion(version)));
+        return Err(error(schema.name(), EncodeErrorKind::UnknownVersion(version)));
     }
     let mut out = Vec::new();
     put_struct(&mut out, &schema.layout, version, fields, schema.name())?;
     Ok(out)
 }
 
-fn fault(path: &str, what: EncodeFaultKind) -> EncodeFault {
-    EncodeFault { path: path.to_owned(), what }
+fn error(path: &str, kind: EncodeErrorKind) -> EncodeError {
+    EncodeError { path: path.to_owned(), kind }
 }
 
-fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields, path: &str) -> Encode<()> {
+fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields, path: &str) -> EncodeResult<()> {
     if let Some((name, _)) = fields.iter().find(|(name, _)| layout.field(name).is_none()) {
-        return Err(fault(&format!("{path}.{name}"), EncodeFaultKind::UnknownField));
+        return Err(error(&format!("{path}.{name}"), EncodeErrorKind::UnknownField));
     }
     let mut tags = fields.tags.clone();
     for field in &layout.fields {
         let path = format!("{path}.{}", field.name);
         let value = fields.get(&field.name);
-        let is_default = value.is_none_or(|value| *value == default(field));
+        let is_default = value.is_none_or(|value| *value == default_value(field));
         if !field.versions.contains(version) {
             if !is_default {
-                return Err(fault(&path, EncodeFaultKind::NotInVersion(version)));
+                return Err(error(&path, EncodeErrorKind::NotInVersion(version)));
             }
         } else if let Some(tag) = field.tag.filter(|_| field.is_tagged(version)) {
             if let Some(value) = value.filter(|_| !is_default) {
@@ -191,7 +191,7 @@ fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields,
         } else {
             match value {
                 Some(value) => put_field(out, field, version, value, &path)?,
-                None => put_field(out, field, version, &default(field), &path)?,
+                None => put_field(out, field, version, &default_value(field), &path)?,
             }
         }
     }
@@ -206,29 +206,29 @@ fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields,
 }
 
 /// The value of an absent field.
-fn default(field: &Field) -> Owned {
+fn default_value(field: &Field) -> OwnedValue {
     match (&field.default, &field.kind) {
-        (Default::Null, _) => Owned::Null,
-        (Default::Int(n), Type::Bool) => Owned::Bool(*n != 0),
-        (Default::Int(n), _) => Owned::Int(*n),
-        (Default::Float(n), _) => Owned::Float(*n),
-        (Default::Text(text), _) => Owned::Text(text.as_bytes().to_vec()),
-        (Default::Id(id), _) => Owned::Uuid(*id),
-        (Default::Zero, Type::Bool) => Owned::Bool(false),
-        (Default::Zero, Type::Float64) => Owned::Float(0.0),
-        (Default::Zero, Type::Uuid) => Owned::Uuid(Uuid::ZERO),
-        (Default::Zero, Type::String) => Owned::Text(Vec::new()),
-        (Default::Zero, Type::Bytes) => Owned::Bytes(Vec::new()),
-        (Default::Zero, Type::Array(_)) => Owned::List(Vec::new()),
-        (Default::Zero, Type::Struct(_)) => Owned::Struct(Fields::default()),
-        (Default::Zero, _) => Owned::Int(0),
+        (Default::Null, _) => OwnedValue::Null,
+        (Default::Int(n), Type::Bool) => OwnedValue::Bool(*n != 0),
+        (Default::Int(n), _) => OwnedValue::Int(*n),
+        (Default::Float(n), _) => OwnedValue::Float(*n),
+        (Default::Text(text), _) => OwnedValue::Text(text.as_bytes().to_vec()),
+        (Default::Id(id), _) => OwnedValue::Uuid(*id),
+        (Default::Zero, Type::Bool) => OwnedValue::Bool(false),
+        (Default::Zero, Type::Float64) => OwnedValue::Float(0.0),
+        (Default::Zero, Type::Uuid) => OwnedValue::Uuid(Uuid::ZERO),
+        (Default::Zero, Type::String) => OwnedValue::Text(Vec::new()),
+        (Default::Zero, Type::Bytes) => OwnedValue::Bytes(Vec::new()),
+        (Default::Zero, Type::Array(_)) => OwnedValue::List(Vec::new()),
+        (Default::Zero, Type::Struct(_)) => OwnedValue::Struct(Fields::default()),
+        (Default::Zero, _) => OwnedValue::Int(0),
     }
 }
 
-fn put_field(out: &mut Vec<u8>, field: &Field, version: i16, value: &Owned, path: &str) -> Encode<()> {
-    if *value == Owned::Null {
+fn put_field(out: &mut Vec<u8>, field: &Field, version: i16, value: &OwnedValue, path: &str) -> EncodeResult<()> {
+    if *value == OwnedValue::Null {
         if !field.nullable.contains(version) {
-            return Err(fault(path, EncodeFaultKind::Null));
+            return Err(error(path, EncodeErrorKind::Null));
         }
         // A nullable struct is preceded by a presence byte.
         let is_struct = matches!(field.kind, Type::Struct(_));
@@ -241,50 +241,50 @@ fn put_field(out: &mut Vec<u8>, field: &Field, version: i16, value: &Owned, path
     put_value(out, &field.kind, version, value, path)
 }
 
-fn put_value(out: &mut Vec<u8>, kind: &Type, version: i16, value: &Owned, path: &str) -> Encode<()> {
+fn put_value(out: &mut Vec<u8>, kind: &Type, version: i16, value: &OwnedValue, path: &str) -> EncodeResult<()> {
     match (kind, value) {
-        (Type::Bool, Owned::Bool(value)) => out.push(u8::from(*value)),
-        (Type::Int8, Owned::Int(n)) => out.extend(narrow::<i8>(*n, path)?.to_be_bytes()),
-        (Type::Int16, Owned::Int(n)) => out.extend(narrow::<i16>(*n, path)?.to_be_bytes()),
-        (Type::Uint16, Owned::Int(n)) => out.extend(narrow::<u16>(*n, path)?.to_be_bytes()),
-        (Type::Int32, Owned::Int(n)) => out.extend(narrow::<i32>(*n, path)?.to_be_bytes()),
-        (Type::Uint32, Owned::Int(n)) => out.extend(narrow::<u32>(*n, path)?.to_be_bytes()),
-        (Type::Int64, Owned::Int(n)) => out.extend(n.to_be_bytes()),
-        (Type::Float64, Owned::Float(n)) => out.extend(n.to_be_bytes()),
-        (Type::Uuid, Owned::Uuid(id)) => out.extend(id.0),
-        (Type::String, Owned::Text(bytes)) => {
-            if bytes.len() > MAX_STRING as usize {
-                return Err(fault(path, EncodeFaultKind::TooLong));
+        (Type::Bool, OwnedValue::Bool(value)) => out.push(u8::from(*value)),
+        (Type::Int8, OwnedValue::Int(n)) => out.extend(narrow::<i8>(*n, path)?.to_be_bytes()),
+        (Type::Int16, OwnedValue::Int(n)) => out.extend(narrow::<i16>(*n, path)?.to_be_bytes()),
+        (Type::Uint16, OwnedValue::Int(n)) => out.extend(narrow::<u16>(*n, path)?.to_be_bytes()),
+        (Type::Int32, OwnedValue::Int(n)) => out.extend(narrow::<i32>(*n, path)?.to_be_bytes()),
+        (Type::Uint32, OwnedValue::Int(n)) => out.extend(narrow::<u32>(*n, path)?.to_be_bytes()),
+        (Type::Int64, OwnedValue::Int(n)) => out.extend(n.to_be_bytes()),
+        (Type::Float64, OwnedValue::Float(n)) => out.extend(n.to_be_bytes()),
+        (Type::Uuid, OwnedValue::Uuid(id)) => out.extend(id.0),
+        (Type::String, OwnedValue::Text(bytes)) => {
+            if bytes.len() > MAX_STRING_BYTES as usize {
+                return Err(error(path, EncodeErrorKind::TooLong));
             }
             put_length(out, bytes.len(), 1, path)?;
             out.extend(bytes);
         }
-        (Type::Bytes, Owned::Bytes(bytes)) => {
+        (Type::Bytes, OwnedValue::Bytes(bytes)) => {
             put_length(out, bytes.len(), 1, path)?;
             out.extend(bytes);
         }
-        (Type::Array(item), Owned::List(items)) => {
+        (Type::Array(item), OwnedValue::List(items)) => {
             put_length(out, items.len(), 1, path)?;
             for value in items {
                 put_value(out, item, version, value, path)?;
             }
         }
-        (Type::Struct(layout), Owned::Struct(fields)) => {
+        (Type::Struct(layout), OwnedValue::Struct(fields)) => {
             put_struct(out, layout, version, fields, path)?;
         }
-        (_, Owned::Null) => return Err(fault(path, EncodeFaultKind::Null)),
-        _ => return Err(fault(path, EncodeFaultKind::WrongType)),
+        (_, OwnedValue::Null) => return Err(error(path, EncodeErrorKind::Null)),
+        _ => return Err(error(path, EncodeErrorKind::WrongType)),
     }
     Ok(())
 }
 
-fn narrow<T: TryFrom<i64>>(n: i64, path: &str) -> Encode<T> {
-    T::try_from(n).map_err(|_| fault(path, EncodeFaultKind::OutOfRange))
+fn narrow<T: TryFrom<i64>>(n: i64, path: &str) -> EncodeResult<T> {
+    T::try_from(n).map_err(|_| error(path, EncodeErrorKind::OutOfRange))
 }
 
-fn put_length(out: &mut Vec<u8>, length: usize, more: u32, path: &str) -> Encode<()> {
-    let length = i32::try_from(length).ok().and_then(|n| n.checked_add(more as i32));
-    put_uvarint(out, length.ok_or_else(|| fault(path, EncodeFaultKind::TooLong))? as u32);
+fn put_length(out: &mut Vec<u8>, length: usize, bias: u32, path: &str) -> EncodeResult<()> {
+    let length = i32::try_from(length).ok().and_then(|n| n.checked_add(bias as i32));
+    put_uvarint(out, length.ok_or_else(|| error(path, EncodeErrorKind::TooLong))? as u32);
     Ok(())
 }
 
@@ -301,7 +301,7 @@ mod tests {
 
     // The vectors of format.md 4.4, which Kafka wrote.
     #[test]
-    fn records_are_written_as_kafka_writes_them() {
+    fn encoding_matches_kafka() {
         let topic = Uuid(hex("00000000000000010000000000000002").try_into().unwrap());
         let change = record("PartitionChangeRecord", 2)
             .set("PartitionId", 3)
@@ -313,7 +313,7 @@ mod tests {
             .set("LastKnownElr", Vec::<i32>::new())
             .set("Directories", [Uuid::UNASSIGNED]);
         let quota = record("ClientQuotaRecord", 0)
-            .set("Entity", [fields().set("EntityType", "user").set("EntityName", Owned::Null)])
+            .set("Entity", [fields().set("EntityType", "user").set("EntityName", OwnedValue::Null)])
             .set("Key", "k")
             .set("Value", 1024.5);
         for (record, bytes) in [
@@ -325,7 +325,7 @@ mod tests {
             ),
             (quota, "01 0e 00 02 05 75736572 00 00 02 6b 4090020000000000 00 00"),
             (record("EndTransactionRecord", 0), "01 18 00 00"),
-            (record("BeginTransactionRecord", 0).set("Name", Owned::Null), "01 17 00 00"),
+            (record("BeginTransactionRecord", 0).set("Name", OwnedValue::Null), "01 17 00 00"),
             (record("AbortTransactionRecord", 0).set("Reason", "x"), "01 19 00 01 00 02 02 78"),
             (record("ClearElrRecord", 0), "01 1c 00 01 00"),
             (record("UnregisterControllerRecord", 0).set("ControllerId", 7), "01 1d 00 00000007 00"),
@@ -336,7 +336,7 @@ mod tests {
 
     // The test vector from format.md section 3.
     #[test]
-    fn control_records_have_a_key_and_no_frame() {
+    fn control_records_have_key_but_no_frame() {
         let voters = [fields().set("VoterId", 1)];
         let change = record("LeaderChangeMessage", 0)
             .set("LeaderId", 1)
@@ -355,14 +355,14 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_is_refused() {
-        use EncodeFaultKind::*;
-        for (record, path, what) in [
+    fn invalid_values_are_rejected() {
+        use EncodeErrorKind::*;
+        for (record, path, kind) in [
             (record("NoRecord", 0), "NoRecord", UnknownRecord),
             (record("TopicRecord", 1), "TopicRecord", UnknownVersion(1)),
             (record("TopicRecord", 0).set("Nam", "x"), "TopicRecord.Nam", UnknownField),
             (record("TopicRecord", 0).set("Name", 1), "TopicRecord.Name", WrongType),
-            (record("TopicRecord", 0).set("Name", Owned::Null), "TopicRecord.Name", Null),
+            (record("TopicRecord", 0).set("Name", OwnedValue::Null), "TopicRecord.Name", Null),
             (record("TopicRecord", 0).set("Name", "x".repeat(32768)), "TopicRecord.Name", TooLong),
             (record("ConfigRecord", 0).set("ResourceType", 200), "ConfigRecord.ResourceType", OutOfRange),
             (
@@ -371,7 +371,7 @@ mod tests {
                 NotInVersion(0),
             ),
         ] {
-            let wanted = EncodeFault { path: path.to_owned(), what };
+            let wanted = EncodeError { path: path.to_owned(), kind };
             assert_eq!(record.to_bytes(), Err(wanted), "{}", record.name);
         }
     }

@@ -1,6 +1,6 @@
 //! The frame of a metadata record: three unsigned varints before the body.
 
-use crate::bytes::{Cursor, Malformed};
+use crate::bytes::{Cursor, CursorError};
 use crate::text::named;
 use std::fmt;
 
@@ -16,26 +16,26 @@ pub struct Frame<'a> {
     /// The bytes after the frame.
     pub body: &'a [u8],
     /// Where the body begins in the value.
-    pub body_at: usize,
+    pub body_start: usize,
 }
 
 /// Why a value has no frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FrameFault {
+pub enum FrameError {
     /// Frame version 0: the preview format of Kafka 2.8.
     Preview,
     /// An unknown frame version.
     Version(u32),
     /// A number above 32767.
-    OutOfRange(FramePart, u32),
+    OutOfRange(FrameField, u32),
     /// A field cannot be read. An empty value fails this way at the first field.
-    Malformed(FramePart, Malformed),
+    Malformed(FrameField, CursorError),
 }
 
 named! {
     /// A numeric frame field.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum FramePart {
+    pub enum FrameField {
         FrameVersion = "frame version",
         ApiKey = "type",
         /// The record version.
@@ -43,18 +43,18 @@ named! {
     }
 }
 
-impl fmt::Display for FrameFault {
+impl fmt::Display for FrameError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Preview => f.write_str("frame version 0, the preview format of Kafka 2.8"),
             Self::Version(n) => write!(f, "frame version {n} is unknown"),
-            Self::OutOfRange(part, n) => write!(f, "{part} {n} is above 32767"),
-            Self::Malformed(part, fault) => write!(f, "{part}: {fault}"),
+            Self::OutOfRange(field, n) => write!(f, "{field} {n} is above 32767"),
+            Self::Malformed(field, error) => write!(f, "{field}: {error}"),
         }
     }
 }
 
-impl std::error::Error for FrameFault {}
+impl std::error::Error for FrameError {}
 
 impl fmt::Debug for Frame<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -71,30 +71,30 @@ impl<'a> Frame<'a> {
     // Kafka: AbstractApiMessageSerde. A number with bit 31 set reads negative there and passes its
     // range check; it is out of range here.
     #[inline]
-    pub fn parse(value: &'a [u8]) -> Result<Self, FrameFault> {
+    pub fn parse(value: &'a [u8]) -> Result<Self, FrameError> {
         // The three numbers nearly always take a byte each.
         if let &[1, api_key @ ..0x80, version @ ..0x80, ref body @ ..] = value {
             let (api_key, version) = (i16::from(api_key), i16::from(version));
-            return Ok(Self { frame_version: 1, api_key, version, body, body_at: 3 });
+            return Ok(Self { frame_version: 1, api_key, version, body, body_start: 3 });
         }
-        let (api_key, version, body_at) = Self::parse_long(value)?;
-        Ok(Self { frame_version: 1, api_key, version, body: value.get(body_at..).unwrap_or_default(), body_at })
+        let (api_key, version, body_start) = Self::parse_long(value)?;
+        Ok(Self { frame_version: 1, api_key, version, body: value.get(body_start..).unwrap_or_default(), body_start })
     }
 
     #[cold]
-    fn parse_long(value: &'a [u8]) -> Result<(i16, i16, usize), FrameFault> {
+    fn parse_long(value: &'a [u8]) -> Result<(i16, i16, usize), FrameError> {
         let mut cursor = Cursor::new(value);
-        let mut number = |part| {
-            let n = cursor.uvarint().map_err(|fault| FrameFault::Malformed(part, fault))?;
-            i16::try_from(n).map_err(|_| FrameFault::OutOfRange(part, n))
+        let mut number = |field| {
+            let n = cursor.uvarint().map_err(|error| FrameError::Malformed(field, error))?;
+            i16::try_from(n).map_err(|_| FrameError::OutOfRange(field, n))
         };
-        match number(FramePart::FrameVersion)? {
+        match number(FrameField::FrameVersion)? {
             1 => {}
-            0 => return Err(FrameFault::Preview),
-            other => return Err(FrameFault::Version(u32::from(other.unsigned_abs()))),
+            0 => return Err(FrameError::Preview),
+            other => return Err(FrameError::Version(u32::from(other.unsigned_abs()))),
         }
-        let api_key = number(FramePart::ApiKey)?;
-        let version = number(FramePart::Version)?;
+        let api_key = number(FrameField::ApiKey)?;
+        let version = number(FrameField::Version)?;
         Ok((api_key, version, cursor.position()))
     }
 }
@@ -102,29 +102,29 @@ impl<'a> Frame<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bytes::Fault;
+    use crate::bytes::CursorErrorKind;
 
     #[test]
-    fn frames() {
+    fn short_and_long_frames_parse() {
         let frame = Frame::parse(&[1, 29, 0, 9, 9]).unwrap();
-        assert_eq!((frame.api_key, frame.version, frame.body, frame.body_at), (29, 0, &[9, 9][..], 3));
+        assert_eq!((frame.api_key, frame.version, frame.body, frame.body_start), (29, 0, &[9, 9][..], 3));
         // apiKey 300 in two bytes
         let frame = Frame::parse(&[1, 0xac, 0x02, 1]).unwrap();
-        assert_eq!((frame.api_key, frame.version, frame.body_at), (300, 1, 4));
+        assert_eq!((frame.api_key, frame.version, frame.body_start), (300, 1, 4));
     }
 
     #[test]
-    fn what_is_no_frame() {
-        let short = Malformed { at: 0, what: Fault::Short { wanted: 1, left: 0 } };
-        for (value, fault) in [
-            (&[][..], FrameFault::Malformed(FramePart::FrameVersion, short)),
-            (&[0, 2, 0], FrameFault::Preview),
-            (&[2, 2, 0], FrameFault::Version(2)),
-            (&[1, 0x80, 0x80, 0x02, 0], FrameFault::OutOfRange(FramePart::ApiKey, 32768)),
+    fn invalid_frames_are_rejected() {
+        let short = CursorError { position: 0, kind: CursorErrorKind::UnexpectedEnd { wanted: 1, left: 0 } };
+        for (value, error) in [
+            (&[][..], FrameError::Malformed(FrameField::FrameVersion, short)),
+            (&[0, 2, 0], FrameError::Preview),
+            (&[2, 2, 0], FrameError::Version(2)),
+            (&[1, 0x80, 0x80, 0x02, 0], FrameError::OutOfRange(FrameField::ApiKey, 32768)),
             // bit 31 set, which Java takes for a negative number
-            (&[1, 2, 0x80, 0x80, 0x80, 0x80, 0x08], FrameFault::OutOfRange(FramePart::Version, 1 << 31)),
+            (&[1, 2, 0x80, 0x80, 0x80, 0x80, 0x08], FrameError::OutOfRange(FrameField::Version, 1 << 31)),
         ] {
-            assert_eq!(Frame::parse(value), Err(fault), "{value:x?}");
+            assert_eq!(Frame::parse(value), Err(error), "{value:x?}");
         }
     }
 }

@@ -15,26 +15,26 @@ pub(super) fn decode(bytes: &[u8]) -> String {
         rest = rest.get(valid.len()..).unwrap_or_default();
         if !rest.is_empty() {
             out.push(char::REPLACEMENT_CHARACTER);
-            rest = rest.get(malformed(rest)..).unwrap_or_default();
+            rest = rest.get(malformed_length(rest)..).unwrap_or_default();
         }
     }
     out
 }
 
 /// The length of the invalid sequence at the start, which becomes one replacement character.
-fn malformed(bytes: &[u8]) -> usize {
-    let continues = |at: usize| bytes.get(at).is_some_and(|b| b & 0xc0 == 0x80);
+fn malformed_length(bytes: &[u8]) -> usize {
+    let is_continuation = |index: usize| bytes.get(index).is_some_and(|b| b & 0xc0 == 0x80);
     let second = bytes.get(1).copied();
     match (bytes.first().copied(), second) {
         // An overlong or out-of-range sequence is already invalid at its second byte.
         (Some(0xe0), Some(0x80..=0x9f)) => 1,
         (Some(0xf0), Some(0x80..=0x8f)) | (Some(0xf4), Some(0x90..=0xbf)) => 1,
-        (Some(0xe0..=0xef), _) if !continues(1) => 1,
+        (Some(0xe0..=0xef), _) if !is_continuation(1) => 1,
         // A complete three-byte sequence can only be invalid here if it is a surrogate.
-        (Some(0xe0..=0xef), _) if continues(2) => 3,
+        (Some(0xe0..=0xef), _) if is_continuation(2) => 3,
         (Some(0xe0..=0xef), _) => 2,
-        (Some(0xf0..=0xf4), _) if !continues(1) => 1,
-        (Some(0xf0..=0xf4), _) if !continues(2) => 2,
+        (Some(0xf0..=0xf4), _) if !is_continuation(1) => 1,
+        (Some(0xf0..=0xf4), _) if !is_continuation(2) => 2,
         (Some(0xf0..=0xf4), _) => 3,
         _ => 1,
     }

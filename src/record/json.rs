@@ -1,29 +1,29 @@
 //! Records as JSON: compact, in schema order, fields of other versions left out.
 // Kafka: the generated JsonConverters and MetadataRecordSerde through DumpLogSegments.
 
-use super::dynamic::{Decoded, List, Struct, Value};
+use super::dynamic::{DynamicRecord, List, Struct, Value};
 use crate::schema::{Field, Record};
 use crate::text::{Append, Base64, JavaDouble};
 
 /// Decides whether to hide a field, given its struct and its index in the schema.
-pub type Hide = fn(&Struct<'_>, usize) -> bool;
+pub type RedactFn = fn(&Struct<'_>, usize) -> bool;
 
 /// The placeholder for a hidden value.
 pub const REDACTED: &str = "[redacted]";
 
 /// Appends records to a string as JSON.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Json {
+pub struct JsonWriter {
     /// Write the record's exact contents. Otherwise match kafka-dump-log 4.4.0, which omits tagged fields with default
     /// values and replaces invalid UTF-8.
     pub exact: bool,
     /// `None` hides nothing.
-    pub hide: Option<Hide>,
+    pub redact: Option<RedactFn>,
 }
 
-impl Json {
+impl JsonWriter {
     /// A metadata record: `{"type":"TOPIC_RECORD","version":0,"data":{...}}`.
-    pub fn record(self, record: &Decoded<'_>, out: &mut String) {
+    pub fn record(self, record: &DynamicRecord<'_>, out: &mut String) {
         begin_record(record.schema, record.frame.version, out);
         self.fields(&record.data, out);
         out.push('}');
@@ -38,9 +38,9 @@ impl Json {
                 continue;
             }
             // Null is never secret.
-            match self.hide.is_some_and(|hides| !matches!(value, Value::Null) && hides(data, view.index)) {
-                true => _ = key(out, view.field).add("\"").add(REDACTED).add("\""),
-                false => self.value(value, key(out, view.field)),
+            match self.redact.is_some_and(|is_secret| !matches!(value, Value::Null) && is_secret(data, view.index)) {
+                true => _ = write_key(out, view.field).add("\"").add(REDACTED).add("\""),
+                false => self.value(value, write_key(out, view.field)),
             }
         }
         out.push('}');
@@ -87,22 +87,22 @@ pub fn begin_record(schema: &Record, version: i16, out: &mut String) {
 }
 
 /// Appends a field's key, preceded by a comma unless it is the first.
-fn key<'o>(out: &'o mut String, field: &Field) -> &'o mut String {
-    let from = usize::from(out.as_bytes().last() == Some(&b'{'));
-    out.add(field.json_key.get(from..).unwrap_or_default())
+fn write_key<'o>(out: &'o mut String, field: &Field) -> &'o mut String {
+    let start = usize::from(out.as_bytes().last() == Some(&b'{'));
+    out.add(field.json_key.get(start..).unwrap_or_default())
 }
 
 /// The JSON of a metadata record as kafka-dump-log prints it, including secrets.
-pub fn record_json(record: &Decoded<'_>) -> String {
+pub fn record_json(record: &DynamicRecord<'_>) -> String {
     let mut out = String::new();
-    Json::default().record(record, &mut out);
+    JsonWriter::default().record(record, &mut out);
     out
 }
 
 /// Like `record_json`, but only the fields.
 pub fn struct_json(data: &Struct<'_>) -> String {
     let mut out = String::new();
-    Json::default().fields(data, &mut out);
+    JsonWriter::default().fields(data, &mut out);
     out
 }
 
@@ -117,8 +117,8 @@ pub fn add_string(out: &mut String, text: &str) {
     }
     out.push('"');
     let mut rest = text;
-    while let Some(at) = rest.bytes().position(is_special) {
-        let (plain, tail) = rest.split_at_checked(at).unwrap_or((rest, ""));
+    while let Some(index) = rest.bytes().position(is_special) {
+        let (plain, tail) = rest.split_at_checked(index).unwrap_or((rest, ""));
         out.push_str(plain);
         let mut tail = tail.chars();
         match tail.next() {
@@ -145,16 +145,16 @@ mod tests {
     use crate::ids::Uuid;
     use crate::schema::Schemas;
 
-    fn json(value: &[u8], hide: Option<Hide>) -> String {
+    fn json(value: &[u8], redact: Option<RedactFn>) -> String {
         let record = decode(Schemas::builtin(), value).unwrap();
         assert!(record.leftover.is_empty());
         let mut out = String::new();
-        Json { hide, ..Json::default() }.record(&record, &mut out);
+        JsonWriter { redact, ..JsonWriter::default() }.record(&record, &mut out);
         out
     }
 
     #[test]
-    fn tagged_fields_stand_at_their_schema_position() {
+    fn tagged_fields_keep_schema_order() {
         let partition = record("PartitionRecord", 2)
             .set("Replicas", [1, 2])
             .set("LeaderRecoveryState", 1)
@@ -175,20 +175,21 @@ mod tests {
     }
 
     #[test]
-    fn hidden_fields_keep_their_place() {
+    fn redacted_fields_keep_their_position() {
         let config = record("ConfigRecord", 0).set("Name", "k").set("Value", "v");
-        let hide: Hide = |data, index| data.name() == "ConfigRecord" && data.layout().fields[index].name == "Value";
+        let redact: RedactFn =
+            |data, index| data.name() == "ConfigRecord" && data.layout().fields[index].name == "Value";
         assert_eq!(
-            json(&config.to_bytes().unwrap(), Some(hide)),
+            json(&config.to_bytes().unwrap(), Some(redact)),
             "{\"type\":\"CONFIG_RECORD\",\"version\":0,\"data\":{\"resourceType\":0,\
              \"resourceName\":\"\",\"name\":\"k\",\"value\":\"[redacted]\"}}"
         );
-        let gone = config.set("Value", crate::record::Owned::Null).to_bytes().unwrap();
-        assert!(json(&gone, Some(hide)).ends_with(r#""value":null}}"#));
+        let deleted = config.set("Value", crate::record::OwnedValue::Null).to_bytes().unwrap();
+        assert!(json(&deleted, Some(redact)).ends_with(r#""value":null}}"#));
     }
 
     #[test]
-    fn doubles_and_strings() {
+    fn doubles_and_strings_match_jackson() {
         for (double, text) in [(1024.0, "1024.0"), (1e10, "1.0E10"), (f64::NAN, "\"NaN\""), (0.0, "0.0")] {
             let quota = record("ClientQuotaRecord", 0).set("Value", double).to_bytes().unwrap();
             assert!(json(&quota, None).contains(&format!("\"value\":{text},")), "{text}");
@@ -201,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn control_records() {
+    fn control_records_are_written_as_json() {
         let voters = record("VotersRecord", 0).set(
             "Voters",
             [fields()

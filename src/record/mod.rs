@@ -2,7 +2,7 @@
 //! schema-driven form that also handles records whose type is only known at run time.
 //!
 //! Records borrow their bytes and do not allocate. Failures are classified by the stage at which decoding stopped
-//! ([`Unread`]); nothing is guessed.
+//! ([`ParseError`]); nothing is guessed.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -21,26 +21,27 @@ mod plan;
 mod tags;
 mod value;
 
-pub use as_kafka::{KafkaRefusal, decode_as_kafka};
-pub use by_name::{as_built_in, by_newest};
+pub use as_kafka::{KafkaDecodeError, decode_as_kafka};
+pub use by_name::{decode_as_newest, reencode_as_builtin};
 pub use control::{
-    ControlFault, ControlReading, ControlRecord, control_schema_version, control_type, read_control, read_control_with,
+    ControlRecord, ControlRecordError, ParsedControlRecord, control_schema_version, control_type, read_control,
+    read_control_with,
 };
-pub use encode::{EncodeFault, EncodeFaultKind, RecordBuilder, control_key, encode, put_frame, record};
-pub use frame::{Frame, FrameFault, FramePart};
+pub use encode::{EncodeError, EncodeErrorKind, RecordBuilder, control_key, encode, put_frame, record};
+pub use frame::{Frame, FrameError, FrameField};
 pub use generated::control::*;
 pub use generated::metadata::*;
-pub use owned::{Fields, Owned, fields};
-pub use plan::Plan;
+pub use owned::{Fields, OwnedValue, fields};
+pub use plan::JsonTemplate;
 pub use tags::Tags;
-pub use value::{Array, Field, Items, MAX_STRING, Spans, Text, Wire};
+pub use value::{Array, ArrayIter, Field, MAX_STRING_BYTES, SpanSink, Text, Wire};
 
-use crate::bytes::{Cursor, Malformed};
-use value::Counting;
+use crate::bytes::{Cursor, CursorError};
+use value::UnknownTagCounter;
 
 /// A metadata record that was read to its last byte.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Reading<'a> {
+pub struct ParsedRecord<'a> {
     /// The frame it came in.
     pub frame: Frame<'a>,
     pub record: MetadataRecord<'a>,
@@ -50,16 +51,16 @@ pub struct Reading<'a> {
 
 /// Why a value is not a usable metadata record, by the stage at which decoding failed.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Unread<'a> {
+pub enum ParseError<'a> {
     /// The value has no frame.
-    Frame(FrameFault),
+    Frame(FrameError),
     /// No record has this apiKey.
     UnknownType(Frame<'a>),
     /// The record is known, but not at a version this high.
     // Kafka: reads it by the rules of its highest known version, and only nested structs refuse it.
     UnknownVersion(Frame<'a>),
     /// The body is malformed for its type and version. Positions are relative to the start of the value.
-    Body(Frame<'a>, Malformed),
+    Body(Frame<'a>, CursorError),
     /// The record was read, and these bytes are left after it. Kafka refuses it.
     Leftover(Frame<'a>, Box<MetadataRecord<'a>>, &'a [u8]),
 }
@@ -67,20 +68,20 @@ pub enum Unread<'a> {
 /// Reads the value of a metadata record. A null value is read as an empty one.
 ///
 /// # Errors
-/// [`Unread`] says at which stage decoding failed.
+/// [`ParseError`] says at which stage decoding failed.
 // Kafka: MetadataRecordSerde.
 #[inline]
-pub fn read(value: &[u8]) -> Result<Reading<'_>, Unread<'_>> {
+pub fn read(value: &[u8]) -> Result<ParsedRecord<'_>, ParseError<'_>> {
     read_with(value, &mut ())
 }
 
 /// Like [`read`], but reports each field's position to `spans`, even if decoding fails later.
 ///
 /// # Errors
-/// [`Unread`] says at which stage decoding failed.
+/// [`ParseError`] says at which stage decoding failed.
 #[inline]
-pub fn read_with<'a, S: Spans>(value: &'a [u8], spans: &mut S) -> Result<Reading<'a>, Unread<'a>> {
-    let frame = Frame::parse(value).map_err(Unread::Frame)?;
+pub fn read_with<'a, S: SpanSink>(value: &'a [u8], spans: &mut S) -> Result<ParsedRecord<'a>, ParseError<'a>> {
+    let frame = Frame::parse(value).map_err(ParseError::Frame)?;
     MetadataRecord::read(frame, value, spans)
 }
 
@@ -88,25 +89,25 @@ pub fn read_with<'a, S: Spans>(value: &'a [u8], spans: &mut S) -> Result<Reading
 /// tags or trailing bytes. Always inlined, so that unused fields are never stored.
 #[inline(always)]
 pub fn read_partition(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
-    read_only(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION)
+    read_exact_type(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION)
 }
 
 /// Like `read_partition`, for a PartitionChangeRecord.
 #[inline(always)]
-pub fn read_change(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
-    read_only(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION)
+pub fn read_partition_change(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
+    read_exact_type(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION)
 }
 
 #[inline(always)]
-fn read_only<'a, R: Wire<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Option<(i16, R)> {
+fn read_exact_type<'a, R: Wire<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Option<(i16, R)> {
     let frame = Frame::parse(value).ok()?;
     if frame.api_key != api_key || !(0..=highest).contains(&frame.version) {
         return None;
     }
-    let mut cursor = Cursor::at(value, frame.body_at);
-    let mut spans = Counting { inner: &mut (), unknown: 0 };
+    let mut cursor = Cursor::at(value, frame.body_start);
+    let mut spans = UnknownTagCounter { inner: &mut (), unknown: 0 };
     match R::read(&mut cursor, frame.version, &mut spans) {
-        Ok(record) if spans.unknown == 0 && cursor.left() == 0 => Some((frame.version, record)),
+        Ok(record) if spans.unknown == 0 && cursor.remaining() == 0 => Some((frame.version, record)),
         _ => None,
     }
 }
@@ -114,17 +115,17 @@ fn read_only<'a, R: Wire<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Op
 /// Decodes one broker list from a PartitionRecord value: replicas (0), ISR (1), removing (2) or adding (3). Later
 /// fields are not read. Returns `None` for any other value.
 #[inline]
-pub fn partition_list(value: &[u8], place: usize) -> Option<Array<'_, i32>> {
+pub fn read_broker_list(value: &[u8], list_index: usize) -> Option<Array<'_, i32>> {
     let frame = Frame::parse(value).ok()?;
     let known = 0..=PartitionRecord::HIGHEST_VERSION;
-    if frame.api_key != PartitionRecord::API_KEY || !known.contains(&frame.version) || place > 3 {
+    if frame.api_key != PartitionRecord::API_KEY || !known.contains(&frame.version) || list_index > 3 {
         return None;
     }
-    let mut cursor = Cursor::at(value, frame.body_at);
+    let mut cursor = Cursor::at(value, frame.body_start);
     // Skip the partition id and topic id.
     cursor.take(20).ok()?;
     let mut read = || Array::read(&mut cursor, frame.version, &mut ()).ok();
-    for _ in 0..place {
+    for _ in 0..list_index {
         read()?;
     }
     read()
@@ -133,69 +134,70 @@ pub fn partition_list(value: &[u8], place: usize) -> Option<Array<'_, i32>> {
 /// Reads the body of a record of one type.
 // One function per type: if they were all inlined, their stack frames and copies would add up.
 #[inline(never)]
-fn read_body<'a, T: Wire<'a>, S: Spans>(
+fn read_body<'a, T: Wire<'a>, S: SpanSink>(
     frame: Frame<'a>,
     value: &'a [u8],
     spans: &mut S,
     record: impl FnOnce(T) -> MetadataRecord<'a>,
-) -> Result<Reading<'a>, Unread<'a>> {
-    let mut cursor = Cursor::at(value, frame.body_at);
-    let mut spans = Counting { inner: spans, unknown: 0 };
+) -> Result<ParsedRecord<'a>, ParseError<'a>> {
+    let mut cursor = Cursor::at(value, frame.body_start);
+    let mut spans = UnknownTagCounter { inner: spans, unknown: 0 };
     let body = match T::read(&mut cursor, frame.version, &mut spans) {
         Ok(body) => body,
-        Err(fault) => return Err(Unread::Body(frame, fault)),
+        Err(error) => return Err(ParseError::Body(frame, error)),
     };
-    if cursor.left() > 0 {
-        return Err(Unread::Leftover(frame, Box::new(record(body)), cursor.rest()));
+    if cursor.remaining() > 0 {
+        return Err(ParseError::Leftover(frame, Box::new(record(body)), cursor.rest()));
     }
-    Ok(Reading { frame, record: record(body), unknown_tags: spans.unknown })
+    Ok(ParsedRecord { frame, record: record(body), unknown_tags: spans.unknown })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bytes::Fault;
+    use crate::bytes::CursorErrorKind;
     use crate::ids::Uuid;
 
     /// `partition_list` hard-codes part of the layout, so compare it with the generated reader.
     #[test]
-    fn a_list_alone_is_that_of_the_whole_record() {
+    fn broker_list_matches_generated_decoder() {
         for version in 0..=PartitionRecord::HIGHEST_VERSION {
             let value = record("PartitionRecord", version)
                 .set("PartitionId", 3)
-                .set("Replicas", Owned::from(vec![5, 1, 7]))
-                .set("Isr", Owned::from(vec![1]))
-                .set("RemovingReplicas", Owned::from(vec![7, 5]))
-                .set("AddingReplicas", Owned::from(vec![2, 3, 4, 6]));
+                .set("Replicas", OwnedValue::from(vec![5, 1, 7]))
+                .set("Isr", OwnedValue::from(vec![1]))
+                .set("RemovingReplicas", OwnedValue::from(vec![7, 5]))
+                .set("AddingReplicas", OwnedValue::from(vec![2, 3, 4, 6]));
             let value = value.to_bytes().unwrap();
-            let MetadataRecord::Partition(whole) = read(&value).unwrap().record else {
+            let MetadataRecord::Partition(full) = read(&value).unwrap().record else {
                 panic!("apiKey 3 is a partition");
             };
-            let lists = [whole.replicas, whole.isr, whole.removing_replicas, whole.adding_replicas];
-            for (place, list) in lists.into_iter().enumerate() {
-                let alone = partition_list(&value, place).unwrap();
-                assert_eq!(alone.to_vec(), list.to_vec(), "{place}");
+            let lists = [full.replicas, full.isr, full.removing_replicas, full.adding_replicas];
+            for (list_index, list) in lists.into_iter().enumerate() {
+                let alone = read_broker_list(&value, list_index).unwrap();
+                assert_eq!(alone.to_vec(), list.to_vec(), "{list_index}");
             }
-            assert_eq!(partition_list(&value, 1).unwrap().to_vec(), [1]);
-            assert_eq!(partition_list(&value, 4), None);
+            assert_eq!(read_broker_list(&value, 1).unwrap().to_vec(), [1]);
+            assert_eq!(read_broker_list(&value, 4), None);
         }
         let change = record("PartitionChangeRecord", 0).to_bytes().unwrap();
-        assert_eq!(partition_list(&change, 0), None);
+        assert_eq!(read_broker_list(&change, 0), None);
     }
 
     #[test]
-    fn a_partition_alone_is_that_of_the_whole_reading_or_none() {
+    fn partition_fast_path_matches_full_decoder() {
         fn alone(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
             read_partition(value)
         }
         for version in 0..=PartitionRecord::HIGHEST_VERSION {
-            let whole =
-                record("PartitionRecord", version).set("PartitionId", 3).set("Replicas", Owned::from(vec![5, 1, 7]));
-            let mut value = whole.to_bytes().unwrap();
+            let full = record("PartitionRecord", version)
+                .set("PartitionId", 3)
+                .set("Replicas", OwnedValue::from(vec![5, 1, 7]));
+            let mut value = full.to_bytes().unwrap();
             let (known, record) = alone(&value).unwrap();
-            let reading = read(&value).unwrap().record;
+            let parsed = read(&value).unwrap().record;
             assert_eq!(known, version);
-            assert_eq!(MetadataRecord::Partition(record), reading);
+            assert_eq!(MetadataRecord::Partition(record), parsed);
             // Replace the empty tag section with one zero-length field, tag 99.
             assert_eq!(value.pop(), Some(0));
             value.extend([1, 99, 0]);
@@ -203,20 +205,20 @@ mod tests {
             assert_eq!(alone(&value), None);
             value.truncate(value.len() - 3);
             value.extend([0, 0]);
-            assert!(matches!(read(&value), Err(Unread::Leftover(..))));
+            assert!(matches!(read(&value), Err(ParseError::Leftover(..))));
             assert_eq!(alone(&value), None);
         }
         let change = record("PartitionChangeRecord", 0).to_bytes().unwrap();
         assert_eq!(read_partition(&change), None);
-        let MetadataRecord::PartitionChange(whole) = read(&change).unwrap().record else {
+        let MetadataRecord::PartitionChange(full) = read(&change).unwrap().record else {
             panic!("apiKey 5 is a partition change");
         };
-        assert_eq!(read_change(&change), Some((0, whole)));
+        assert_eq!(read_partition_change(&change), Some((0, full)));
     }
 
     // The vectors of format.md 4.4 were read by Kafka.
     #[test]
-    fn a_partition_change() {
+    fn partition_change_decodes() {
         let mut value = vec![
             1, 5, 2, // frame: partition change, version 2
             0, 0, 0, 3, // partition 3
@@ -230,8 +232,8 @@ mod tests {
             8, 17, 2, // directories: one
         ];
         value.extend(Uuid::UNASSIGNED.0);
-        let reading = read(&value).unwrap();
-        let MetadataRecord::PartitionChange(change) = reading.record else {
+        let parsed = read(&value).unwrap();
+        let MetadataRecord::PartitionChange(change) = parsed.record else {
             panic!("apiKey 5 is a partition change");
         };
         assert_eq!((change.partition_id, change.leader), (3, Field::Present(-1)));
@@ -241,18 +243,18 @@ mod tests {
         assert_eq!(change.eligible_leader_replicas.value().unwrap().to_vec(), [5]);
         assert_eq!(change.last_known_elr, Field::Present(Some(Array::EMPTY)));
         assert_eq!(change.directories.value().unwrap().to_vec(), [Uuid::UNASSIGNED]);
-        assert_eq!(reading.unknown_tags, 0);
+        assert_eq!(parsed.unknown_tags, 0);
 
         // The same body at version 1 holds tags that version 1 does not have.
         value[2] = 1;
-        let Err(Unread::Body(_, fault)) = read(&value) else { panic!("tag 6 came later") };
-        assert_eq!(fault.what, Fault::TagNotInVersion(6));
+        let Err(ParseError::Body(_, error)) = read(&value) else { panic!("tag 6 came later") };
+        assert_eq!(error.kind, CursorErrorKind::TagNotInVersion(6));
         value[2] = 4;
-        assert!(matches!(read(&value), Err(Unread::UnknownVersion(frame)) if frame.version == 4));
+        assert!(matches!(read(&value), Err(ParseError::UnknownVersion(frame)) if frame.version == 4));
     }
 
     #[test]
-    fn short_records() {
+    fn quota_and_transaction_records_decode() {
         let quota = [
             1, 14, 0, // frame: client quota
             2, 5, b'u', b's', b'e', b'r', 0, 0, // one entity: user, default, no tags
@@ -283,15 +285,15 @@ mod tests {
             1, 9, 2, 0xca, 0xfe, // an unknown tag 9 of two bytes
             0xaa, // one byte too many
         ];
-        let Err(Unread::Leftover(_, record, rest)) = read(&value) else { panic!("a byte is left") };
+        let Err(ParseError::Leftover(_, record, rest)) = read(&value) else { panic!("a byte is left") };
         assert_eq!(rest, [0xaa]);
-        let MetadataRecord::UnregisterController(gone) = *record else { panic!("apiKey 29") };
-        assert_eq!(gone.unknown_tags.iter().collect::<Vec<_>>(), [(9, &[0xca, 0xfe][..])]);
+        let MetadataRecord::UnregisterController(unregister) = *record else { panic!("apiKey 29") };
+        assert_eq!(unregister.unknown_tags.iter().collect::<Vec<_>>(), [(9, &[0xca, 0xfe][..])]);
         assert_eq!(read(&value[..12]).unwrap().unknown_tags, 1);
     }
 
     #[test]
-    fn a_tagged_value_fills_its_size() {
+    fn tagged_value_must_fill_its_size() {
         for (size, used) in [(5, 4), (3, 4)] {
             let value = [
                 1, 5, 0, // frame: partition change
@@ -299,14 +301,14 @@ mod tests {
                 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2, // topic id
                 1, 1, size, 0, 0, 0, 1, 0, // leader 1 in a wrong size
             ];
-            let Err(Unread::Body(_, fault)) = read(&value) else { panic!("size {size}") };
-            let what = Fault::TagSize { tag: 1, size: size.into(), used };
-            assert_eq!(fault, Malformed { at: 26, what });
+            let Err(ParseError::Body(_, error)) = read(&value) else { panic!("size {size}") };
+            let what = CursorErrorKind::TagSize { tag: 1, size: size.into(), used };
+            assert_eq!(error, CursorError { position: 26, kind: what });
         }
     }
 
     #[test]
-    fn every_cut_of_a_record_is_told() {
+    fn every_truncation_is_rejected() {
         let value = [
             1, 4, 0, // frame: config
             2, // a topic

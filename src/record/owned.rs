@@ -4,7 +4,7 @@ use crate::ids::Uuid;
 
 /// The value of a field.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Owned {
+pub enum OwnedValue {
     Null,
     Bool(bool),
     /// An integer of any width.
@@ -14,7 +14,7 @@ pub enum Owned {
     /// A string; bytes that need not be UTF-8.
     Text(Vec<u8>),
     Bytes(Vec<u8>),
-    List(Vec<Owned>),
+    List(Vec<OwnedValue>),
     /// A nested struct.
     Struct(Fields),
 }
@@ -27,7 +27,7 @@ pub enum Owned {
 /// ```
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Fields {
-    pub(super) set: Vec<(String, Owned)>,
+    pub(super) set: Vec<(String, OwnedValue)>,
     pub(super) tags: Vec<(u32, Vec<u8>)>,
 }
 
@@ -38,13 +38,13 @@ pub fn fields() -> Fields {
 
 impl Fields {
     /// Sets a field by its schema name, replacing any previous value.
-    pub fn set(mut self, name: &str, value: impl Into<Owned>) -> Self {
+    pub fn set(mut self, name: &str, value: impl Into<OwnedValue>) -> Self {
         self.put(name, value.into());
         self
     }
 
     /// Sets a field by its schema name, replacing any previous value.
-    pub fn put(&mut self, name: &str, value: Owned) {
+    pub fn put(&mut self, name: &str, value: OwnedValue) {
         match self.set.iter_mut().find(|(n, _)| n == name) {
             Some((_, old)) => *old = value,
             None => self.set.push((name.to_owned(), value)),
@@ -58,19 +58,19 @@ impl Fields {
     }
 
     /// What a field is set to.
-    pub fn get(&self, name: &str) -> Option<&Owned> {
+    pub fn get(&self, name: &str) -> Option<&OwnedValue> {
         self.set.iter().find(|(n, _)| n == name).map(|(_, value)| value)
     }
 
     /// The fields that are set, in the order they were set.
-    pub fn iter(&self) -> impl Iterator<Item = (&str, &Owned)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&str, &OwnedValue)> {
         self.set.iter().map(|(name, value)| (name.as_str(), value))
     }
 }
 
 macro_rules! owned_int {
     ($($type:ty),*) => {$(
-        impl From<$type> for Owned {
+        impl From<$type> for OwnedValue {
             fn from(value: $type) -> Self {
                 Self::Int(value.into())
             }
@@ -80,67 +80,67 @@ macro_rules! owned_int {
 
 owned_int!(i8, i16, u16, i32, i64);
 
-impl From<bool> for Owned {
+impl From<bool> for OwnedValue {
     fn from(value: bool) -> Self {
         Self::Bool(value)
     }
 }
 
-impl From<f64> for Owned {
+impl From<f64> for OwnedValue {
     fn from(value: f64) -> Self {
         Self::Float(value)
     }
 }
 
-impl From<Uuid> for Owned {
+impl From<Uuid> for OwnedValue {
     fn from(value: Uuid) -> Self {
         Self::Uuid(value)
     }
 }
 
-impl From<&str> for Owned {
+impl From<&str> for OwnedValue {
     fn from(value: &str) -> Self {
         Self::Text(value.as_bytes().to_vec())
     }
 }
 
-impl From<String> for Owned {
+impl From<String> for OwnedValue {
     fn from(value: String) -> Self {
         Self::Text(value.into_bytes())
     }
 }
 
-impl From<&String> for Owned {
+impl From<&String> for OwnedValue {
     fn from(value: &String) -> Self {
         value.as_str().into()
     }
 }
 
-impl From<&[u8]> for Owned {
+impl From<&[u8]> for OwnedValue {
     fn from(value: &[u8]) -> Self {
         Self::Bytes(value.to_vec())
     }
 }
 
-impl From<Fields> for Owned {
+impl From<Fields> for OwnedValue {
     fn from(value: Fields) -> Self {
         Self::Struct(value)
     }
 }
 
-impl<T: Into<Owned>> From<Option<T>> for Owned {
+impl<T: Into<OwnedValue>> From<Option<T>> for OwnedValue {
     fn from(value: Option<T>) -> Self {
         value.map_or(Self::Null, Into::into)
     }
 }
 
-impl<T: Into<Owned>> From<Vec<T>> for Owned {
+impl<T: Into<OwnedValue>> From<Vec<T>> for OwnedValue {
     fn from(value: Vec<T>) -> Self {
         Self::List(value.into_iter().map(Into::into).collect())
     }
 }
 
-impl<T: Into<Owned>, const N: usize> From<[T; N]> for Owned {
+impl<T: Into<OwnedValue>, const N: usize> From<[T; N]> for OwnedValue {
     fn from(value: [T; N]) -> Self {
         Self::List(value.into_iter().map(Into::into).collect())
     }

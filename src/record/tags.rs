@@ -1,7 +1,7 @@
 //! Tagged fields at the end of a struct. Known ones are decoded into the typed record; unknown ones are kept as bytes.
 
-use super::value::{Spans, Wire, field};
-use crate::bytes::{Cursor, Fault, Malformed, Read};
+use super::value::{SpanSink, Wire, field};
+use crate::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
 use std::fmt;
 
 /// The tagged fields of a struct that its schema does not know.
@@ -48,7 +48,7 @@ fn is_known(known: u32, tag: u32) -> bool {
 
 /// A walk over the tagged fields at the end of a struct.
 // Kafka: the generated readers accept tags in any order, and the last duplicate wins. We do the same.
-pub(super) struct TagWalk {
+pub(super) struct TagReader {
     left: u32,
     start: usize,
     known: u32,
@@ -61,24 +61,28 @@ pub(super) struct Tag<'a> {
     pub(super) value: Cursor<'a>,
 }
 
-impl TagWalk {
+impl TagReader {
     /// Reads the section's count. `known` is a bit mask of the tags in the schema.
     #[inline(always)]
-    pub(super) fn new(cursor: &mut Cursor<'_>, known: u32) -> Read<Self> {
-        let at = cursor.position();
+    pub(super) fn new(cursor: &mut Cursor<'_>, known: u32) -> CursorResult<Self> {
+        let position = cursor.position();
         let left = cursor.uvarint()?;
         // Each field takes at least two bytes: tag and size.
         let wanted = u64::from(left).saturating_mul(2);
-        if wanted > cursor.left() as u64 {
-            let what = Fault::Short { wanted, left: cursor.left() as u64 };
-            return Err(Malformed { at, what });
+        if wanted > cursor.remaining() as u64 {
+            let what = CursorErrorKind::UnexpectedEnd { wanted, left: cursor.remaining() as u64 };
+            return Err(CursorError { position, kind: what });
         }
         Ok(Self { left, start: cursor.position(), known, unknown: 0 })
     }
 
     /// Returns the next known field, reporting unknown ones to `spans`.
     #[inline(always)]
-    pub(super) fn next<'a, S: Spans>(&mut self, cursor: &mut Cursor<'a>, spans: &mut S) -> Read<Option<Tag<'a>>> {
+    pub(super) fn next<'a, S: SpanSink>(
+        &mut self,
+        cursor: &mut Cursor<'a>,
+        spans: &mut S,
+    ) -> CursorResult<Option<Tag<'a>>> {
         while let Some(left) = self.left.checked_sub(1) {
             self.left = left;
             let number = cursor.uvarint()?;
@@ -86,7 +90,7 @@ impl TagWalk {
             let start = cursor.position();
             cursor.take(size as usize)?;
             if is_known(self.known, number) {
-                return Ok(Some(Tag { number, value: Cursor::at(cursor.since(0), start) }));
+                return Ok(Some(Tag { number, value: Cursor::at(cursor.bytes_since(0), start) }));
             }
             self.unknown = self.unknown.saturating_add(1);
             spans.unknown_tag(number, start, cursor.position());
@@ -96,7 +100,7 @@ impl TagWalk {
 
     /// Skips the tagged fields of a struct whose schema defines none.
     #[inline(always)]
-    pub(super) fn skip_unknown<'a, S: Spans>(&mut self, cursor: &mut Cursor<'a>, spans: &mut S) -> Read<()> {
+    pub(super) fn skip_unknown<'a, S: SpanSink>(&mut self, cursor: &mut Cursor<'a>, spans: &mut S) -> CursorResult<()> {
         while self.next(cursor, spans)?.is_some() {}
         Ok(())
     }
@@ -104,7 +108,7 @@ impl TagWalk {
     /// The fields that the schema does not know.
     #[inline(always)]
     pub(super) fn finish<'a>(self, cursor: &Cursor<'a>) -> Tags<'a> {
-        Tags { bytes: cursor.since(self.start), known: self.known, unknown: self.unknown }
+        Tags { bytes: cursor.bytes_since(self.start), known: self.known, unknown: self.unknown }
     }
 }
 
@@ -112,33 +116,38 @@ impl<'a> Tag<'a> {
     /// Reads the value, which must fill the announced size.
     // Kafka: the generated readers ignore the size of a known tag and read the value by its type.
     #[inline(always)]
-    pub(super) fn read<T: Wire<'a>, S: Spans>(mut self, version: i16, spans: &mut S, name: &'static str) -> Read<T> {
-        let (at, size) = (self.value.position(), self.value.left());
+    pub(super) fn read<T: Wire<'a>, S: SpanSink>(
+        mut self,
+        version: i16,
+        spans: &mut S,
+        name: &'static str,
+    ) -> CursorResult<T> {
+        let (position, size) = (self.value.position(), self.value.remaining());
         let value = match field(&mut self.value, version, spans, name) {
-            Ok(value) if self.value.left() == 0 => value,
+            Ok(value) if self.value.remaining() == 0 => value,
             Ok(_) => {
-                let used = size.saturating_sub(self.value.left()) as u64;
-                return Err(self.wrong_size(at, size, used));
+                let used = size.saturating_sub(self.value.remaining()) as u64;
+                return Err(self.wrong_size(position, size, used));
             }
-            Err(Malformed { what: Fault::Short { wanted, left }, .. }) => {
+            Err(CursorError { kind: CursorErrorKind::UnexpectedEnd { wanted, left }, .. }) => {
                 let used = (size as u64).saturating_sub(left).saturating_add(wanted);
-                return Err(self.wrong_size(at, size, used));
+                return Err(self.wrong_size(position, size, used));
             }
-            Err(fault) => return Err(fault),
+            Err(error) => return Err(error),
         };
         Ok(value)
     }
 
     #[inline]
-    fn wrong_size(&self, at: usize, size: usize, used: u64) -> Malformed {
+    fn wrong_size(&self, position: usize, size: usize, used: u64) -> CursorError {
         let size = u32::try_from(size).unwrap_or(u32::MAX);
-        Malformed { at, what: Fault::TagSize { tag: self.number, size, used } }
+        CursorError { position, kind: CursorErrorKind::TagSize { tag: self.number, size, used } }
     }
 
     /// The error for a known tag that this version does not have.
     // Kafka: the generated readers refuse the record then.
     #[inline]
-    pub(super) fn not_in_version(&self) -> Malformed {
-        self.value.fault(Fault::TagNotInVersion(self.number))
+    pub(super) fn not_in_version(&self) -> CursorError {
+        self.value.error(CursorErrorKind::TagNotInVersion(self.number))
     }
 }

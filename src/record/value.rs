@@ -2,15 +2,15 @@
 //!
 //! All values were validated when the record was decoded, so reading them again cannot fail.
 
-use crate::bytes::{Cursor, Fault, Malformed, Read};
+use crate::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
 use crate::ids::Uuid;
 use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
 /// Receives field positions while a record is decoded. `()` ignores them.
-pub trait Spans {
-    /// Whether to call [`Spans::invalid_utf8`]. The check costs time, so it is skipped by default.
+pub trait SpanSink {
+    /// Whether to call [`SpanSink::invalid_utf8`]. The check costs time, so it is skipped by default.
     const CHECKS_UTF8: bool = false;
 
     /// A field was read from `start..end` of the value. Nested fields are reported before their parent. For a tagged
@@ -21,12 +21,12 @@ pub trait Spans {
     fn unknown_tag(&mut self, tag: u32, start: usize, end: usize);
 
     /// Byte `at` of the value starts a string that is not UTF-8. Kafka decodes it with replacement characters.
-    fn invalid_utf8(&mut self, at: usize) {
-        let _ = at;
+    fn invalid_utf8(&mut self, position: usize) {
+        let _ = position;
     }
 }
 
-impl Spans for () {
+impl SpanSink for () {
     #[inline(always)]
     fn field(&mut self, _: &'static str, _: usize, _: usize) {}
 
@@ -35,17 +35,17 @@ impl Spans for () {
 }
 
 /// Counts unknown tagged fields and forwards all events to `inner`.
-pub(super) struct Counting<'s, S> {
+pub(super) struct UnknownTagCounter<'s, S> {
     pub(super) inner: &'s mut S,
     pub(super) unknown: u32,
 }
 
-impl<S: Spans> Spans for Counting<'_, S> {
+impl<S: SpanSink> SpanSink for UnknownTagCounter<'_, S> {
     const CHECKS_UTF8: bool = S::CHECKS_UTF8;
 
     #[inline(always)]
-    fn invalid_utf8(&mut self, at: usize) {
-        self.inner.invalid_utf8(at);
+    fn invalid_utf8(&mut self, position: usize) {
+        self.inner.invalid_utf8(position);
     }
 
     #[inline(always)]
@@ -69,7 +69,7 @@ pub trait Wire<'a>: Sized {
     ///
     /// # Errors
     /// When the bytes are malformed or truncated.
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> Read<Self>;
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self>;
 }
 
 macro_rules! fixed {
@@ -78,7 +78,7 @@ macro_rules! fixed {
             const SIZE: Option<usize> = Some($size);
 
             #[inline(always)]
-            fn read<S: Spans>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> Read<Self> {
+            fn read<S: SpanSink>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> CursorResult<Self> {
                 cursor.$read()
             }
         }
@@ -99,25 +99,25 @@ impl<'a> Wire<'a> for bool {
     const SIZE: Option<usize> = Some(1);
 
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> CursorResult<Self> {
         Ok(cursor.u8()? != 0)
     }
 }
 
 /// Reads a compact length or count: an unsigned varint of the length plus one, or 0 for null.
 #[inline(always)]
-pub(super) fn compact_length(cursor: &mut Cursor<'_>) -> Read<Option<u32>> {
+pub(super) fn compact_length(cursor: &mut Cursor<'_>) -> CursorResult<Option<u32>> {
     Ok(cursor.uvarint()?.checked_sub(1))
 }
 
 #[inline(always)]
-fn not_null<T>(value: Option<T>, at: usize) -> Read<T> {
-    value.ok_or(Malformed { at, what: Fault::Null })
+fn not_null<T>(value: Option<T>, position: usize) -> CursorResult<T> {
+    value.ok_or(CursorError { position, kind: CursorErrorKind::Null })
 }
 
 impl<'a> Wire<'a> for Option<&'a [u8]> {
     #[inline]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, _: i16, _: &mut S) -> CursorResult<Self> {
         let Some(length) = compact_length(cursor)? else {
             return Ok(None);
         };
@@ -127,9 +127,9 @@ impl<'a> Wire<'a> for Option<&'a [u8]> {
 
 impl<'a> Wire<'a> for &'a [u8] {
     #[inline]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> Read<Self> {
-        let at = cursor.position();
-        not_null(Wire::read(cursor, version, spans)?, at)
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
+        let position = cursor.position();
+        not_null(Wire::read(cursor, version, spans)?, position)
     }
 }
 
@@ -190,21 +190,21 @@ impl PartialEq<&str> for Text<'_> {
 }
 
 /// The longest string that Kafka reads, in bytes.
-pub const MAX_STRING: u32 = 0x7fff;
+pub const MAX_STRING_BYTES: u32 = 0x7fff;
 
 impl<'a> Wire<'a> for Option<Text<'a>> {
     #[inline]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, _: i16, spans: &mut S) -> Read<Self> {
-        let at = cursor.position();
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, _: i16, spans: &mut S) -> CursorResult<Self> {
+        let position = cursor.position();
         let Some(length) = compact_length(cursor)? else {
             return Ok(None);
         };
-        if length > MAX_STRING {
-            return Err(Malformed { at, what: Fault::LongString(length) });
+        if length > MAX_STRING_BYTES {
+            return Err(CursorError { position, kind: CursorErrorKind::LongString(length) });
         }
         let text = Text(cursor.take(length as usize)?);
         if S::CHECKS_UTF8 && !text.is_valid() {
-            spans.invalid_utf8(at);
+            spans.invalid_utf8(position);
         }
         Ok(Some(text))
     }
@@ -212,9 +212,9 @@ impl<'a> Wire<'a> for Option<Text<'a>> {
 
 impl<'a> Wire<'a> for Text<'a> {
     #[inline]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> Read<Self> {
-        let at = cursor.position();
-        not_null(Wire::read(cursor, version, spans)?, at)
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
+        let position = cursor.position();
+        not_null(Wire::read(cursor, version, spans)?, position)
     }
 }
 
@@ -255,8 +255,8 @@ impl<T> Array<'_, T> {
 impl<'a, T: Wire<'a>> Array<'a, T> {
     /// The items in order.
     #[inline]
-    pub fn iter(&self) -> Items<'a, T> {
-        Items { cursor: Cursor::new(self.bytes), left: self.len, version: self.version, items: PhantomData }
+    pub fn iter(&self) -> ArrayIter<'a, T> {
+        ArrayIter { cursor: Cursor::new(self.bytes), remaining: self.len, version: self.version, items: PhantomData }
     }
 
     /// The item at an index; in constant time for numbers and ids.
@@ -291,8 +291,8 @@ impl<'a, T: Wire<'a>> Array<'a, T> {
 
 impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> Read<Self> {
-        let at = cursor.position();
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
+        let position = cursor.position();
         let Some(len) = compact_length(cursor)? else {
             return Ok(None);
         };
@@ -301,15 +301,15 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
             cursor.take(usize::try_from(wanted).unwrap_or(usize::MAX))?
         } else {
             // Every item takes at least one byte, so the remaining input bounds the loop.
-            if len as usize > cursor.left() {
-                let what = Fault::Short { wanted: len.into(), left: cursor.left() as u64 };
-                return Err(Malformed { at, what });
+            if len as usize > cursor.remaining() {
+                let what = CursorErrorKind::UnexpectedEnd { wanted: len.into(), left: cursor.remaining() as u64 };
+                return Err(CursorError { position, kind: what });
             }
-            let from = cursor.position();
+            let start = cursor.position();
             for _ in 0..len {
                 T::read(cursor, version, spans)?;
             }
-            cursor.since(from)
+            cursor.bytes_since(start)
         };
         Ok(Some(Array { bytes, len, version, items: PhantomData }))
     }
@@ -317,9 +317,9 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
 
 impl<'a, T: Wire<'a>> Wire<'a> for Array<'a, T> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> Read<Self> {
-        let at = cursor.position();
-        not_null(Wire::read(cursor, version, spans)?, at)
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
+        let position = cursor.position();
+        not_null(Wire::read(cursor, version, spans)?, position)
     }
 }
 
@@ -340,49 +340,50 @@ impl<'a, T: Wire<'a> + fmt::Debug> fmt::Debug for Array<'a, T> {
 
 impl<'a, T: Wire<'a>> IntoIterator for Array<'a, T> {
     type Item = T;
-    type IntoIter = Items<'a, T>;
+    type IntoIter = ArrayIter<'a, T>;
 
-    fn into_iter(self) -> Items<'a, T> {
+    fn into_iter(self) -> ArrayIter<'a, T> {
         self.iter()
     }
 }
 
 /// The items of an [`Array`].
-pub struct Items<'a, T> {
+pub struct ArrayIter<'a, T> {
     cursor: Cursor<'a>,
-    left: u32,
+    remaining: u32,
     version: i16,
     items: PhantomData<fn() -> T>,
 }
 
-impl<T> Clone for Items<'_, T> {
+impl<T> Clone for ArrayIter<'_, T> {
     fn clone(&self) -> Self {
         Self { items: PhantomData, ..*self }
     }
 }
 
-impl<T> fmt::Debug for Items<'_, T> {
+impl<T> fmt::Debug for ArrayIter<'_, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Items({} left)", self.left)
+        write!(f, "Items({} left)", self.remaining)
     }
 }
 
-impl<'a, T: Wire<'a>> Iterator for Items<'a, T> {
+impl<'a, T: Wire<'a>> Iterator for ArrayIter<'a, T> {
     type Item = T;
 
     #[inline]
     fn next(&mut self) -> Option<T> {
         // Items of a fixed size end with their bytes.
-        self.left = if T::SIZE.is_some() { self.left.saturating_sub(1) } else { self.left.checked_sub(1)? };
+        self.remaining =
+            if T::SIZE.is_some() { self.remaining.saturating_sub(1) } else { self.remaining.checked_sub(1)? };
         T::read(&mut self.cursor, self.version, &mut ()).ok()
     }
 
     fn size_hint(&self) -> (usize, Option<usize>) {
-        (self.left as usize, Some(self.left as usize))
+        (self.remaining as usize, Some(self.remaining as usize))
     }
 }
 
-impl<'a, T: Wire<'a>> ExactSizeIterator for Items<'a, T> {}
+impl<'a, T: Wire<'a>> ExactSizeIterator for ArrayIter<'a, T> {}
 
 /// A field that only some versions have, or a tagged one. Each state carries the effective value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -432,12 +433,12 @@ impl<T> Field<T> {
 
 /// Reads a field and reports its position to `spans`.
 #[inline(always)]
-pub(super) fn field<'a, T: Wire<'a>, S: Spans>(
+pub(super) fn field<'a, T: Wire<'a>, S: SpanSink>(
     cursor: &mut Cursor<'a>,
     version: i16,
     spans: &mut S,
     name: &'static str,
-) -> Read<T> {
+) -> CursorResult<T> {
     let start = cursor.position();
     let value = T::read(cursor, version, spans)?;
     spans.field(name, start, cursor.position());
@@ -448,12 +449,12 @@ pub(super) fn field<'a, T: Wire<'a>, S: Spans>(
 mod tests {
     use super::*;
 
-    fn array(bytes: &[u8]) -> Read<Option<Array<'_, i32>>> {
+    fn array(bytes: &[u8]) -> CursorResult<Option<Array<'_, i32>>> {
         Wire::read(&mut Cursor::new(bytes), 0, &mut ())
     }
 
     #[test]
-    fn arrays_of_numbers() {
+    fn number_arrays_decode() {
         let bytes = [
             3, // two items
             0, 0, 0, 7, // 7
@@ -470,7 +471,7 @@ mod tests {
     }
 
     #[test]
-    fn strings_end_at_32767_bytes() {
+    fn strings_are_limited_to_32767_bytes() {
         let mut bytes = vec![0x80, 0x80, 0x02]; // 32768: a length of 32767
         bytes.resize(3 + 32767, b'x');
         let text: Text<'_> = Wire::read(&mut Cursor::new(&bytes), 0, &mut ()).unwrap();
@@ -478,8 +479,8 @@ mod tests {
         bytes[0] = 0x81; // one more
         bytes.push(b'x');
         let fault = <Text<'_>>::read(&mut Cursor::new(&bytes), 0, &mut ()).unwrap_err();
-        assert_eq!(fault, Malformed { at: 0, what: Fault::LongString(32768) });
+        assert_eq!(fault, CursorError { position: 0, kind: CursorErrorKind::LongString(32768) });
         let null = <Text<'_>>::read(&mut Cursor::new(&[0]), 0, &mut ()).unwrap_err();
-        assert_eq!(null, Malformed { at: 0, what: Fault::Null });
+        assert_eq!(null, CursorError { position: 0, kind: CursorErrorKind::Null });
     }
 }

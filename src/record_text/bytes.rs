@@ -1,15 +1,15 @@
 //! Breaks batch headers and records down into fields, with their bytes, decoded values and redaction.
 
-use super::secrecy::{self, hides};
+use super::secrecy::{self, hides_field};
 use crate::log::{Batch, Record};
 use crate::record::Frame;
 use crate::record::dynamic::Value;
-use crate::record::pieces::{Meaning, Piece, pieces};
+use crate::record::pieces::{LabeledSpan, SpanValue, label_bytes};
 use crate::text::{Escaped, JavaDouble};
 
 /// The fields of a batch header of magic 2: name, first byte, length.
 // Kafka: DefaultRecordBatch.
-const HEADER: [(&str, usize, usize); 13] = [
+const HEADER_FIELDS: [(&str, usize, usize); 13] = [
     ("baseOffset", 0, 8),
     ("batchLength", 8, 4),
     ("partitionLeaderEpoch", 12, 4),
@@ -27,7 +27,7 @@ const HEADER: [(&str, usize, usize); 13] = [
 
 /// A field with its bytes.
 #[derive(Clone, Debug)]
-pub(crate) struct Part<'a> {
+pub(crate) struct ByteField<'a> {
     /// The unescaped field path.
     pub(crate) path: String,
     /// The start position in the buffer.
@@ -36,87 +36,87 @@ pub(crate) struct Part<'a> {
     /// `None` if redacted.
     pub(crate) bytes: Option<&'a [u8]>,
     /// The decoded value, escaped; empty if there is none.
-    pub(crate) says: String,
+    pub(crate) text: String,
     /// Whether it consists of the parts that follow.
-    pub(crate) has_parts: bool,
+    pub(crate) has_children: bool,
 }
 
 /// The fields of a batch header; empty for magic 0 and 1.
-pub(crate) fn header<'a>(batch: &Batch<'a>) -> Vec<Part<'a>> {
+pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
     if batch.header().magic < 2 {
         return Vec::new();
     }
-    let part = |&(path, at, length): &(&str, usize, usize)| {
-        let bytes = batch.bytes().get(at..at.saturating_add(length));
+    let to_field = |&(path, start, length): &(&str, usize, usize)| {
+        let bytes = batch.bytes().get(start..start.saturating_add(length));
         let number = bytes.unwrap_or_default().iter().enumerate();
         // All fields are signed except the CRC.
         let value = number.fold(0i64, |sum, (n, byte)| match n {
             0 if path != "crc" => i64::from(*byte as i8),
             _ => sum << 8 | i64::from(*byte),
         });
-        Part {
+        ByteField {
             path: path.to_owned(),
-            position: batch.position().0.saturating_add(at as u64),
+            position: batch.position().0.saturating_add(start as u64),
             length,
             bytes,
-            says: value.to_string(),
-            has_parts: false,
+            text: value.to_string(),
+            has_children: false,
         }
     };
-    HEADER.iter().map(part).collect()
+    HEADER_FIELDS.iter().map(to_field).collect()
 }
 
 /// The fields of a record, starting with its length. Positions are relative to its buffer.
-pub(crate) fn record<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: bool) -> Vec<Part<'a>> {
-    let trusted = batch.is_crc_right();
+pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record_fields: &Record<'_>, reveal: bool) -> Vec<ByteField<'a>> {
+    let has_valid_crc = batch.has_valid_crc();
     let is_control = batch.header().is_control();
-    let value = record.value().unwrap_or_default();
+    let value = record_fields.value().unwrap_or_default();
     let frame = Frame::parse(value).ok();
     let key = frame.map(|frame| frame.api_key);
     let schemas = batch.log().schemas();
     let hides_value = !is_control
-        && (secrecy::hides_value(trusted, key, value)
+        && (secrecy::hides_value(has_valid_crc, key, value)
             || frame.is_some_and(|frame| secrecy::hides_by_schema(schemas, &frame)));
     let hides_bytes = match is_control {
-        true => secrecy::hides_control_bytes(batch, record),
-        false => secrecy::hides_bytes(trusted, key),
+        true => secrecy::hides_control_bytes(batch, record_fields),
+        false => secrecy::hides_bytes(has_valid_crc, key),
     };
-    let bytes = batch.bytes_of(record);
-    let start = record.reference().position().0;
-    let part = |piece: Piece<'_>| {
+    let bytes = batch.record_bytes(record_fields);
+    let start = record_fields.reference().position().0;
+    let to_field = |piece: LabeledSpan<'_>| {
         let field = bytes.get(piece.span.clone());
         // A single zero byte means no tagged fields.
         let is_empty = piece.path.ends_with("(tags)") && field == Some(&[0_u8][..]);
         let hidden = !reveal && !is_empty && is_hidden(&piece, hides_value, hides_bytes);
-        Part {
+        ByteField {
             position: start.saturating_add(piece.span.start as u64),
             length: piece.span.len(),
             bytes: field.filter(|_| !hidden),
-            says: if hidden { String::new() } else { says(&piece) },
-            has_parts: piece.has_parts,
+            text: if hidden { String::new() } else { describe(&piece) },
+            has_children: piece.has_children,
             path: piece.path,
         }
     };
-    let all = pieces(bytes, is_control, schemas);
-    all.into_iter().map(part).collect()
+    let all = label_bytes(bytes, is_control, schemas);
+    all.into_iter().map(to_field).collect()
 }
 
 /// Whether to redact a piece. Framing numbers and non-secret fields are shown unless the whole value is hidden.
-fn is_hidden(piece: &Piece<'_>, hides_value: bool, hides_bytes: bool) -> bool {
+fn is_hidden(piece: &LabeledSpan<'_>, hides_value: bool, hides_bytes: bool) -> bool {
     let in_value = piece.depth > 0 || piece.path == "value";
     match piece.field {
         _ if hides_value && in_value => true,
-        Some((data, index)) => !matches!(piece.meaning, Meaning::Value(Value::Null)) && hides(&data, index),
-        None => hides_bytes && !matches!(piece.meaning, Meaning::Number(_)),
+        Some((data, index)) => !matches!(piece.meaning, SpanValue::Value(Value::Null)) && hides_field(&data, index),
+        None => hides_bytes && !matches!(piece.meaning, SpanValue::Number(_)),
     }
 }
 
-fn says(piece: &Piece<'_>) -> String {
+fn describe(piece: &LabeledSpan<'_>) -> String {
     match piece.meaning {
-        Meaning::None => String::new(),
-        Meaning::Number(n) => n.to_string(),
-        Meaning::Unread(why) => why.to_owned(),
-        Meaning::Value(value) => match value {
+        SpanValue::None => String::new(),
+        SpanValue::Number(n) => n.to_string(),
+        SpanValue::Unreadable(why) => why.to_owned(),
+        SpanValue::Value(value) => match value {
             Value::Null => "null".to_owned(),
             Value::Bool(b) => b.to_string(),
             Value::Int(n) => n.to_string(),

@@ -1,202 +1,206 @@
 //! Formats a record as one human-readable line. All input text is escaped.
 
-use super::content::{Content, Step};
-use super::fields::{Fields, Word};
+use super::content::{RecordContent, RecordContext};
+use super::fields::{Quoted, RecordFields};
 use super::secrecy::{self, REDACTED};
-use super::transactions::{Fate, Within};
+use super::transactions::{Fate, TransactionSpan};
 use crate::ids::Timestamp;
 use crate::image::DecodedRecord;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ConfigResourceType};
 use crate::kafka::{levels, marks, secrets};
-use crate::model::{About, Kind};
-use crate::record::dynamic::Decoded;
-use crate::record::{ControlReading, ControlRecord, Frame, MetadataRecord, Reading, Unread, dynamic};
-use crate::schema::{Schemas, snake};
+use crate::model::{Kind, Subject};
+use crate::record::dynamic::DynamicRecord;
+use crate::record::{ControlRecord, Frame, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, dynamic};
+use crate::schema::{Schemas, snake_case};
 use crate::text::{Escaped, Hex, JavaDouble, Rfc3339, Thousands};
 use std::fmt::{self, Display};
 
 /// The maximum number of bytes shown in hex.
-const HEX: usize = 64;
+const MAX_HEX_BYTES: usize = 64;
 
 /// The emphasis for part of a line.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Stress {
-    Quiet,
-    Notice,
-    Bad,
+pub(crate) enum Emphasis {
+    Dim,
+    Warning,
+    Error,
 }
 
 /// Highlights parts of a line, if the output supports it.
-pub(crate) trait Paint: Copy {
+pub(crate) trait Highlighter: Copy {
     /// Highlights `text`, which must already be escaped.
-    fn stress(self, stress: Stress, text: impl Display) -> String;
+    fn highlight(self, emphasis: Emphasis, text: impl Display) -> String;
 }
 
 /// No highlighting.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Plain;
+pub(crate) struct NoHighlight;
 
-impl Paint for Plain {
-    fn stress(self, _: Stress, text: impl Display) -> String {
+impl Highlighter for NoHighlight {
+    fn highlight(self, _: Emphasis, text: impl Display) -> String {
         text.to_string()
     }
 }
 
 /// A record's line, without the offset.
-pub(crate) struct Line<'s, 'w, 'l, P> {
-    pub(crate) step: &'s Step<'w, 'l>,
+pub(crate) struct RecordLine<'s, 'w, 'l, P> {
+    pub(crate) context: &'s RecordContext<'w, 'l>,
     pub(crate) reveal: bool,
-    pub(crate) paint: P,
+    pub(crate) highlighter: P,
     /// Omits the record type and subject, for callers that show them in separate columns.
-    pub(crate) only_value: bool,
+    pub(crate) value_only: bool,
 }
 
-impl<P: Paint> Display for Line<'_, '_, '_, P> {
+impl<P: Highlighter> Display for RecordLine<'_, '_, '_, P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.step.content {
-            Content::Data(content) => self.data(f, content)?,
-            Content::Given(given) => self.given(f, given)?,
-            Content::Control(Ok(reading)) => self.control(f, reading)?,
-            Content::Control(Err(fault)) => {
-                write!(f, "{}", self.bad(format_args!("unreadable: {fault}")))?;
-                self.value(f, self.hides_control_bytes())?;
+        match self.context.content {
+            RecordContent::Data(content) => self.write_data(f, content)?,
+            RecordContent::External(external) => self.write_external(f, external)?,
+            RecordContent::Control(Ok(parsed)) => self.write_control(f, parsed)?,
+            RecordContent::Control(Err(fault)) => {
+                write!(f, "{}", self.highlight_error(format_args!("unreadable: {fault}")))?;
+                self.write_hex_value(f, self.hides_control_bytes())?;
             }
         }
-        self.frame(f)?;
-        if let Some(within) = self.step.within {
+        self.write_envelope(f)?;
+        if let Some(transaction) = self.context.transaction {
             // A committed transaction is labelled only on its first record.
-            let begins = within.begin == self.step.record.reference();
-            if begins || within.fate != Fate::Committed {
-                transaction(f, within, self.paint)?;
+            let begins = transaction.begin == self.context.record.reference();
+            if begins || transaction.outcome != Fate::Committed {
+                write_transaction(f, transaction, self.highlighter)?;
             }
         }
         Ok(())
     }
 }
 
-impl<'l, P: Paint> Line<'_, '_, 'l, P> {
-    fn bad(&self, text: impl Display) -> String {
-        self.paint.stress(Stress::Bad, text)
+impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
+    fn highlight_error(&self, text: impl Display) -> String {
+        self.highlighter.highlight(Emphasis::Error, text)
     }
 
     /// Whether to redact bytes outside any known field.
     fn hides_bytes(&self, key: Option<i16>) -> bool {
-        !self.reveal && secrecy::hides_bytes(self.step.batch.is_crc_right(), key)
+        !self.reveal && secrecy::hides_bytes(self.context.batch.has_valid_crc(), key)
     }
 
     fn hides_control_bytes(&self) -> bool {
-        !self.reveal && secrecy::hides_control_bytes(self.step.batch, self.step.record)
+        !self.reveal && secrecy::hides_control_bytes(self.context.batch, self.context.record)
     }
 
-    fn data(&self, f: &mut fmt::Formatter<'_>, content: &Result<Reading<'l>, Unread<'l>>) -> fmt::Result {
-        let value = self.step.record.value().unwrap_or_default();
+    fn write_data(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        content: &Result<ParsedRecord<'l>, ParseError<'l>>,
+    ) -> fmt::Result {
+        let value = self.context.record.value().unwrap_or_default();
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
         let hides_bytes = self.hides_bytes(key);
-        let hidden = !self.reveal && secrecy::hides_value(self.step.batch.is_crc_right(), key, value);
-        let words = type_name(self.step.batch.log().schemas(), frame);
-        if !self.only_value {
-            f.write_str(&words)?;
+        let hidden = !self.reveal && secrecy::hides_value(self.context.batch.has_valid_crc(), key, value);
+        let label = type_name(self.context.batch.log().schemas(), frame);
+        if !self.value_only {
+            f.write_str(&label)?;
         }
         match content {
-            Ok(_) | Err(Unread::Leftover(..)) if hidden => write!(f, "  {REDACTED}"),
-            Ok(reading) => {
-                self.record(f, value, &reading.record)?;
-                match reading.unknown_tags {
+            Ok(_) | Err(ParseError::Leftover(..)) if hidden => write!(f, "  {REDACTED}"),
+            Ok(parsed) => {
+                self.write_record(f, value, &parsed.record)?;
+                match parsed.unknown_tags {
                     0 => Ok(()),
-                    _ => self.unknown_tags(f, value, hides_bytes),
+                    _ => self.write_unknown_tags(f, value, hides_bytes),
                 }
             }
-            Err(Unread::Leftover(_, record, left)) => {
-                self.record(f, value, record)?;
+            Err(ParseError::Leftover(_, record, left)) => {
+                self.write_record(f, value, record)?;
                 let text = format!("{} bytes left over:", left.len());
                 match hides_bytes {
-                    true => write!(f, "  {} {REDACTED}", self.bad(text)),
-                    false => write!(f, "  {} {}", self.bad(text), Bytes(left)),
+                    true => write!(f, "  {} {REDACTED}", self.highlight_error(text)),
+                    false => write!(f, "  {} {}", self.highlight_error(text), HexBytes(left)),
                 }
             }
-            Err(Unread::Frame(fault)) => {
-                write!(f, "{}", self.bad(format_args!("not a metadata record: {fault}")))?;
-                self.value(f, hides_bytes)
+            Err(ParseError::Frame(fault)) => {
+                write!(f, "{}", self.highlight_error(format_args!("not a metadata record: {fault}")))?;
+                self.write_hex_value(f, hides_bytes)
             }
-            Err(Unread::UnknownType(frame)) => {
-                write!(f, " version {}: {}", frame.version, self.bad("unknown type"))?;
-                self.value(f, hides_bytes)
+            Err(ParseError::UnknownType(frame)) => {
+                write!(f, " version {}: {}", frame.version, self.highlight_error("unknown type"))?;
+                self.write_hex_value(f, hides_bytes)
             }
-            Err(Unread::UnknownVersion(frame)) => {
-                write!(f, " version {}: {}", frame.version, self.bad("unknown version"))?;
-                self.value(f, hides_bytes)
+            Err(ParseError::UnknownVersion(frame)) => {
+                write!(f, " version {}: {}", frame.version, self.highlight_error("unknown version"))?;
+                self.write_hex_value(f, hides_bytes)
             }
-            Err(Unread::Body(frame, fault)) => {
-                let text = format!("unreadable at byte {} of its value: {fault}", fault.at);
-                write!(f, " version {}: {}", frame.version, self.bad(text))?;
-                self.value(f, hides_bytes)
+            Err(ParseError::Body(frame, fault)) => {
+                let text = format!("unreadable at byte {} of its value: {fault}", fault.position);
+                write!(f, " version {}: {}", frame.version, self.highlight_error(text))?;
+                self.write_hex_value(f, hides_bytes)
             }
         }
     }
 
     /// Writes a record decoded with a user-supplied or assumed schema.
-    fn given(&self, f: &mut fmt::Formatter<'_>, given: &DecodedRecord<'_>) -> fmt::Result {
-        let Some(decoded) = given.decoded() else {
+    fn write_external(&self, f: &mut fmt::Formatter<'_>, external: &DecodedRecord<'_>) -> fmt::Result {
+        let Some(decoded) = external.dynamic() else {
             return Ok(());
         };
-        if !self.only_value {
-            f.write_str(&type_words(decoded.schema.name()))?;
+        if !self.value_only {
+            f.write_str(&type_label(decoded.schema.name()))?;
         }
-        let trusted = self.step.batch.is_crc_right();
-        if !self.reveal && secrecy::hides_given(trusted, decoded) {
+        let has_valid_crc = self.context.batch.has_valid_crc();
+        if !self.reveal && secrecy::hides_external(has_valid_crc, decoded) {
             write!(f, "  {REDACTED}")?;
         } else {
-            self.name(f)?;
-            let but = stands_in_name(&self.step.about());
-            let fields = Fields { data: &decoded.data, but, reveal: self.reveal }.to_string();
+            self.write_name(f)?;
+            let except = fields_in_name(&self.context.subject());
+            let fields = RecordFields { data: &decoded.data, except, reveal: self.reveal }.to_string();
             if !fields.is_empty() {
                 write!(f, "  {fields}")?;
             }
         }
         let key = Some(decoded.frame.api_key);
-        match given {
+        match external {
             DecodedRecord::Assumed(_, _, frame) => {
-                let (of, by) = (frame.version, decoded.frame.version);
-                let text = format!("of unknown version {of}, read as {by}");
-                write!(f, "  {}", self.paint.stress(Stress::Notice, text))?;
+                let (version, assumed_version) = (frame.version, decoded.frame.version);
+                let text = format!("of unknown version {version}, read as {assumed_version}");
+                write!(f, "  {}", self.highlighter.highlight(Emphasis::Warning, text))?;
             }
-            DecodedRecord::Misfit(_, fault) => {
-                write!(f, "  {}", self.bad(format_args!("not applied: {fault}")))?;
+            DecodedRecord::Incompatible(_, fault) => {
+                write!(f, "  {}", self.highlight_error(format_args!("not applied: {fault}")))?;
             }
             DecodedRecord::Leftover(_) => {
                 let text = format!("{} bytes left over:", decoded.leftover.len());
                 match self.hides_bytes(key) {
-                    true => write!(f, "  {} {REDACTED}", self.bad(text))?,
-                    false => write!(f, "  {} {}", self.bad(text), Bytes(decoded.leftover))?,
+                    true => write!(f, "  {} {REDACTED}", self.highlight_error(text))?,
+                    false => write!(f, "  {} {}", self.highlight_error(text), HexBytes(decoded.leftover))?,
                 }
             }
             _ => {}
         }
-        self.tags(f, decoded, self.hides_bytes(key))
+        self.write_tags(f, decoded, self.hides_bytes(key))
     }
 
     /// Writes the subject's name. The record type already implies its kind.
-    fn name(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.step.about().name() {
-            name if name.is_empty() || self.only_value => Ok(()),
+    fn write_name(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.context.subject().name() {
+            name if name.is_empty() || self.value_only => Ok(()),
             name => write!(f, " {}", Escaped(&name)),
         }
     }
 
     /// Writes the value in hex.
-    fn value(&self, f: &mut fmt::Formatter<'_>, hidden: bool) -> fmt::Result {
-        match self.step.record.value() {
+    fn write_hex_value(&self, f: &mut fmt::Formatter<'_>, hidden: bool) -> fmt::Result {
+        match self.context.record.value() {
             None => f.write_str("; null"),
             Some(value) if hidden => write!(f, "; {} bytes: {REDACTED}", value.len()),
-            Some(value) => write!(f, "; {} bytes: {}", value.len(), Bytes(value)),
+            Some(value) => write!(f, "; {} bytes: {}", value.len(), HexBytes(value)),
         }
     }
 
-    fn record(&self, f: &mut fmt::Formatter<'_>, value: &[u8], record: &MetadataRecord<'_>) -> fmt::Result {
+    fn write_record(&self, f: &mut fmt::Formatter<'_>, value: &[u8], record: &MetadataRecord<'_>) -> fmt::Result {
         use MetadataRecord as R;
-        let mut but = stands_in_name(&self.step.about());
-        self.name(f)?;
+        let mut except = fields_in_name(&self.context.subject());
+        self.write_name(f)?;
         match record {
             R::Config(r) => {
                 let key = r.name.to_str();
@@ -207,7 +211,7 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
                     Some(value) if !self.reveal && secrets::is_secret_config(kind, &key, &value.to_str()) => {
                         write!(f, "= {REDACTED}")
                     }
-                    Some(value) => write!(f, "= {}", Word(&value.to_str())),
+                    Some(value) => write!(f, "= {}", Quoted(&value.to_str())),
                 };
             }
             R::ClientQuota(r) => {
@@ -231,23 +235,23 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
                     f,
                     "  {} {} {} on {} {} {} from {}",
                     AclPermissionType(r.permission_type).readable(),
-                    Word(&r.principal.to_str()),
+                    Quoted(&r.principal.to_str()),
                     AclOperation(r.operation).readable(),
                     AclPatternType(r.pattern_type).readable(),
                     AclResourceType(r.resource_type).readable(),
-                    Word(&r.resource_name.to_str()),
-                    Word(&r.host.to_str()),
+                    Quoted(&r.resource_name.to_str()),
+                    Quoted(&r.host.to_str()),
                 );
             }
             R::RegisterController(r) => {
                 let names: Vec<_> = r.features.iter().map(|f| f.name.to_str()).collect();
-                if marks::is_marked(names.iter().map(AsRef::as_ref)) {
-                    write!(f, " {}", self.paint.stress(Stress::Notice, "decommissioned"))?;
+                if marks::is_decommissioned(names.iter().map(AsRef::as_ref)) {
+                    write!(f, " {}", self.highlighter.highlight(Emphasis::Warning, "decommissioned"))?;
                 }
             }
             R::ClearElr(r) if r.topic_name.is_empty() => return f.write_str("  all topics"),
             R::BrokerRegistrationChange(r) => {
-                but = &["BrokerId", "Fenced", "InControlledShutdown"];
+                except = &["BrokerId", "Fenced", "InControlledShutdown"];
                 f.write_str(match r.fenced.value() {
                     1 => "  fenced",
                     -1 => "  unfenced",
@@ -258,63 +262,63 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
                 }
             }
             R::Partition(r) if r.removing_replicas.is_empty() && r.adding_replicas.is_empty() => {
-                but = &["PartitionId", "TopicId", "RemovingReplicas", "AddingReplicas"];
+                except = &["PartitionId", "TopicId", "RemovingReplicas", "AddingReplicas"];
             }
             _ => {}
         }
         let Ok(decoded) = dynamic::decode(Schemas::builtin(), value) else {
             return Ok(());
         };
-        let fields = Fields { data: &decoded.data, but, reveal: self.reveal }.to_string();
+        let fields = RecordFields { data: &decoded.data, except, reveal: self.reveal }.to_string();
         match fields.is_empty() {
             true => Ok(()),
             false => write!(f, "  {fields}"),
         }
     }
 
-    fn unknown_tags(&self, f: &mut fmt::Formatter<'_>, value: &[u8], hidden: bool) -> fmt::Result {
+    fn write_unknown_tags(&self, f: &mut fmt::Formatter<'_>, value: &[u8], hidden: bool) -> fmt::Result {
         match dynamic::decode(Schemas::builtin(), value) {
-            Ok(decoded) => self.tags(f, &decoded, hidden),
+            Ok(decoded) => self.write_tags(f, &decoded, hidden),
             Err(_) => Ok(()),
         }
     }
 
-    fn tags(&self, f: &mut fmt::Formatter<'_>, decoded: &Decoded<'_>, hidden: bool) -> fmt::Result {
+    fn write_tags(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>, hidden: bool) -> fmt::Result {
         let mut result = Ok(());
-        super::tags::each(&decoded.data, &mut |path, tag, bytes| {
+        super::tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
             if result.is_err() {
                 return;
             }
-            let place = if path.is_record() { String::new() } else { format!(" in {path}") };
-            let text = format!("unknown tag {tag}{place}:");
+            let location = if path.is_record() { String::new() } else { format!(" in {path}") };
+            let text = format!("unknown tag {tag}{location}:");
             result = match hidden {
-                true => write!(f, "  {} {REDACTED}", self.paint.stress(Stress::Notice, text)),
-                false => write!(f, "  {} {}", self.paint.stress(Stress::Notice, text), Bytes(bytes)),
+                true => write!(f, "  {} {REDACTED}", self.highlighter.highlight(Emphasis::Warning, text)),
+                false => write!(f, "  {} {}", self.highlighter.highlight(Emphasis::Warning, text), HexBytes(bytes)),
             };
         });
         result
     }
 
-    fn control(&self, f: &mut fmt::Formatter<'_>, reading: &ControlReading<'_>) -> fmt::Result {
-        let (words, gap) = match self.only_value {
+    fn write_control(&self, f: &mut fmt::Formatter<'_>, parsed: &ParsedControlRecord<'_>) -> fmt::Result {
+        let (label, gap) = match self.value_only {
             true => ("", ""),
-            false => (control_name(&reading.record), "  "),
+            false => (control_name(&parsed.record), "  "),
         };
-        f.write_str(words)?;
-        match &reading.record {
+        f.write_str(label)?;
+        match &parsed.record {
             ControlRecord::Abort { coordinator_epoch: n } | ControlRecord::Commit { coordinator_epoch: n } => {
                 write!(f, "{gap}coordinatorEpoch={n}")?
             }
             ControlRecord::Unknown { type_id } => {
                 let text = format!("unknown control record of type {type_id}");
-                write!(f, "{}", self.bad(text))?;
-                self.value(f, self.hides_control_bytes())?;
+                write!(f, "{}", self.highlight_error(text))?;
+                self.write_hex_value(f, self.hides_control_bytes())?;
             }
             ControlRecord::LeaderChange(change) => {
                 write!(f, "{gap}leader {}, voters ", change.leader_id)?;
-                ids(f, change.voters.iter().map(|v| v.voter_id))?;
+                write_ids(f, change.voters.iter().map(|v| v.voter_id))?;
                 f.write_str(", granted by ")?;
-                ids(f, change.granting_voters.iter().map(|v| v.voter_id))?;
+                write_ids(f, change.granting_voters.iter().map(|v| v.voter_id))?;
             }
             ControlRecord::SnapshotHeader(header) => {
                 let time = Timestamp(header.last_contained_log_timestamp);
@@ -325,36 +329,36 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
                 write!(f, "{gap}kraft.version = {}", version.kraft_version)?;
             }
             ControlRecord::Voters(_) => {
-                let key = self.step.record.key().unwrap_or_default();
-                let value = self.step.record.value().unwrap_or_default();
+                let key = self.context.record.key().unwrap_or_default();
+                let value = self.context.record.value().unwrap_or_default();
                 if let Ok(Some(control)) = dynamic::decode_control(Schemas::builtin(), key, value) {
-                    let fields = Fields { data: &control.data, but: &["Version"], reveal: self.reveal };
+                    let fields = RecordFields { data: &control.data, except: &["Version"], reveal: self.reveal };
                     write!(f, "{gap}{fields}")?;
                 }
             }
         }
-        match reading.leftover {
+        match parsed.leftover {
             [] => Ok(()),
             left => {
                 let text = format!("{} bytes left over:", left.len());
                 match self.hides_control_bytes() {
-                    true => write!(f, "  {} {}", self.bad(text), super::secrecy::REDACTED),
-                    false => write!(f, "  {} {}", self.bad(text), Bytes(left)),
+                    true => write!(f, "  {} {}", self.highlight_error(text), super::secrecy::REDACTED),
+                    false => write!(f, "  {} {}", self.highlight_error(text), HexBytes(left)),
                 }
             }
         }
     }
 
     /// Writes what metadata records normally lack: a key, headers, attributes or their own timestamp.
-    fn frame(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let record = self.step.record;
-        let hidden = !self.reveal && !self.step.batch.is_crc_right();
-        if !self.step.batch.header().is_control()
+    fn write_envelope(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let record = self.context.record;
+        let hidden = !self.reveal && !self.context.batch.has_valid_crc();
+        if !self.context.batch.header().is_control()
             && let Some(key) = record.key()
         {
             match hidden {
                 true => write!(f, "  key: {REDACTED}")?,
-                false => write!(f, "  key: {}", Bytes(key))?,
+                false => write!(f, "  key: {}", HexBytes(key))?,
             }
         }
         for (key, value) in record.headers() {
@@ -363,25 +367,25 @@ impl<'l, P: Paint> Line<'_, '_, 'l, P> {
                 continue;
             }
             let key = crate::record::Text::new(key).to_str();
-            write!(f, "  header {}: ", Word(&key))?;
+            write!(f, "  header {}: ", Quoted(&key))?;
             match value {
-                Some(value) => write!(f, "{}", Bytes(value))?,
+                Some(value) => write!(f, "{}", HexBytes(value))?,
                 None => f.write_str("null")?,
             }
         }
         if record.attributes() != 0 {
             write!(f, "  attributes {}", record.attributes())?;
         }
-        if record.timestamp() != self.step.batch.header().max_timestamp {
+        if record.timestamp() != self.context.batch.header().max_timestamp {
             write!(f, "  at {}", Rfc3339(record.timestamp()))?;
         }
         Ok(())
     }
 }
 
-fn ids(f: &mut fmt::Formatter<'_>, ids: impl Iterator<Item = i32>) -> fmt::Result {
+fn write_ids(f: &mut fmt::Formatter<'_>, write_ids: impl Iterator<Item = i32>) -> fmt::Result {
     let mut comma = "";
-    for id in ids {
+    for id in write_ids {
         write!(f, "{comma}{id}")?;
         comma = ", ";
     }
@@ -391,27 +395,31 @@ fn ids(f: &mut fmt::Formatter<'_>, ids: impl Iterator<Item = i32>) -> fmt::Resul
     }
 }
 
-fn transaction(f: &mut fmt::Formatter<'_>, within: &Within, paint: impl Paint) -> fmt::Result {
-    let name = match &within.name {
+fn write_transaction(
+    f: &mut fmt::Formatter<'_>,
+    transaction: &TransactionSpan,
+    highlighter: impl Highlighter,
+) -> fmt::Result {
+    let name = match &transaction.name {
         Some(name) => format!(" \"{}\"", Escaped(name)),
         None => String::new(),
     };
-    let text = format!("({} transaction{name})", within.fate.name());
-    let stress = match within.fate {
-        Fate::Committed => Stress::Quiet,
-        Fate::Aborted | Fate::Open => Stress::Notice,
+    let text = format!("({} transaction{name})", transaction.outcome.name());
+    let emphasis = match transaction.outcome {
+        Fate::Committed => Emphasis::Dim,
+        Fate::Aborted | Fate::Open => Emphasis::Warning,
     };
-    write!(f, "  {}", paint.stress(stress, text))
+    write!(f, "  {}", highlighter.highlight(emphasis, text))
 }
 
 /// The type of a record in words: `partition change`, `leader change`; empty when it has none.
-pub(crate) fn kind(step: &Step<'_, '_>) -> String {
-    match step.content {
-        Content::Control(Ok(reading)) => control_name(&reading.record).to_owned(),
-        Content::Control(Err(_)) => String::new(),
+pub(crate) fn record_type_label(context: &RecordContext<'_, '_>) -> String {
+    match context.content {
+        RecordContent::Control(Ok(parsed)) => control_name(&parsed.record).to_owned(),
+        RecordContent::Control(Err(_)) => String::new(),
         _ => {
-            let value = step.record.value().unwrap_or_default();
-            type_name(step.batch.log().schemas(), Frame::parse(value).ok())
+            let value = context.record.value().unwrap_or_default();
+            type_name(context.batch.log().schemas(), Frame::parse(value).ok())
         }
     }
 }
@@ -421,7 +429,7 @@ fn type_name(schemas: &Schemas, frame: Option<Frame<'_>>) -> String {
         return String::new();
     };
     match schemas.metadata(frame.api_key) {
-        Some(schema) => type_words(schema.name()),
+        Some(schema) => type_label(schema.name()),
         None => format!("type {}", frame.api_key),
     }
 }
@@ -440,18 +448,18 @@ fn control_name(record: &ControlRecord<'_>) -> &'static str {
 }
 
 /// Turns `RegisterBrokerRecord` into `register broker`.
-fn type_words(schema: &str) -> String {
+fn type_label(schema: &str) -> String {
     if schema == "NoOpRecord" {
         return "NoOp".to_owned();
     }
     let short = schema.strip_suffix("Record").unwrap_or(schema);
-    snake(short).replace('_', " ")
+    snake_case(short).replace('_', " ")
 }
 
 /// The fields already shown in the object's name.
-fn stands_in_name(about: &About<'_>) -> &'static [&'static str] {
-    match about.kind {
-        Some(Kind::Topic) if about.topic.is_some() => &["Name", "TopicName"],
+fn fields_in_name(subject: &Subject<'_>) -> &'static [&'static str] {
+    match subject.kind {
+        Some(Kind::Topic) if subject.topic.is_some() => &["Name", "TopicName"],
         Some(Kind::Topic) => &["TopicId"],
         Some(Kind::Partition) => &["PartitionId", "TopicId"],
         Some(Kind::Broker) => &["BrokerId", "Id"],
@@ -464,11 +472,11 @@ fn stands_in_name(about: &About<'_>) -> &'static [&'static str] {
 }
 
 /// Displays bytes in hex, truncated if long.
-struct Bytes<'a>(&'a [u8]);
+struct HexBytes<'a>(&'a [u8]);
 
-impl Display for Bytes<'_> {
+impl Display for HexBytes<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0.split_at_checked(HEX) {
+        match self.0.split_at_checked(MAX_HEX_BYTES) {
             Some((first, rest)) if !rest.is_empty() => {
                 write!(f, "{} and {} more", Hex(first), Thousands(rest.len() as u64))
             }

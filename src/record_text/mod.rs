@@ -10,5 +10,5 @@ pub(crate) mod tags;
 mod tests;
 pub(crate) mod transactions;
 
-pub(crate) use content::{Content, Step, look};
-pub(crate) use line::{Line, Paint, Plain, Stress, kind};
+pub(crate) use content::{RecordContent, RecordContext, with_record};
+pub(crate) use line::{Emphasis, Highlighter, NoHighlight, RecordLine, record_type_label};

@@ -1,9 +1,9 @@
 //! Checks that each leaf's path selects its object, both in the history and among the records.
 
-use super::look;
-use crate::history::{Bounds, Event, History};
-use crate::log::{Log, Options};
-use crate::model::{About, Id, Kind, Object, Query, TopicNames};
+use super::with_record;
+use crate::history::{HistoryBounds, ObjectEvent, ObjectHistory};
+use crate::log::{Log, LogOptions};
+use crate::model::{Id, Kind, Object, Selector, Subject, TopicNames};
 use crate::record::Text;
 use crate::tree::{Node, Secrets, Tree};
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -29,12 +29,12 @@ fn directories() -> BTreeSet<PathBuf> {
 }
 
 /// Collects the subject of every history event into `met`.
-fn told(log: &Arc<Log>, query: Query, met: &mut HashMap<Id, About<'static>>) {
-    let history = History::new(log, query, Bounds::default(), |event: &Event<'_>| {
-        let About { kind, id, topic, .. } = &event.about;
+fn collect_subjects(log: &Arc<Log>, selector: Selector, subjects: &mut HashMap<Id, Subject<'static>>) {
+    let history = ObjectHistory::new(log, selector, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
+        let Subject { kind, id, topic, .. } = &event.about;
         if let Some(id) = id {
             let topic = topic.map(|topic| Text::new(topic.to_str().into_owned().leak().as_bytes()));
-            met.insert(id.clone(), About { kind: *kind, id: Some(id.clone()), topic, ..About::default() });
+            subjects.insert(id.clone(), Subject { kind: *kind, id: Some(id.clone()), topic, ..Subject::default() });
         }
     });
     history.read(log, &()).unwrap();
@@ -53,23 +53,23 @@ fn leaves(tree: &Tree<'_>, directory: &Node, all: &mut Vec<(Id, String, String)>
 }
 
 #[test]
-fn paths_lead_back_to_their_objects() {
+fn leaf_paths_select_their_objects() {
     let mut kinds = HashSet::new();
     for directory in directories() {
-        let Ok(log) = Log::open(&directory, &Options::default()) else {
+        let Ok(log) = Log::open(&directory, &LogOptions::default()) else {
             continue;
         };
         let log = Arc::new(log);
-        let mut met = HashMap::new();
-        told(&log, Query::Anything, &mut met);
-        told(&log, Query::Kind(Kind::StaticConfig), &mut met);
+        let mut subjects = HashMap::new();
+        collect_subjects(&log, Selector::All, &mut subjects);
+        collect_subjects(&log, Selector::Kind(Kind::StaticConfig), &mut subjects);
         let state = crate::image::State::read(log.clone());
-        let names = TopicNames::of(state.image());
+        let names = TopicNames::from_image(state.image());
         let mut all = Vec::new();
         leaves(&Tree::new(&state, Secrets::Masked), &Node::Root, &mut all);
         let mut below: HashMap<_, Vec<_>> = HashMap::new();
         for (id, parent, path) in all.into_iter().filter(|(id, ..)| id.kind().is_compared()) {
-            let Some(at) = Object::of(&state, id.clone()).and_then(|object| object.set_by()) else {
+            let Some(record) = Object::find(&state, id.clone()).and_then(|object| object.set_by()) else {
                 continue;
             };
             let kind = id.kind();
@@ -78,19 +78,20 @@ fn paths_lead_back_to_their_objects() {
                 continue;
             }
             kinds.insert(kind);
-            let query: Query = path.parse().unwrap();
+            let selector: Selector = path.parse().unwrap();
             // The directory selects among all objects, and the leaf among those.
             let siblings = below.entry((kind, parent)).or_insert_with_key(|(_, parent)| {
-                let parent = Query::path(parent);
-                met.iter().filter(|(id, about)| id.kind() == kind && parent.fits(about)).collect()
+                let parent = Selector::from_path(parent);
+                subjects.iter().filter(|(id, subject)| id.kind() == kind && parent.matches(subject)).collect()
             });
-            let found: Vec<&Id> = siblings.iter().filter(|(_, about)| query.fits(about)).map(|(id, _)| *id).collect();
+            let found: Vec<&Id> =
+                siblings.iter().filter(|(_, subject)| selector.matches(subject)).map(|(id, _)| *id).collect();
             // Several topics may have had the same name.
-            let is_it = found == [&id] || (path.contains("/byName/") && found.contains(&&id));
-            assert!(is_it, "{directory:?} {path}: {found:?}");
-            let is_found = look(&log, at, &names, |step| {
+            let is_match = found == [&id] || (path.contains("/byName/") && found.contains(&&id));
+            assert!(is_match, "{directory:?} {path}: {found:?}");
+            let is_found = with_record(&log, record, &names, |step| {
                 // A ClearElrRecord changes partitions but names at most their topic.
-                step.is_about(&query) || (kind == Kind::Partition && step.about().id.is_none())
+                step.matches(&selector) || (kind == Kind::Partition && step.subject().id.is_none())
             });
             assert_eq!(is_found, Some(true), "{directory:?} {path}");
         }

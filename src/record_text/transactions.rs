@@ -9,12 +9,12 @@ use crate::text::named;
 
 /// The extent and outcome of a transaction.
 #[derive(Clone, Debug)]
-pub(crate) struct Within {
+pub(crate) struct TransactionSpan {
     pub(crate) name: Option<String>,
     pub(crate) begin: RecordRef,
     /// The record that ends it.
     pub(crate) end: Option<RecordRef>,
-    pub(crate) fate: Fate,
+    pub(crate) outcome: Fate,
 }
 
 named! {
@@ -30,18 +30,18 @@ named! {
 /// All transactions, in the order they begin.
 #[derive(Debug, Default)]
 pub(crate) struct Transactions {
-    all: Vec<Within>,
+    all: Vec<TransactionSpan>,
     begins_open: bool,
 }
 
 impl Transactions {
-    pub(crate) fn get(&self, n: usize) -> Option<&Within> {
+    pub(crate) fn get(&self, n: usize) -> Option<&TransactionSpan> {
         self.all.get(n)
     }
 
     /// Finds transactions by the controller's rules: a nested begin and an unmatched end are ignored.
-    pub(crate) fn of(log: &Log) -> Self {
-        Self::after(None, log.batches())
+    pub(crate) fn scan(log: &Log) -> Self {
+        Self::scan_batches(None, log.batches())
     }
 
     /// Whether the first transaction began before the scanned batches.
@@ -50,16 +50,17 @@ impl Transactions {
     }
 
     /// Finds the transactions in subsequent batches, carrying over one that is still open.
-    pub(crate) fn more<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
-        let open = self.all.last().filter(|last| last.fate == Fate::Open);
-        Self::after(open.cloned(), batches)
+    pub(crate) fn scan_more<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
+        let open = self.all.last().filter(|last| last.outcome == Fate::Open);
+        Self::scan_batches(open.cloned(), batches)
     }
 
-    fn after<'l>(before: Option<Within>, batches: impl Iterator<Item = Batch<'l>>) -> Self {
+    fn scan_batches<'l>(before: Option<TransactionSpan>, batches: impl Iterator<Item = Batch<'l>>) -> Self {
         let begins_open = before.is_some();
-        let mut found = Vec::from_iter(before);
+        let mut spans = Vec::from_iter(before);
         let mut open = begins_open;
-        let batches = batches.filter(|batch| batch.counts() && !batch.in_checkpoint() && !batch.header().is_control());
+        let batches =
+            batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot() && !batch.header().is_control());
         for (log, record) in
             batches.flat_map(|batch| batch.records().flatten().map(move |record| (batch.log(), record)))
         {
@@ -67,15 +68,15 @@ impl Transactions {
             if !Frame::parse(value).is_ok_and(|frame| matches!(frame.api_key, 23..=25)) {
                 continue;
             }
-            let at = record.reference();
-            let fate = match DecodedRecord::of(log, &record).reading().map(|reading| &reading.record) {
+            let handle = record.reference();
+            let outcome = match DecodedRecord::decode(log, &record).parsed().map(|reading| &reading.record) {
                 Some(MetadataRecord::BeginTransaction(begin)) if !open => {
                     open = true;
-                    found.push(Within {
+                    spans.push(TransactionSpan {
                         name: begin.name.value().map(|name| name.to_str().into_owned()),
-                        begin: at,
+                        begin: handle,
                         end: None,
-                        fate: Fate::Open,
+                        outcome: Fate::Open,
                     });
                     continue;
                 }
@@ -84,11 +85,11 @@ impl Transactions {
                 _ => continue,
             };
             open = false;
-            if let Some(last) = found.last_mut() {
-                last.end = Some(at);
-                last.fate = fate;
+            if let Some(last) = spans.last_mut() {
+                last.end = Some(handle);
+                last.outcome = outcome;
             }
         }
-        Self { all: found, begins_open }
+        Self { all: spans, begins_open }
     }
 }

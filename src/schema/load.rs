@@ -1,9 +1,9 @@
 //! Builds and validates record schemas from their notation, so that later code can trust them. The input is untrusted,
 //! so its depth, size and field count are limited.
 
-use super::notation::{self, Document, Fault, RawField, RawRecord, RawStruct, Read, Word};
+use super::notation::{self, Document, NotationError, NotationResult, RawField, RawRecord, RawStruct, Token};
 use super::{Default, Field, Record, Struct, Type, Versions, kafka_name};
-use crate::error::{Error, ErrorKind, Place, Result};
+use crate::error::{Error, ErrorKind, Location, Result};
 use crate::ids::Uuid;
 use std::sync::Arc;
 
@@ -12,11 +12,11 @@ const MAX_DEPTH: usize = 8;
 /// The maximum number of fields in a record, counting nested structs each time they are used.
 const MAX_FIELDS: usize = 4096;
 /// The maximum input size in bytes. Kafka's largest record schema has 3,000.
-pub(super) const MAX_TEXT: usize = 1 << 20;
+pub(super) const MAX_SCHEMA_BYTES: usize = 1 << 20;
 
 /// The contents of a schema file.
 #[derive(Debug)]
-pub enum Loaded {
+pub enum SchemaFile {
     /// Record schemas, by key.
     Records(Vec<Arc<Record>>),
     /// Other JSON, with a description of it.
@@ -30,86 +30,87 @@ pub enum Loaded {
 /// [`ErrorKind::Schema`] with line, record and field when the text is not JSON, has a key or a type that is unknown, or
 /// contradicts itself.
 // Kafka: MessageGenerator, MessageSpec, StructSpec, FieldSpec, FieldType.
-pub fn load(text: &str) -> Result<Loaded> {
-    load_text(text).map_err(|fault| {
-        let before = text.as_bytes().get(..fault.at).unwrap_or(text.as_bytes());
+pub fn load(text: &str) -> Result<SchemaFile> {
+    load_text(text).map_err(|error| {
+        let before = text.as_bytes().get(..error.position).unwrap_or(text.as_bytes());
         let line = before.iter().filter(|b| **b == b'\n').count().saturating_add(1);
-        let what = format!("line {line}: {}", fault.what);
-        Error::new(ErrorKind::Schema(what), Place::default())
+        let message = format!("line {line}: {}", error.message);
+        Error::new(ErrorKind::Schema(message), Location::default())
     })
 }
 
-fn load_text(text: &str) -> Read<Loaded> {
-    if text.len() > MAX_TEXT {
-        let what = format!("{} bytes exceed the limit of {MAX_TEXT}", text.len());
-        return Err(Fault::new(0, what));
+fn load_text(text: &str) -> NotationResult<SchemaFile> {
+    if text.len() > MAX_SCHEMA_BYTES {
+        let message = format!("{} bytes exceed the limit of {MAX_SCHEMA_BYTES}", text.len());
+        return Err(NotationError::new(0, message));
     }
     let raw = match notation::parse(text)? {
         Document::Records(raw) => raw,
-        Document::Other(what) => return Ok(Loaded::Other(what)),
+        Document::Other(message) => return Ok(SchemaFile::Other(message)),
     };
     let mut records: Vec<Arc<Record>> = Vec::with_capacity(raw.len());
     for raw in raw {
-        let at = raw.name.at;
+        let position = raw.name.position;
         let Some(record) = record(raw)? else { continue };
         if let Some(other) = records.iter().find(|other| other.key == record.key) {
-            let what = format!("{} and {} share a key", other.name(), record.name());
-            return Err(Fault::new(at, what));
+            let message = format!("{} and {} share a key", other.name(), record.name());
+            return Err(NotationError::new(position, message));
         }
         records.push(Arc::new(record));
     }
     records.sort_by_key(|r| r.key);
-    Ok(Loaded::Records(records))
+    Ok(SchemaFile::Records(records))
 }
 
 /// Builds a record schema. Returns `None` if it has no valid versions left.
-fn record(raw: RawRecord) -> Read<Option<Record>> {
+fn record(raw: RawRecord) -> NotationResult<Option<Record>> {
     let RawRecord { name, api_key, valid_versions, .. } = &raw;
     let versions = parse_versions(valid_versions, &name.text)?;
     if versions.is_empty() {
         return Ok(None);
     }
     if versions.highest() == i16::MAX || *api_key < 0 {
-        let what = format!("{} needs a key and a closed range of versions", name.text);
-        return Err(Fault::new(valid_versions.at, what));
+        let message = format!("{} needs a key and a closed range of versions", name.text);
+        return Err(NotationError::new(valid_versions.position, message));
     }
     let flexible = &raw.flexible_versions;
     if !parse_versions(flexible, &name.text)?.covers(&versions) {
-        let what = format!("{} has versions that are not flexible", name.text);
-        return Err(Fault::new(flexible.at, what));
+        let message = format!("{} has versions that are not flexible", name.text);
+        return Err(NotationError::new(flexible.position, message));
     }
-    let mut maker = Maker { common: &raw.common, left: MAX_FIELDS, outer: versions };
-    let layout = maker.layout(name, &name.text, &raw.fields, 0)?;
+    let mut builder =
+        LayoutBuilder { common: &raw.common_structs, remaining_fields: MAX_FIELDS, record_versions: versions };
+    let layout = builder.layout(name, &name.text, &raw.fields, 0)?;
     Ok(Some(Record { key: *api_key, versions, kafka_name: kafka_name(&layout.name), layout }))
 }
 
 /// Makes the structs of one record.
-struct Maker<'r> {
+struct LayoutBuilder<'r> {
     common: &'r [RawStruct],
     /// The remaining field budget.
-    left: usize,
-    outer: Versions,
+    remaining_fields: usize,
+    record_versions: Versions,
 }
 
-impl Maker<'_> {
-    fn layout(&mut self, name: &Word, path: &str, raw: &[RawField], depth: usize) -> Read<Struct> {
+impl LayoutBuilder<'_> {
+    fn layout(&mut self, name: &Token, path: &str, raw: &[RawField], depth: usize) -> NotationResult<Struct> {
         check_name(name, path)?;
         if depth > MAX_DEPTH {
-            let what = format!("{path} is nested deeper than {MAX_DEPTH}, or in itself");
-            return Err(Fault::new(name.at, what));
+            let message = format!("{path} is nested deeper than {MAX_DEPTH}, or in itself");
+            return Err(NotationError::new(name.position, message));
         }
         let mut fields: Vec<Field> = Vec::new();
         for raw in raw {
             let path = format!("{}.{}", name.text, raw.name.text);
-            self.left = self.left.checked_sub(1).ok_or_else(|| {
-                let what = format!("more than {MAX_FIELDS} fields, including nested ones");
-                Fault::new(raw.name.at, what)
+            self.remaining_fields = self.remaining_fields.checked_sub(1).ok_or_else(|| {
+                let message = format!("more than {MAX_FIELDS} fields, including nested ones");
+                NotationError::new(raw.name.position, message)
             })?;
             let Some(field) = self.field(raw, &path, depth)? else {
                 continue;
             };
             if fields.iter().any(|f| f.json_name == field.json_name) {
-                return Err(Fault::new(raw.name.at, format!("{path} is defined twice")));
+                return Err(NotationError::new(raw.name.position, format!("{path} is defined twice")));
             }
             fields.push(field);
         }
@@ -117,53 +118,53 @@ impl Maker<'_> {
         tags.sort_unstable();
         // Kafka: StructSpec. It sets no limit; we do, because each extra tag slows down reading hostile input.
         if tags.iter().zip(0..).any(|(&tag, wanted)| tag != wanted) || tags.len() > 32 {
-            let what = format!("the tags of {} are not 0, 1, 2 and so on, 32 at most", name.text);
-            return Err(Fault::new(name.at, what));
+            let message = format!("the tags of {} are not 0, 1, 2 and so on, 32 at most", name.text);
+            return Err(NotationError::new(name.position, message));
         }
         let name = name.text.clone();
         Ok(Struct { name, fields })
     }
 
     /// Builds a field. Returns `None` if no version of the record has it.
-    fn field(&mut self, raw: &RawField, path: &str, depth: usize) -> Read<Option<Field>> {
+    fn field(&mut self, raw: &RawField, path: &str, depth: usize) -> NotationResult<Option<Field>> {
         check_name(&raw.name, path)?;
-        let optional = |word: &Option<Word>| match word {
-            Some(word) => parse_versions(word, path),
+        let optional = |token: &Option<Token>| match token {
+            Some(token) => parse_versions(token, path),
             None => Ok(Versions::NONE),
         };
         let versions = parse_versions(&raw.versions, path)?;
-        let nullable = optional(&raw.nullable)?.and(&versions);
+        let nullable = optional(&raw.nullable)?.intersect(&versions);
         let tagged = optional(&raw.tagged)?;
-        let known = versions.and(&self.outer);
-        let fault = |what: &str| Err(Fault::new(raw.name.at, format!("{path} {what}")));
+        let valid_versions_of_field = versions.intersect(&self.record_versions);
+        let error = |message: &str| Err(NotationError::new(raw.name.position, format!("{path} {message}")));
         if tagged.is_empty() == raw.tag.is_some() {
-            return fault("needs both a tag and tagged versions, or none");
+            return error("needs both a tag and tagged versions, or none");
         }
         if !versions.covers(&tagged) {
-            return fault("is tagged in versions without it");
+            return error("is tagged in versions without it");
         }
-        if let Some(word) = &raw.flexible
-            && !parse_versions(word, path)?.covers(&known)
+        if let Some(token) = &raw.flexible
+            && !parse_versions(token, path)?.covers(&valid_versions_of_field)
         {
-            return fault("has versions that are not flexible");
+            return error("has versions that are not flexible");
         }
         let kind = self.kind(&raw.kind, &raw.kind.text, &raw.fields, path, depth)?;
         let may_be_null = matches!(kind, Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_));
         if !nullable.is_empty() && !may_be_null {
-            return fault("cannot be nullable");
+            return error("cannot be nullable");
         }
         let default = match &raw.default {
-            Some(word) => parse_default(word, &kind, path)?,
+            Some(token) => parse_default(token, &kind, path)?,
             None => Default::Zero,
         };
         if default == Default::Null && nullable.is_empty() {
-            return fault("has the default null and is not nullable");
+            return error("has the default null and is not nullable");
         }
-        if known.is_empty() {
+        if valid_versions_of_field.is_empty() {
             return Ok(None);
         }
-        let mut letters = raw.name.text.chars();
-        let json_name: String = letters.next().map(|c| c.to_ascii_lowercase()).into_iter().chain(letters).collect();
+        let mut chars = raw.name.text.chars();
+        let json_name: String = chars.next().map(|c| c.to_ascii_lowercase()).into_iter().chain(chars).collect();
         Ok(Some(Field {
             name: raw.name.text.clone(),
             json_key: format!(",\"{json_name}\":"),
@@ -179,13 +180,20 @@ impl Maker<'_> {
         }))
     }
 
-    fn kind(&mut self, word: &Word, text: &str, fields: &[RawField], path: &str, depth: usize) -> Read<Type> {
-        let fault = |what: String| Err(Fault::new(word.at, format!("{path} {what}")));
+    fn kind(
+        &mut self,
+        token: &Token,
+        text: &str,
+        fields: &[RawField],
+        path: &str,
+        depth: usize,
+    ) -> NotationResult<Type> {
+        let error = |message: String| Err(NotationError::new(token.position, format!("{path} {message}")));
         if let Some(item) = text.strip_prefix("[]") {
             if item.starts_with("[]") {
-                return fault("is a list of lists".to_owned());
+                return error("is a list of lists".to_owned());
             }
-            let item = self.kind(word, item, fields, path, depth)?;
+            let item = self.kind(token, item, fields, path, depth)?;
             return Ok(Type::Array(Box::new(item)));
         }
         let simple = match text {
@@ -202,39 +210,39 @@ impl Maker<'_> {
             // For decoding purposes, embedded records are just length-prefixed bytes.
             "bytes" | "records" => Type::Bytes,
             name if name.starts_with(|c: char| c.is_ascii_uppercase()) => {
-                let (common, at) = (self.common, word.at);
+                let (common, position) = (self.common, token.position);
                 let shared = common.iter().find(|common| common.name.text == name);
                 let fields = match (shared, fields) {
                     (Some(_), [_, ..]) => {
-                        return fault(format!("has fields of its own, and {name} is a common struct"));
+                        return error(format!("has fields of its own, and {name} is a common struct"));
                     }
                     (Some(shared), []) => &shared.fields,
                     (None, []) => {
-                        return fault(format!("has the type {name:?}, which is not defined"));
+                        return error(format!("has the type {name:?}, which is not defined"));
                     }
                     (None, fields) => fields,
                 };
                 let text = name.to_owned();
-                let nested = self.layout(&Word { at, text }, path, fields, depth.saturating_add(1))?;
+                let nested = self.layout(&Token { position, text }, path, fields, depth.saturating_add(1))?;
                 return Ok(Type::Struct(Arc::new(nested)));
             }
-            _ => return fault(format!("has the type {text:?}")),
+            _ => return error(format!("has the type {text:?}")),
         };
-        if fields.is_empty() { Ok(simple) } else { fault("is not a struct, but has fields".to_owned()) }
+        if fields.is_empty() { Ok(simple) } else { error("is not a struct, but has fields".to_owned()) }
     }
 }
 
-fn check_name(name: &Word, path: &str) -> Read<()> {
-    let letters = name.text.bytes().all(|b| b.is_ascii_alphanumeric());
-    if letters && name.text.starts_with(|c: char| c.is_ascii_alphabetic()) {
+fn check_name(name: &Token, path: &str) -> NotationResult<()> {
+    let chars = name.text.bytes().all(|b| b.is_ascii_alphanumeric());
+    if chars && name.text.starts_with(|c: char| c.is_ascii_alphabetic()) {
         Ok(())
     } else {
-        Err(Fault::new(name.at, format!("{path:?} is not the name of a record or field")))
+        Err(NotationError::new(name.position, format!("{path:?} is not the name of a record or field")))
     }
 }
 
-fn parse_versions(word: &Word, path: &str) -> Read<Versions> {
-    let text = word.text.as_str();
+fn parse_versions(token: &Token, path: &str) -> NotationResult<Versions> {
+    let text = token.text.as_str();
     let number = |text: &str| text.parse::<i16>().ok().filter(|&n| n >= 0);
     let range = if text == "none" {
         Some(Versions::NONE)
@@ -245,11 +253,11 @@ fn parse_versions(word: &Word, path: &str) -> Read<Versions> {
     } else {
         number(text).map(|only| Versions { low: only, high: only })
     };
-    range.ok_or_else(|| Fault::new(word.at, format!("{path} has the versions {text:?}")))
+    range.ok_or_else(|| NotationError::new(token.position, format!("{path} has the versions {text:?}")))
 }
 
 // Kafka: FieldSpec.fieldDefault. An empty string means the type's zero value.
-fn parse_default(word: &Word, kind: &Type, path: &str) -> Read<Default> {
+fn parse_default(token: &Token, kind: &Type, path: &str) -> NotationResult<Default> {
     let number = |text: &str, low: i64, high: i64| {
         let parsed = match text.strip_prefix("0x") {
             Some(digits) => i64::from_str_radix(digits, 16),
@@ -260,7 +268,7 @@ fn parse_default(word: &Word, kind: &Type, path: &str) -> Read<Default> {
             n => Default::Int(n),
         })
     };
-    let parsed = match (word.text.as_str(), kind) {
+    let parsed = match (token.text.as_str(), kind) {
         ("", _) => Some(Default::Zero),
         ("null", Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_)) => Some(Default::Null),
         (text, Type::String) => Some(Default::Text(text.into())),
@@ -283,8 +291,8 @@ fn parse_default(word: &Word, kind: &Type, path: &str) -> Read<Default> {
         _ => None,
     };
     parsed.ok_or_else(|| {
-        let what = format!("{path} has the default {:?}", word.text);
-        Fault::new(word.at, what)
+        let message = format!("{path} has the default {:?}", token.text);
+        NotationError::new(token.position, message)
     })
 }
 
@@ -294,8 +302,8 @@ mod tests {
 
     fn records(text: &str) -> Result<Vec<Arc<Record>>> {
         match load(text)? {
-            Loaded::Records(records) => Ok(records),
-            Loaded::Other(what) => panic!("{what}"),
+            SchemaFile::Records(records) => Ok(records),
+            SchemaFile::Other(message) => panic!("{message}"),
         }
     }
 
@@ -307,8 +315,8 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused_with_its_place() {
-        for (field, words) in [
+    fn invalid_fields_are_rejected_by_name() {
+        for (field, expected) in [
             (r#"{"name":"A","type":"int32","versions":"0+","abuot":"x"}"#, "key \"abuot\""),
             (r#"{"name":"A","type":"int33","versions":"0+"}"#, "OneRecord.A has the type \"int33\""),
             (r#"{"name":"A","type":"Other","versions":"0+"}"#, "OneRecord.A has the type \"Other\""),
@@ -328,7 +336,7 @@ mod tests {
             ),
         ] {
             let error = one_field(field).expect_err(field).to_string();
-            assert!(error.contains(words), "{error}");
+            assert!(error.contains(expected), "{error}");
         }
     }
 

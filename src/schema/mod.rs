@@ -12,8 +12,8 @@ mod given;
 mod load;
 mod notation;
 
-pub use given::{Given, Skipped};
-pub use load::{Loaded, load};
+pub use given::{SkippedFile, SuppliedSchemas};
+pub use load::{SchemaFile, load};
 
 use crate::ids::Uuid;
 use std::fmt;
@@ -27,7 +27,7 @@ use std::sync::{Arc, OnceLock};
 pub struct Schemas {
     metadata: Vec<Arc<Record>>,
     control: Vec<Arc<Record>>,
-    given: Vec<Arc<Record>>,
+    supplied: Vec<Arc<Record>>,
     /// The built-in (apiKey, version) pairs that a user-supplied schema gives a different layout or name.
     overridden: Vec<(i16, i16)>,
 }
@@ -38,13 +38,13 @@ impl Schemas {
         static BUILTIN: OnceLock<Schemas> = OnceLock::new();
         BUILTIN.get_or_init(|| {
             let read = |text| match load(text) {
-                Ok(Loaded::Records(records)) => records,
+                Ok(SchemaFile::Records(records)) => records,
                 _ => unreachable!("a test reads the built-in schemas"),
             };
             Self {
                 metadata: read(include_str!("metadata.json")),
                 control: read(include_str!("control.json")),
-                given: Vec::new(),
+                supplied: Vec::new(),
                 overridden: Vec::new(),
             }
         })
@@ -52,12 +52,12 @@ impl Schemas {
 
     /// The schema of a metadata record regardless of version, preferring a user-supplied one.
     pub fn metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
-        find(&self.given, api_key).or_else(|| find(&self.metadata, api_key))
+        find(&self.supplied, api_key).or_else(|| find(&self.metadata, api_key))
     }
 
     /// The schema that decodes this version of a metadata record.
-    pub fn metadata_at(&self, api_key: i16, version: i16) -> Option<&Arc<Record>> {
-        [&self.given, &self.metadata]
+    pub fn metadata_for_version(&self, api_key: i16, version: i16) -> Option<&Arc<Record>> {
+        [&self.supplied, &self.metadata]
             .into_iter()
             .filter_map(|records| find(records, api_key))
             .find(|record| record.versions.contains(version))
@@ -65,22 +65,26 @@ impl Schemas {
 
     /// The schema that knows the highest version of a metadata record.
     pub fn newest(&self, api_key: i16) -> Option<&Arc<Record>> {
-        let (given, built_in) = (find(&self.given, api_key), self.built_in(api_key));
-        match (given, built_in) {
-            (Some(given), Some(built_in)) if given.versions.highest() < built_in.versions.highest() => Some(built_in),
-            (given, built_in) => given.or(built_in),
+        let (supplied, builtin_metadata) = (find(&self.supplied, api_key), self.builtin_metadata(api_key));
+        match (supplied, builtin_metadata) {
+            (Some(supplied), Some(builtin_metadata))
+                if supplied.versions.highest() < builtin_metadata.versions.highest() =>
+            {
+                Some(builtin_metadata)
+            }
+            (supplied, builtin_metadata) => supplied.or(builtin_metadata),
         }
     }
 
     /// The built-in schema of a metadata record.
-    pub fn built_in(&self, api_key: i16) -> Option<&Arc<Record>> {
+    pub fn builtin_metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
         find(&self.metadata, api_key)
     }
 
     /// Whether this record version is built in and not overridden by a different user-supplied schema.
-    pub fn is_native(&self, api_key: i16, version: i16) -> bool {
+    pub fn uses_builtin_layout(&self, api_key: i16, version: i16) -> bool {
         self.overridden.binary_search(&(api_key, version)).is_err()
-            && self.built_in(api_key).is_some_and(|record| record.versions.contains(version))
+            && self.builtin_metadata(api_key).is_some_and(|record| record.versions.contains(version))
     }
 
     /// The name of a control or metadata record type, for display. `None` is a record whose type cannot be read.
@@ -99,8 +103,8 @@ impl Schemas {
     }
 
     /// The user-supplied schemas, sorted by apiKey.
-    pub fn given(&self) -> &[Arc<Record>] {
-        &self.given
+    pub fn supplied(&self) -> &[Arc<Record>] {
+        &self.supplied
     }
 
     /// All built-in metadata records, by apiKey.
@@ -115,13 +119,13 @@ impl Schemas {
 
     /// A metadata or control record by its schema name, such as `TopicRecord`.
     pub fn by_name(&self, name: &str) -> Option<&Arc<Record>> {
-        self.given.iter().chain(&self.metadata).chain(&self.control).find(|r| r.name() == name)
+        self.supplied.iter().chain(&self.metadata).chain(&self.control).find(|r| r.name() == name)
     }
 }
 
 fn find(records: &[Arc<Record>], key: i16) -> Option<&Arc<Record>> {
-    let at = records.binary_search_by_key(&key, |r| r.key).ok()?;
-    records.get(at)
+    let index = records.binary_search_by_key(&key, |r| r.key).ok()?;
+    records.get(index)
 }
 
 /// A record schema: its key, known versions and layout.
@@ -159,16 +163,16 @@ pub struct Struct {
 
 impl Struct {
     /// Whether both structs have the same encoding and field names at this version.
-    fn reads_like(&self, other: &Self, version: i16) -> bool {
-        let of = |layout: &'_ Self| -> Vec<_> {
+    fn decodes_like(&self, other: &Self, version: i16) -> bool {
+        let field_indexes = |layout: &'_ Self| -> Vec<_> {
             let fields = layout.fields.iter().enumerate();
             fields.filter(|(_, f)| f.versions.contains(version)).map(|(n, _)| n).collect()
         };
-        let (mine, theirs) = (of(self), of(other));
-        mine.len() == theirs.len()
-            && mine.iter().zip(&theirs).all(|(&a, &b)| {
+        let (own, others) = (field_indexes(self), field_indexes(other));
+        own.len() == others.len()
+            && own.iter().zip(&others).all(|(&a, &b)| {
                 let pair = self.fields.get(a).zip(other.fields.get(b));
-                pair.is_some_and(|(a, b)| a.reads_like(b, version))
+                pair.is_some_and(|(a, b)| a.decodes_like(b, version))
             })
     }
 
@@ -215,9 +219,9 @@ impl Field {
         self.tagged.contains(version)
     }
 
-    fn reads_like(&self, other: &Self, version: i16) -> bool {
+    fn decodes_like(&self, other: &Self, version: i16) -> bool {
         self.name == other.name
-            && self.kind.reads_like(&other.kind, version)
+            && self.kind.decodes_like(&other.kind, version)
             && self.nullable.contains(version) == other.nullable.contains(version)
             && self.is_tagged(version) == other.is_tagged(version)
             && (!self.is_tagged(version) || self.tag == other.tag)
@@ -234,10 +238,10 @@ impl Type {
         }
     }
 
-    fn reads_like(&self, other: &Self, version: i16) -> bool {
+    fn decodes_like(&self, other: &Self, version: i16) -> bool {
         match (self, other) {
-            (Self::Array(a), Self::Array(b)) => a.reads_like(b, version),
-            (Self::Struct(a), Self::Struct(b)) => a.reads_like(b, version),
+            (Self::Array(a), Self::Array(b)) => a.decodes_like(b, version),
+            (Self::Struct(a), Self::Struct(b)) => a.decodes_like(b, version),
             (Self::Array(_) | Self::Struct(_), _) | (_, Self::Array(_) | Self::Struct(_)) => false,
             (a, b) => a == b,
         }
@@ -324,7 +328,7 @@ impl Versions {
     }
 
     /// The versions that are in both.
-    pub fn and(&self, other: &Self) -> Self {
+    pub fn intersect(&self, other: &Self) -> Self {
         Self { low: self.low.max(other.low), high: self.high.min(other.high) }
     }
 }
@@ -344,11 +348,11 @@ impl fmt::Display for Versions {
 /// The type name of a record in Kafka's text forms: its schema name in upper snake case.
 // Kafka: MetadataRecordType; the constants are made by the message generator.
 pub fn kafka_name(schema_name: &str) -> String {
-    snake(schema_name).to_ascii_uppercase()
+    snake_case(schema_name).to_ascii_uppercase()
 }
 
 /// A schema name in snake case. A run of capitals counts as one word.
-pub fn snake(name: &str) -> String {
+pub fn snake_case(name: &str) -> String {
     let mut out = String::with_capacity(name.len().saturating_add(8));
     let mut after_lower = false;
     for c in name.chars() {
@@ -366,7 +370,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_built_in_schemas_load() {
+    fn builtin_schemas_load() {
         let all = Schemas::builtin();
         assert_eq!(all.all_metadata().len(), 29);
         assert_eq!(all.all_control().len(), 5);
@@ -383,7 +387,7 @@ mod tests {
 
     // format.md 12: how many fields each version has, nested ones counted.
     #[test]
-    fn fields_per_version() {
+    fn field_counts_match_each_version() {
         fn count(layout: &Struct, version: i16) -> usize {
             let fields = layout.fields.iter().filter(|f| f.versions.contains(version));
             fields
@@ -414,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn names_in_kafkas_text_forms() {
+    fn kafka_names_are_upper_snake_case() {
         for (schema, kafka) in [
             ("RegisterBrokerRecord", "REGISTER_BROKER_RECORD"),
             ("AccessControlRecord", "ACCESS_CONTROL_RECORD"),

@@ -7,24 +7,24 @@ use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 
 /// An error in the schema text, with its byte position.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Fault {
-    pub(super) at: usize,
-    pub(super) what: String,
+pub(super) struct NotationError {
+    pub(super) position: usize,
+    pub(super) message: String,
 }
 
-impl Fault {
-    pub(super) fn new(at: usize, what: impl Into<String>) -> Self {
-        let what = what.into();
-        Self { at, what }
+impl NotationError {
+    pub(super) fn new(position: usize, message: impl Into<String>) -> Self {
+        let message = message.into();
+        Self { position, message }
     }
 }
 
-pub(super) type Read<T> = Result<T, Fault>;
+pub(super) type NotationResult<T> = Result<T, NotationError>;
 
 /// A string from the schema text, with its byte position.
 #[derive(Clone, Debug)]
-pub(super) struct Word {
-    pub(super) at: usize,
+pub(super) struct Token {
+    pub(super) position: usize,
     pub(super) text: String,
 }
 
@@ -32,31 +32,31 @@ pub(super) struct Word {
 #[derive(Debug)]
 pub(super) struct RawRecord {
     pub(super) api_key: i16,
-    pub(super) name: Word,
-    pub(super) valid_versions: Word,
-    pub(super) flexible_versions: Word,
+    pub(super) name: Token,
+    pub(super) valid_versions: Token,
+    pub(super) flexible_versions: Token,
     pub(super) fields: Vec<RawField>,
-    pub(super) common: Vec<RawStruct>,
+    pub(super) common_structs: Vec<RawStruct>,
 }
 
 /// A struct that several fields share.
 #[derive(Debug)]
 pub(super) struct RawStruct {
-    pub(super) name: Word,
+    pub(super) name: Token,
     pub(super) fields: Vec<RawField>,
 }
 
 /// A field as written, before validation.
 #[derive(Debug)]
 pub(super) struct RawField {
-    pub(super) name: Word,
-    pub(super) kind: Word,
-    pub(super) versions: Word,
-    pub(super) nullable: Option<Word>,
-    pub(super) tagged: Option<Word>,
-    pub(super) flexible: Option<Word>,
+    pub(super) name: Token,
+    pub(super) kind: Token,
+    pub(super) versions: Token,
+    pub(super) nullable: Option<Token>,
+    pub(super) tagged: Option<Token>,
+    pub(super) flexible: Option<Token>,
     pub(super) tag: Option<u32>,
-    pub(super) default: Option<Word>,
+    pub(super) default: Option<Token>,
     pub(super) entity: Option<String>,
     pub(super) map_key: bool,
     pub(super) fields: Vec<RawField>,
@@ -75,7 +75,7 @@ pub(super) enum Document {
 ///
 /// # Errors
 /// When the text is not JSON, or is a malformed record schema.
-pub(super) fn parse(text: &str) -> Read<Document> {
+pub(super) fn parse(text: &str) -> NotationResult<Document> {
     // Kafka: MessageGenerator.JSON_SERDE allows comments and nothing else beyond plain JSON.
     let options = ParseOptions {
         allow_comments: true,
@@ -90,25 +90,25 @@ pub(super) fn parse(text: &str) -> Read<Document> {
         allow_extended_string_escapes: false,
     };
     let parsed = parse_to_ast(text, &CollectOptions::default(), &options).map_err(|error| {
-        let what = error.kind().to_string();
-        let mut letters = what.chars();
-        let first = letters.next().into_iter().flat_map(char::to_lowercase);
-        let what: String = first.chain(letters).collect();
-        Fault::new(error.range().start, format!("no JSON: {what}"))
+        let message = error.kind().to_string();
+        let mut chars = message.chars();
+        let first = chars.next().into_iter().flat_map(char::to_lowercase);
+        let message: String = first.chain(chars).collect();
+        NotationError::new(error.range().start, format!("no JSON: {message}"))
     })?;
     match parsed.value {
-        Some(Value::Object(object)) => match other(&object) {
-            Some(what) => Ok(Document::Other(what)),
-            None => Ok(Document::Records(vec![record(&object)?])),
+        Some(Value::Object(object)) => match describe_non_schema(&object) {
+            Some(message) => Ok(Document::Other(message)),
+            None => Ok(Document::Records(vec![parse_record(&object)?])),
         },
         Some(Value::Array(list)) => {
-            let all_records = |item: &Value<'_>| matches!(item, Value::Object(o) if is_record(o));
-            if list.elements.is_empty() || !list.elements.iter().all(all_records) {
+            let is_record_object = |item: &Value<'_>| matches!(item, Value::Object(o) if is_record(o));
+            if list.elements.is_empty() || !list.elements.iter().all(is_record_object) {
                 return Ok(Document::Other("a list".to_owned()));
             }
             let mut records = Vec::with_capacity(list.elements.len());
             for item in &list.elements {
-                records.push(record(as_object(item)?)?);
+                records.push(parse_record(as_object(item)?)?);
             }
             Ok(Document::Records(records))
         }
@@ -118,7 +118,7 @@ pub(super) fn parse(text: &str) -> Read<Document> {
 }
 
 /// Describes an object that is not a metadata record schema. Returns `None` if it is one.
-fn other(object: &Object<'_>) -> Option<String> {
+fn describe_non_schema(object: &Object<'_>) -> Option<String> {
     match object.get("type").map(|prop| &prop.value) {
         Some(Value::StringLit(kind)) if kind.value == "metadata" => None,
         Some(Value::StringLit(kind)) if object.get("fields").is_some() => {
@@ -133,34 +133,34 @@ fn is_record(object: &Object<'_>) -> bool {
     ["apiKey", "validVersions", "fields"].iter().all(|key| object.get(key).is_some())
 }
 
-fn as_object<'v, 't>(value: &'v Value<'t>) -> Read<&'v Object<'t>> {
+fn as_object<'v, 't>(value: &'v Value<'t>) -> NotationResult<&'v Object<'t>> {
     match value {
         Value::Object(object) => Ok(object),
-        other => Err(Fault::new(other.start(), "expected an object")),
+        other => Err(NotationError::new(other.start(), "expected an object")),
     }
 }
 
-fn as_array<'v, 't>(value: &'v Value<'t>) -> Read<&'v Array<'t>> {
+fn as_array<'v, 't>(value: &'v Value<'t>) -> NotationResult<&'v Array<'t>> {
     match value {
         Value::Array(list) => Ok(list),
-        other => Err(Fault::new(other.start(), "expected a list")),
+        other => Err(NotationError::new(other.start(), "expected a list")),
     }
 }
 
 /// An object with no unknown or duplicate keys.
-struct Keys<'v, 't>(&'v Object<'t>);
+struct CheckedObject<'v, 't>(&'v Object<'t>);
 
-impl<'v, 't> Keys<'v, 't> {
-    fn of(object: &'v Object<'t>, known: &[&str]) -> Read<Self> {
+impl<'v, 't> CheckedObject<'v, 't> {
+    fn new(object: &'v Object<'t>, known: &[&str]) -> NotationResult<Self> {
         let mut seen: Vec<&str> = Vec::new();
         for property in &object.properties {
-            let (at, name) = (property.start(), property.name.as_str());
+            let (position, name) = (property.start(), property.name.as_str());
             if !known.contains(&name) {
-                let what = format!("unknown key {name:?}");
-                return Err(Fault::new(at, what));
+                let message = format!("unknown key {name:?}");
+                return Err(NotationError::new(position, message));
             }
             if seen.contains(&name) {
-                return Err(Fault::new(at, format!("duplicate key {name:?}")));
+                return Err(NotationError::new(position, format!("duplicate key {name:?}")));
             }
             seen.push(name);
         }
@@ -171,12 +171,12 @@ impl<'v, 't> Keys<'v, 't> {
         self.0.get(key).map(|property| &property.value)
     }
 
-    fn missing(&self, key: &str) -> Fault {
-        Fault::new(self.0.start(), format!("the key {key:?} is missing"))
+    fn missing(&self, key: &str) -> NotationError {
+        NotationError::new(self.0.start(), format!("the key {key:?} is missing"))
     }
 
     /// Returns a scalar as text, because Kafka accepts numbers and booleans with or without quotes.
-    fn word(&self, key: &str) -> Read<Option<Word>> {
+    fn optional(&self, key: &str) -> NotationResult<Option<Token>> {
         let Some(value) = self.get(key) else {
             return Ok(None);
         };
@@ -186,49 +186,52 @@ impl<'v, 't> Keys<'v, 't> {
             Value::BooleanLit(lit) => lit.value.to_string(),
             Value::NullKeyword(_) => return Ok(None),
             Value::Object(_) | Value::Array(_) => {
-                let what = format!("{key:?} must be a single value");
-                return Err(Fault::new(value.start(), what));
+                let message = format!("{key:?} must be a single value");
+                return Err(NotationError::new(value.start(), message));
             }
         };
-        let at = value.start();
-        Ok(Some(Word { at, text }))
+        let position = value.start();
+        Ok(Some(Token { position, text }))
     }
 
-    fn wanted(&self, key: &str) -> Read<Word> {
-        self.word(key)?.ok_or_else(|| self.missing(key))
+    fn required(&self, key: &str) -> NotationResult<Token> {
+        self.optional(key)?.ok_or_else(|| self.missing(key))
     }
 
-    fn number<T: std::str::FromStr>(&self, key: &str) -> Read<Option<T>> {
-        let Some(word) = self.word(key)? else {
+    fn number<T: std::str::FromStr>(&self, key: &str) -> NotationResult<Option<T>> {
+        let Some(token) = self.optional(key)? else {
             return Ok(None);
         };
-        match word.text.parse() {
+        match token.text.parse() {
             Ok(number) => Ok(Some(number)),
-            Err(_) => Err(Fault::new(word.at, format!("{key:?} is {:?}, which is not a valid number here", word.text))),
+            Err(_) => Err(NotationError::new(
+                token.position,
+                format!("{key:?} is {:?}, which is not a valid number here", token.text),
+            )),
         }
     }
 
-    fn flag(&self, key: &str) -> Read<bool> {
-        match self.word(key)? {
+    fn flag(&self, key: &str) -> NotationResult<bool> {
+        match self.optional(key)? {
             None => Ok(false),
-            Some(word) => word.text.parse().map_err(|_| {
-                let what = format!("{key:?} is {:?}, neither true nor false", word.text);
-                Fault::new(word.at, what)
+            Some(token) => token.text.parse().map_err(|_| {
+                let message = format!("{key:?} is {:?}, neither true nor false", token.text);
+                NotationError::new(token.position, message)
             }),
         }
     }
 
-    fn fields(&self) -> Read<Vec<RawField>> {
+    fn fields(&self) -> NotationResult<Vec<RawField>> {
         let Some(list) = self.get("fields") else {
             return Ok(Vec::new());
         };
         let items = as_array(list)?.elements.iter();
-        items.map(|item| field(as_object(item)?)).collect()
+        items.map(|item| parse_field(as_object(item)?)).collect()
     }
 }
 
-fn record(object: &Object<'_>) -> Read<RawRecord> {
-    let keys = Keys::of(
+fn parse_record(object: &Object<'_>) -> NotationResult<RawRecord> {
+    let keys = CheckedObject::new(
         object,
         &[
             "about",
@@ -244,30 +247,30 @@ fn record(object: &Object<'_>) -> Read<RawRecord> {
             "validVersions",
         ],
     )?;
-    let mut common = Vec::new();
+    let mut common_structs = Vec::new();
     if let Some(list) = keys.get("commonStructs") {
         for item in &as_array(list)?.elements {
-            common.push(structure(as_object(item)?)?);
+            common_structs.push(parse_struct(as_object(item)?)?);
         }
     }
     Ok(RawRecord {
         api_key: keys.number("apiKey")?.ok_or_else(|| keys.missing("apiKey"))?,
-        name: keys.wanted("name")?,
-        valid_versions: keys.wanted("validVersions")?,
-        flexible_versions: keys.wanted("flexibleVersions")?,
+        name: keys.required("name")?,
+        valid_versions: keys.required("validVersions")?,
+        flexible_versions: keys.required("flexibleVersions")?,
         fields: keys.fields()?,
-        common,
+        common_structs,
     })
 }
 
-fn structure(object: &Object<'_>) -> Read<RawStruct> {
+fn parse_struct(object: &Object<'_>) -> NotationResult<RawStruct> {
     let known = ["about", "deprecatedVersions", "fields", "name", "versions"];
-    let keys = Keys::of(object, &known)?;
-    Ok(RawStruct { name: keys.wanted("name")?, fields: keys.fields()? })
+    let keys = CheckedObject::new(object, &known)?;
+    Ok(RawStruct { name: keys.required("name")?, fields: keys.fields()? })
 }
 
-fn field(object: &Object<'_>) -> Read<RawField> {
-    let keys = Keys::of(
+fn parse_field(object: &Object<'_>) -> NotationResult<RawField> {
+    let keys = CheckedObject::new(
         object,
         &[
             "about",
@@ -288,15 +291,15 @@ fn field(object: &Object<'_>) -> Read<RawField> {
         ],
     )?;
     Ok(RawField {
-        name: keys.wanted("name")?,
-        kind: keys.wanted("type")?,
-        versions: keys.wanted("versions")?,
-        nullable: keys.word("nullableVersions")?,
-        tagged: keys.word("taggedVersions")?,
-        flexible: keys.word("flexibleVersions")?,
+        name: keys.required("name")?,
+        kind: keys.required("type")?,
+        versions: keys.required("versions")?,
+        nullable: keys.optional("nullableVersions")?,
+        tagged: keys.optional("taggedVersions")?,
+        flexible: keys.optional("flexibleVersions")?,
         tag: keys.number("tag")?,
-        default: keys.word("default")?,
-        entity: keys.word("entityType")?.map(|word| word.text),
+        default: keys.optional("default")?,
+        entity: keys.optional("entityType")?.map(|token| token.text),
         map_key: keys.flag("mapKey")?,
         fields: keys.fields()?,
     })

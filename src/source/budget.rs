@@ -13,20 +13,20 @@ impl MemoryBudget {
     }
 
     /// How many bytes are left.
-    pub fn left(&self) -> u64 {
+    pub fn remaining(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }
 
     /// Takes `bytes` from the budget. Returns false and takes nothing if too few are left.
-    pub fn take(&self, bytes: u64) -> bool {
-        let less = |left: u64| left.checked_sub(bytes);
+    pub fn try_take(&self, bytes: u64) -> bool {
+        let less = |remaining: u64| remaining.checked_sub(bytes);
         let order = Ordering::Relaxed;
         self.0.fetch_update(order, order, less).is_ok()
     }
 
     /// Adds bytes to the budget, possibly beyond its initial size.
-    pub fn give(&self, bytes: u64) {
-        let more = |left: u64| Some(left.saturating_add(bytes));
+    pub fn add(&self, bytes: u64) {
+        let more = |remaining: u64| Some(remaining.saturating_add(bytes));
         let order = Ordering::Relaxed;
         // Cannot fail: the closure always returns `Some`.
         let _ = self.0.fetch_update(order, order, more);
@@ -35,13 +35,13 @@ impl MemoryBudget {
 
 /// One reader's share of a budget, returned on drop.
 #[derive(Debug)]
-pub struct Lease {
+pub struct BudgetLease {
     budget: MemoryBudget,
     taken: AtomicU64,
 }
 
-impl Lease {
-    pub fn of(budget: MemoryBudget) -> Self {
+impl BudgetLease {
+    pub fn new(budget: MemoryBudget) -> Self {
         Self { budget, taken: AtomicU64::new(0) }
     }
 
@@ -50,8 +50,8 @@ impl Lease {
     }
 
     /// Takes `bytes` from the budget. Returns false and takes nothing if too few are left.
-    pub fn take(&self, bytes: u64) -> bool {
-        let taken = self.budget.take(bytes);
+    pub fn try_take(&self, bytes: u64) -> bool {
+        let taken = self.budget.try_take(bytes);
         if taken {
             self.taken.fetch_add(bytes, Ordering::Relaxed);
         }
@@ -59,9 +59,9 @@ impl Lease {
     }
 }
 
-impl Drop for Lease {
+impl Drop for BudgetLease {
     fn drop(&mut self) {
-        self.budget.give(*self.taken.get_mut());
+        self.budget.add(*self.taken.get_mut());
     }
 }
 
@@ -70,16 +70,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_reader_took_comes_back_when_it_goes() {
+    fn dropped_lease_returns_its_bytes() {
         let budget = MemoryBudget::new(10);
-        assert!(budget.take(3));
-        let lease = Lease::of(budget.clone());
-        assert!(lease.take(5) && !lease.take(3) && lease.take(2));
-        assert_eq!(budget.left(), 0);
+        assert!(budget.try_take(3));
+        let lease = BudgetLease::new(budget.clone());
+        assert!(lease.try_take(5) && !lease.try_take(3) && lease.try_take(2));
+        assert_eq!(budget.remaining(), 0);
         drop(lease);
-        assert_eq!(budget.left(), 7);
-        assert!(!budget.take(8));
-        budget.give(u64::MAX);
-        assert!(budget.take(u64::MAX));
+        assert_eq!(budget.remaining(), 7);
+        assert!(!budget.try_take(8));
+        budget.add(u64::MAX);
+        assert!(budget.try_take(u64::MAX));
     }
 }

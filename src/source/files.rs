@@ -1,9 +1,9 @@
 //! Uniform access to files on disk and in archives.
 
-use super::archive::{Archive, Judge, is_archive};
-use super::overlay::{Overlay, Target};
-use super::{Buffer, BufferId, Bytes, Lease, MemoryBudget, Opening, STDIN, Source, is_device};
-use crate::error::{Error, Place, Result};
+use super::archive::{Archive, MemberClassifier, is_archive};
+use super::overlay::{Overlay, ResolvedPath};
+use super::{BudgetLease, Buffer, BufferId, Bytes, LoadOptions, MemoryBudget, STDIN, Source, is_device};
+use crate::error::{Error, Location, Result};
 use crate::problem::{Code, Defect, Defects};
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
@@ -25,7 +25,7 @@ pub enum Files {
 
 /// Who owns a file, and its Unix permission bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Access {
+pub struct FilePermissions {
     pub uid: u32,
     pub gid: u32,
     pub mode: u32,
@@ -36,34 +36,40 @@ impl Files {
     ///
     /// # Errors
     /// When the path does not exist, or on another I/O error.
-    pub(crate) fn of(path: &Path, archives: &Archives, opening: Opening, budget: u64, worth: Judge) -> Result<Self> {
+    pub(crate) fn for_path(
+        path: &Path,
+        archives: &ArchiveCache,
+        options: LoadOptions,
+        budget: u64,
+        classifier: MemberClassifier,
+    ) -> Result<Self> {
         let metadata = match path.starts_with(STDIN) {
             true => Err(io::ErrorKind::NotADirectory.into()),
             false => std::fs::metadata(path),
         };
         let error = match metadata {
             Ok(metadata) if is_pipe(&metadata) || (metadata.is_file() && is_archive(path)) => {
-                return Ok(Self::Archive(archives.load(path, opening, budget, worth)?));
+                return Ok(Self::Archive(archives.load(path, options, budget, classifier)?));
             }
             Ok(_) => return Ok(Self::Disk),
             Err(error) => error,
         };
         let absent = [io::ErrorKind::NotFound, io::ErrorKind::NotADirectory];
-        let is_above = |above: &&Path| match above.metadata() {
-            _ if *above == Path::new(STDIN) => true,
-            Ok(metadata) => is_pipe(&metadata) || (metadata.is_file() && is_archive(above)),
+        let is_container = |ancestor: &&Path| match ancestor.metadata() {
+            _ if *ancestor == Path::new(STDIN) => true,
+            Ok(metadata) => is_pipe(&metadata) || (metadata.is_file() && is_archive(ancestor)),
             Err(_) => false,
         };
-        let above = || path.ancestors().find(is_above);
-        let file = absent.contains(&error.kind()).then(above).flatten();
+        let ancestor = || path.ancestors().find(is_container);
+        let file = absent.contains(&error.kind()).then(ancestor).flatten();
         let Some(file) = file else {
             return Err(Error::io(error, path));
         };
-        let archive = archives.load(file, opening, budget, worth)?;
+        let archive = archives.load(file, options, budget, classifier)?;
         let files = Self::Archive(archive);
         if !files.is_file(path) && !files.is_dir(path) {
-            let words = "the archive has no such member";
-            let error = io::Error::new(io::ErrorKind::NotFound, words);
+            let message = "the archive has no such member";
+            let error = io::Error::new(io::ErrorKind::NotFound, message);
             return Err(Error::io(error, path));
         }
         Ok(files)
@@ -79,12 +85,14 @@ impl Files {
     }
 
     /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of `own` bytes.
-    pub fn lease(&self, own: u64) -> Lease {
-        Lease::of(self.archive().map_or_else(|| MemoryBudget::new(own), |archive| archive.budget().clone()))
+    pub fn lease(&self, own_budget: u64) -> BudgetLease {
+        BudgetLease::new(
+            self.archive().map_or_else(|| MemoryBudget::new(own_budget), |archive| archive.budget().clone()),
+        )
     }
 
     /// Where the content of a path is. Only an overlay sends it elsewhere.
-    fn resolve(&self, path: &Path) -> Option<Target<'_>> {
+    fn resolve(&self, path: &Path) -> Option<ResolvedPath<'_>> {
         match self {
             Self::Overlay(base, overlay) => Some(overlay.resolve(base, path)),
             _ => None,
@@ -92,8 +100,8 @@ impl Files {
     }
 
     /// Whether the file is a compressed archive member.
-    pub fn is_packed(&self, path: &Path) -> bool {
-        self.archive().is_some_and(|archive| archive.is_packed(path))
+    pub fn is_compressed(&self, path: &Path) -> bool {
+        self.archive().is_some_and(|archive| archive.is_compressed(path))
     }
 
     /// The archive defects that affect `path` or anything below it.
@@ -106,16 +114,16 @@ impl Files {
     ///
     /// # Errors
     /// On an I/O error, or when the member cannot be read.
-    pub fn open(&self, source: &Source, path: &Path, opening: Opening, defects: &mut Defects) -> Result<BufferId> {
-        let (bytes, fault) = match (self.resolve(path), self) {
-            (Some(Target::Path(files, path)), _) => return files.open(source, &path, opening, defects),
-            (Some(Target::Content(content)), _) => (Bytes::Owned(content.into()), None),
-            (Some(Target::Nothing), _) => return Err(Error::io(io::ErrorKind::NotFound.into(), path)),
+    pub fn open(&self, source: &Source, path: &Path, options: LoadOptions, defects: &mut Defects) -> Result<BufferId> {
+        let (bytes, damage) = match (self.resolve(path), self) {
+            (Some(ResolvedPath::Path(files, path)), _) => return files.open(source, &path, options, defects),
+            (Some(ResolvedPath::Content(content)), _) => (Bytes::Owned(content.into()), None),
+            (Some(ResolvedPath::Missing), _) => return Err(Error::io(io::ErrorKind::NotFound.into(), path)),
             (None, Self::Archive(archive)) => archive.bytes(path, None).map_err(|e| Error::io(e, path))?,
-            (None, _) => return source.open(path, opening),
+            (None, _) => return source.open(path, options),
         };
-        if let Some(what) = fault {
-            defects.push(bad_member(path, &what));
+        if let Some(what) = damage {
+            defects.push(damaged_member_defect(path, &what));
         }
         Ok(source.push(Buffer { bytes, file: Some(path.into()) }))
     }
@@ -126,12 +134,12 @@ impl Files {
     /// On an I/O error, or when the member cannot be read.
     pub fn head(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
         match (self.resolve(path), self) {
-            (Some(Target::Path(files, path)), _) => files.head(&path, limit),
-            (Some(Target::Content(content)), _) => Ok((first(content, limit).to_vec(), content.len() as u64)),
-            (Some(Target::Nothing), _) => Err(io::ErrorKind::NotFound.into()),
+            (Some(ResolvedPath::Path(files, path)), _) => files.head(&path, limit),
+            (Some(ResolvedPath::Content(content)), _) => Ok((prefix(content, limit).to_vec(), content.len() as u64)),
+            (Some(ResolvedPath::Missing), _) => Err(io::ErrorKind::NotFound.into()),
             (None, Self::Archive(archive)) => {
                 let (bytes, _) = archive.bytes(path, Some(limit))?;
-                Ok((first(&bytes, limit).to_vec(), archive.size(path).unwrap_or(0)))
+                Ok((prefix(&bytes, limit).to_vec(), archive.size(path).unwrap_or(0)))
             }
             (None, _) => {
                 let file = open_regular(path)?;
@@ -149,7 +157,7 @@ impl Files {
     /// On an I/O error, or when the member cannot be read.
     pub fn tail(&self, path: &Path, limit: u64) -> io::Result<Vec<u8>> {
         match (self.resolve(path), self) {
-            (Some(Target::Path(files, path)), _) => files.tail(&path, limit),
+            (Some(ResolvedPath::Path(files, path)), _) => files.tail(&path, limit),
             (Some(_), _) => Err(io::ErrorKind::NotFound.into()),
             (None, Self::Archive(archive)) => archive.tail(path, usize::try_from(limit).unwrap_or(usize::MAX)),
             (None, _) => {
@@ -166,12 +174,12 @@ impl Files {
     /// What is at a path, following links, and its size in bytes. `None` if nothing is.
     fn stat(&self, path: &Path) -> Option<(EntryKind, u64)> {
         match (self.resolve(path), self) {
-            (Some(Target::Path(files, path)), _) => files.stat(&path),
-            (Some(Target::Content(content)), _) => Some((EntryKind::File, content.len() as u64)),
-            (Some(Target::Nothing), _) => None,
+            (Some(ResolvedPath::Path(files, path)), _) => files.stat(&path),
+            (Some(ResolvedPath::Content(content)), _) => Some((EntryKind::File, content.len() as u64)),
+            (Some(ResolvedPath::Missing), _) => None,
             (None, Self::Archive(archive)) => match archive.size(path) {
                 Some(size) => Some((EntryKind::File, size)),
-                None => archive.is_dir(path).then_some((EntryKind::Folder, 0)),
+                None => archive.is_dir(path).then_some((EntryKind::Dir, 0)),
             },
             (None, _) => path.metadata().ok().map(|metadata| (EntryKind::new(metadata.file_type()), metadata.len())),
         }
@@ -189,7 +197,7 @@ impl Files {
 
     /// Whether there is a directory at a path.
     pub fn is_dir(&self, path: &Path) -> bool {
-        self.stat(path).is_some_and(|(kind, _)| kind == EntryKind::Folder)
+        self.stat(path).is_some_and(|(kind, _)| kind == EntryKind::Dir)
     }
 
     /// Whether the path is something other than a regular file, such as a directory or a pipe.
@@ -200,13 +208,13 @@ impl Files {
     /// Whether the path is a symlink on disk. Those in an archive are resolved when it is opened.
     pub fn is_link(&self, path: &Path) -> bool {
         match self.resolve(path) {
-            Some(Target::Path(files, path)) => files.is_link(&path),
+            Some(ResolvedPath::Path(files, path)) => files.is_link(&path),
             _ => matches!(self, Self::Disk) && path.is_symlink(),
         }
     }
 
     /// Whether the path no longer exists, even as a dangling symlink.
-    pub fn is_gone(&self, path: &Path) -> bool {
+    pub fn is_deleted(&self, path: &Path) -> bool {
         self.stat(path).is_none() && !self.is_link(path)
     }
 
@@ -216,14 +224,14 @@ impl Files {
     }
 
     /// The owner and mode of a file or directory, on Unix or in a tar archive.
-    pub fn access(&self, path: &Path) -> Option<Access> {
+    pub fn permissions(&self, path: &Path) -> Option<FilePermissions> {
         match (self.resolve(path), self) {
-            (Some(Target::Path(files, path)), _) => files.access(&path),
+            (Some(ResolvedPath::Path(files, path)), _) => files.permissions(&path),
             (None, Self::Archive(archive)) => archive.access(path),
             #[cfg(unix)]
             (None, _) => {
                 use std::os::unix::fs::MetadataExt as _;
-                path.metadata().ok().map(|m| Access { uid: m.uid(), gid: m.gid(), mode: m.mode() & 0o7777 })
+                path.metadata().ok().map(|m| FilePermissions { uid: m.uid(), gid: m.gid(), mode: m.mode() & 0o7777 })
             }
             _ => None,
         }
@@ -233,49 +241,49 @@ impl Files {
     ///
     /// # Errors
     /// On an I/O error.
-    pub fn list(&self, folder: &Path) -> io::Result<Vec<PathBuf>> {
-        Ok(self.entries(folder)?.into_iter().map(|entry| entry.path).collect())
+    pub fn list(&self, dir: &Path) -> io::Result<Vec<PathBuf>> {
+        Ok(self.entries(dir)?.into_iter().map(|entry| entry.path).collect())
     }
 
     /// Lists a directory's entries, unordered. Symlinks are not followed.
     ///
     /// # Errors
     /// On an I/O error.
-    pub fn entries(&self, folder: &Path) -> io::Result<Vec<Entry>> {
-        let entry = |path: PathBuf| Some(Entry { kind: self.stat(&path)?.0, path });
+    pub fn entries(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
+        let entry = |path: PathBuf| Some(DirEntry { kind: self.stat(&path)?.0, path });
         match self {
             Self::Disk => {
-                let entries = std::fs::read_dir(folder)?;
+                let entries = std::fs::read_dir(dir)?;
                 entries
-                    .map(|entry| entry.and_then(|e| Ok(Entry { kind: EntryKind::new(e.file_type()?), path: e.path() })))
+                    .map(|entry| {
+                        entry.and_then(|e| Ok(DirEntry { kind: EntryKind::new(e.file_type()?), path: e.path() }))
+                    })
                     .collect()
             }
             Self::Archive(archive) => {
-                Ok(archive.list(folder).ok_or(io::ErrorKind::NotFound)?.into_iter().filter_map(entry).collect())
+                Ok(archive.list(dir).ok_or(io::ErrorKind::NotFound)?.into_iter().filter_map(entry).collect())
             }
             Self::Overlay(base, overlay) => {
-                let Target::Path(files, real) = overlay.resolve(base, folder) else {
+                let ResolvedPath::Path(files, real) = overlay.resolve(base, dir) else {
                     return Err(io::ErrorKind::NotFound.into());
                 };
                 let mut entries = files.entries(&real)?;
-                entries
-                    .iter_mut()
-                    .for_each(|entry| entry.path = folder.join(entry.path.file_name().unwrap_or_default()));
-                entries.retain(|entry| overlay.children(folder).all(|changed| *changed != entry.path));
-                entries.extend(overlay.children(folder).cloned().filter_map(entry));
+                entries.iter_mut().for_each(|entry| entry.path = dir.join(entry.path.file_name().unwrap_or_default()));
+                entries.retain(|entry| overlay.children(dir).all(|changed| *changed != entry.path));
+                entries.extend(overlay.children(dir).cloned().filter_map(entry));
                 Ok(entries)
             }
         }
     }
 
     /// The parent directory; `None` for an archive's root.
-    pub fn above(&self, folder: &Path) -> Option<PathBuf> {
+    pub fn parent(&self, dir: &Path) -> Option<PathBuf> {
         match self.archive() {
-            Some(archive) if folder == &**archive.path() => None,
+            Some(archive) if dir == &**archive.path() => None,
             // The directory "x" is in "", and "." in "..".
-            _ => Some(match folder.parent() {
-                Some(parent) if folder.file_name().is_some() => parent.to_path_buf(),
-                _ => folder.join(".."),
+            _ => Some(match dir.parent() {
+                Some(parent) if dir.file_name().is_some() => parent.to_path_buf(),
+                _ => dir.join(".."),
             }),
         }
     }
@@ -283,7 +291,7 @@ impl Files {
 
 /// A directory entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct DirEntry {
     pub path: PathBuf,
     pub kind: EntryKind,
 }
@@ -292,7 +300,7 @@ pub struct Entry {
 pub enum EntryKind {
     /// A regular file.
     File,
-    Folder,
+    Dir,
     /// A symlink, regardless of its target.
     Link,
     /// A pipe, a socket, a device.
@@ -303,7 +311,7 @@ impl EntryKind {
     fn new(kind: std::fs::FileType) -> Self {
         match kind {
             _ if kind.is_symlink() => Self::Link,
-            _ if kind.is_dir() => Self::Folder,
+            _ if kind.is_dir() => Self::Dir,
             _ if kind.is_file() => Self::File,
             _ => Self::Other,
         }
@@ -322,58 +330,64 @@ fn open_regular(path: &Path) -> io::Result<File> {
     File::open(path)
 }
 
-fn first(bytes: &[u8], limit: u64) -> &[u8] {
+fn prefix(bytes: &[u8], limit: u64) -> &[u8] {
     let end = bytes.len().min(usize::try_from(limit).unwrap_or(usize::MAX));
     bytes.get(..end).unwrap_or_default()
 }
 
-fn bad_member(path: &Path, what: &str) -> Defect {
-    let words = format!("the file is incomplete in the archive: {what}");
-    Defect::new(Code::BadArchive, Place::file(path), words)
+fn damaged_member_defect(path: &Path, what: &str) -> Defect {
+    let message = format!("the file is incomplete in the archive: {what}");
+    Defect::new(Code::BadArchive, Location::file(path), message)
 }
 
 /// The archives that were opened, so that each is read once while a command runs.
 #[derive(Clone, Debug, Default)]
-pub struct Archives(Arc<Mutex<Known>>);
+pub struct ArchiveCache(Arc<Mutex<CachedArchives>>);
 
-type Known = Vec<(Identity, Arc<Archive>)>;
+type CachedArchives = Vec<(CacheKey, Arc<Archive>)>;
 
 /// Piped input can be read only once, so it is cached for the whole process.
-static PIPED: Mutex<Vec<Arc<Archive>>> = Mutex::new(Vec::new());
+static PIPE_CACHE: Mutex<Vec<Arc<Archive>>> = Mutex::new(Vec::new());
 
 /// An archive's cache key, which changes when the file does.
 #[derive(Debug, PartialEq, Eq)]
-struct Identity {
+struct CacheKey {
     path: PathBuf,
     size: u64,
-    changed: Option<SystemTime>,
-    opening: Opening,
+    modified: Option<SystemTime>,
+    options: LoadOptions,
     budget: u64,
 }
 
-impl Archives {
-    fn load(&self, path: &Path, opening: Opening, budget: u64, worth: Judge) -> Result<Arc<Archive>> {
+impl ArchiveCache {
+    fn load(
+        &self,
+        path: &Path,
+        options: LoadOptions,
+        budget: u64,
+        classifier: MemberClassifier,
+    ) -> Result<Arc<Archive>> {
         let io = |error| Error::io(error, path);
         if path == Path::new(STDIN) || path.metadata().is_ok_and(|metadata| is_pipe(&metadata)) {
-            let mut piped = PIPED.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut piped = PIPE_CACHE.lock().unwrap_or_else(PoisonError::into_inner);
             if let Some(archive) = piped.iter().find(|archive| **archive.path() == *path) {
                 return Ok(Arc::clone(archive));
             }
-            let archive = Arc::new(Archive::receive(path, budget, worth).map_err(io)?);
+            let archive = Arc::new(Archive::read_pipe(path, budget, classifier).map_err(io)?);
             piped.push(Arc::clone(&archive));
             return Ok(archive);
         }
         let metadata = path.metadata().map_err(io)?;
-        let identity =
-            Identity { path: path.into(), size: metadata.len(), changed: metadata.modified().ok(), opening, budget };
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, archive)) = known.iter().find(|(known, _)| *known == identity) {
+        let key =
+            CacheKey { path: path.into(), size: metadata.len(), modified: metadata.modified().ok(), options, budget };
+        let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, archive)) = cached.iter().find(|(cached, _)| *cached == key) {
             return Ok(Arc::clone(archive));
         }
         // Evict stale versions.
-        known.retain(|(known, _)| known.path != identity.path);
-        let archive = Arc::new(Archive::load(path, opening, budget, worth).map_err(io)?);
-        known.push((identity, Arc::clone(&archive)));
+        cached.retain(|(cached, _)| cached.path != key.path);
+        let archive = Arc::new(Archive::load(path, options, budget, classifier).map_err(io)?);
+        cached.push((key, Arc::clone(&archive)));
         Ok(archive)
     }
 }

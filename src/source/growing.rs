@@ -4,28 +4,28 @@ use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-pub(super) struct Growing {
+pub(super) struct GrowingBuffer {
     /// Address space reserved for the maximum size. Only written pages use memory.
     memory: memmap2::MmapRaw,
     /// The length of the published prefix, which is never written again.
     filled: AtomicUsize,
     /// Serializes writers.
-    adding: Mutex<()>,
+    write_lock: Mutex<()>,
 }
 
-impl Growing {
+impl GrowingBuffer {
     /// Reserves address space for `most` bytes, retrying with less on failure, down to `least`.
-    pub(super) fn new(most: usize, least: usize) -> io::Result<Self> {
-        let mut bytes = most.max(least).max(1);
+    pub(super) fn new(max_size: usize, min_size: usize) -> io::Result<Self> {
+        let mut bytes = max_size.max(min_size).max(1);
         let memory = loop {
-            let mut wanted = memmap2::MmapOptions::new();
-            match wanted.len(bytes).no_reserve_swap().map_anon() {
+            let mut options = memmap2::MmapOptions::new();
+            match options.len(bytes).no_reserve_swap().map_anon() {
                 Ok(memory) => break memory,
-                Err(error) if bytes <= least => return Err(error),
-                Err(_) => bytes = (bytes / 2).max(least),
+                Err(error) if bytes <= min_size => return Err(error),
+                Err(_) => bytes = (bytes / 2).max(min_size),
             }
         };
-        Ok(Self { memory: memory.into(), filled: AtomicUsize::new(0), adding: Mutex::new(()) })
+        Ok(Self { memory: memory.into(), filled: AtomicUsize::new(0), write_lock: Mutex::new(()) })
     }
 
     #[expect(unsafe_code, reason = "a slice that stays while more is written behind it cannot be had otherwise")]
@@ -39,23 +39,27 @@ impl Growing {
     /// Appends up to `most` bytes and returns the number added. `write` fills unpublished memory and returns how many
     /// bytes to keep.
     #[expect(unsafe_code, reason = "as for `bytes`")]
-    pub(super) fn add(&self, most: usize, write: impl FnOnce(&mut [u8]) -> io::Result<usize>) -> io::Result<usize> {
-        let _alone = self.adding.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(super) fn append(
+        &self,
+        max_size: usize,
+        write: impl FnOnce(&mut [u8]) -> io::Result<usize>,
+    ) -> io::Result<usize> {
+        let _guard = self.write_lock.lock().unwrap_or_else(PoisonError::into_inner);
         let filled = self.filled.load(Ordering::Relaxed);
-        let free = self.memory.len().saturating_sub(filled).min(most);
+        let free = self.memory.len().saturating_sub(filled).min(max_size);
         // SAFETY: the range is inside the mapping and starts at `filled`, so no slice from `bytes` overlaps it. The
         // lock excludes other writers, and the memory is zero-initialized.
-        let room = unsafe {
+        let spare = unsafe {
             let start = self.memory.as_mut_ptr().add(filled);
             std::slice::from_raw_parts_mut(start, free)
         };
-        let added = write(room)?.min(free);
+        let added = write(spare)?.min(free);
         self.filled.store(filled.saturating_add(added), Ordering::Release);
         Ok(added)
     }
 
     /// How many bytes may still be added.
-    pub(super) fn room(&self) -> usize {
+    pub(super) fn remaining(&self) -> usize {
         let filled = self.filled.load(Ordering::Acquire);
         self.memory.len().saturating_sub(filled)
     }
@@ -66,27 +70,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_there_stays_while_more_comes() {
-        let growing = Growing::new(1 << 40, 8).unwrap();
+    fn slices_stay_valid_while_appending() {
+        let buffer = GrowingBuffer::new(1 << 40, 8).unwrap();
         let write = |text: &'static [u8], keep: usize| {
-            let added = growing.add(text.len(), |room| {
-                room.copy_from_slice(text);
+            let added = buffer.append(text.len(), |spare| {
+                spare.copy_from_slice(text);
                 Ok(keep)
             });
             added.unwrap()
         };
         assert_eq!(write(b"whole, half", 7), 7);
-        let first = growing.bytes();
+        let first = buffer.bytes();
         assert_eq!(write(b"done", 4), 4);
-        assert_eq!((first, growing.bytes()), (&b"whole, "[..], &b"whole, done"[..]));
-        assert!(growing.add(1, |_| Err(io::ErrorKind::Other.into())).is_err());
-        assert_eq!(growing.bytes().len(), 11);
+        assert_eq!((first, buffer.bytes()), (&b"whole, "[..], &b"whole, done"[..]));
+        assert!(buffer.append(1, |_| Err(io::ErrorKind::Other.into())).is_err());
+        assert_eq!(buffer.bytes().len(), 11);
     }
 
     #[test]
-    fn no_more_is_taken_than_there_is_room_for() {
-        let growing = Growing::new(3, 3).unwrap();
-        assert_eq!(growing.add(9, |room| Ok(room.len() + 5)).unwrap(), 3);
-        assert_eq!((growing.bytes(), growing.room()), (&[0; 3][..], 0));
+    fn append_is_limited_to_capacity() {
+        let buffer = GrowingBuffer::new(3, 3).unwrap();
+        assert_eq!(buffer.append(9, |spare| Ok(spare.len() + 5)).unwrap(), 3);
+        assert_eq!((buffer.bytes(), buffer.remaining()), (&[0; 3][..], 0));
     }
 }

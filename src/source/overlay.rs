@@ -17,10 +17,10 @@ enum Change {
 }
 
 /// Where a path's content is.
-pub(super) enum Target<'a> {
+pub(super) enum ResolvedPath<'a> {
     Path(&'a Files, PathBuf),
     Content(&'a [u8]),
-    Nothing,
+    Missing,
 }
 
 impl Overlay {
@@ -42,13 +42,16 @@ impl Overlay {
         self.0.insert(path.into(), change);
     }
 
-    pub(super) fn resolve<'a>(&'a self, base: &'a Files, path: &Path) -> Target<'a> {
-        let change = path.ancestors().find_map(|above| Some((self.0.get(above)?, path.strip_prefix(above).ok()?)));
+    pub(super) fn resolve<'a>(&'a self, base: &'a Files, path: &Path) -> ResolvedPath<'a> {
+        let change =
+            path.ancestors().find_map(|ancestor| Some((self.0.get(ancestor)?, path.strip_prefix(ancestor).ok()?)));
         match change {
-            None => Target::Path(base, path.into()),
-            Some((Change::Link(files, original), rest)) => Target::Path(files, original.iter().chain(rest).collect()),
-            Some((Change::Content(content), rest)) if rest == Path::new("") => Target::Content(content),
-            Some(_) => Target::Nothing,
+            None => ResolvedPath::Path(base, path.into()),
+            Some((Change::Link(files, original), rest)) => {
+                ResolvedPath::Path(files, original.iter().chain(rest).collect())
+            }
+            Some((Change::Content(content), rest)) if rest == Path::new("") => ResolvedPath::Content(content),
+            Some(_) => ResolvedPath::Missing,
         }
     }
 

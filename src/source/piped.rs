@@ -7,45 +7,45 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::Duration;
 
 /// How long a writer may pause once it has begun. A failing disk needs half a minute for a block.
-const PATIENCE: Duration = Duration::from_secs(120);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Reads ahead on a thread, so that a stalled writer can be detected.
-pub(super) struct Piped {
-    parts: Receiver<io::Result<Vec<u8>>>,
-    part: Vec<u8>,
-    at: usize,
+pub(super) struct PipeReader {
+    chunks: Receiver<io::Result<Vec<u8>>>,
+    chunk: Vec<u8>,
+    position: usize,
     has_begun: bool,
     has_ended: bool,
 }
 
-impl Piped {
+impl PipeReader {
     pub(super) fn open(path: &Path) -> io::Result<Self> {
         /// The size of one read from the pipe.
-        const PART: usize = 64 << 10;
+        const CHUNK_SIZE: usize = 64 << 10;
         let mut file = open(path)?;
         if io::IsTerminal::is_terminal(&file) {
             return Err(io::Error::other("it is a terminal: pipe a tar of a log directory into it, or give a path"));
         }
-        let (sender, parts) = mpsc::sync_channel(4);
+        let (sender, chunks) = mpsc::sync_channel(4);
         // If the writer stalls, the thread blocks until the process exits.
         std::thread::spawn(move || {
             loop {
-                let mut part = vec![0; PART];
-                let read = match file.read(&mut part) {
+                let mut chunk = vec![0; CHUNK_SIZE];
+                let read = match file.read(&mut chunk) {
                     Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
                     read => read,
                 };
                 let is_last = !matches!(read, Ok(1..));
                 let sent = sender.send(read.map(|read| {
-                    part.truncate(read);
-                    part
+                    chunk.truncate(read);
+                    chunk
                 }));
                 if is_last || sent.is_err() {
                     break;
                 }
             }
         });
-        Ok(Self { parts, part: Vec::new(), at: 0, has_begun: false, has_ended: false })
+        Ok(Self { chunks, chunk: Vec::new(), position: 0, has_begun: false, has_ended: false })
     }
 
     /// The next part; an empty one at the end.
@@ -55,48 +55,48 @@ impl Piped {
         }
         // No timeout before the first bytes: the user may still be typing a password.
         let received = match self.has_begun {
-            true => self.parts.recv_timeout(PATIENCE),
-            false => self.parts.recv().map_err(Into::into),
+            true => self.chunks.recv_timeout(IDLE_TIMEOUT),
+            false => self.chunks.recv().map_err(Into::into),
         };
         self.has_begun = true;
-        let part = received.unwrap_or_else(|error| match error {
+        let chunk = received.unwrap_or_else(|error| match error {
             RecvTimeoutError::Disconnected => Ok(Vec::new()),
             RecvTimeoutError::Timeout => {
-                let words = format!("no input for {} seconds", PATIENCE.as_secs());
-                Err(io::Error::new(io::ErrorKind::TimedOut, words))
+                let message = format!("no input for {} seconds", IDLE_TIMEOUT.as_secs());
+                Err(io::Error::new(io::ErrorKind::TimedOut, message))
             }
         });
-        self.has_ended = part.as_ref().map_or(true, Vec::is_empty);
-        part
+        self.has_ended = chunk.as_ref().map_or(true, Vec::is_empty);
+        chunk
     }
 
     /// Peeks at `least` or more bytes, or fewer at the end of input.
-    pub(super) fn ahead(&mut self, least: usize) -> io::Result<&[u8]> {
-        while self.part.len().saturating_sub(self.at) < least {
+    pub(super) fn peek(&mut self, min_bytes: usize) -> io::Result<&[u8]> {
+        while self.chunk.len().saturating_sub(self.position) < min_bytes {
             let more = self.receive()?;
             if more.is_empty() {
                 break;
             }
-            self.part.extend(more);
+            self.chunk.extend(more);
         }
-        Ok(self.part.get(self.at..).unwrap_or_default())
+        Ok(self.chunk.get(self.position..).unwrap_or_default())
     }
 }
 
-impl BufRead for Piped {
+impl BufRead for PipeReader {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
-        if self.at >= self.part.len() {
-            (self.part, self.at) = (self.receive()?, 0);
+        if self.position >= self.chunk.len() {
+            (self.chunk, self.position) = (self.receive()?, 0);
         }
-        Ok(self.part.get(self.at..).unwrap_or_default())
+        Ok(self.chunk.get(self.position..).unwrap_or_default())
     }
 
     fn consume(&mut self, bytes: usize) {
-        self.at = self.at.saturating_add(bytes);
+        self.position = self.position.saturating_add(bytes);
     }
 }
 
-impl Read for Piped {
+impl Read for PipeReader {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let read = self.fill_buf()?.read(out)?;
         self.consume(read);

@@ -10,5 +10,5 @@ mod rows;
 mod select;
 
 pub use filter::{Filter, FilterError};
-pub use rows::{Cursor, Row, Table};
-pub use select::{GoOn, count, select, sort};
+pub use rows::{RowCursor, RowIndex, Table};
+pub use select::{ProgressFn, count, select, sort};

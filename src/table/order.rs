@@ -1,45 +1,45 @@
 //! Ordering of values.
 
 use crate::kafka::secrets::REDACTED;
-use crate::model::{Form, Named, Value};
+use crate::model::{NamedValue, Value, ValueFormat};
 use crate::text::java_cmp;
 use std::cmp::Ordering;
 
 /// A value with a total order: numbers by value regardless of unit, text in Java string order, lists lexicographically,
 /// and null last. The order between types is arbitrary but fixed.
 #[derive(Clone, Debug)]
-pub(super) struct Ordered(pub(super) Value);
+pub(super) struct OrderedValue(pub(super) Value);
 
-impl Ord for Ordered {
+impl Ord for OrderedValue {
     fn cmp(&self, other: &Self) -> Ordering {
         value_order(&self.0, &other.0)
     }
 }
 
-impl PartialOrd for Ordered {
+impl PartialOrd for OrderedValue {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl PartialEq for Ordered {
+impl PartialEq for OrderedValue {
     fn eq(&self, other: &Self) -> bool {
         self.cmp(other).is_eq()
     }
 }
 
-impl Eq for Ordered {}
+impl Eq for OrderedValue {}
 
 /// Reduces secrets, named fields, ranges and endpoints to text so that they can be compared.
-pub(super) fn simple(value: Value, reveal: bool) -> Value {
+pub(super) fn comparable(value: Value, reveal: bool) -> Value {
     match value {
         Value::Secret(text) => Value::Text(if reveal { text } else { REDACTED.to_owned() }),
         // Text and JSON output also treat negative times as null.
         Value::Time(time) | Value::Before(time) if time.0 < 0 => Value::Null,
         Value::Before(time) => Value::Time(time),
-        Value::List(all) => Value::List(all.into_iter().map(|value| simple(value, reveal)).collect()),
+        Value::List(all) => Value::List(all.into_iter().map(|value| comparable(value, reveal)).collect()),
         Value::Fields(all) => {
-            let part = |Named { name, value }| Value::Text(format!("{name} {}", value.written(Form::Cell)));
+            let part = |NamedValue { name, value }| Value::Text(format!("{name} {}", value.format(ValueFormat::Cell)));
             Value::List(all.into_iter().map(part).collect())
         }
         Value::Range(..) | Value::Endpoint(..) => Value::Text(value.inline()),
@@ -48,10 +48,10 @@ pub(super) fn simple(value: Value, reveal: bool) -> Value {
 }
 
 pub(super) fn value_order(a: &Value, b: &Value) -> Ordering {
-    if let (Some(a), Some(b)) = (whole(a), whole(b)) {
+    if let (Some(a), Some(b)) = (as_integer(a), as_integer(b)) {
         return a.cmp(&b);
     }
-    if let (Some(a), Some(b)) = (real(a), real(b)) {
+    if let (Some(a), Some(b)) = (as_float(a), as_float(b)) {
         // At least one side is a float, so integers beyond 2^53 lose precision. Adding 0.0 makes -0.0 equal to 0.0.
         return (a + 0.0).total_cmp(&(b + 0.0));
     }
@@ -64,11 +64,11 @@ pub(super) fn value_order(a: &Value, b: &Value) -> Ordering {
             let differing = a.iter().zip(b).map(|(a, b)| value_order(a, b)).find(|order| order.is_ne());
             differing.unwrap_or_else(|| a.len().cmp(&b.len()))
         }
-        _ => class(a).cmp(&class(b)),
+        _ => type_rank(a).cmp(&type_rank(b)),
     }
 }
 
-fn whole(value: &Value) -> Option<i128> {
+fn as_integer(value: &Value) -> Option<i128> {
     match value {
         Value::Int(n) => Some(i128::from(*n)),
         Value::Count(n) | Value::Size(n) => Some(i128::from(*n)),
@@ -76,14 +76,14 @@ fn whole(value: &Value) -> Option<i128> {
     }
 }
 
-fn real(value: &Value) -> Option<f64> {
+fn as_float(value: &Value) -> Option<f64> {
     match value {
         Value::Real(n) => Some(*n),
-        value => whole(value).map(|n| n as f64),
+        value => as_integer(value).map(|n| n as f64),
     }
 }
 
-fn class(value: &Value) -> u8 {
+fn type_rank(value: &Value) -> u8 {
     match value {
         Value::Bool(_) => 0,
         Value::Int(_) | Value::Count(_) | Value::Size(_) | Value::Real(_) => 1,
@@ -101,9 +101,9 @@ mod tests {
     use crate::ids::Timestamp;
 
     #[test]
-    fn values_of_one_type_have_one_order() {
+    fn values_of_one_type_are_totally_ordered() {
         let list = |ids: &[i32]| Value::List(ids.iter().map(|&id| id.into()).collect());
-        let rising: [&[Value]; 6] = [
+        let ascending: [&[Value]; 6] = [
             &[Value::Real(f64::NEG_INFINITY), (-1).into(), Value::Real(0.5), Value::Count(1), Value::Size(2)],
             &[(i64::MAX - 1).into(), i64::MAX.into(), Value::Count(u64::MAX)],
             &["".into(), "a".into(), "ab".into(), "\u{10000}".into(), "\u{ffff}".into()],
@@ -111,7 +111,7 @@ mod tests {
             &[false.into(), true.into()],
             &[Timestamp(0).into(), Timestamp(1).into(), Value::Null],
         ];
-        for values in rising {
+        for values in ascending {
             for (i, a) in values.iter().enumerate() {
                 for (j, b) in values.iter().enumerate() {
                     assert_eq!(value_order(a, b), i.cmp(&j), "{a:?} {b:?}");

@@ -1,76 +1,87 @@
 //! Parallel filtering, sorting and counting of table rows.
 
 use super::filter::Filter;
-use super::order::{Ordered, value_order};
-use super::rows::{Row, Table};
-use crate::model::{Field, Type, Value};
+use super::order::{OrderedValue, value_order};
+use super::rows::{RowIndex, Table};
+use crate::model::{Field, FieldType, Value};
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// The number of rows a thread processes between progress reports.
-const CHUNK: usize = 1 << 14;
+const CHUNK_ROWS: usize = 1 << 14;
 
 /// A progress callback. Receives the number of rows done since the last call and returns whether to continue.
-pub type GoOn<'w> = &'w (dyn Fn(usize) -> bool + Sync);
+pub type ProgressFn<'w> = &'w (dyn Fn(usize) -> bool + Sync);
 
 /// Returns the rows that pass all filters, in order, or `None` if cancelled.
-pub fn select(table: &Table<'_>, rows: Range<Row>, filters: &[Filter], go_on: GoOn<'_>) -> Option<Vec<Row>> {
+pub fn select(
+    table: &Table<'_>,
+    rows: Range<RowIndex>,
+    filters: &[Filter],
+    progress: ProgressFn<'_>,
+) -> Option<Vec<RowIndex>> {
     let end = rows.end.min(table.rows().end);
-    let chunks: Vec<Row> = (rows.start..end).step_by(CHUNK).collect();
-    let kept: Option<Vec<Vec<Row>>> = chunks
+    let chunks: Vec<RowIndex> = (rows.start..end).step_by(CHUNK_ROWS).collect();
+    let selected: Option<Vec<Vec<RowIndex>>> = chunks
         .into_par_iter()
         .map(|first| {
-            let chunk = first..first.saturating_add(CHUNK as Row).min(end);
+            let chunk = first..first.saturating_add(CHUNK_ROWS as RowIndex).min(end);
             let done = chunk.len();
-            let kept = keep(table, chunk, filters);
-            go_on(done).then_some(kept)
+            let selected = filter_rows(table, chunk, filters);
+            progress(done).then_some(selected)
         })
         .collect();
-    Some(kept?.concat())
+    Some(selected?.concat())
 }
 
-fn keep(table: &Table<'_>, mut rows: Range<Row>, filters: &[Filter]) -> Vec<Row> {
+fn filter_rows(table: &Table<'_>, mut rows: Range<RowIndex>, filters: &[Filter]) -> Vec<RowIndex> {
     if filters.is_empty() {
         return rows.collect();
     }
-    let mut kept = Vec::new();
+    let mut selected = Vec::new();
     let mut cursor = table.cursor();
     while !rows.is_empty() {
-        let alike = cursor.alike(&rows);
-        rows.start = alike.end;
+        let run = cursor.same_topic_run(&rows);
+        rows.start = run.end;
         // Test topic-level conditions once for all partitions of the topic.
-        match cursor.at(alike.start).and_then(|first| Filter::keep_alike(filters, table, first)) {
-            Some(true) => kept.extend(alike),
+        match cursor.seek(run.start).and_then(|first| Filter::matches_topic(filters, table, first)) {
+            Some(true) => selected.extend(run),
             Some(false) => {}
-            None => kept.extend(alike.filter(|row| {
-                let object = cursor.at(*row);
-                object.is_some_and(|object| filters.iter().all(|filter| filter.keeps(table, object)))
+            None => selected.extend(run.filter(|row| {
+                let object = cursor.seek(*row);
+                object.is_some_and(|object| filters.iter().all(|filter| filter.matches(table, object)))
             })),
         }
     }
-    kept
+    selected
 }
 
 /// Stably sorts rows by (field, descending) pairs, most significant first. Nulls sort last in both directions. Returns
 /// `None` if cancelled.
-pub fn sort(table: &Table<'_>, mut rows: Vec<Row>, by: &[(&'static Field, bool)], go_on: GoOn<'_>) -> Option<Vec<Row>> {
+pub fn sort(
+    table: &Table<'_>,
+    mut rows: Vec<RowIndex>,
+    by: &[(&'static Field, bool)],
+    progress: ProgressFn<'_>,
+) -> Option<Vec<RowIndex>> {
     for &(field, descending) in by.iter().rev() {
         // Integers are their own sort keys. Other values use their rank among the distinct values.
-        let values = match field.kind {
-            Type::Number | Type::Size | Type::Time | Type::Bool => Vec::new(),
-            _ => different(table, &rows, field, go_on)?,
+        let values = match field.value_type {
+            FieldType::Number | FieldType::Size | FieldType::Time | FieldType::Bool => Vec::new(),
+            _ => distinct_values(table, &rows, field, progress)?,
         };
         let key = |value: &Value| {
-            let place = || values.binary_search_by(|other| value_order(other, value)).unwrap_or_else(|place| place);
-            let key = number(value).unwrap_or_else(|| i64::try_from(place()).unwrap_or(i64::MAX));
+            let position =
+                || values.binary_search_by(|other| value_order(other, value)).unwrap_or_else(|position| position);
+            let key = integer_key(value).unwrap_or_else(|| i64::try_from(position()).unwrap_or(i64::MAX));
             if descending { key.saturating_neg() } else { key }
         };
-        let keys = |rows: &[Row]| {
+        let keys = |rows: &[RowIndex]| {
             let mut cursor = table.cursor();
-            let key = |row: &Row| {
-                let object = cursor.at(*row)?;
-                let value = match field.whole(object) {
+            let key = |row: &RowIndex| {
+                let object = cursor.seek(*row)?;
+                let value = match field.packed_int(object) {
                     Some(number) => number.map_or(Value::Null, Value::Int),
                     None => table.value(field, object),
                 };
@@ -78,64 +89,73 @@ pub fn sort(table: &Table<'_>, mut rows: Vec<Row>, by: &[(&'static Field, bool)]
             };
             rows.iter().map(key).collect::<Vec<_>>()
         };
-        let bounds = rows.par_chunks(CHUNK).map(|rows| {
+        let bounds = rows.par_chunks(CHUNK_ROWS).map(|rows| {
             let keys = keys(rows).into_iter().flatten();
-            let bounds = keys.fold(NOTHING, |(least, most), key| (least.min(key), most.max(key)));
-            go_on(0).then_some(bounds)
+            let bounds = keys.fold(EMPTY_BOUNDS, |(min, max), key| (min.min(key), max.max(key)));
+            progress(0).then_some(bounds)
         });
-        let (least, most) = bounds.try_reduce(|| NOTHING, |a, b| Some((a.0.min(b.0), a.1.max(b.1))))?;
+        let (min, max) = bounds.try_reduce(|| EMPTY_BOUNDS, |a, b| Some((a.0.min(b.0), a.1.max(b.1))))?;
         // Use 32-bit keys if the range allows it, which halves the memory.
-        rows = if most.saturating_sub(least) < i64::from(u32::MAX) {
-            let near = |key: i64| u32::try_from(key.saturating_sub(least)).unwrap_or(u32::MAX);
-            sorted(&rows, &|rows| keys(rows).into_iter().map(|key| key.map_or(u32::MAX, near)).collect(), go_on)?
+        rows = if max.saturating_sub(min) < i64::from(u32::MAX) {
+            let narrow = |key: i64| u32::try_from(key.saturating_sub(min)).unwrap_or(u32::MAX);
+            sort_by_keys(
+                &rows,
+                &|rows| keys(rows).into_iter().map(|key| key.map_or(u32::MAX, narrow)).collect(),
+                progress,
+            )?
         } else {
-            sorted(&rows, &|rows| keys(rows).into_iter().map(|key| key.unwrap_or(i64::MAX)).collect(), go_on)?
+            sort_by_keys(&rows, &|rows| keys(rows).into_iter().map(|key| key.unwrap_or(i64::MAX)).collect(), progress)?
         };
     }
     Some(rows)
 }
 
 /// The (min, max) of an empty set of keys.
-const NOTHING: (i64, i64) = (i64::MAX, i64::MIN);
+const EMPTY_BOUNDS: (i64, i64) = (i64::MAX, i64::MIN);
 
 /// Sorts rows by key, breaking ties by position.
-fn sorted<K: Copy + Default + Ord + Send + Sync>(
-    rows: &[Row],
-    keys: &(dyn Fn(&[Row]) -> Vec<K> + Sync),
-    go_on: GoOn<'_>,
-) -> Option<Vec<Row>> {
-    let mut keyed: Vec<(K, Row)> = (0..).take(rows.len()).map(|place| (K::default(), place)).collect();
-    let done = keyed.par_chunks_mut(CHUNK).zip(rows.par_chunks(CHUNK)).try_for_each(|(keyed, rows)| {
-        for (place, key) in keyed.iter_mut().zip(keys(rows)) {
-            place.0 = key;
+fn sort_by_keys<K: Copy + Default + Ord + Send + Sync>(
+    rows: &[RowIndex],
+    keys: &(dyn Fn(&[RowIndex]) -> Vec<K> + Sync),
+    progress: ProgressFn<'_>,
+) -> Option<Vec<RowIndex>> {
+    let mut keyed: Vec<(K, RowIndex)> = (0..).take(rows.len()).map(|position| (K::default(), position)).collect();
+    let done = keyed.par_chunks_mut(CHUNK_ROWS).zip(rows.par_chunks(CHUNK_ROWS)).try_for_each(|(keyed, rows)| {
+        for (position, key) in keyed.iter_mut().zip(keys(rows)) {
+            position.0 = key;
         }
-        go_on(rows.len()).then_some(())
+        progress(rows.len()).then_some(())
     });
     done?;
     keyed.par_sort_unstable();
     let mut sorted = Vec::with_capacity(rows.len());
-    sorted.extend(keyed.iter().filter_map(|(_, place)| rows.get(*place as usize)));
+    sorted.extend(keyed.iter().filter_map(|(_, position)| rows.get(*position as usize)));
     Some(sorted)
 }
 
 /// The sort key of an integer, boolean or time; `None` for other values.
-fn number(value: &Value) -> Option<i64> {
+fn integer_key(value: &Value) -> Option<i64> {
     match value {
-        Value::Bool(yes) => Some((*yes).into()),
+        Value::Bool(flag) => Some((*flag).into()),
         Value::Time(time) | Value::Before(time) => Some(time.0),
-        value => value.number(),
+        value => value.as_i64(),
     }
 }
 
 /// The distinct values of a field, sorted.
-fn different(table: &Table<'_>, rows: &[Row], field: &'static Field, go_on: GoOn<'_>) -> Option<Vec<Value>> {
-    let all = rows.par_chunks(CHUNK).map(|chunk| {
+fn distinct_values(
+    table: &Table<'_>,
+    rows: &[RowIndex],
+    field: &'static Field,
+    progress: ProgressFn<'_>,
+) -> Option<Vec<Value>> {
+    let all = rows.par_chunks(CHUNK_ROWS).map(|chunk| {
         let mut cursor = table.cursor();
         let mut found = BTreeSet::new();
         for row in chunk {
-            found.extend(cursor.at(*row).map(|object| Ordered(table.value(field, object))));
+            found.extend(cursor.seek(*row).map(|object| OrderedValue(table.value(field, object))));
         }
-        go_on(0).then_some(found)
+        progress(0).then_some(found)
     });
     let all = all.try_reduce(BTreeSet::new, |mut a, mut b| {
         if a.len() < b.len() {
@@ -149,17 +169,22 @@ fn different(table: &Table<'_>, rows: &[Row], field: &'static Field, go_on: GoOn
 
 /// Counts rows by field value, most frequent first. A list counts once per distinct element, or as null if empty.
 /// Returns `None` if cancelled.
-pub fn count(table: &Table<'_>, rows: &[Row], field: &'static Field, go_on: GoOn<'_>) -> Option<Vec<(Value, u64)>> {
-    type Found = BTreeMap<Ordered, u64>;
-    let add = |found: &mut Found, value: Value, more: u64| {
-        let count = found.entry(Ordered(value)).or_default();
+pub fn count(
+    table: &Table<'_>,
+    rows: &[RowIndex],
+    field: &'static Field,
+    progress: ProgressFn<'_>,
+) -> Option<Vec<(Value, u64)>> {
+    type Counts = BTreeMap<OrderedValue, u64>;
+    let add = |found: &mut Counts, value: Value, more: u64| {
+        let count = found.entry(OrderedValue(value)).or_default();
         *count = count.saturating_add(more);
     };
-    let counted = rows.par_chunks(CHUNK).map(|chunk| {
+    let counted = rows.par_chunks(CHUNK_ROWS).map(|chunk| {
         let mut cursor = table.cursor();
-        let mut found = Found::new();
+        let mut found = Counts::new();
         for row in chunk {
-            match cursor.at(*row).map(|object| table.value(field, object)) {
+            match cursor.seek(*row).map(|object| table.value(field, object)) {
                 Some(Value::List(mut list)) if !list.is_empty() => {
                     list.sort_by(value_order);
                     list.dedup();
@@ -169,9 +194,9 @@ pub fn count(table: &Table<'_>, rows: &[Row], field: &'static Field, go_on: GoOn
                 Some(value) => add(&mut found, value, 1),
             }
         }
-        go_on(chunk.len()).then_some(found)
+        progress(chunk.len()).then_some(found)
     });
-    let counted = counted.try_reduce(Found::new, |mut a, b| {
+    let counted = counted.try_reduce(Counts::new, |mut a, b| {
         b.into_iter().for_each(|(value, more)| add(&mut a, value.0, more));
         Some(a)
     });
@@ -185,20 +210,20 @@ pub fn count(table: &Table<'_>, rows: &[Row], field: &'static Field, go_on: GoOn
 mod tests {
     use super::*;
     use crate::image::State;
-    use crate::log::{Log, Options};
+    use crate::log::{Log, LogOptions};
     use crate::model::{Id, Kind};
     use std::path::Path;
     use std::sync::Arc;
 
     fn state(name: &str) -> State {
         let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots");
-        let log = Log::open(&samples.join(name), &Options::default()).unwrap();
+        let log = Log::open(&samples.join(name), &LogOptions::default()).unwrap();
         State::read(Arc::new(log))
     }
 
     /// The parallel results match a row-by-row evaluation.
     #[test]
-    fn rows_are_kept_and_sorted_by_their_values() {
+    fn parallel_filter_and_sort_match_sequential() {
         let usual = state("kafka-4.4.0-dynamic/controller-3001");
         // Its epochs are far enough apart to need 64-bit sort keys.
         let random = state("every-record");
@@ -214,15 +239,15 @@ mod tests {
             let field = kind.field(sort_by).unwrap();
             let filter = Filter::parse(filter, kind).unwrap();
             let mut cursor = table.cursor();
-            let alone = table.rows().filter(|row| filter.keeps(&table, cursor.at(*row).unwrap()));
-            let alone: Vec<Row> = alone.collect();
-            assert!(!alone.is_empty());
-            let kept = select(&table, table.rows(), &[filter], &|_| true).unwrap();
-            assert_eq!(kept, alone);
-            let value = |row: &Row| table.value(field, table.cursor().at(*row).unwrap());
+            let sequential = table.rows().filter(|row| filter.matches(&table, cursor.seek(*row).unwrap()));
+            let sequential: Vec<RowIndex> = sequential.collect();
+            assert!(!sequential.is_empty());
+            let selected = select(&table, table.rows(), &[filter], &|_| true).unwrap();
+            assert_eq!(selected, sequential);
+            let value = |row: &RowIndex| table.value(field, table.cursor().seek(*row).unwrap());
             for descending in [false, true] {
-                let sorted = sort(&table, kept.clone(), &[(field, descending)], &|_| true).unwrap();
-                let mut expected = kept.clone();
+                let sorted = sort(&table, selected.clone(), &[(field, descending)], &|_| true).unwrap();
+                let mut expected = selected.clone();
                 expected.sort_by(|a, b| match (value(a), value(b)) {
                     (Value::Null, _) | (_, Value::Null) => value_order(&value(a), &value(b)),
                     (a, b) if descending => value_order(&b, &a),
@@ -235,22 +260,22 @@ mod tests {
     }
 
     #[test]
-    fn objects_have_rows() {
+    fn row_lookup_inverts_cursor() {
         let state = state("kafka-4.4.0-dynamic/controller-3001");
         for kind in Kind::ALL.iter().copied() {
             let table = Table::new(&state, kind, false);
             let mut cursor = table.cursor();
             for row in table.rows() {
-                let id = cursor.at(row).unwrap().id().clone();
+                let id = cursor.seek(row).unwrap().id().clone();
                 assert_eq!(id.kind(), kind);
-                assert_eq!(table.row_of(&id), Some(row), "{kind}");
+                assert_eq!(table.find_row(&id), Some(row), "{kind}");
             }
-            assert!(cursor.at(table.rows().end).is_none());
+            assert!(cursor.seek(table.rows().end).is_none());
         }
         let table = Table::new(&state, Kind::Partition, false);
         let orders = state.image().topics().by_name("orders").unwrap();
-        let rows = table.rows_of_topic(orders.id());
+        let rows = table.topic_rows(orders.id());
         assert_eq!(rows.len(), orders.partitions().len());
-        assert_eq!(*table.cursor().at(rows.start).unwrap().id(), Id::Partition(orders.id(), 0));
+        assert_eq!(*table.cursor().seek(rows.start).unwrap().id(), Id::Partition(orders.id(), 0));
     }
 }

@@ -21,20 +21,24 @@ impl fmt::Display for Thousands {
 }
 
 /// `1 record`, `4096 records`: a count in a sentence, in plain digits.
-pub fn counted(count: impl fmt::Display, one: &str, many: &str) -> String {
+pub fn counted(count: impl fmt::Display, singular: &str, plural: &str) -> String {
     let count = count.to_string();
-    format!("{count} {}", if count == "1" { one } else { many })
+    format!("{count} {}", if count == "1" { singular } else { plural })
 }
 
 /// Formats `1, 2 and 3`. Long lists end in `and N more`.
-pub fn listed<T: fmt::Display>(all: &[T]) -> String {
-    const SHOWN: usize = 7;
-    let named = |all: &[T]| all.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-    match all.split_last() {
+pub fn join_and<T: fmt::Display>(items: &[T]) -> String {
+    const MAX_LISTED: usize = 7;
+    let join = |items: &[T]| items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    match items.split_last() {
         None => String::new(),
         Some((last, [])) => last.to_string(),
-        Some((last, others)) if all.len() <= SHOWN => format!("{} and {last}", named(others)),
-        _ => format!("{} and {} more", named(all.get(..SHOWN).unwrap_or_default()), all.len().saturating_sub(SHOWN)),
+        Some((last, others)) if items.len() <= MAX_LISTED => format!("{} and {last}", join(others)),
+        _ => format!(
+            "{} and {} more",
+            join(items.get(..MAX_LISTED).unwrap_or_default()),
+            items.len().saturating_sub(MAX_LISTED)
+        ),
     }
 }
 
@@ -73,25 +77,25 @@ impl fmt::Display for ByteSize {
 /// A duration in milliseconds, shown in its two largest units: `3d 4h`, `5m 6s`, `2s 250ms`. The second unit is omitted
 /// if zero. Negative durations get a minus sign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Span(pub i64);
+pub struct HumanDuration(pub i64);
 
-impl fmt::Display for Span {
+impl fmt::Display for HumanDuration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const UNITS: [(u64, &str); 5] = [(86_400_000, "d"), (3_600_000, "h"), (60_000, "m"), (1000, "s"), (1, "ms")];
         if self.0 < 0 {
             f.write_char('-')?;
         }
-        let whole = self.0.unsigned_abs();
-        let mut units = UNITS.iter().skip_while(|(size, _)| whole < *size);
+        let millis = self.0.unsigned_abs();
+        let mut units = UNITS.iter().skip_while(|(size, _)| millis < *size);
         let Some((size, name)) = units.next() else {
             return f.write_str("0ms");
         };
-        write!(f, "{}{name}", whole / size)?;
-        let left = whole % size;
+        write!(f, "{}{name}", millis / size)?;
+        let remainder = millis % size;
         if let Some((size, name)) = units.next()
-            && left >= *size
+            && remainder >= *size
         {
-            write!(f, " {}{name}", left / size)?;
+            write!(f, " {}{name}", remainder / size)?;
         }
         Ok(())
     }
@@ -99,7 +103,7 @@ impl fmt::Display for Span {
 
 /// Formats a config value in the unit that its name implies: `7 days` for retention.ms, `1.0 GiB` for segment.bytes.
 /// Returns `None` if that adds no information.
-pub fn in_unit(setting: &str, number: &str) -> Option<String> {
+pub fn format_config_unit(key: &str, number: &str) -> Option<String> {
     const UNITS: [(i64, &str, &str); 4] = [
         (86_400_000, "day", "days"),
         (3_600_000, "hour", "hours"),
@@ -107,12 +111,15 @@ pub fn in_unit(setting: &str, number: &str) -> Option<String> {
         (1000, "second", "seconds"),
     ];
     let number: i64 = number.trim().parse().ok()?;
-    let (is_time, is_size) = (setting.ends_with(".ms"), setting.ends_with("bytes") || setting.ends_with("byte_rate"));
+    let (is_time, is_size) = (key.ends_with(".ms"), key.ends_with("bytes") || key.ends_with("byte_rate"));
     match number {
         -1 | i64::MAX if is_time || is_size => Some("no limit".to_owned()),
         1000.. if is_time => {
-            let whole = UNITS.iter().find(|(size, ..)| number >= *size && number % size == 0);
-            Some(whole.map_or_else(|| Span(number).to_string(), |(size, one, many)| counted(number / size, one, many)))
+            let exact_unit = UNITS.iter().find(|(size, ..)| number >= *size && number % size == 0);
+            Some(exact_unit.map_or_else(
+                || HumanDuration(number).to_string(),
+                |(size, singular, plural)| counted(number / size, singular, plural),
+            ))
         }
         1024.. if is_size => Some(format!("{:#}", ByteSize(number.unsigned_abs()))),
         _ => None,
@@ -154,8 +161,8 @@ mod tests {
     }
 
     #[test]
-    fn settings_are_read_in_their_unit() {
-        for (setting, number, text) in [
+    fn config_values_are_formatted_in_their_unit() {
+        for (key, number, text) in [
             ("retention.ms", "604800000", Some("7 days")),
             ("retention.ms", "3600000", Some("1 hour")),
             ("retention.ms", "-1", Some("no limit")),
@@ -166,12 +173,12 @@ mod tests {
             ("min.insync.replicas", "2000", None),
             ("cleanup.policy", "compact", None),
         ] {
-            assert_eq!(in_unit(setting, number).as_deref(), text, "{setting}={number}");
+            assert_eq!(format_config_unit(key, number).as_deref(), text, "{key}={number}");
         }
     }
 
     #[test]
-    fn spans_keep_two_units() {
+    fn durations_keep_two_units() {
         for (ms, text) in [
             (0, "0ms"),
             (250, "250ms"),
@@ -182,7 +189,7 @@ mod tests {
             (-5000, "-5s"),
             (i64::MIN, "-106751991167d 7h"),
         ] {
-            assert_eq!(Span(ms).to_string(), text);
+            assert_eq!(HumanDuration(ms).to_string(), text);
         }
     }
 }

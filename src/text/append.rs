@@ -21,12 +21,12 @@ pub fn small_number(number: impl TryInto<usize>) -> Option<(&'static str, usize)
     }
     #[allow(clippy::indexing_slicing, reason = "evaluated by the compiler")]
     const TABLE: [u8; 4 * COUNT] = {
-        let (mut table, mut at) = ([b' '; 4 * COUNT], 0);
-        while at < table.len() {
-            if let Some(power) = digits(at / 4).checked_sub(at % 4 + 1) {
-                table[at] = b'0' + (at / 4 / 10usize.pow(power as u32) % 10) as u8;
+        let (mut table, mut index) = ([b' '; 4 * COUNT], 0);
+        while index < table.len() {
+            if let Some(power) = digits(index / 4).checked_sub(index % 4 + 1) {
+                table[index] = b'0' + (index / 4 / 10usize.pow(power as u32) % 10) as u8;
             }
-            at += 1;
+            index += 1;
         }
         table
     };
@@ -62,7 +62,7 @@ impl Append for String {
     }
 
     fn time(&mut self, time: Timestamp) -> &mut Self {
-        match Rfc3339(time).characters(&mut [0; 24]) {
+        match Rfc3339(time).write_into(&mut [0; 24]) {
             Some(text) => self.add(text),
             None => self.add(&Rfc3339(time).to_string()),
         }
@@ -75,7 +75,7 @@ fn add_large(out: &mut String, number: impl itoa::Integer) -> &mut String {
 }
 
 #[test]
-fn numbers_are_written_as_the_standard_library_writes_them() {
+fn appended_numbers_match_display() {
     for number in (-20..3000).chain([i64::MIN, i64::MAX]) {
         assert_eq!(*String::from("é").number(number), format!("é{number}"));
     }

@@ -19,20 +19,20 @@ impl fmt::Display for JavaDouble {
         if value.is_sign_negative() {
             f.write_char('-')?;
         }
-        let size = value.abs();
-        if size.is_infinite() {
+        let magnitude = value.abs();
+        if magnitude.is_infinite() {
             return f.write_str("Infinity");
         }
-        if size == 0.0 || (1e-3..1e7).contains(&size) {
-            return write!(f, "{size:?}");
+        if magnitude == 0.0 || (1e-3..1e7).contains(&magnitude) {
+            return write!(f, "{magnitude:?}");
         }
-        let shortest = format!("{size:e}");
+        let shortest = format!("{magnitude:e}");
         // Kafka: Double.toString prints at least two digits. Among the shortest representations it picks the nearest,
         // ties to even: 4.9E-324 rather than 5.0E-324, and 1.4978982117220732E15 for the number that ends in .25.
         let digits = shortest.bytes().take_while(|b| *b != b'e').filter(u8::is_ascii_digit).count();
-        let nearest = format!("{size:.*e}", digits.saturating_sub(1).max(1));
+        let nearest = format!("{magnitude:.*e}", digits.saturating_sub(1).max(1));
         let text = match nearest.parse::<f64>() {
-            Ok(same) if size == same => nearest,
+            Ok(parsed) if magnitude == parsed => nearest,
             _ if digits == 1 => shortest.replace('e', ".0e"),
             _ => shortest,
         };
@@ -60,7 +60,7 @@ mod tests {
     // By the specification of Double.toString since JDK 19; 17 prints 1.9999999999999998E23,
     // 9.999999999999999E22, 1.0E-323, -2.49608758206759744E17 and, not the nearest, ...2716E25.
     #[test]
-    fn prints_the_shortest_and_nearest_digits_where_old_java_does_not() {
+    fn prints_shortest_digits_like_jdk_19() {
         for (value, text) in [
             (2e23, "2.0E23"),
             (1e23, "1.0E23"),
@@ -74,7 +74,7 @@ mod tests {
 
     // 1497898211722073.25: both neighbours with 17 digits are equally near, Java takes the even one.
     #[test]
-    fn takes_the_even_one_of_two_nearest() {
+    fn ties_round_to_even() {
         let value = f64::from_bits(0x4315_4952_6b47_0d65);
         assert_eq!(JavaDouble(value).to_string(), "1.4978982117220732E15");
     }

@@ -29,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_as_text() {
+    fn bytes_format_as_hex_and_base64() {
         assert_eq!(Hex(&[0x01, 0xff]).to_string(), "01ff");
         assert_eq!(Hex(&[]).to_string(), "");
         assert_eq!(Base64(&[0xff]).to_string(), "/w==");

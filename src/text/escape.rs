@@ -15,8 +15,8 @@ impl fmt::Display for Escaped<'_> {
             return f.write_str(self.0);
         }
         let mut rest = self.0;
-        while let Some(at) = rest.find(needs_escape) {
-            let (plain, tail) = rest.split_at(at);
+        while let Some(index) = rest.find(needs_escape) {
+            let (plain, tail) = rest.split_at(index);
             f.write_str(plain)?;
             let mut chars = tail.chars();
             match chars.next() {
@@ -60,12 +60,12 @@ pub fn is_plain(text: &str) -> bool {
 }
 
 pub(super) fn needs_escape(c: char) -> bool {
-    if c.is_ascii() { c == '\\' || c.is_ascii_control() } else { c.is_control() || is_unseen(c) }
+    if c.is_ascii() { c == '\\' || c.is_ascii_control() } else { c.is_control() || is_invisible(c) }
 }
 
 /// Invisible non-ASCII characters in Unicode 16: general category Cf, the line and paragraph separators, and
 /// default-ignorable ones (fillers, variation selectors, tags).
-fn is_unseen(c: char) -> bool {
+fn is_invisible(c: char) -> bool {
     matches!(c,
         '\u{ad}' | '\u{34f}'
         | '\u{600}'..='\u{605}' | '\u{61c}' | '\u{6dd}' | '\u{70f}' | '\u{890}'..='\u{891}'
@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_class_is_written_out() {
+    fn control_and_invisible_characters_are_escaped() {
         for (raw, shown) in [
             // C0, among them the ones with a short form, and DEL
             ("\0\x07\x1b[2J\x7f", "\\x00\\x07\\x1b[2J\\x7f"),
@@ -106,13 +106,13 @@ mod tests {
     }
 
     #[test]
-    fn a_backslash_is_doubled_so_that_escapes_cannot_be_forged() {
+    fn backslash_is_doubled() {
         assert_eq!(Escaped("a\nb").to_string(), "a\\nb");
         assert_eq!(Escaped("a\\nb").to_string(), "a\\\\nb");
     }
 
     #[test]
-    fn other_text_stays() {
+    fn printable_text_is_unchanged() {
         let text = "Ärger, 日本, ½ 🦀 e\u{301} عربي \u{fffd}";
         assert_eq!(Escaped(text).to_string(), text);
         assert!(matches!(escape(text), Cow::Borrowed(_)));

@@ -3,68 +3,68 @@
 
 /// A pattern for one component.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pattern(Vec<Part>);
+pub struct Pattern(Vec<Token>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Part {
+enum Token {
     Char(char),
-    One,
-    Run,
-    Either(Vec<Vec<Part>>),
+    AnyChar,
+    AnySequence,
+    Alternatives(Vec<Vec<Token>>),
 }
 
 impl Pattern {
     /// Parses a component. Returns `None` for a literal name: one without wildcards, or with a nested or unclosed
     /// group.
     pub fn new(component: &str) -> Option<Self> {
-        let mut parts = Vec::new();
-        let mut group: Option<Vec<Vec<Part>>> = None;
-        let mut wild = false;
+        let mut tokens = Vec::new();
+        let mut group: Option<Vec<Vec<Token>>> = None;
+        let mut has_wildcard = false;
         let mut chars = component.chars();
         while let Some(c) = chars.next() {
-            let part = match (c, &mut group) {
+            let token = match (c, &mut group) {
                 ('{', Some(_)) => return None,
                 ('{', None) => {
                     group = Some(vec![Vec::new()]);
                     continue;
                 }
                 ('}', Some(alternatives)) => {
-                    parts.push(Part::Either(std::mem::take(alternatives)));
+                    tokens.push(Token::Alternatives(std::mem::take(alternatives)));
                     group = None;
-                    wild = true;
+                    has_wildcard = true;
                     continue;
                 }
                 (',', Some(alternatives)) => {
                     alternatives.push(Vec::new());
                     continue;
                 }
-                ('?', _) => Part::One,
-                ('*', _) => Part::Run,
-                ('\\', _) => Part::Char(chars.next().unwrap_or('\\')),
-                (c, _) => Part::Char(c),
+                ('?', _) => Token::AnyChar,
+                ('*', _) => Token::AnySequence,
+                ('\\', _) => Token::Char(chars.next().unwrap_or('\\')),
+                (c, _) => Token::Char(c),
             };
-            wild |= matches!(part, Part::One | Part::Run);
+            has_wildcard |= matches!(token, Token::AnyChar | Token::AnySequence);
             match group.as_mut().and_then(|alternatives| alternatives.last_mut()) {
-                Some(alternative) => alternative.push(part),
-                None => parts.push(part),
+                Some(alternative) => alternative.push(token),
+                None => tokens.push(token),
             }
         }
-        (wild && group.is_none()).then_some(Self(parts))
+        (has_wildcard && group.is_none()).then_some(Self(tokens))
     }
 
     /// Whether the entire name matches.
     pub fn matches(&self, name: &str) -> bool {
-        self.run(name, false)
+        self.is_match(name, false)
     }
 
     /// Whether some name that starts with `prefix` matches.
     pub fn matches_prefix(&self, prefix: &str) -> bool {
-        self.run(prefix, true)
+        self.is_match(prefix, true)
     }
 
-    fn run(&self, name: &str, is_prefix: bool) -> bool {
+    fn is_match(&self, name: &str, is_prefix: bool) -> bool {
         // Most names differ in the literal start, which needs no allocation to check.
-        let start = self.0.iter().map_while(|part| if let Part::Char(c) = part { Some(*c) } else { None });
+        let start = self.0.iter().map_while(|token| if let Token::Char(c) = token { Some(*c) } else { None });
         if start.zip(name.chars()).any(|(wanted, found)| wanted != found) {
             return false;
         }
@@ -73,40 +73,40 @@ impl Pattern {
         if let Some(start) = ends.first_mut() {
             *start = true;
         }
-        reach(&self.0, ends, &name, is_prefix).last().copied().unwrap_or(false)
+        advance(&self.0, ends, &name, is_prefix).last().copied().unwrap_or(false)
     }
 }
 
 /// Advances the set of possible match positions through `parts`. Each part takes linear time, so no pattern is
 /// exponential.
-fn reach(parts: &[Part], mut ends: Vec<bool>, name: &[char], is_prefix: bool) -> Vec<bool> {
-    for part in parts {
+fn advance(tokens: &[Token], mut ends: Vec<bool>, name: &[char], is_prefix: bool) -> Vec<bool> {
+    for token in tokens {
         if is_prefix && ends.last() == Some(&true) {
             break;
         }
-        ends = match part {
-            Part::Either(alternatives) => {
+        ends = match token {
+            Token::Alternatives(alternatives) => {
                 let mut any = vec![false; ends.len()];
                 for alternative in alternatives {
-                    let of_one = reach(alternative, ends.clone(), name, is_prefix);
-                    for (end, reached) in any.iter_mut().zip(of_one) {
+                    let alternative_ends = advance(alternative, ends.clone(), name, is_prefix);
+                    for (end, reached) in any.iter_mut().zip(alternative_ends) {
                         *end |= reached;
                     }
                 }
                 any
             }
-            Part::Run => {
-                let mut run = false;
+            Token::AnySequence => {
+                let mut seen_start = false;
                 ends.iter()
-                    .map(|here| {
-                        run |= here;
-                        run
+                    .map(|is_end| {
+                        seen_start |= is_end;
+                        seen_start
                     })
                     .collect()
             }
-            Part::One | Part::Char(_) => {
-                let fits = |c: &char| !matches!(part, Part::Char(wanted) if wanted != c);
-                let next = ends.iter().zip(name).map(|(here, c)| *here && fits(c));
+            Token::AnyChar | Token::Char(_) => {
+                let accepts = |c: &char| !matches!(token, Token::Char(wanted) if wanted != c);
+                let next = ends.iter().zip(name).map(|(is_end, c)| *is_end && accepts(c));
                 std::iter::once(false).chain(next).collect()
             }
         };
@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn patterns_match_as_the_shell_does() {
+    fn patterns_match_like_metadata_shell() {
         let table = [
             ("*", "", true),
             ("a*c", "abbbc", true),
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_prefix_matches_if_it_can_be_completed() {
+    fn prefix_matches_if_it_can_be_completed() {
         for (pattern, prefix, expected) in
             [("pay*", "pa", true), ("pay*", "payments", true), ("*-dlq", "pay", true), ("pay?", "payments", false)]
         {
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn plain_names_are_no_patterns() {
+    fn literal_names_are_not_patterns() {
         for plain in ["abc", "a\\b", "{a", "{a,{b}}", "a,b", "x}", "{a,b"] {
             assert_eq!(Pattern::new(plain), None, "{plain}");
         }
@@ -162,7 +162,7 @@ mod tests {
 
     // Backtracking would take some 2^100 steps here.
     #[test]
-    fn hostile_patterns_end() {
+    fn hostile_patterns_do_not_backtrack() {
         let pattern = Pattern::new(&format!("{}b", "*a".repeat(100))).unwrap();
         assert!(!pattern.matches(&"a".repeat(2000)));
     }

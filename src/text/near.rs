@@ -1,26 +1,26 @@
 //! Name similarity, for "did you mean" suggestions.
 
 /// The case-insensitive edit distance; `None` if the names are too different.
-pub fn distance(a: &str, b: &str) -> Option<usize> {
-    const LONGEST: usize = 64;
-    let letters = |text: &str| text.to_lowercase().chars().take(LONGEST).collect::<String>();
-    let (a, b) = (letters(a), letters(b));
-    let (long, short) = (a.chars().count(), b.chars().count());
-    let most = long.max(short).div_euclid(3).max(1);
-    if long.abs_diff(short) > most {
+pub fn edit_distance(a: &str, b: &str) -> Option<usize> {
+    const MAX_CHARS: usize = 64;
+    let normalize = |text: &str| text.to_lowercase().chars().take(MAX_CHARS).collect::<String>();
+    let (a, b) = (normalize(a), normalize(b));
+    let (a_len, b_len) = (a.chars().count(), b.chars().count());
+    let max_distance = a_len.max(b_len).div_euclid(3).max(1);
+    if a_len.abs_diff(b_len) > max_distance {
         return None;
     }
     // Swapping adjacent characters counts as one typo.
-    Some(strsim::osa_distance(&a, &b)).filter(|distance| *distance <= most)
+    Some(strsim::osa_distance(&a, &b)).filter(|distance| *distance <= max_distance)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::distance;
+    use super::edit_distance;
 
     #[test]
-    fn near_names_are_near() {
-        for (a, b, far) in [
+    fn only_similar_names_have_edit_distance() {
+        for (a, b, expected) in [
             ("orders", "orders", Some(0)),
             ("orders", "Orders", Some(0)),
             ("order", "orders", Some(1)),
@@ -29,7 +29,7 @@ mod tests {
             ("1", "2", Some(1)),
             ("", "ab", None),
         ] {
-            assert_eq!(distance(a, b), far, "{a} {b}");
+            assert_eq!(edit_distance(a, b), expected, "{a} {b}");
         }
     }
 }

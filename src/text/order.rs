@@ -8,10 +8,10 @@ use std::cmp::Ordering;
 #[inline]
 pub fn java_cmp(a: &str, b: &str) -> Ordering {
     // Names often share a prefix, so skip it eight bytes at a time.
-    let [(eights, _), (others, _)] = [a, b].map(|text| text.as_bytes().as_chunks::<8>());
-    let same = eights.iter().zip(others).take_while(|(x, y)| x == y);
-    let same = same.count();
-    let rest = |text| str::bytes(text).skip(same.saturating_mul(8));
+    let [(a_chunks, _), (b_chunks, _)] = [a, b].map(|text| text.as_bytes().as_chunks::<8>());
+    let equal_chunks = a_chunks.iter().zip(b_chunks).take_while(|(x, y)| x == y);
+    let equal_chunks = equal_chunks.count();
+    let rest = |text| str::bytes(text).skip(equal_chunks.saturating_mul(8));
     let differing = rest(a).zip(rest(b)).find(|(x, y)| x != y);
     match differing {
         // In UTF-8 a lead byte of 0xf0 or more begins a character above U+FFFF, and 0xee and 0xef
@@ -24,12 +24,12 @@ pub fn java_cmp(a: &str, b: &str) -> Ordering {
 }
 
 /// A key that sorts numbers like their decimal strings: 10 before 2.
-pub fn decimal_key(number: i32) -> (bool, u64, u32) {
+pub fn decimal_sort_key(number: i32) -> (bool, u64, u32) {
     const DIGITS: u32 = i32::MAX.ilog10();
-    let size = u64::from(number.unsigned_abs());
-    let more = size.checked_ilog10().unwrap_or(0);
+    let magnitude = u64::from(number.unsigned_abs());
+    let exponent = magnitude.checked_ilog10().unwrap_or(0);
     // Pad with zeros to the same length; on a tie, the shorter number sorts first.
-    (number >= 0, size.saturating_mul(10u64.pow(DIGITS.saturating_sub(more))), more)
+    (number >= 0, magnitude.saturating_mul(10u64.pow(DIGITS.saturating_sub(exponent))), exponent)
 }
 
 #[cfg(test)]
@@ -37,15 +37,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_sort_as_their_texts() {
+    fn numbers_sort_like_decimal_strings() {
         let mut all = [i32::MIN, -20, -3, -2, -1, 0, 1, 2, 9, 10, 11, 19, 20, 100, 101, 1_000_000, i32::MAX];
-        all.sort_by_key(|number| decimal_key(*number));
+        all.sort_by_key(|number| decimal_sort_key(*number));
         let texts: Vec<String> = all.iter().map(i32::to_string).collect();
         assert!(texts.is_sorted_by(|a, b| java_cmp(a, b).is_lt()), "{texts:?}");
     }
 
     #[test]
-    fn equals_the_order_of_utf16() {
+    fn java_cmp_matches_utf16_order() {
         let texts = [
             "",
             "a",

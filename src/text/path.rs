@@ -7,14 +7,14 @@ use std::borrow::Cow;
 /// Inside quotes, quotes and backslashes are backslash-escaped, and invisible characters are written as by
 /// [`crate::text::Escaped`].
 pub fn quote(name: &str) -> Cow<'_, str> {
-    let seen = |part| matches!(escape(part), Cow::Borrowed(_));
-    let plain = !name.is_empty()
+    let is_visible = |part| matches!(escape(part), Cow::Borrowed(_));
+    let is_plain = !name.is_empty()
         && name != "."
         && name != ".."
         && !name.contains('/')
         && !name.starts_with('"')
-        && name.split('\\').all(seen);
-    if plain {
+        && name.split('\\').all(is_visible);
+    if is_plain {
         return Cow::Borrowed(name);
     }
     let inner = escape(name).replace('"', "\\\"");
@@ -33,9 +33,9 @@ pub fn push(path: &mut String, name: &str) {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Component {
     /// Quoted: a literal name.
-    Exact(String),
+    Quoted(String),
     /// Unquoted: a name, or a pattern if no child has that name.
-    Typed(String),
+    Unquoted(String),
 }
 
 /// Splits a path at unquoted slashes. Empty components and `.` are dropped, and `..` removes the previous component but
@@ -45,9 +45,9 @@ pub fn split(path: &str) -> Vec<Component> {
     let mut rest = path;
     while !rest.is_empty() {
         if let Some(open) = rest.strip_prefix('"')
-            && let Some((name, after)) = quoted(open)
+            && let Some((name, after)) = parse_quoted(open)
         {
-            components.push(Component::Exact(name));
+            components.push(Component::Quoted(name));
             rest = after;
             continue;
         }
@@ -57,7 +57,7 @@ pub fn split(path: &str) -> Vec<Component> {
             ".." => {
                 components.pop();
             }
-            _ => components.push(Component::Typed(component.to_owned())),
+            _ => components.push(Component::Unquoted(component.to_owned())),
         }
         rest = after;
     }
@@ -65,20 +65,20 @@ pub fn split(path: &str) -> Vec<Component> {
 }
 
 /// Reads up to the closing quote, which must end the component.
-fn quoted(text: &str) -> Option<(String, &str)> {
+fn parse_quoted(text: &str) -> Option<(String, &str)> {
     let mut name = String::new();
     let mut chars = text.char_indices();
-    while let Some((at, c)) = chars.next() {
+    while let Some((index, c)) = chars.next() {
         match c {
             '"' => {
-                let after = text.get(at.saturating_add(1)..)?;
+                let after = text.get(index.saturating_add(1)..)?;
                 return match after.strip_prefix('/') {
                     Some(next) => Some((name, next)),
                     None if after.is_empty() => Some((name, after)),
                     None => None,
                 };
             }
-            '\\' => name.push(unescaped(&mut chars)?),
+            '\\' => name.push(parse_escape(&mut chars)?),
             _ => name.push(c),
         }
     }
@@ -86,7 +86,7 @@ fn quoted(text: &str) -> Option<(String, &str)> {
 }
 
 /// Parses an escape sequence after its backslash.
-fn unescaped(chars: &mut std::str::CharIndices<'_>) -> Option<char> {
+fn parse_escape(chars: &mut std::str::CharIndices<'_>) -> Option<char> {
     let mut digits = String::new();
     match chars.next()?.1 {
         'n' => return Some('\n'),
@@ -108,19 +108,19 @@ fn unescaped(chars: &mut std::str::CharIndices<'_>) -> Option<char> {
 mod tests {
     use super::*;
 
-    fn typed(name: &str) -> Component {
-        Component::Typed(name.to_owned())
+    fn unquoted(name: &str) -> Component {
+        Component::Unquoted(name.to_owned())
     }
 
     #[test]
-    fn dots_and_empty_components_go() {
-        assert_eq!(split("/a//./b/../c/"), [typed("a"), typed("c")]);
-        assert_eq!(split("../../a"), [typed("a")]);
+    fn dots_and_empty_components_are_dropped() {
+        assert_eq!(split("/a//./b/../c/"), [unquoted("a"), unquoted("c")]);
+        assert_eq!(split("../../a"), [unquoted("a")]);
         assert_eq!(split("/"), []);
     }
 
     #[test]
-    fn what_is_quoted_reads_back() {
+    fn quoted_components_round_trip() {
         for name in [
             "",
             ".",
@@ -142,14 +142,14 @@ mod tests {
             push(&mut path, "end");
             let read = split(&path);
             let back = match &read[1] {
-                Component::Exact(back) | Component::Typed(back) => back,
+                Component::Quoted(back) | Component::Unquoted(back) => back,
             };
             assert_eq!((read.len(), back.as_str()), (3, name), "{path}");
         }
     }
 
     #[test]
-    fn a_quote_that_does_not_close_is_a_character() {
-        assert_eq!(split("\"a/b"), [typed("\"a"), typed("b")]);
+    fn unclosed_quote_is_literal() {
+        assert_eq!(split("\"a/b"), [unquoted("\"a"), unquoted("b")]);
     }
 }

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 /// # Errors
 /// When an escape is invalid.
 // Java: Properties.load.
-pub fn properties(text: &str) -> Result<BTreeMap<String, String>, String> {
-    let mut all = BTreeMap::new();
+pub fn parse_properties(text: &str) -> Result<BTreeMap<String, String>, String> {
+    let mut entries = BTreeMap::new();
     let mut lines = text.lines().flat_map(|line| line.split('\r'));
     while let Some(line) = lines.next() {
         let mut line = line.trim_start().to_owned();
@@ -20,24 +20,24 @@ pub fn properties(text: &str) -> Result<BTreeMap<String, String>, String> {
             line.pop();
             line.push_str(lines.next().unwrap_or_default().trim_start());
         }
-        let (key, rest) = word(&line, |c| c == '=' || c == ':' || c.is_whitespace())?;
+        let (key, rest) = unescape_until(&line, |c| c == '=' || c == ':' || c.is_whitespace())?;
         let rest = rest.trim_start();
         let rest = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start();
-        let (value, _) = word(rest, |_| false)?;
-        all.insert(key, value);
+        let (value, _) = unescape_until(rest, |_| false)?;
+        entries.insert(key, value);
     }
-    Ok(all)
+    Ok(entries)
 }
 
 /// Unescapes up to the first unescaped terminator.
-fn word(text: &str, ends: impl Fn(char) -> bool) -> Result<(String, &str), String> {
+fn unescape_until(text: &str, is_terminator: impl Fn(char) -> bool) -> Result<(String, &str), String> {
     let mut out = Vec::new();
     let mut chars = text.chars();
     loop {
         let rest = chars.as_str();
         match chars.next() {
             None => return Ok((utf16(&out), "")),
-            Some(c) if ends(c) => return Ok((utf16(&out), rest)),
+            Some(c) if is_terminator(c) => return Ok((utf16(&out), rest)),
             Some('\\') => match chars.next() {
                 Some('u') => {
                     let (hex, after) = chars.as_str().split_at_checked(4).ok_or("a cut \\u escape")?;
@@ -63,21 +63,21 @@ fn utf16(units: &[u16]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::properties;
+    use super::parse_properties;
 
     #[test]
-    fn properties_are_javas() {
+    fn properties_parse_like_java() {
         let text = "# a comment\n! another\r\n  a = 1\nb\\:c:2\\\n   3\nd e\\u0041\\t\\\\\n\nempty\n";
-        let all = properties(text).unwrap();
-        let pair = |key: &str| all.get(key).map(String::as_str);
+        let entries = parse_properties(text).unwrap();
+        let pair = |key: &str| entries.get(key).map(String::as_str);
         assert_eq!(pair("a"), Some("1"));
         assert_eq!(pair("b:c"), Some("23"));
         assert_eq!(pair("d"), Some("eA\t\\"));
         assert_eq!(pair("empty"), Some(""));
-        assert_eq!(all.len(), 4);
+        assert_eq!(entries.len(), 4);
         // A continuation ends at a blank line, and CRLF is no blank line.
-        assert_eq!(properties("a=1\\\n\nb=2").unwrap()["a"], "1");
-        assert_eq!(properties("a=1\\\r\n2").unwrap()["a"], "12");
-        assert!(properties("a=\\u00").is_err());
+        assert_eq!(parse_properties("a=1\\\n\nb=2").unwrap()["a"], "1");
+        assert_eq!(parse_properties("a=1\\\r\n2").unwrap()["a"], "12");
+        assert!(parse_properties("a=\\u00").is_err());
     }
 }

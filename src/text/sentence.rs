@@ -3,11 +3,11 @@
 /// Capitalizes the text and adds a full stop if needed.
 pub fn sentence(text: &str) -> String {
     let end = if text.ends_with(['.', '?', '!']) { "" } else { "." };
-    capital(text) + end
+    capitalize(text) + end
 }
 
 /// Capitalizes the first word, unless it looks like a name (contains `-`, `.` or `+`).
-pub fn capital(text: &str) -> String {
+pub fn capitalize(text: &str) -> String {
     let is_name = text.split(' ').next().is_some_and(|word| word.contains(['-', '.', '+']));
     let mut rest = text.chars();
     match rest.next() {

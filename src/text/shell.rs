@@ -6,9 +6,9 @@ use std::fmt::Write as _;
 
 /// Quotes a word so that bash reads it back byte for byte, with no expansion and no raw terminal controls. It must not
 /// contain NUL, which no argument can.
-pub fn shell_word(word: &str) -> Cow<'_, str> {
-    let plain = |b: u8| b.is_ascii_alphanumeric() || b"_@%+=:,./-".contains(&b);
-    if !word.is_empty() && word.bytes().all(plain) {
+pub fn shell_quote(word: &str) -> Cow<'_, str> {
+    let is_safe = |b: u8| b.is_ascii_alphanumeric() || b"_@%+=:,./-".contains(&b);
+    if !word.is_empty() && word.bytes().all(is_safe) {
         return Cow::Borrowed(word);
     }
     if !word.contains(|c| c != '\\' && needs_escape(c)) {
@@ -38,7 +38,7 @@ pub fn shell_word(word: &str) -> Cow<'_, str> {
 }
 
 /// Escapes a sentence that may contain a command. Backslashes between single quotes are not doubled, so a
-/// [`shell_word`] after a space stays as it is. Control characters are escaped everywhere.
+/// [`shell_quote`] after a space stays as it is. Control characters are escaped everywhere.
 pub fn escape_sentence(text: &str) -> Cow<'_, str> {
     if !text.contains('\\') {
         return escape(text);
@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_are_quoted_when_a_shell_would_read_them() {
+    fn shell_quote_protects_special_characters() {
         for (word, quoted) in [
             ("orders", "orders"),
             ("a=b,c:9092/x", "a=b,c:9092/x"),
@@ -80,7 +80,7 @@ mod tests {
             ("\u{1b}[2J'\\", r"$'\x1b[2J\x27\\'"),
             ("x\u{202e}y", r"$'x\xe2\x80\xaey'"),
         ] {
-            assert_eq!(shell_word(word), quoted);
+            assert_eq!(shell_quote(word), quoted);
         }
         assert_eq!(shell_comment("a\nrm x"), r"# a\nrm x");
     }

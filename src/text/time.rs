@@ -8,7 +8,7 @@ use std::fmt;
 const DAY_MS: i64 = 86_400_000;
 
 /// A civil date and time of day. Every 64-bit number of milliseconds has one.
-struct Civil {
+struct CivilTime {
     year: i64,
     month: i64,
     day: i64,
@@ -16,11 +16,11 @@ struct Civil {
     time: i64,
 }
 
-impl Civil {
+impl CivilTime {
     /// The proleptic Gregorian date. Years are counted from a March in cycles of 400 years (146,097
     /// days), so that the leap day ends each year.
     // Not using jiff: its years end at 9999, Java's do not.
-    fn of(timestamp: Timestamp) -> Self {
+    fn from_timestamp(timestamp: Timestamp) -> Self {
         const CYCLE: i64 = 146_097;
         // Days from 0000-03-01 to 1970-01-01.
         let days = timestamp.0.div_euclid(DAY_MS) + 719_468;
@@ -42,7 +42,7 @@ impl Civil {
     }
 
     /// `-11-14T22:13:20`: all but the year and the fraction.
-    fn after_year(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn write_after_year(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let seconds = self.time / 1000;
         let (hour, minute, second) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
         let Self { month, day, .. } = self;
@@ -57,10 +57,10 @@ pub struct Rfc3339(pub Timestamp);
 
 /// Serializes as RFC 3339, or as null for Kafka's "no timestamp" values (zero or negative).
 impl Serialize for Timestamp {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self.0 {
-            1.. => to.collect_str(&Rfc3339(*self)),
-            _ => to.serialize_none(),
+            1.. => serializer.collect_str(&Rfc3339(*self)),
+            _ => serializer.serialize_none(),
         }
     }
 }
@@ -82,14 +82,14 @@ impl fmt::Display for Utc {
 impl Rfc3339 {
     /// Formats into `text`; `None` outside the years 0 to 9999. Tables have millions of times, and write! is ten times
     /// slower.
-    pub(super) fn characters(self, text: &mut [u8; 24]) -> Option<&str> {
-        let Civil { year, month, day, time } = Civil::of(self.0);
+    pub(super) fn write_into(self, text: &mut [u8; 24]) -> Option<&str> {
+        let CivilTime { year, month, day, time } = CivilTime::from_timestamp(self.0);
         if !(0..=9999).contains(&year) {
             return None;
         }
         *text = *b"0000-00-00T00:00:00.000Z";
         let (ms, second) = (time % 1000, time / 1000);
-        for (at, number) in [
+        for (index, number) in [
             (0, year / 100),
             (2, year % 100),
             (5, month),
@@ -99,7 +99,7 @@ impl Rfc3339 {
             (17, second % 60),
             (20, ms / 10),
         ] {
-            if let Some([ten, one]) = text.get_mut(at..).and_then(|text| text.first_chunk_mut()) {
+            if let Some([ten, one]) = text.get_mut(index..).and_then(|text| text.first_chunk_mut()) {
                 *ten += number as u8 / 10;
                 *one += number as u8 % 10;
             }
@@ -114,7 +114,7 @@ impl Rfc3339 {
 
 impl fmt::Display for Rfc3339 {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.characters(&mut [0; 24]) {
+        match self.write_into(&mut [0; 24]) {
             Some(text) => f.write_str(text),
             None => write!(f, "{} ms", self.0),
         }
@@ -144,14 +144,14 @@ pub struct JavaTime(pub Timestamp);
 
 impl fmt::Display for JavaTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let civil = Civil::of(self.0);
+        let civil = CivilTime::from_timestamp(self.0);
         let sign = match civil.year {
             ..0 => "-",
             0..=9999 => "",
             _ => "+",
         };
         write!(f, "{sign}{:04}", civil.year.unsigned_abs())?;
-        civil.after_year(f)?;
+        civil.write_after_year(f)?;
         match civil.millis() {
             0 => {}
             ms if ms % 100 == 0 => write!(f, ".{}", ms / 100)?,
@@ -164,38 +164,38 @@ impl fmt::Display for JavaTime {
 
 /// Text that is not a point in time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NotATime(String);
+pub struct ParseTimeError(String);
 
-impl fmt::Display for NotATime {
+impl fmt::Display for ParseTimeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "not a time like 2026-01-01T00:00:00Z: {}", super::Escaped(&self.0))
     }
 }
 
-impl std::error::Error for NotATime {}
+impl std::error::Error for ParseTimeError {}
 
 /// Parses RFC 3339, rounding down to the millisecond. The zone defaults to UTC and the time of day to midnight.
 ///
 /// # Errors
 /// When the text has another form, or names a date that does not exist.
-pub fn parse_time(text: &str) -> Result<Timestamp, NotATime> {
-    let of = |text: &str| {
-        let of_utc = || TimeZone::UTC.to_timestamp(text.parse()?);
+pub fn parse_time(text: &str) -> Result<Timestamp, ParseTimeError> {
+    let parse = |text: &str| {
+        let parse_as_utc = || TimeZone::UTC.to_timestamp(text.parse()?);
         let time = text.parse::<jiff::Timestamp>();
-        time.or_else(|_| of_utc()).ok()
+        time.or_else(|_| parse_as_utc()).ok()
     };
     // jiff's range stops short of the end of 9999 to allow for zones, so parse as 9998, which has as many days.
     let year = 365 * DAY_MS;
     let last = text.strip_prefix("9999-").map(|rest| format!("9998-{rest}"));
-    let (time, later) = match &last {
-        Some(before) => (of(before), year),
-        None => (of(text), 0),
+    let (time, shift) = match &last {
+        Some(before) => (parse(before), year),
+        None => (parse(text), 0),
     };
-    let time = time.ok_or_else(|| NotATime(text.into()))?;
-    let whole = time.as_millisecond() + later;
+    let time = time.ok_or_else(|| ParseTimeError(text.into()))?;
+    let millis = time.as_millisecond() + shift;
     // jiff truncates toward zero, so floor sub-millisecond fractions before 1970.
-    let below = time.subsec_nanosecond() % 1_000_000 < 0;
-    Ok(Timestamp(whole.saturating_sub(i64::from(below))))
+    let rounds_up = time.subsec_nanosecond() % 1_000_000 < 0;
+    Ok(Timestamp(millis.saturating_sub(i64::from(rounds_up))))
 }
 
 #[cfg(test)]
@@ -204,7 +204,7 @@ mod tests {
 
     /// The fixture was generated by Java. Its header has the program.
     #[test]
-    fn java_time_is_javas() {
+    fn java_time_matches_java() {
         let mut seen = 0;
         for line in include_str!("java-times.tsv").lines().filter(|l| !l.starts_with('#')) {
             let (ms, text) = line.split_once('\t').unwrap();
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn rfc3339_is_jiffs_within_its_years() {
+    fn rfc3339_matches_jiff() {
         let step = 86_399_997 * 31;
         // 0000-01-01T00:00:00Z to the last millisecond of 9999.
         for ms in (-62_167_219_200_000i64..253_402_300_800_000).step_by(step) {
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn rfc3339_shows_what_it_cannot_tell_as_a_number() {
+    fn rfc3339_prints_out_of_range_years_as_millis() {
         for (ms, text) in [
             (1_767_225_603_250, "2026-01-01T00:00:03.250Z"),
             (1_767_225_600_000, "2026-01-01T00:00:00Z"),

@@ -11,90 +11,90 @@ const DAY: i64 = 24 * HOUR;
 
 /// Text that is not a valid time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NoMoment;
+pub struct ParseTimeSpecError;
 
-impl fmt::Display for NoMoment {
+impl fmt::Display for ParseTimeSpecError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("expected a time such as 14:00, yesterday 14:00, 2026-01-01 14:00, -2h or 2026-01-01T14:00:00Z")
     }
 }
 
-impl std::error::Error for NoMoment {}
+impl std::error::Error for ParseTimeSpecError {}
 
 /// A time as typed, which may be relative to the log. The numbers are milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TypedTime {
+pub enum TimeSpec {
     /// RFC 3339, or a date with an optional time of day.
     Exact(Timestamp),
     /// `-2h30m`, `+10s`.
-    Shift(i64),
+    Relative(i64),
     /// `today`, `yesterday 14:00`: counted from the last midnight in the log.
     FromMidnight(i64),
     /// `14:00`.
     TimeOfDay(i64),
 }
 
-impl std::str::FromStr for TypedTime {
-    type Err = NoMoment;
+impl std::str::FromStr for TimeSpec {
+    type Err = ParseTimeSpecError;
 
-    fn from_str(text: &str) -> Result<Self, NoMoment> {
+    fn from_str(text: &str) -> Result<Self, ParseTimeSpecError> {
         let text = text.trim();
         if let Ok(time) = parse_time(text) {
             return Ok(Self::Exact(time));
         }
         if let Some(span) = text.strip_prefix(['-', '+']) {
-            let span = span_of(span)?;
-            return Ok(Self::Shift(if text.starts_with('-') { span.saturating_neg() } else { span }));
+            let span = parse_duration(span)?;
+            return Ok(Self::Relative(if text.starts_with('-') { span.saturating_neg() } else { span }));
         }
         let (day, clock) = text.split_once([' ', 'T']).unwrap_or((text, ""));
-        let time = if clock.trim().is_empty() { 0 } else { clock_of(clock.trim())? };
+        let time = if clock.trim().is_empty() { 0 } else { parse_time_of_day(clock.trim())? };
         match (day, parse_time(&format!("{day}T00:00:00Z"))) {
             ("today", _) => Ok(Self::FromMidnight(time)),
             ("yesterday", _) => Ok(Self::FromMidnight(time.saturating_sub(DAY))),
             (_, Ok(start)) => Ok(Self::Exact(Timestamp(start.0.saturating_add(time)))),
-            _ => clock_of(text).map(Self::TimeOfDay),
+            _ => parse_time_of_day(text).map(Self::TimeOfDay),
         }
     }
 }
 
-impl TypedTime {
+impl TimeSpec {
     /// Resolves relative to `here`, in a log that ends at `last`. A time of day past the end means the day before.
-    pub fn resolve(self, here: Timestamp, last: Timestamp) -> Timestamp {
+    pub fn resolve(self, current: Timestamp, last: Timestamp) -> Timestamp {
         let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY));
         Timestamp(match self {
             Self::Exact(time) => time.0,
-            Self::Shift(span) => here.0.saturating_add(span),
+            Self::Relative(span) => current.0.saturating_add(span),
             Self::FromMidnight(span) => midnight(last).saturating_add(span),
             Self::TimeOfDay(time) => {
-                let today = midnight(here).saturating_add(time);
+                let today = midnight(current).saturating_add(time);
                 today.saturating_sub(if today > last.0 { DAY } else { 0 })
             }
         })
     }
 }
 
-/// Parses and resolves a [`TypedTime`].
+/// Parses and resolves a [`TimeSpec`].
 ///
 /// # Errors
 /// If the text is not a time.
-pub fn parse_when(text: &str, here: Timestamp, last: Timestamp) -> Result<Timestamp, NoMoment> {
-    Ok(text.parse::<TypedTime>()?.resolve(here, last))
+pub fn resolve_time(text: &str, current: Timestamp, last: Timestamp) -> Result<Timestamp, ParseTimeSpecError> {
+    Ok(text.parse::<TimeSpec>()?.resolve(current, last))
 }
 
 /// `14:00`, `14:00:05.250`: milliseconds since midnight.
-fn clock_of(text: &str) -> Result<i64, NoMoment> {
-    let (hour, rest) = text.split_once(':').ok_or(NoMoment)?;
+fn parse_time_of_day(text: &str) -> Result<i64, ParseTimeSpecError> {
+    let (hour, rest) = text.split_once(':').ok_or(ParseTimeSpecError)?;
     let padded = format!("1970-01-01T{hour:0>2}:{rest}{}Z", if rest.contains(':') { "" } else { ":00" });
-    parse_time(&padded).map(|time| time.0).map_err(|_| NoMoment)
+    parse_time(&padded).map(|time| time.0).map_err(|_| ParseTimeSpecError)
 }
 
 /// `2h30m`: milliseconds.
-fn span_of(text: &str) -> Result<i64, NoMoment> {
+fn parse_duration(text: &str) -> Result<i64, ParseTimeSpecError> {
     let mut rest = text.trim();
-    let mut all = 0i64;
+    let mut total = 0i64;
     while !rest.is_empty() {
         let after = rest.trim_start_matches(|c: char| c.is_ascii_digit());
-        let number: i64 = rest.strip_suffix(after).and_then(|number| number.parse().ok()).ok_or(NoMoment)?;
+        let number: i64 = rest.strip_suffix(after).and_then(|number| number.parse().ok()).ok_or(ParseTimeSpecError)?;
         let after = after.trim_start();
         let next = after.trim_start_matches(|c: char| c.is_ascii_alphabetic());
         let unit = match after.strip_suffix(next).unwrap_or_default() {
@@ -104,12 +104,12 @@ fn span_of(text: &str) -> Result<i64, NoMoment> {
             "h" => HOUR,
             "d" => DAY,
             "w" => 7 * DAY,
-            _ => return Err(NoMoment),
+            _ => return Err(ParseTimeSpecError),
         };
-        all = all.saturating_add(number.saturating_mul(unit));
+        total = total.saturating_add(number.saturating_mul(unit));
         rest = next.trim_start();
     }
-    if all == 0 { Err(NoMoment) } else { Ok(all) }
+    if total == 0 { Err(ParseTimeSpecError) } else { Ok(total) }
 }
 
 #[cfg(test)]
@@ -118,9 +118,9 @@ mod tests {
     use crate::text::Rfc3339;
 
     #[test]
-    fn times_as_people_write_them() {
+    fn relative_and_partial_times_resolve() {
         let time = |text: &str| parse_time(text).unwrap();
-        let (here, last) = (time("2026-03-02T09:00:00Z"), time("2026-03-02T12:30:00Z"));
+        let (current, last) = (time("2026-03-02T09:00:00Z"), time("2026-03-02T12:30:00Z"));
         for (text, expected) in [
             ("2026-01-01T00:00:00+01:00", "2025-12-31T23:00:00Z"),
             ("2026-01-01", "2026-01-01T00:00:00Z"),
@@ -135,11 +135,11 @@ mod tests {
             ("-2h30m", "2026-03-02T06:30:00Z"),
             ("+90 s", "2026-03-02T09:01:30Z"),
         ] {
-            let found = parse_when(text, here, last).map(|time| Rfc3339(time).to_string());
+            let found = resolve_time(text, current, last).map(|time| Rfc3339(time).to_string());
             assert_eq!(found.as_deref(), Ok(expected), "{text}");
         }
         for text in ["", "x", "14", "25:00", "2026-13-01", "-", "-2", "+2x", "12:00 noon", "日"] {
-            assert_eq!(parse_when(text, here, last), Err(NoMoment), "{text}");
+            assert_eq!(resolve_time(text, current, last), Err(ParseTimeSpecError), "{text}");
         }
     }
 }

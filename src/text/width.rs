@@ -19,7 +19,7 @@ pub struct PadRight<'a>(pub &'a str, pub usize);
 impl fmt::Display for PadRight<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0)?;
-        blanks(f, self.0, self.1)
+        write_padding(f, self.0, self.1)
     }
 }
 
@@ -29,12 +29,12 @@ pub struct PadLeft<'a>(pub &'a str, pub usize);
 
 impl fmt::Display for PadLeft<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        blanks(f, self.0, self.1)?;
+        write_padding(f, self.0, self.1)?;
         f.write_str(self.0)
     }
 }
 
-fn blanks(f: &mut fmt::Formatter<'_>, text: &str, width: usize) -> fmt::Result {
+fn write_padding(f: &mut fmt::Formatter<'_>, text: &str, width: usize) -> fmt::Result {
     (display_width(text)..width).try_for_each(|_| f.write_char(' '))
 }
 

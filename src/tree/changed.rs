@@ -2,28 +2,28 @@
 
 use super::{Node, TopicsBy, Tree};
 use crate::image::Change;
-use crate::model::{Id, changes};
+use crate::model::{Id, for_each_change};
 use crate::source::RecordRef;
 use std::collections::HashSet;
 
 impl Tree<'_> {
     /// The nodes that were created, changed or removed, and all their ancestors except the root.
-    pub fn changed(&self, all: &[(RecordRef, Change)]) -> HashSet<Node> {
+    pub fn changed_nodes(&self, all: &[(RecordRef, Change)]) -> HashSet<Node> {
         let mut seen = HashSet::new();
         let records = self.state.image().records();
         for (_, change) in all {
-            changes(change, records, &mut |change| {
+            for_each_change(change, records, &mut |change| {
                 if change.is_side_effect {
                     return;
                 }
-                for mut node in places(change.id) {
+                for mut node in nodes_for(change.id) {
                     while node != Node::Root {
-                        let above = self.parent(&node);
+                        let parent = self.parent(&node);
                         // If a node is already in the set, so are its ancestors.
                         if !seen.insert(node) {
                             break;
                         }
-                        node = above;
+                        node = parent;
                     }
                 }
             });
@@ -33,7 +33,7 @@ impl Tree<'_> {
 }
 
 /// All nodes at which an object can appear.
-fn places(id: Id) -> Vec<Node> {
+fn nodes_for(id: Id) -> Vec<Node> {
     let both = [TopicsBy::Name, TopicsBy::Id];
     match id {
         Id::Topic(id) => both.map(|by| Node::Topic(by, id)).into(),

@@ -5,7 +5,7 @@ use crate::ids::Uuid;
 use crate::image::{BrokerView, KRAFT_VERSION, METADATA_VERSION, Provenance};
 use crate::kafka::codes;
 use crate::kafka::secrets::REDACTED;
-use crate::model::{Id, Object, Part, Value, version_range};
+use crate::model::{Id, Object, ObjectData, Value, version_range};
 use crate::record::{MetadataRecord, Text};
 use crate::text::{Hex, JavaDouble, JavaTime};
 use std::collections::BTreeMap;
@@ -21,11 +21,11 @@ impl Tree<'_> {
             Node::Object(id) => id.clone(),
             _ => return None,
         };
-        let object = Object::of(self.state, id.clone())?;
-        let secret = |text: String| if self.reveals() { text } else { REDACTED.to_owned() };
-        Some(match (object.part(), object.record()) {
-            (Part::Provenance(provenance), _) => self::provenance(provenance),
-            (Part::Level(level, _), _) => match (&id, level) {
+        let object = Object::find(self.state, id.clone())?;
+        let secret = |text: String| if self.reveals_secrets() { text } else { REDACTED.to_owned() };
+        Some(match (object.data(), object.record()) {
+            (ObjectData::Provenance(provenance), _) => self::provenance_text(provenance),
+            (ObjectData::Level(level, _), _) => match (&id, level) {
                 (Id::Feature(name), _) if **name == *KRAFT_VERSION => return None,
                 (Id::Feature(name), level) if **name == *METADATA_VERSION => match level {
                     Some(level) => format!("Optional[{}]", super::level_name(level)),
@@ -33,8 +33,8 @@ impl Tree<'_> {
                 },
                 (_, level) => level.unwrap_or_default().to_string(),
             },
-            (Part::Broker(_), _) if matches!(id, Id::Broker(_)) => broker(object.broker()?),
-            (Part::Controller(controller), Some(MetadataRecord::RegisterController(r))) => {
+            (ObjectData::Broker(_), _) if matches!(id, Id::Broker(_)) => broker_text(object.broker()?),
+            (ObjectData::Controller(controller), Some(MetadataRecord::RegisterController(r))) => {
                 let endpoints = r.end_points.iter().map(|e| (e.name, e.host, e.port, e.security_protocol));
                 let features = r.features.iter().map(|f| (f.name, f.min_supported_version, f.max_supported_version));
                 format!(
@@ -47,33 +47,33 @@ impl Tree<'_> {
                     supported_features(features),
                 )
             }
-            (Part::Partition(_, partition), _) => {
-                let view = object.view()?;
+            (ObjectData::Partition(_, partition), _) => {
+                let view = object.partition_view()?;
                 format!(
                     "PartitionRegistration(replicas=[{}], directories=[{}], isr=[{}], \
                      removingReplicas=[{}], addingReplicas=[{}], elr=[{}], lastKnownElr=[{}], \
                      leader={}, leaderRecoveryState={}, leaderEpoch={}, partitionEpoch={})",
-                    joined(view.replicas.iter()),
-                    joined(view.directories.iter()),
-                    joined(view.isr.iter()),
-                    joined(view.removing.iter()),
-                    joined(view.adding.iter()),
-                    joined(view.elr.iter()),
-                    joined(view.last_known_elr.iter()),
+                    comma_separated(view.replicas.iter()),
+                    comma_separated(view.directories.iter()),
+                    comma_separated(view.isr.iter()),
+                    comma_separated(view.removing.iter()),
+                    comma_separated(view.adding.iter()),
+                    comma_separated(view.elr.iter()),
+                    comma_separated(view.last_known_elr.iter()),
                     partition.leader(),
                     if partition.is_recovering() { "RECOVERING" } else { "RECOVERED" },
                     partition.leader_epoch(),
                     partition.partition_epoch(),
                 )
             }
-            (Part::Quota(value, _), _) => JavaDouble(value).to_string(),
-            (Part::ProducerIds(next, _), _) => next.unwrap_or(-1).to_string(),
-            (Part::Record(_), Some(MetadataRecord::Config(_))) => match object.get("value") {
+            (ObjectData::Quota(value, _), _) => JavaDouble(value).to_string(),
+            (ObjectData::ProducerIds(next, _), _) => next.unwrap_or(-1).to_string(),
+            (ObjectData::Record(_), Some(MetadataRecord::Config(_))) => match object.get("value") {
                 Some(Value::Secret(text)) => secret(text),
                 Some(Value::Text(text)) => text,
                 _ => return None,
             },
-            (Part::Record(_), Some(MetadataRecord::AccessControlEntry(r))) => format!(
+            (ObjectData::Record(_), Some(MetadataRecord::AccessControlEntry(r))) => format!(
                 "StandardAcl[resourceType={}, resourceName={}, patternType={}, principal={}, \
                  host={}, operation={}, permissionType={}]",
                 codes::AclResourceType(r.resource_type),
@@ -84,7 +84,7 @@ impl Tree<'_> {
                 codes::AclOperation(r.operation),
                 codes::AclPermissionType(r.permission_type),
             ),
-            (Part::Record(_), Some(MetadataRecord::UserScramCredential(r))) => format!(
+            (ObjectData::Record(_), Some(MetadataRecord::UserScramCredential(r))) => format!(
                 "ScramCredentialData(salt={}, storedKey={}, serverKey={}, iterations={})",
                 secret(Hex(r.salt).to_string()),
                 secret(Hex(r.stored_key).to_string()),
@@ -93,13 +93,13 @@ impl Tree<'_> {
                 r.iterations,
             ),
             // Kafka: TokenInformation and DelegationTokenData print these unbalanced parentheses.
-            (Part::Record(_), Some(MetadataRecord::DelegationToken(r))) => format!(
+            (ObjectData::Record(_), Some(MetadataRecord::DelegationToken(r))) => format!(
                 "DelegationTokenDatatokenId={}(owner={}(tokenRequester={}(renewers={}, \
                  issueTimestamp={}, maxTimestamp={}), expiryTimestamp={}",
                 r.token_id.to_str(),
                 r.owner.to_str(),
                 r.requester.to_str(),
-                spaced(r.renewers.iter()),
+                space_separated(r.renewers.iter()),
                 r.issue_timestamp,
                 r.max_timestamp,
                 r.expiration_timestamp,
@@ -110,12 +110,12 @@ impl Tree<'_> {
 }
 
 /// What `ProvenanceNode` prints.
-pub(super) fn provenance(p: Provenance) -> String {
+pub(super) fn provenance_text(p: Provenance) -> String {
     let (offset, epoch, time) = (p.offset, p.epoch, JavaTime(p.time));
     format!("offset {offset}, epoch {epoch}, time {time}")
 }
 
-fn broker(view: &BrokerView<'_>) -> String {
+fn broker_text(view: &BrokerView<'_>) -> String {
     let (broker, r) = (view.broker, &view.registration);
     let endpoints = r.end_points.iter().map(|e| (e.name, e.host, e.port, e.security_protocol));
     let features = r.features.iter().map(|f| (f.name, f.min_supported_version, f.max_supported_version));
@@ -138,15 +138,15 @@ fn broker(view: &BrokerView<'_>) -> String {
         broker.fenced,
         broker.in_controlled_shutdown,
         r.is_migrating_zk_broker.value(),
-        joined(dirs.iter()),
+        comma_separated(dirs.iter()),
         match view.cordoned {
-            Some(dirs) => format!("[{}]", joined(dirs.iter())),
+            Some(dirs) => format!("[{}]", comma_separated(dirs.iter())),
             None => "null".to_owned(),
         },
     )
 }
 
-fn joined(items: impl Iterator<Item = impl Display>) -> String {
+fn comma_separated(items: impl Iterator<Item = impl Display>) -> String {
     let mut out = String::new();
     for item in items {
         let _ = write!(out, "{}{item}", if out.is_empty() { "" } else { ", " });
@@ -154,12 +154,12 @@ fn joined(items: impl Iterator<Item = impl Display>) -> String {
     out
 }
 
-fn spaced<'a>(items: impl Iterator<Item = Text<'a>>) -> String {
+fn space_separated<'a>(items: impl Iterator<Item = Text<'a>>) -> String {
     items.map(|item| item.to_str().into_owned()).collect::<Vec<_>>().join(" ")
 }
 
 // Kafka: listeners and features are maps, so the last duplicate wins. They print in Java string order.
-fn sorted<'a, V>(items: impl Iterator<Item = (Text<'a>, V)>) -> Vec<(String, V)> {
+fn sorted_by_name<'a, V>(items: impl Iterator<Item = (Text<'a>, V)>) -> Vec<(String, V)> {
     let mut by_name = BTreeMap::new();
     for (name, value) in items {
         by_name.insert(name.to_str().into_owned(), value);
@@ -170,15 +170,15 @@ fn sorted<'a, V>(items: impl Iterator<Item = (Text<'a>, V)>) -> Vec<(String, V)>
 }
 
 fn listeners<'a>(endpoints: impl Iterator<Item = (Text<'a>, Text<'a>, u16, i16)>) -> String {
-    let by_name = sorted(endpoints.map(|(name, host, port, protocol)| (name, (host, port, protocol))));
+    let by_name = sorted_by_name(endpoints.map(|(name, host, port, protocol)| (name, (host, port, protocol))));
     let texts = by_name.iter().map(|(name, (host, port, protocol))| {
         let protocol = codes::SecurityProtocol(*protocol);
         format!("Endpoint(listenerName='{name}', securityProtocol={protocol}, host='{}', port={port})", host.to_str())
     });
-    joined(texts)
+    comma_separated(texts)
 }
 
 fn supported_features<'a>(features: impl Iterator<Item = (Text<'a>, i16, i16)>) -> String {
-    let by_name = sorted(features.map(|(name, min, max)| (name, (min, max))));
-    joined(by_name.iter().map(|(name, (min, max))| format!("{name}: {}", version_range(*min, *max))))
+    let by_name = sorted_by_name(features.map(|(name, min, max)| (name, (min, max))));
+    comma_separated(by_name.iter().map(|(name, (min, max))| format!("{name}: {}", version_range(*min, *max))))
 }

@@ -15,17 +15,17 @@ mod shell;
 pub use crate::text::Pattern;
 pub use crate::text::path::{Component, push as push_component, quote, split};
 pub use lines::KafkaLine;
-pub use matching::Matching;
+pub use matching::Completions;
 pub use node::{Node, TopicsBy};
-pub use note::{Note, Sign, level_name};
-pub use shell::{ShellNode, ShellPlace, ShellTree, read_as_shell};
+pub use note::{Annotation, StatusMark, level_name};
+pub use shell::{ShellEntry, ShellNode, ShellTree, read_as_shell};
 
 use crate::ids::Uuid;
 use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, names};
 use crate::kafka::codes::ScramMechanism;
-use crate::model::{Derived, Fields, Id, Kind, Object, find, ids, mechanism_name, static_configs};
+use crate::model::{DerivedState, Fields, Id, Kind, Object, find_data, ids, mechanism_name, static_config_ids};
 use crate::source::RecordRef;
-use crate::text::{decimal_key, java_cmp};
+use crate::text::{decimal_sort_key, java_cmp};
 use std::path::Path;
 
 /// Whether secrets are shown.
@@ -52,7 +52,7 @@ pub struct Child {
 }
 
 /// The nodes that always exist, as (parent, name, node).
-static FIXED: &[(Node, &str, Node)] = {
+static FIXED_NODES: &[(Node, &str, Node)] = {
     use Node as N;
     &[
         (N::Root, "image", N::Image),
@@ -95,31 +95,32 @@ impl<'a> Tree<'a> {
         self.state
     }
 
-    pub fn reveals(&self) -> bool {
+    pub fn reveals_secrets(&self) -> bool {
         self.secrets == Secrets::Revealed
     }
 
     /// The children of a directory, sorted by name in Java string order as in MetadataShell. The root lists `image`
     /// first, and problems, transactions and epoch leaders stay in numeric order.
     pub fn children(&self, node: &Node) -> Vec<Child> {
-        let mut children: Vec<Child> = self.listed(node).into_iter().map(|node| self.named(node)).collect();
+        let mut children: Vec<Child> = self.child_nodes(node).into_iter().map(|node| self.to_child(node)).collect();
         if !matches!(node, Node::Root | Node::Objects(Kind::Problem | Kind::Transaction | Kind::EpochLeader)) {
             children.sort_by(|a, b| java_cmp(&a.name, &b.name));
         }
         children
     }
 
-    fn named(&self, node: Node) -> Child {
+    fn to_child(&self, node: Node) -> Child {
         Child { name: self.name(&node), node }
     }
 
-    fn listed(&self, node: &Node) -> Vec<Node> {
+    fn child_nodes(&self, node: &Node) -> Vec<Node> {
         use Node as N;
         let image = self.state.image();
         let objects = |kind| ids(self.state, kind).into_iter().map(N::Object);
         match node {
             N::Quorum => {
-                let fixed = FIXED.iter().filter(|(at, ..)| at == node).map(|(.., child)| child.clone());
+                let fixed =
+                    FIXED_NODES.iter().filter(|(ancestor, ..)| ancestor == node).map(|(.., child)| child.clone());
                 fixed.chain([N::Object(Id::Feature(KRAFT_VERSION.into()))]).collect()
             }
             // The filter drops kraft.version, which is listed under /quorum.
@@ -127,7 +128,7 @@ impl<'a> Tree<'a> {
             N::TopicsBy(by @ TopicsBy::Id) => image.topics().iter().map(|topic| N::Topic(*by, topic.id())).collect(),
             // Already in order, which makes the later sort cheap.
             N::TopicsBy(by @ TopicsBy::Name) => {
-                let named = image.topics().by_order().filter(|topic| image.topics().is_named(topic));
+                let named = image.topics().sorted_by_name().filter(|topic| image.topics().is_reachable_by_name(topic));
                 named.map(|topic| N::Topic(*by, topic.id())).collect()
             }
             N::Topic(by, id) => {
@@ -165,9 +166,13 @@ impl<'a> Tree<'a> {
                 });
                 reporting.map(|broker| N::BrokerStaticConfigs(broker.id)).collect()
             }
-            N::BrokerStaticConfigs(id) => static_configs(image, *id).into_iter().map(N::Object).collect(),
-            N::Decommissioned => image.marked().map(|(c, _)| N::DecommissionedController(c.id)).collect(),
-            _ => FIXED.iter().filter(|(at, ..)| at == node).map(|(.., child)| child.clone()).collect(),
+            N::BrokerStaticConfigs(id) => static_config_ids(image, *id).into_iter().map(N::Object).collect(),
+            N::Decommissioned => {
+                image.decommissioned_controllers().map(|(c, _)| N::DecommissionedController(c.id)).collect()
+            }
+            _ => {
+                FIXED_NODES.iter().filter(|(ancestor, ..)| ancestor == node).map(|(.., child)| child.clone()).collect()
+            }
         }
     }
 
@@ -183,7 +188,10 @@ impl<'a> Tree<'a> {
                 // Accept both Kafka's node name and the plain feature name.
                 None if name == "metadataVersion" => Id::Feature(METADATA_VERSION.into()),
                 None => {
-                    return self.listed(node).into_iter().find(|child| *child == N::Object(Id::Feature(name.into())));
+                    return self
+                        .child_nodes(node)
+                        .into_iter()
+                        .find(|child| *child == N::Object(Id::Feature(name.into())));
                 }
             },
             N::Objects(Kind::Broker) => Id::Broker(number()?),
@@ -207,15 +215,15 @@ impl<'a> Tree<'a> {
                     None => topic.partition(number()?).map(|p| N::Partition(*by, *id, p.id())),
                 };
             }
-            _ => return self.listed(node).into_iter().find(|child| self.name(child) == name),
+            _ => return self.child_nodes(node).into_iter().find(|child| self.name(child) == name),
         };
-        find(self.state, &object).is_some().then_some(N::Object(object))
+        find_data(self.state, &object).is_some().then_some(N::Object(object))
     }
 
     /// The last component of a node's path, unescaped.
     pub fn name(&self, node: &Node) -> String {
         let log = self.state.image().log();
-        let of_file = |path: &Path| path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
+        let file_name = |path: &Path| path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         match node {
             Node::Root => "/".to_owned(),
             Node::Topic(TopicsBy::Name, id) => {
@@ -230,12 +238,12 @@ impl<'a> Tree<'a> {
             Node::Resource(resource) => names::resource(resource),
             Node::Entity(entity) => names::entity(entity),
             Node::Mechanism(mechanism) => mechanism_name(*mechanism),
-            Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| of_file(file.path())),
+            Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(file.path())),
             Node::Object(Id::IgnoredFile(n)) => {
-                log.passed_over().get(*n).map_or_else(String::new, |file| of_file(&file.path))
+                log.ignored_files().get(*n).map_or_else(String::new, |file| file_name(&file.path))
             }
             Node::Object(id) => id.leaf(),
-            _ => FIXED.iter().find(|(.., child)| child == node).map_or("", |(_, name, _)| name).to_owned(),
+            _ => FIXED_NODES.iter().find(|(.., child)| child == node).map_or("", |(_, name, _)| name).to_owned(),
         }
     }
 
@@ -263,7 +271,9 @@ impl<'a> Tree<'a> {
                 Id::Scram(mechanism, _) => N::Mechanism(*mechanism),
                 id => N::Objects(id.kind()),
             },
-            _ => FIXED.iter().find(|(.., child)| child == node).map_or(N::Root, |(at, ..)| at.clone()),
+            _ => {
+                FIXED_NODES.iter().find(|(.., child)| child == node).map_or(N::Root, |(ancestor, ..)| ancestor.clone())
+            }
         }
     }
 
@@ -271,7 +281,7 @@ impl<'a> Tree<'a> {
     pub fn node(&self, id: Id) -> Node {
         let by = |id: Uuid| {
             let topics = self.state.image().topics();
-            let is_named = topics.by_id(id).is_some_and(|topic| topics.is_named(topic));
+            let is_named = topics.by_id(id).is_some_and(|topic| topics.is_reachable_by_name(topic));
             if is_named { TopicsBy::Name } else { TopicsBy::Id }
         };
         match id {
@@ -284,10 +294,10 @@ impl<'a> Tree<'a> {
     /// The path of a node, quoted where needed so that [`Tree::find`] resolves it.
     pub fn path(&self, node: &Node) -> String {
         let mut names = Vec::new();
-        let mut at = node.clone();
-        while at != Node::Root {
-            names.push(self.name(&at));
-            at = self.parent(&at);
+        let mut ancestor = node.clone();
+        while ancestor != Node::Root {
+            names.push(self.name(&ancestor));
+            ancestor = self.parent(&ancestor);
         }
         let mut path = String::from("/");
         for name in names.iter().rev() {
@@ -300,11 +310,11 @@ impl<'a> Tree<'a> {
     pub fn find(&self, path: &str) -> Vec<Node> {
         let mut found = vec![Node::Root];
         for component in split(path) {
-            let below = |node: &Node| -> Vec<Node> {
-                let (Component::Exact(name) | Component::Typed(name)) = &component;
+            let matching_children = |node: &Node| -> Vec<Node> {
+                let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
                 let pattern = match &component {
-                    Component::Typed(name) => Pattern::new(name),
-                    Component::Exact(_) => None,
+                    Component::Unquoted(name) => Pattern::new(name),
+                    Component::Quoted(_) => None,
                 };
                 match (self.child(node, name), pattern) {
                     (Some(child), _) => vec![child],
@@ -315,14 +325,14 @@ impl<'a> Tree<'a> {
                     (None, None) => Vec::new(),
                 }
             };
-            found = found.iter().flat_map(below).collect();
+            found = found.iter().flat_map(matching_children).collect();
         }
         found
     }
 
     /// The object that the node represents or belongs to.
     pub fn object(&self, node: &Node) -> Option<Object<'a>> {
-        Object::of(self.state, node.object()?)
+        Object::find(self.state, node.object()?)
     }
 
     /// The record that last set a node.
@@ -332,7 +342,7 @@ impl<'a> Tree<'a> {
 
     /// The fields of an object, or the settings of a resource, entity or broker. Empty for other directories. Secrets
     /// are included, and masked on output unless the tree reveals them.
-    pub fn fields(&self, node: &Node, derived: &Derived<'a>) -> Fields {
+    pub fn fields(&self, node: &Node, derived: &DerivedState<'a>) -> Fields {
         let fields = match node {
             Node::Version => Fields::new().with("version", env!("CARGO_PKG_VERSION")),
             Node::Object(Id::SideFile(file)) => file.content(self.state.image().log().side_files()).unwrap_or_default(),
@@ -347,7 +357,7 @@ impl<'a> Tree<'a> {
             }
             _ => self.object(node).map(|object| object.fields(Some(derived))).unwrap_or_default(),
         };
-        if self.reveals() { fields.revealed() } else { fields }
+        if self.reveals_secrets() { fields.revealed() } else { fields }
     }
 }
 
@@ -359,9 +369,9 @@ pub fn topic_fields(topic: &Topic) -> &'static [&'static str] {
 }
 
 /// The partitions of a topic in the order of their names: 10 comes before 2.
-pub fn partitions(topic: &Topic) -> Vec<&Partition> {
+pub fn partitions_by_name(topic: &Topic) -> Vec<&Partition> {
     let mut all: Vec<&Partition> = topic.partitions().iter().collect();
-    all.sort_by_cached_key(|partition| decimal_key(partition.id()));
+    all.sort_by_cached_key(|partition| decimal_sort_key(partition.id()));
     all
 }
 

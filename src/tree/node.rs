@@ -66,7 +66,7 @@ impl Node {
     }
 
     /// The kind of the objects in a directory.
-    pub fn lists(&self) -> Option<Kind> {
+    pub fn child_kind(&self) -> Option<Kind> {
         Some(match self {
             Self::Objects(kind) => *kind,
             Self::Decommissioned => Kind::Controller,

@@ -1,17 +1,17 @@
 //! Short annotations shown next to node names: counts, and a status sign if something needs attention.
 
 use super::{Node, TopicsBy, Tree};
-use crate::image::Standing;
-use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, PartitionSums, QuorumKind, TransactionEnd};
+use crate::image::BrokerState;
+use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, PartitionCounts, QuorumKind, TransactionEnd};
 use crate::kafka::levels;
-use crate::model::{Id, Kind, Object, Part, Value};
+use crate::model::{Id, Kind, Object, ObjectData, Value};
 use crate::problem::Severity;
 use crate::text::{ByteSize, Thousands};
 use std::borrow::Cow;
 
 /// A status indicator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sign {
+pub enum StatusMark {
     Good,
     Warning,
     Error,
@@ -19,8 +19,8 @@ pub enum Sign {
     Decommissioned,
 }
 
-impl Sign {
-    pub fn of(severity: Severity) -> Option<Self> {
+impl StatusMark {
+    pub fn from_severity(severity: Severity) -> Option<Self> {
         match severity {
             Severity::Error => Some(Self::Error),
             Severity::Warning => Some(Self::Warning),
@@ -31,25 +31,25 @@ impl Sign {
 
 /// An optional sign and unescaped text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Note {
-    pub sign: Option<Sign>,
-    pub words: String,
+pub struct Annotation {
+    pub status: Option<StatusMark>,
+    pub text: String,
 }
 
-impl Note {
-    fn plain(words: impl Into<String>) -> Self {
-        Self { sign: None, words: words.into() }
+impl Annotation {
+    fn plain(text: impl Into<String>) -> Self {
+        Self { status: None, text: text.into() }
     }
 
-    fn signed(sign: Sign, words: impl Into<String>) -> Self {
-        Self { sign: Some(sign), words: words.into() }
+    fn with_status(status: StatusMark, text: impl Into<String>) -> Self {
+        Self { status: Some(status), text: text.into() }
     }
 
     /// A total, and how many of those need attention.
-    fn count(all: usize, some: usize, sign: Sign, what: &str) -> Self {
-        match some {
+    fn count(all: usize, affected: usize, status: StatusMark, what: &str) -> Self {
+        match affected {
             0 => Self::plain(thousands(all)),
-            _ => Self::signed(sign, format!("{}, {} {what}", thousands(all), thousands(some))),
+            _ => Self::with_status(status, format!("{}, {} {what}", thousands(all), thousands(affected))),
         }
     }
 }
@@ -65,146 +65,160 @@ fn thousands(n: usize) -> String {
 
 impl Tree<'_> {
     /// A short summary of a node.
-    pub fn note(&self, node: &Node) -> Note {
+    pub fn annotation(&self, node: &Node) -> Annotation {
         let state = self.state;
         let image = state.image();
-        let decommissioned = || image.marked().count();
+        let decommissioned = || image.decommissioned_controllers().count();
         let fenced = || image.cluster().brokers().values().filter(|broker| broker.fenced).count();
-        let number = |n: usize| Note::plain(thousands(n));
+        let number = |n: usize| Annotation::plain(thousands(n));
         match node {
-            Node::Topics | Node::TopicsBy(TopicsBy::Id) => replicas(image.topics().len(), image.topics().sums()),
-            Node::TopicsBy(TopicsBy::Name) => replicas(image.topics().named().count(), image.topics().sums()),
+            Node::Topics | Node::TopicsBy(TopicsBy::Id) => {
+                replication_annotation(image.topics().len(), image.topics().partition_counts())
+            }
+            Node::TopicsBy(TopicsBy::Name) => {
+                replication_annotation(image.topics().reachable_by_name().count(), image.topics().partition_counts())
+            }
             Node::Topic(by, id) => {
                 let Some(topic) = image.topics().by_id(*id) else {
-                    return Note::default();
+                    return Annotation::default();
                 };
                 let all = topic.partitions();
                 let count = |what: fn(&Partition) -> bool| all.iter().filter(|p| what(p)).count();
-                let sums = PartitionSums {
+                let sums = PartitionCounts {
                     offline: count(Partition::is_offline),
                     under_replicated: count(Partition::is_under_replicated),
-                    ..PartitionSums::default()
+                    ..PartitionCounts::default()
                 };
-                let note = replicas(all.len(), sums);
+                let annotation = replication_annotation(all.len(), sums);
                 match by {
-                    TopicsBy::Id => Note { words: format!("{} {}", topic.name(), note.words), ..note },
-                    TopicsBy::Name => note,
+                    TopicsBy::Id => Annotation { text: format!("{} {}", topic.name(), annotation.text), ..annotation },
+                    TopicsBy::Name => annotation,
                 }
             }
             Node::Cluster if decommissioned() == 0 && fenced() > 0 => {
-                Note::signed(Sign::Warning, format!("{} fenced", thousands(fenced())))
+                Annotation::with_status(StatusMark::Warning, format!("{} fenced", thousands(fenced())))
             }
-            Node::Cluster | Node::Decommissioned if decommissioned() == 0 => Note::default(),
-            Node::Decommissioned => Note::signed(Sign::Decommissioned, thousands(decommissioned())),
-            Node::Cluster => {
-                Note::signed(Sign::Decommissioned, format!("{} decommissioned", thousands(decommissioned())))
-            }
+            Node::Cluster | Node::Decommissioned if decommissioned() == 0 => Annotation::default(),
+            Node::Decommissioned => Annotation::with_status(StatusMark::Decommissioned, thousands(decommissioned())),
+            Node::Cluster => Annotation::with_status(
+                StatusMark::Decommissioned,
+                format!("{} decommissioned", thousands(decommissioned())),
+            ),
             Node::Objects(Kind::Controller) => {
                 let all = image.cluster().controllers().len();
-                Note::count(all, decommissioned(), Sign::Decommissioned, "decommissioned")
+                Annotation::count(all, decommissioned(), StatusMark::Decommissioned, "decommissioned")
             }
             Node::Objects(Kind::Broker) => {
-                Note::count(image.cluster().brokers().len(), fenced(), Sign::Warning, "fenced")
+                Annotation::count(image.cluster().brokers().len(), fenced(), StatusMark::Warning, "fenced")
             }
             Node::Objects(Kind::Problem) => {
                 let counts = state.defects().counts().map(|(.., count)| count);
-                match (counts.fold(0, u64::saturating_add), state.defects().worst()) {
-                    (0, _) | (_, None) => Note::signed(Sign::Good, "no damage"),
-                    (all, Some(worst)) => Note { sign: Sign::of(worst), words: Thousands(all).to_string() },
+                match (counts.fold(0, u64::saturating_add), state.defects().max_severity()) {
+                    (0, _) | (_, None) => Annotation::with_status(StatusMark::Good, "no damage"),
+                    (all, Some(worst)) => {
+                        Annotation { status: StatusMark::from_severity(worst), text: Thousands(all).to_string() }
+                    }
                 }
             }
             Node::Objects(Kind::Transaction) => match (state.transactions().len(), state.open_transaction()) {
-                (all, Some(_)) => Note::signed(Sign::Warning, format!("{}, the last is open", thousands(all))),
+                (all, Some(_)) => {
+                    Annotation::with_status(StatusMark::Warning, format!("{}, the last is open", thousands(all)))
+                }
                 (all, None) => number(all),
             },
             Node::Acls => number(image.acls().len()),
             Node::Scram => number(image.scram().len()),
             Node::Objects(Kind::Voter) => match image.quorum().voters() {
                 Some(set) => number(set.voters.len()),
-                None if image.quorum_kind() == QuorumKind::Static => Note::plain("static quorum"),
-                None => Note::plain("not known"),
+                None if image.quorum_kind() == QuorumKind::Static => Annotation::plain("static quorum"),
+                None => Annotation::plain("not known"),
             },
-            Node::StaticConfigs => match self.listed(node).len() {
-                0 => Note::plain("not reported"),
-                1 => Note::plain("1 broker"),
-                n => Note::plain(format!("{} brokers", thousands(n))),
+            Node::StaticConfigs => match self.child_nodes(node).len() {
+                0 => Annotation::plain("not reported"),
+                1 => Annotation::plain("1 broker"),
+                n => Annotation::plain(format!("{} brokers", thousands(n))),
             },
-            Node::Version => Note::plain(env!("CARGO_PKG_VERSION")),
-            Node::Root | Node::Image | Node::Local | Node::Quorum | Node::ProducerIds => Note::default(),
-            Node::TopicField(_, _, field) => Note::plain(
+            Node::Version => Annotation::plain(env!("CARGO_PKG_VERSION")),
+            Node::Root | Node::Image | Node::Local | Node::Quorum | Node::ProducerIds => Annotation::default(),
+            Node::TopicField(_, _, field) => Annotation::plain(
                 self.object(node).and_then(|topic| topic.get(field)).map_or_else(String::new, |v| v.inline()),
             ),
             Node::Partition(..) | Node::DecommissionedController(_) | Node::Object(_) => {
-                self.object(node).map_or_else(|| Note::plain("none"), |object| self.object_note(&object))
+                self.object(node).map_or_else(|| Annotation::plain("none"), |object| self.object_annotation(&object))
             }
-            _ => number(self.listed(node).len()),
+            _ => number(self.child_nodes(node).len()),
         }
     }
 
-    fn object_note(&self, object: &Object<'_>) -> Note {
+    fn object_annotation(&self, object: &Object<'_>) -> Annotation {
         let image = self.state.image();
         let is_voter = |id: i32| {
             let set = image.quorum().voters();
             set.is_some_and(|set| set.voters.iter().any(|voter| voter.id.0 == id))
         };
-        match object.part() {
-            Part::Partition(_, partition) => self::partition(partition),
-            Part::Controller(controller) => match controller.mark {
-                Some(_) if is_voter(controller.id) => Note::signed(Sign::Error, "decommissioned, yet a voter"),
+        match object.data() {
+            ObjectData::Partition(_, partition) => self::partition_annotation(partition),
+            ObjectData::Controller(controller) => match controller.decommission {
+                Some(_) if is_voter(controller.id) => {
+                    Annotation::with_status(StatusMark::Error, "decommissioned, yet a voter")
+                }
                 Some(mark) => {
                     let since = image.log().origin(mark.since).map(|origin| {
-                        let or_before = if origin.in_checkpoint { " or before" } else { "" };
+                        let or_before = if origin.in_snapshot { " or before" } else { "" };
                         format!(" since offset {}{or_before}", origin.offset)
                     });
-                    Note::signed(Sign::Decommissioned, format!("decommissioned{}", since.unwrap_or_default()))
+                    Annotation::with_status(
+                        StatusMark::Decommissioned,
+                        format!("decommissioned{}", since.unwrap_or_default()),
+                    )
                 }
-                None => Note::default(),
+                None => Annotation::default(),
             },
-            Part::Voter(voter, _) => {
+            ObjectData::Voter(voter, _) => {
                 let controller = image.cluster().controllers().get(&voter.id.0);
-                match controller.and_then(|controller| controller.mark) {
-                    Some(_) => Note::signed(Sign::Error, "decommissioned, yet a voter"),
-                    None => Note::default(),
+                match controller.and_then(|controller| controller.decommission) {
+                    Some(_) => Annotation::with_status(StatusMark::Error, "decommissioned, yet a voter"),
+                    None => Annotation::default(),
                 }
             }
-            Part::Broker(broker) if matches!(object.id(), Id::Broker(_)) => match broker.standing() {
-                Standing::Active => Note::default(),
-                standing => Note::signed(Sign::Warning, standing.words()),
+            ObjectData::Broker(broker) if matches!(object.id(), Id::Broker(_)) => match broker.state() {
+                BrokerState::Active => Annotation::default(),
+                state => Annotation::with_status(StatusMark::Warning, state.describe()),
             },
-            Part::Problem(problem, _) => Note {
-                sign: Sign::of(problem.severity),
-                words: format!("{}: {}", problem.code.as_str(), problem.summary),
+            ObjectData::Problem(problem, _) => Annotation {
+                status: StatusMark::from_severity(problem.severity),
+                text: format!("{}: {}", problem.code.as_str(), problem.summary),
             },
-            Part::Transaction(transaction) => {
+            ObjectData::Transaction(transaction) => {
                 let name = transaction.name.as_deref().unwrap_or("without a name");
                 match transaction.end {
-                    TransactionEnd::Committed(_) => Note::plain(format!("{name}, committed")),
-                    TransactionEnd::Aborted { .. } => Note::plain(format!("{name}, aborted")),
-                    TransactionEnd::Open => Note::signed(Sign::Warning, format!("{name}, open")),
+                    TransactionEnd::Committed(_) => Annotation::plain(format!("{name}, committed")),
+                    TransactionEnd::Aborted { .. } => Annotation::plain(format!("{name}, aborted")),
+                    TransactionEnd::Open => Annotation::with_status(StatusMark::Warning, format!("{name}, open")),
                 }
             }
-            Part::Level(level, _) => match (object.id(), level) {
+            ObjectData::Level(level, _) => match (object.id(), level) {
                 (Id::Feature(name), Some(level)) if **name == *METADATA_VERSION => {
-                    Note::plain(format!("{} ({level})", level_name(level)))
+                    Annotation::plain(format!("{} ({level})", level_name(level)))
                 }
-                (Id::Feature(name), None) if **name == *KRAFT_VERSION => Note::plain("not known"),
-                (_, level) => Note::plain(level.map_or_else(|| "none".to_owned(), |level| level.to_string())),
+                (Id::Feature(name), None) if **name == *KRAFT_VERSION => Annotation::plain("not known"),
+                (_, level) => Annotation::plain(level.map_or_else(|| "none".to_owned(), |level| level.to_string())),
             },
-            Part::EpochLeader(leader) => Note::plain(format!("node {}", leader.leader)),
-            Part::File(file) => Note::plain(format!("{:#}", ByteSize(file.size()))),
-            Part::IgnoredFile(file) => Note::plain(format!("ignored: {}", file.why)),
-            Part::Record(_) if matches!(object.id(), Id::Acl(_)) => {
+            ObjectData::EpochLeader(leader) => Annotation::plain(format!("node {}", leader.leader)),
+            ObjectData::File(file) => Annotation::plain(format!("{:#}", ByteSize(file.size()))),
+            ObjectData::IgnoredFile(file) => Annotation::plain(format!("ignored: {}", file.reason)),
+            ObjectData::Record(_) if matches!(object.id(), Id::Acl(_)) => {
                 let fields = ["permissionType", "principal", "operation", "resourceType", "resourceName"];
-                let words = fields.iter().filter_map(|field| Some(object.get(field)?.inline()));
-                Note::plain(words.collect::<Vec<_>>().join(" "))
+                let text = fields.iter().filter_map(|field| Some(object.get(field)?.inline()));
+                Annotation::plain(text.collect::<Vec<_>>().join(" "))
             }
             _ => {
                 let value = ["value", "nextProducerId", "state"].iter().find_map(|field| object.get(field));
-                match value.map(|value| if self.reveals() { value.revealed() } else { value }) {
+                match value.map(|value| if self.reveals_secrets() { value.revealed() } else { value }) {
                     // Distinguish an empty string from null.
-                    Some(Value::Text(text)) if text.is_empty() => Note::plain("\"\""),
-                    Some(value) => Note::plain(value.inline()),
-                    None => Note::default(),
+                    Some(Value::Text(text)) if text.is_empty() => Annotation::plain("\"\""),
+                    Some(value) => Annotation::plain(value.inline()),
+                    None => Annotation::default(),
                 }
             }
         }
@@ -212,22 +226,22 @@ impl Tree<'_> {
 }
 
 /// A total, and the number of offline or else under-replicated partitions.
-fn replicas(all: usize, sums: PartitionSums) -> Note {
+fn replication_annotation(all: usize, sums: PartitionCounts) -> Annotation {
     match sums.offline {
-        0 => Note::count(all, sums.under_replicated, Sign::Warning, "under-replicated"),
-        offline => Note::count(all, offline, Sign::Error, "offline"),
+        0 => Annotation::count(all, sums.under_replicated, StatusMark::Warning, "under-replicated"),
+        offline => Annotation::count(all, offline, StatusMark::Error, "offline"),
     }
 }
 
-fn partition(partition: &Partition) -> Note {
-    if partition.is_offline() {
-        return Note::signed(Sign::Error, "offline");
+fn partition_annotation(partition_annotation: &Partition) -> Annotation {
+    if partition_annotation.is_offline() {
+        return Annotation::with_status(StatusMark::Error, "offline");
     }
-    let leader = format!("leader {}", partition.leader());
-    let (isr, replicas) = (partition.isr_count(), partition.replica_count());
-    match (partition.is_under_replicated(), partition.is_reassigning()) {
-        (true, _) => Note::signed(Sign::Warning, format!("{leader}, {isr} of {replicas} in sync")),
-        (false, true) => Note::plain(format!("{leader}, reassigning")),
-        (false, false) => Note::plain(leader),
+    let leader = format!("leader {}", partition_annotation.leader());
+    let (isr, replicas) = (partition_annotation.isr_count(), partition_annotation.replica_count());
+    match (partition_annotation.is_under_replicated(), partition_annotation.is_reassigning()) {
+        (true, _) => Annotation::with_status(StatusMark::Warning, format!("{leader}, {isr} of {replicas} in sync")),
+        (false, true) => Annotation::plain(format!("{leader}, reassigning")),
+        (false, false) => Annotation::plain(leader),
     }
 }

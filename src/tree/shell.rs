@@ -1,14 +1,14 @@
 //! Emulates the tree that kafka-metadata-shell 4.3.1 builds from one file: only `image` and `local`, with Kafka's names
 //! and only the records that release can read.
 
-use super::{Matching, Node, Pattern, Tree, is_known_mechanism, names};
+use super::{Completions, Node, Pattern, Tree, is_known_mechanism, names};
 use crate::image::{DecodedRecord, METADATA_VERSION, Provenance, State};
 use crate::kafka::levels::{self, Level};
 use crate::kafka::releases::Release;
 use crate::kafka::{codes, configs};
 use crate::log::{Batch, Log};
 use crate::model::Id;
-use crate::record::{MetadataRecord, Reading};
+use crate::record::{MetadataRecord, ParsedRecord};
 use crate::text::java_cmp;
 use std::sync::Arc;
 
@@ -34,12 +34,12 @@ pub enum ShellNode {
 
 /// A node and the components that led to it, as they were typed or listed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ShellPlace {
+pub struct ShellEntry {
     pub path: Vec<String>,
     pub node: ShellNode,
 }
 
-impl ShellPlace {
+impl ShellEntry {
     /// The last component; `/` for the root.
     pub fn name(&self) -> &str {
         self.path.last().map_or("/", String::as_str)
@@ -50,30 +50,30 @@ impl ShellPlace {
 /// know. With `--schema` or `--assume-compatible`, every record that can be decoded counts as readable.
 pub fn read_as_shell(log: Arc<Log>) -> State {
     match log.has_only_built_in_schemas() {
-        true => State::read_taking(log, |reading| is_read(reading) && applies(&reading.record)),
-        false => State::read_taking(log, |reading| applies(&reading.record)),
+        true => State::read_filtered(log, |parsed| is_readable(parsed) && is_applied(&parsed.record)),
+        false => State::read_filtered(log, |parsed| is_applied(&parsed.record)),
     }
 }
 
 /// Whether the release can read a record.
-fn is_read(reading: &Reading<'_>) -> bool {
-    let (api_key, version) = (reading.frame.api_key, reading.frame.version);
-    let is_known = |first: &Level| levels::first_known(first.level).is_some_and(|release| release <= RELEASE);
+fn is_readable(parsed: &ParsedRecord<'_>) -> bool {
+    let (api_key, version) = (parsed.frame.api_key, parsed.frame.version);
+    let is_known = |first: &Level| levels::first_release_knowing(first.level).is_some_and(|release| release <= RELEASE);
     !levels::is_draft(api_key, version) && levels::first_to_write(api_key, version).is_none_or(is_known)
 }
 
 /// Whether a record that the release can read changes its image.
-fn applies(record: &MetadataRecord<'_>) -> bool {
+fn is_applied(record: &MetadataRecord<'_>) -> bool {
     match record {
         // Kafka: SupportedConfigChecker, in ConfigurationsDelta.replay.
         MetadataRecord::Config(r) => {
             let resource = codes::ConfigResourceType(r.resource_type);
-            configs::kept_on_replay_of(RELEASE, resource, &r.name.to_str())
+            configs::survives_replay_in(RELEASE, resource, &r.name.to_str())
         }
         // Kafka: MetadataVersion.fromFeatureLevel rejects levels that the release does not define.
         MetadataRecord::FeatureLevel(r) if r.name == METADATA_VERSION => {
-            r.feature_level >= levels::lowest(RELEASE)
-                && levels::first_known(r.feature_level).is_some_and(|first| first <= RELEASE)
+            r.feature_level >= levels::lowest_supported(RELEASE)
+                && levels::first_release_knowing(r.feature_level).is_some_and(|first| first <= RELEASE)
         }
         _ => true,
     }
@@ -82,14 +82,14 @@ fn applies(record: &MetadataRecord<'_>) -> bool {
 // Kafka: SnapshotFileReader delivers each batch as if it were committed to a log, and Batch.data counts only the
 // readable records.
 fn provenance(log: &Log) -> Provenance {
-    let of_batch = |batch: Batch<'_>| {
+    let batch_provenance = |batch: Batch<'_>| {
         if batch.header().is_control() || !batch.is_applied() {
             return None;
         }
-        let read = batch.records().flatten().filter(|record| match DecodedRecord::of(log, record) {
-            DecodedRecord::Typed(reading) if log.has_only_built_in_schemas() => is_read(&reading),
-            DecodedRecord::Named(_) => true,
-            other => other.reading().is_some(),
+        let read = batch.records().flatten().filter(|record| match DecodedRecord::decode(log, record) {
+            DecodedRecord::Typed(parsed) if log.has_only_built_in_schemas() => is_readable(&parsed),
+            DecodedRecord::SuppliedOnly(_) => true,
+            other => other.parsed().is_some(),
         });
         let last = i64::try_from(read.count()).ok()?.checked_sub(1).filter(|n| *n >= 0)?;
         Some(Provenance {
@@ -98,7 +98,7 @@ fn provenance(log: &Log) -> Provenance {
             time: batch.header().max_timestamp,
         })
     };
-    log.batches().rev().find_map(of_batch).unwrap_or(Provenance::EMPTY)
+    log.batches().rev().find_map(batch_provenance).unwrap_or(Provenance::EMPTY)
 }
 
 impl<'a> ShellTree<'a> {
@@ -144,14 +144,14 @@ impl<'a> ShellTree<'a> {
             _ => {
                 let children = self.tree.children(node).into_iter();
                 children
-                    .filter(|child| Self::has(&child.node))
+                    .filter(|child| Self::is_visible(&child.node))
                     .map(|child| (child.name, ShellNode::Node(child.node)))
                     .collect()
             }
         }
     }
 
-    fn has(node: &Node) -> bool {
+    fn is_visible(node: &Node) -> bool {
         !matches!(node, Node::Mechanism(mechanism) if !is_known_mechanism(*mechanism))
     }
 
@@ -166,24 +166,24 @@ impl<'a> ShellTree<'a> {
             }
             ShellNode::Node(node) => {
                 let child = self.tree.child(node, name)?;
-                Self::has(&child).then_some(ShellNode::Node(child))
+                Self::is_visible(&child).then_some(ShellNode::Node(child))
             }
             ShellNode::CommitId | ShellNode::Unreachable => None,
         }
     }
 
-    /// The children whose names start with `prefix`, as in [`Tree::matching`]. The flag marks directories.
-    pub fn matching(&self, node: &ShellNode, prefix: &str, most: usize) -> Matching<bool> {
+    /// The children whose names start with `prefix`, as in [`Tree::complete`]. The flag marks directories.
+    pub fn complete(&self, node: &ShellNode, prefix: &str, limit: usize) -> Completions<bool> {
         match node {
-            ShellNode::Node(node @ (Node::TopicsBy(_) | Node::Topic(..))) => self.tree.matching(node, prefix, most),
+            ShellNode::Node(node @ (Node::TopicsBy(_) | Node::Topic(..))) => self.tree.complete(node, prefix, limit),
             node => {
-                let mut matching = Matching::new(most);
+                let mut completions = Completions::new(limit);
                 for (name, child) in self.children(node) {
                     if child != ShellNode::Unreachable && name.starts_with(prefix) {
-                        matching.take(&name, || self.is_directory(&child));
+                        completions.add(&name, || self.is_directory(&child));
                     }
                 }
-                matching.sorted()
+                completions.sorted()
             }
         }
     }
@@ -191,7 +191,7 @@ impl<'a> ShellTree<'a> {
     /// The text of a leaf, without its final newline.
     pub fn text(&self, node: &ShellNode) -> String {
         match node {
-            ShellNode::Node(Node::Object(Id::Provenance)) => super::kafka::provenance(self.provenance),
+            ShellNode::Node(Node::Object(Id::Provenance)) => super::kafka::provenance_text(self.provenance),
             ShellNode::Node(Node::Version) => env!("CARGO_PKG_VERSION").to_owned(),
             ShellNode::Node(node) => self.tree.kafka_text(node).unwrap_or_default(),
             // Kafka: AppInfoParser reports this for a build without a commit id.
@@ -203,23 +203,24 @@ impl<'a> ShellTree<'a> {
     /// Resolves `path` against the working directory `from` and returns the matches in listing order. There is no
     /// quoting: the path is split only at slashes (`CommandUtils.splitPath`), and components without wildcards are
     /// literal (`GlobVisitor`).
-    pub fn find(&self, from: &[String], path: &str) -> Vec<ShellPlace> {
-        let mut found = vec![ShellPlace { path: Vec::new(), node: ShellNode::Node(Node::Root) }];
+    pub fn find(&self, from: &[String], path: &str) -> Vec<ShellEntry> {
+        let mut found = vec![ShellEntry { path: Vec::new(), node: ShellNode::Node(Node::Root) }];
         for component in components(from, path) {
             let pattern = Pattern::new(&component);
             let mut next = Vec::new();
-            for place in &found {
-                let below = |name: String, node: ShellNode| ShellPlace {
-                    path: place.path.iter().cloned().chain([name]).collect(),
+            for entry in &found {
+                let child_entry = |name: String, node: ShellNode| ShellEntry {
+                    path: entry.path.iter().cloned().chain([name]).collect(),
                     node,
                 };
                 match &pattern {
-                    None => next.extend(self.child(&place.node, &component).map(|node| below(component.clone(), node))),
+                    None => next
+                        .extend(self.child(&entry.node, &component).map(|node| child_entry(component.clone(), node))),
                     Some(pattern) => next.extend(
-                        self.children(&place.node)
+                        self.children(&entry.node)
                             .into_iter()
                             .filter(|(name, node)| *node != ShellNode::Unreachable && pattern.matches(name))
-                            .map(|(name, node)| below(name, node)),
+                            .map(|(name, node)| child_entry(name, node)),
                     ),
                 }
             }

@@ -1,22 +1,22 @@
 //! One state being browsed: the screens that were opened on it, the details of the selection, and the focus.
 
-use super::detail::{Detail, Section};
+use super::detail::{DetailPane, Section};
 use super::events::EventLog;
 use super::health::Health;
 use super::keys::Command;
-use super::layout::{Layout, Placement, Request, inside};
+use super::layout::{Layout, LayoutRequest, Placement, content_area};
 use super::model::Focus;
-use super::pager::fold;
-use super::time::{Arrived, Mark, Move, TimeBar};
+use super::pager::wrap_line;
+use super::time::{Destination, Mark, StateUpdate, TimeTravel};
 use super::views::records::{is_at_offset, record_at};
 use super::views::table::TableView;
-use super::views::{Object, Step, Target, View, ViewId, controllers, diff, in_force, overview};
+use super::views::{Response, Selection, Target, View, ViewId, controllers, diff, in_force, overview};
 use super::work::{Task, take_result};
-use super::world::World;
+use super::world::Context;
 use crate::ids::Offset;
 use crate::image::Stride;
-use crate::model::{Id, Kind, paths};
-use crate::text::{Rfc3339, shell_word};
+use crate::model::{Id, Kind, selected_paths};
+use crate::text::{Rfc3339, shell_quote};
 use crate::tree::{Node, Secrets};
 use ratatui::layout::Rect;
 use ratatui::text::Line;
@@ -32,14 +32,14 @@ pub(super) struct Screen {
 
 /// A main screen and the stack of screens opened from it.
 #[derive(Debug)]
-struct Trail {
+struct ScreenStack {
     id: ViewId,
     /// Never empty: the last one is shown.
     screens: Vec<Screen>,
 }
 
-impl Trail {
-    fn open(id: ViewId, world: &World) -> Self {
+impl ScreenStack {
+    fn open(id: ViewId, world: &Context) -> Self {
         let panels = id.entry().map(|entry| (entry.open)(world)).unwrap_or_default();
         let active = if id == ViewId::Overview { overview::FIRST_PANEL } else { 0 };
         Self { id, screens: vec![Screen { panels, active }] }
@@ -48,8 +48,8 @@ impl Trail {
 
 #[derive(Debug)]
 pub(super) struct Browser {
-    pub(super) world: World,
-    pub(super) time: TimeBar,
+    pub(super) world: Context,
+    pub(super) time: TimeTravel,
     diagnosis: Option<Task<Health>>,
     /// The diagnosis of the end of the log, kept while other moments are shown.
     final_health: Option<(Offset, Arc<Health>)>,
@@ -59,10 +59,10 @@ pub(super) struct Browser {
     /// Whether other moments reuse the diagnosis. Only for random keys, where audits would take most of the time.
     pub(super) keeps_diagnosis: bool,
     /// Visited trails, the current one last. Never empty.
-    trails: Vec<Trail>,
+    stacks: Vec<ScreenStack>,
     /// Trails left with Escape, kept so that they can be resumed.
-    left: Vec<Trail>,
-    pub(super) detail: Option<Detail>,
+    closed_stacks: Vec<ScreenStack>,
+    pub(super) detail: Option<DetailPane>,
     section: Section,
     /// Whether the user opened the details, which then get more room.
     details_open: bool,
@@ -76,10 +76,10 @@ pub(super) struct Browser {
 }
 
 impl Browser {
-    pub(super) fn new(world: World, time: TimeBar) -> Self {
+    pub(super) fn new(world: Context, time: TimeTravel) -> Self {
         let mut browser = Self {
-            trails: vec![Trail::open(ViewId::Overview, &world)],
-            left: Vec::new(),
+            stacks: vec![ScreenStack::open(ViewId::Overview, &world)],
+            closed_stacks: Vec::new(),
             world,
             time,
             diagnosis: None,
@@ -103,7 +103,9 @@ impl Browser {
     fn start_diagnosis(&mut self) {
         let world = self.world.clone();
         self.diagnosis = world.health.is_none().then(|| {
-            self.world.work.start(move |watch| Health::check(&world.state, world.here.is_end, &world.input, watch))
+            self.world
+                .executor
+                .spawn(move |watch| Health::check(&world.state, world.moment.is_end, &world.input, watch))
         });
     }
 
@@ -118,27 +120,27 @@ impl Browser {
 
     /// Whether anything on the screen waits for a background task.
     pub(super) fn is_busy(&self) -> bool {
-        self.screen().is_some_and(|screen| screen.panels.iter().any(|view| view.busy().is_some()))
-            || self.time.busy().is_some()
-            || self.detail.as_ref().is_some_and(Detail::is_busy)
+        self.screen().is_some_and(|screen| screen.panels.iter().any(|view| view.progress().is_some()))
+            || self.time.progress().is_some()
+            || self.detail.as_ref().is_some_and(DetailPane::is_busy)
             || self.is_checking()
             || self.history.is_some()
     }
 
     /// Switches to another state, keeping the position in each view.
-    pub(super) fn set_world(&mut self, mut world: World) {
-        if self.world.here.is_end {
-            self.final_health = self.world.health.clone().map(|health| (self.world.here.offset, health));
+    pub(super) fn set_world(&mut self, mut world: Context) {
+        if self.world.moment.is_end {
+            self.final_health = self.world.health.clone().map(|health| (self.world.moment.offset, health));
         }
         if !Arc::ptr_eq(&world.input, &self.world.input) || world.secrets != self.world.secrets {
             (self.history, self.final_health) = (None, None);
         }
-        let known = self
+        let cached = self
             .final_health
             .clone()
-            .filter(|(offset, _)| *offset == world.here.offset && self.time.following.is_none());
-        let kept = self.world.health.clone().filter(|_| self.keeps_diagnosis);
-        world.health = world.health.or(known.map(|(_, health)| health)).or(kept);
+            .filter(|(offset, _)| *offset == world.moment.offset && self.time.following.is_none());
+        let reused = self.world.health.clone().filter(|_| self.keeps_diagnosis);
+        world.health = world.health.or(cached.map(|(_, health)| health)).or(reused);
         self.history_is_stale |= self.time.following.is_some();
         self.world = world;
         self.detail = None;
@@ -149,56 +151,56 @@ impl Browser {
     fn reload_views(&mut self) {
         // The tasks start when a view is next updated, so hidden views cost nothing.
         let mut world = self.world.clone();
-        world.work = world.work.later();
-        let screens = self.trails.iter_mut().chain(&mut self.left).flat_map(|trail| &mut trail.screens);
+        world.executor = world.executor.deferred();
+        let screens = self.stacks.iter_mut().chain(&mut self.closed_stacks).flat_map(|stack| &mut stack.screens);
         screens.flat_map(|screen| &mut screen.panels).for_each(|view| view.reload(&world));
     }
 
-    pub(super) fn travel(&mut self, to: Move) {
-        self.time.go(to, &self.world.work);
+    pub(super) fn travel(&mut self, to: Destination) {
+        self.time.travel_to(to, &self.world.executor);
     }
 
-    fn travel_and_show(&mut self, to: Move) {
+    fn travel_and_show(&mut self, to: Destination) {
         self.travel(to);
         self.show(ViewId::Overview);
     }
 
     /// Shows the target of a move in time once it is loaded. Returns a status message.
-    pub(super) fn arrive(&mut self) -> Option<String> {
-        match self.time.arrived(&self.world.work)? {
-            Ok(Arrived::Later(state)) => {
-                (self.world.state, self.world.here) = (state, self.time.here.clone());
+    pub(super) fn poll_time_travel(&mut self) -> Option<String> {
+        match self.time.poll(&self.world.executor)? {
+            Ok(StateUpdate::Unchanged(state)) => {
+                (self.world.state, self.world.moment) = (state, self.time.moment.clone());
                 None
             }
-            Ok(Arrived::At(loaded)) => {
+            Ok(StateUpdate::Changed(loaded)) => {
                 let (is_marked, message) = (loaded.mark.is_some(), loaded.message);
-                self.set_world(self.world.moved(*loaded));
+                self.set_world(self.world.at_moment(*loaded));
                 if is_marked {
                     self.show(ViewId::Changes);
                 }
                 message.map(str::to_owned)
             }
-            Err(why) => Some(why),
+            Err(reason) => Some(reason),
         }
     }
 
     /// Toggles the mark. Returns a status message.
     pub(super) fn toggle_mark(&mut self) -> &'static str {
-        let here = self.time.here.clone();
+        let moment = self.time.moment.clone();
         self.time.is_shown = true;
-        let was_here = self.world.mark.take().is_some_and(|mark| mark.here.offset == here.offset);
-        self.world.mark = (!was_here).then(|| Mark { state: self.world.state.clone(), here });
+        let was_marked = self.world.mark.take().is_some_and(|mark| mark.moment.offset == moment.offset);
+        self.world.mark = (!was_marked).then(|| Mark { state: self.world.state.clone(), moment });
         self.reload_views();
-        if was_here { "mark removed" } else { "marked: go to another time and press D to compare" }
+        if was_marked { "mark removed" } else { "marked: go to another time and press D to compare" }
     }
 
     pub(super) fn screen(&self) -> Option<&Screen> {
-        self.trails.last()?.screens.last()
+        self.stacks.last()?.screens.last()
     }
 
     /// The current screen, and the world that its views are given.
-    pub(super) fn screen_mut(&mut self) -> Option<(&mut Screen, &World)> {
-        Some((self.trails.last_mut()?.screens.last_mut()?, &self.world))
+    pub(super) fn screen_mut(&mut self) -> Option<(&mut Screen, &Context)> {
+        Some((self.stacks.last_mut()?.screens.last_mut()?, &self.world))
     }
 
     /// The active view.
@@ -207,19 +209,19 @@ impl Browser {
         Some(screen.panels.get(screen.active)?.as_ref())
     }
 
-    pub(super) fn view_mut(&mut self) -> Option<(&mut dyn View, &World)> {
+    pub(super) fn view_mut(&mut self) -> Option<(&mut dyn View, &Context)> {
         let (screen, world) = self.screen_mut()?;
         Some((screen.panels.get_mut(screen.active)?.as_mut(), world))
     }
 
     /// The main screen of the current trail.
     pub(super) fn current(&self) -> Option<ViewId> {
-        self.trails.last().map(|trail| trail.id)
+        self.stacks.last().map(|stack| stack.id)
     }
 
     /// The titles of the views that led to the active one, and its own.
     pub(super) fn breadcrumbs(&self) -> String {
-        let screens = self.trails.last().into_iter().flat_map(|trail| &trail.screens);
+        let screens = self.stacks.last().into_iter().flat_map(|stack| &stack.screens);
         let titles = screens.filter_map(|screen| Some(screen.panels.get(screen.active)?.title()));
         let mut titles: Vec<String> = titles.collect();
         if let (Some(ViewId::Overview), Some(first)) = (self.current(), titles.first_mut()) {
@@ -229,23 +231,24 @@ impl Browser {
     }
 
     /// Whether the main screen of `id` is shown.
-    fn is_at(&self, id: ViewId) -> bool {
-        self.trails.last().is_some_and(|trail| trail.id == id && trail.screens.len() == 1)
+    fn shows_main_screen(&self, id: ViewId) -> bool {
+        self.stacks.last().is_some_and(|stack| stack.id == id && stack.screens.len() == 1)
     }
 
     /// Switches to a main screen.
     pub(super) fn show(&mut self, id: ViewId) {
         self.close_details();
-        let take = |trails: &mut Vec<Trail>| trails.iter().position(|trail| trail.id == id).map(|i| trails.remove(i));
-        let known = take(&mut self.trails).or_else(|| take(&mut self.left));
-        let mut trail = known.unwrap_or_else(|| Trail::open(id, &self.world));
-        trail.screens.truncate(1);
-        self.trails.push(trail);
+        let take =
+            |stacks: &mut Vec<ScreenStack>| stacks.iter().position(|stack| stack.id == id).map(|i| stacks.remove(i));
+        let existing = take(&mut self.stacks).or_else(|| take(&mut self.closed_stacks));
+        let mut stack = existing.unwrap_or_else(|| ScreenStack::open(id, &self.world));
+        stack.screens.truncate(1);
+        self.stacks.push(stack);
     }
 
     /// Handles the number of a tab: the first press shows it, the next ones go through its panels.
     pub(super) fn select_tab(&mut self, id: ViewId) {
-        if self.is_at(id)
+        if self.shows_main_screen(id)
             && self.focus == Focus::View
             && let Some((screen, _)) = self.screen_mut()
         {
@@ -257,7 +260,7 @@ impl Browser {
     /// Moves the focus through the panels and then, except on the overview, to the details.
     pub(super) fn cycle_focus(&mut self, forward: bool) {
         let (from_details, has_details) = (self.focus == Focus::Detail, self.detail.is_some());
-        let stops_at_details = has_details && !self.is_at(ViewId::Overview);
+        let stops_at_details = has_details && !self.shows_main_screen(ViewId::Overview);
         let Some((screen, _)) = self.screen_mut() else { return };
         let count = screen.panels.len().max(1);
         match (from_details, forward) {
@@ -272,21 +275,21 @@ impl Browser {
     /// Opens a view on top of the current screen.
     pub(super) fn push(&mut self, view: Box<dyn View>) {
         self.close_details();
-        if let Some(trail) = self.trails.last_mut() {
-            trail.screens.push(Screen { panels: vec![view], active: 0 });
+        if let Some(stack) = self.stacks.last_mut() {
+            stack.screens.push(Screen { panels: vec![view], active: 0 });
         }
     }
 
     /// Performs a step. Returns a status message.
-    pub(super) fn step(&mut self, step: Step) -> Option<String> {
+    pub(super) fn perform(&mut self, step: Response) -> Option<String> {
         match step {
-            Step::Stay => None,
-            Step::Say(message) => Some(message),
-            Step::Back => {
+            Response::Handled => None,
+            Response::Message(message) => Some(message),
+            Response::Back => {
                 self.back();
                 None
             }
-            Step::Go(target) => self.go(target),
+            Response::Go(target) => self.go(target),
         }
     }
 
@@ -295,30 +298,30 @@ impl Browser {
         match target {
             Target::Details => (self.details_open, self.focus) = (true, Focus::Detail),
             Target::View(id) => self.show(id),
-            Target::Node(node) => self.visit(&node),
+            Target::Node(node) => self.open_node(&node),
             Target::InTree(node) => return self.reveal(&node),
             Target::Path(path) => match self.resolve(&path) {
-                Some(node) => self.visit(&self.world.by_name(node)),
+                Some(node) => self.open_node(&self.world.by_name(node)),
                 None => return Some("it does not exist at this point in time".to_owned()),
             },
             Target::Table { kind, title, condition } => {
                 self.push(TableView::open_where(kind, &title, &condition, &self.world));
             }
-            Target::Record(at) => {
+            Target::Record(record) => {
                 self.show(ViewId::Records);
                 let (view, world) = self.view_mut()?;
-                view.reveal(&Object::Record(at), world);
+                view.reveal(&Selection::Record(record), world);
             }
             Target::RecordAt(offset) => match record_at(self.world.state.image().log(), offset) {
-                Some(at) if is_at_offset(&self.world, at, offset) => return self.go(Target::Record(at)),
+                Some(record) if is_at_offset(&self.world, record, offset) => return self.go(Target::Record(record)),
                 // It is in a segment that only an earlier state is built from.
                 _ => {
-                    self.travel(Move::To(offset.to_string()));
+                    self.travel(Destination::Typed(offset.to_string()));
                     self.show(ViewId::Records);
                 }
             },
-            Target::Moment(offset) => self.travel_and_show(Move::Offset(offset)),
-            Target::Time(time) => self.travel_and_show(Move::To(Rfc3339(time).to_string())),
+            Target::Moment(offset) => self.travel_and_show(Destination::Offset(offset)),
+            Target::Time(time) => self.travel_and_show(Destination::Typed(Rfc3339(time).to_string())),
             Target::Changes(from, to) => self.push(diff::open_between(from, to, &self.world)),
             Target::Event(offset) => {
                 self.show(ViewId::Timeline);
@@ -331,7 +334,7 @@ impl Browser {
     }
 
     /// Opens the best view for a node: the partitions of a topic, otherwise its table.
-    fn visit(&mut self, node: &Node) {
+    fn open_node(&mut self, node: &Node) {
         if let Some(id) = ViewId::for_node(node) {
             return self.show(id);
         }
@@ -344,7 +347,7 @@ impl Browser {
             _ => return drop(self.reveal(node)),
         };
         if !matches!(node, Node::Topic(..)) {
-            view.reveal(&Object::Node(node.clone()), &self.world);
+            view.reveal(&Selection::Node(node.clone()), &self.world);
         }
         self.push(view);
     }
@@ -353,14 +356,14 @@ impl Browser {
     pub(super) fn reveal(&mut self, node: &Node) -> Option<String> {
         self.show(ViewId::Tree);
         let (tree, world) = self.view_mut()?;
-        (!tree.reveal(&Object::Node(node.clone()), world)).then(|| "it is not listed in the tree".to_owned())
+        (!tree.reveal(&Selection::Node(node.clone()), world)).then(|| "it is not listed in the tree".to_owned())
     }
 
     /// Goes to the previous screen. Returns false if there is none.
     fn back(&mut self) -> bool {
-        match self.trails.as_mut_slice() {
-            [.., trail] if trail.screens.len() > 1 => drop(trail.screens.pop()),
-            [_, _, ..] => self.left.extend(self.trails.pop()),
+        match self.stacks.as_mut_slice() {
+            [.., stack] if stack.screens.len() > 1 => drop(stack.screens.pop()),
+            [_, _, ..] => self.closed_stacks.extend(self.stacks.pop()),
             _ => return false,
         }
         self.close_details();
@@ -369,7 +372,7 @@ impl Browser {
 
     /// Whether `q` would close something instead of quitting.
     pub(super) fn can_close(&self) -> bool {
-        self.focus == Focus::Detail || !self.current().is_some_and(|id| id.has_tab() && self.is_at(id))
+        self.focus == Focus::Detail || !self.current().is_some_and(|id| id.has_tab() && self.shows_main_screen(id))
     }
 
     /// Closes the details, or a screen that was opened from another one. Returns whether there was anything.
@@ -388,9 +391,9 @@ impl Browser {
     /// The node that the selection is or describes.
     pub(super) fn selected_node(&self) -> Option<Node> {
         match self.view()?.selected(&self.world)? {
-            Object::Node(node) => Some(node),
-            Object::About(about) => self.resolve(&about.path),
-            Object::Record(_) => None,
+            Selection::Node(node) => Some(node),
+            Selection::Custom(about) => self.resolve(&about.path),
+            Selection::Record(_) => None,
         }
     }
 
@@ -398,15 +401,17 @@ impl Browser {
     fn resolve(&self, object: &str) -> Option<Node> {
         let path = match object.chars().next()? {
             '/' => object.to_owned(),
-            _ => paths(&object.parse().ok()?, &self.world.state).into_iter().next()?,
+            _ => selected_paths(&object.parse().ok()?, &self.world.state).into_iter().next()?,
         };
         self.world.tree().find(&path).into_iter().next()
     }
 
     /// Handles the commands that work on any selected object. Returns a status message.
-    pub(super) fn act_on_selection(&mut self, command: Command) -> Option<String> {
+    pub(super) fn handle_on_selection(&mut self, command: Command) -> Option<String> {
         let section = match command {
-            Command::InTree => return self.go(self.selected_node().map_or(Target::View(ViewId::Tree), Target::InTree)),
+            Command::ShowInTree => {
+                return self.go(self.selected_node().map_or(Target::View(ViewId::Tree), Target::InTree));
+            }
             Command::Configs => {
                 let view = self.selected_node().and_then(|node| in_force::open(&node, &self.world));
                 return view
@@ -424,7 +429,7 @@ impl Browser {
             }
             Command::Bytes => Section::Bytes,
             Command::History => Section::History,
-            Command::All => Section::AllFields,
+            Command::ToggleAll => Section::AllFields,
             _ => Section::Summary,
         };
         match (self.section == section && self.details_open, section) {
@@ -441,39 +446,39 @@ impl Browser {
     }
 
     /// The commands available now, most useful first, except movement.
-    pub(super) fn offers(&self) -> Vec<Command> {
+    pub(super) fn commands(&self) -> Vec<Command> {
         let (Some(screen), Some(view)) = (self.screen(), self.view()) else {
             return Vec::new();
         };
         let is_object = self.detail.as_ref().is_some_and(|detail| detail.record.is_some());
-        let mut offers = vec![Command::Open];
+        let mut commands = vec![Command::Open];
         if self.focus == Focus::Detail {
-            offers.push(Command::Back);
-            offers.extend(is_object.then_some(Command::All));
-            offers.push(Command::CopyValue);
+            commands.push(Command::Back);
+            commands.extend(is_object.then_some(Command::ToggleAll));
+            commands.push(Command::CopyValue);
         } else {
-            offers.extend((screen.panels.len() > 1).then_some(Command::Focus(true)));
-            offers.extend(view.filter().map(|_| Command::Filter));
-            offers.extend(view.offers());
+            commands.extend((screen.panels.len() > 1).then_some(Command::Focus(true)));
+            commands.extend(view.filter().map(|_| Command::Filter));
+            commands.extend(view.commands());
         }
-        offers.extend((!self.time.here.is_end).then_some(Command::Present));
-        if self.is_at(ViewId::Overview) {
-            offers.extend((self.world.input.copies.len() > 1).then_some(Command::NextCopy));
-            offers.push(Command::Healthy);
+        commands.extend((!self.time.moment.is_end).then_some(Command::EndOfLog));
+        if self.shows_main_screen(ViewId::Overview) {
+            commands.extend((self.world.input.copies.len() > 1).then_some(Command::NextCopy));
+            commands.push(Command::LastHealthy);
         }
         if self.time.is_shown {
-            offers.extend([false, true].map(|forward| Command::Step(Stride::Batch, forward)));
-            offers.extend([Command::Diff, Command::Mark]);
+            commands.extend([false, true].map(|forward| Command::Step(Stride::Batch, forward)));
+            commands.extend([Command::Diff, Command::Mark]);
         }
-        offers.extend((self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details));
-        offers.extend([Command::History, Command::Record, Command::Bytes].into_iter().filter(|_| is_object));
-        offers
+        commands.extend((self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details));
+        commands.extend([Command::History, Command::Record, Command::Bytes].into_iter().filter(|_| is_object));
+        commands
     }
 
     /// The base for relative paths: the selected directory in the tree, otherwise that of the last `cd`.
     pub(super) fn working_directory(&self) -> Node {
         let tree = self.world.tree();
-        match self.selected_node().filter(|_| self.is_at(ViewId::Tree)) {
+        match self.selected_node().filter(|_| self.shows_main_screen(ViewId::Tree)) {
             Some(node) if node.is_directory() => node,
             Some(node) => tree.parent(&node),
             None => self.directory.as_ref().and_then(|path| tree.find(path).into_iter().next()).unwrap_or(Node::Root),
@@ -482,10 +487,10 @@ impl Browser {
 
     pub(super) fn layout(&self, size: (u16, u16)) -> Option<Layout> {
         let screen = self.screen()?;
-        let mut request = Request {
+        let mut request = LayoutRequest {
             lines: screen.panels.iter().map(|view| view.height()).collect(),
             active: screen.active,
-            is_dashboard: self.is_at(ViewId::Overview),
+            is_dashboard: self.shows_main_screen(ViewId::Overview),
             banner: self.banner.len(),
             placement: screen.panels.first().map_or(Placement::Below, |view| view.placement()),
             details_open: self.details_open,
@@ -503,29 +508,29 @@ impl Browser {
         let detail = self.detail.as_ref().filter(|_| self.focus == Focus::Detail);
         let mut arguments = match detail.and_then(|detail| detail.command_line(world)) {
             Some(arguments) => arguments,
-            None if self.is_at(ViewId::Overview) => vec!["info".to_owned()],
+            None if self.shows_main_screen(ViewId::Overview) => vec!["info".to_owned()],
             None => self.view().map(|view| view.command_line(world)).unwrap_or_default(),
         };
         let command = arguments.first().cloned().unwrap_or_default();
         // Of several copies, most commands read only the one that is open.
         let reads_all = matches!(&*command, "info" | "audit" | "compare") || world.input.copies.is_empty();
-        let own = [world.state.image().log().path().to_owned()];
-        let paths = if reads_all && !world.input.paths.is_empty() { world.input.paths.as_slice() } else { &own };
+        let open_copy = [world.state.image().log().path().to_owned()];
+        let paths = if reads_all && !world.input.paths.is_empty() { world.input.paths.as_slice() } else { &open_copy };
         // The kind of a list, and the old side of a diff, come before PATH.
         let has_operand = matches!(&*command, "list" | "diff") && arguments.get(1).is_some_and(|a| !a.starts_with('-'));
         let index = (1 + usize::from(has_operand)).min(arguments.len());
         arguments.splice(index..index, paths.iter().map(|path| path.to_string_lossy().into_owned()));
-        if !world.here.is_end && !matches!(&*command, "diff" | "records" | "history" | "compare") {
-            arguments.extend(["--at".to_owned(), world.here.offset.to_string()]);
+        if !world.moment.is_end && !matches!(&*command, "diff" | "records" | "history" | "compare") {
+            arguments.extend(["--at".to_owned(), world.moment.offset.to_string()]);
         }
         arguments.extend_from_slice(flags);
         arguments.extend((world.secrets == Secrets::Revealed).then(|| "--reveal".to_owned()));
-        let mut line = arguments.iter().fold("kraftlens".to_owned(), |line, word| line + " " + &shell_word(word));
+        let mut line = arguments.iter().fold("kraftlens".to_owned(), |line, arg| line + " " + &shell_quote(arg));
         // There is no option for a text filter.
         let filter = self.view().and_then(View::filter).filter(|filter| !filter.is_empty() && command == "records");
         if let Some(filter) = filter {
             let option = if filter.negated { "-viE" } else { "-iE" };
-            line += &format!(" | grep {option} -e {}", shell_word(filter.pattern()));
+            line += &format!(" | grep {option} -e {}", shell_quote(filter.pattern()));
         }
         line
     }
@@ -546,7 +551,7 @@ impl Browser {
             && (std::mem::take(&mut self.history_is_stale) || self.world.events.is_none())
         {
             let world = self.world.clone();
-            self.history = Some(self.world.work.start(move |watch| EventLog::read(&world, watch)));
+            self.history = Some(self.world.executor.spawn(move |watch| EventLog::load(&world, watch)));
         }
         if let Some(events) = take_result(&mut self.history) {
             self.world.events = Some(Arc::new(events));
@@ -554,7 +559,7 @@ impl Browser {
         }
         let width = usize::from(size.0).saturating_sub(2);
         let banner = overview::banner(self.current(), &self.world).lines(Some(width));
-        self.banner = banner.iter().flat_map(|line| fold(line, width)).collect();
+        self.banner = banner.iter().flat_map(|line| wrap_line(line, width)).collect();
         // Rows that arrive, and details that close, change the layout.
         for _ in 0..3 {
             let layout = self.layout(size);
@@ -577,7 +582,7 @@ impl Browser {
         }
         let selected = self.view().and_then(|view| view.selected(&self.world));
         if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.object) {
-            self.detail = selected.map(|object| Detail::new(object, &self.world));
+            self.detail = selected.map(|object| DetailPane::new(object, &self.world));
         }
         if self.detail.is_none() && self.view().is_some_and(View::has_rows) {
             self.close_details();
@@ -587,6 +592,6 @@ impl Browser {
 
 /// The columns and lines inside a panel.
 pub(super) fn content_size(panel: Rect) -> (usize, usize) {
-    let area = inside(panel);
+    let area = content_area(panel);
     (area.width.into(), area.height.into())
 }

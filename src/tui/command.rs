@@ -3,11 +3,11 @@
 use super::browser::Browser;
 use super::goto::{self, Completion};
 use super::keys::Command;
-use super::time::Move;
+use super::time::Destination;
 use super::views::table::TableView;
 use super::views::{Target, ViewId, diff, paths};
 use crate::model::Kind;
-use crate::text::{TypedTime, escape};
+use crate::text::{TimeSpec, escape};
 use std::path::PathBuf;
 
 /// The commands that take an argument.
@@ -54,16 +54,16 @@ impl Browser {
                     None
                 })
             }
-            ("list", kind) => match Kind::named(kind) {
+            ("list", kind) => match Kind::from_name(kind) {
                 Some(kind) => return self.open_table(kind),
                 None => return Outcome::Failed("list needs a kind and no options; / filters the table".to_owned()),
             },
-            _ => match (ViewId::named(line), Kind::named(line), goto::find(&tree, &base, line)) {
+            _ => match (ViewId::from_name(line), Kind::from_name(line), goto::find(&tree, &base, line)) {
                 (Some(id), ..) => self.go(Target::View(id)),
                 (_, Some(kind), _) => return self.open_table(kind),
                 (.., Ok(node)) => self.go(Target::Node(node)),
                 _ if is_moment(line) => return self.travel_to(line),
-                (.., Err(why)) => return Outcome::Failed(why + "; if it was deleted, `history NAME` shows when"),
+                (.., Err(reason)) => return Outcome::Failed(reason + "; if it was deleted, `history NAME` shows when"),
             },
         };
         Outcome::Done(message)
@@ -84,7 +84,7 @@ impl Browser {
         let (tree, base) = (self.world.tree(), self.working_directory());
         let (first, others) = match goto::find(&tree, &base, path) {
             Ok(node) => (node, goto::find_all(&tree, &base, path)),
-            Err(why) => return Outcome::Failed(why),
+            Err(reason) => return Outcome::Failed(reason),
         };
         // A pattern can match many nodes, which the tree cannot show at once.
         if command == "find" || command != "cd" && others.len() > 1 {
@@ -94,7 +94,9 @@ impl Browser {
         let message = self.reveal(&first);
         match command {
             "cat" => drop(self.go(Target::Details)),
-            _ if first.is_directory() => drop(self.view_mut().map(|(view, world)| view.act(Command::Expand, world, 1))),
+            _ if first.is_directory() => {
+                drop(self.view_mut().map(|(view, world)| view.handle(Command::Expand, world, 1)))
+            }
             _ => {}
         }
         if command == "cd" {
@@ -104,37 +106,43 @@ impl Browser {
     }
 
     fn travel_to(&mut self, moment: &str) -> Outcome {
-        self.travel(if moment == "last-healthy" { Move::Healthy } else { Move::To(moment.to_owned()) });
+        self.travel(if moment == "last-healthy" {
+            Destination::Healthy
+        } else {
+            Destination::Typed(moment.to_owned())
+        });
         Outcome::Done(None)
     }
 
     /// Completes a line as far as it is unambiguous. None if nothing matches.
     pub(super) fn complete(&self, line: &str) -> Option<Completion> {
         let (tree, base) = (self.world.tree(), self.working_directory());
-        let whole = |text: String| Completion { text, candidates: None };
+        let exact = |text: String| Completion { text, candidates: None };
         let line = line.trim_start();
         match line.split_once(' ') {
             Some((command @ ("cd" | "ls" | "cat" | "find"), path)) => {
-                let found = goto::complete(&tree, &base, path)?;
-                Some(Completion { text: format!("{command} {}", found.text), ..found })
+                let completion = goto::complete(&tree, &base, path)?;
+                Some(Completion { text: format!("{command} {}", completion.text), ..completion })
             }
             Some(("list", start)) => {
                 let kinds = Kind::ALL.iter().map(|kind| kind.plural());
-                complete_word(kinds, start).map(|found| Completion { text: format!("list {}", found.text), ..found })
+                complete_keyword(kinds, start)
+                    .map(|completion| Completion { text: format!("list {}", completion.text), ..completion })
             }
             _ => {
-                let view = ViewId::named(line).and_then(ViewId::entry).map(|entry| whole(entry.name.to_lowercase()));
+                let view =
+                    ViewId::from_name(line).and_then(ViewId::entry).map(|entry| exact(entry.name.to_lowercase()));
                 view.or_else(|| goto::complete(&tree, &base, line))
-                    .or_else(|| complete_word(COMMANDS.into_iter(), line))
+                    .or_else(|| complete_keyword(COMMANDS.into_iter(), line))
             }
         }
     }
 }
 
-fn complete_word<'a>(words: impl Iterator<Item = &'a str>, start: &str) -> Option<Completion> {
-    match words.filter(|word| word.starts_with(start)).collect::<Vec<_>>().as_slice() {
+fn complete_keyword<'a>(keywords: impl Iterator<Item = &'a str>, start: &str) -> Option<Completion> {
+    match keywords.filter(|keyword| keyword.starts_with(start)).collect::<Vec<_>>().as_slice() {
         [] => None,
-        [word] => Some(Completion { text: format!("{word} "), candidates: None }),
+        [keyword] => Some(Completion { text: format!("{keyword} "), candidates: None }),
         several => Some(Completion { text: start.to_owned(), candidates: Some(several.join("  ")) }),
     }
 }
@@ -149,7 +157,7 @@ fn is_moment(line: &str) -> bool {
     let is_one = |text: &str| {
         matches!(text, "start" | "end" | "last-healthy")
             || text.parse::<u64>().is_ok()
-            || text.parse::<TypedTime>().is_ok()
+            || text.parse::<TimeSpec>().is_ok()
     };
     line.trim_end_matches("..").split("..").all(is_one)
 }

@@ -1,10 +1,10 @@
 //! The cluster's history, prepared in the background so that a frame only has to look things up.
 
 use super::theme::Status;
-use super::work::Watch;
-use super::world::World;
-use crate::history::{ClusterEvent, ClusterHistory, HistoryOptions, Interval, IntervalKind, Point};
-use crate::log::Base;
+use super::work::TaskProgress;
+use super::world::Context;
+use crate::history::{ClusterEvent, ClusterHistory, HistoryOptions, Interval, IntervalKind, LogPoint};
+use crate::log::BaseSnapshot;
 use crate::tree::Secrets;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,13 +15,13 @@ pub(super) struct EventLog {
     pub(super) rows: Vec<EventRow>,
     pub(super) intervals: Vec<Interval>,
     /// How many partitions are offline from each point on.
-    pub(super) offline: Vec<(Point, u64)>,
+    pub(super) offline: Vec<(LogPoint, u64)>,
     /// The times of all events, unfolded and sorted, in milliseconds.
     pub(super) times: Vec<i64>,
     /// The brokers that have a lane.
     pub(super) brokers: BTreeSet<i32>,
     /// The first and last record; None for a snapshot without a log.
-    pub(super) range: Option<(Point, Point)>,
+    pub(super) range: Option<(LogPoint, LogPoint)>,
 }
 
 /// An event, or one of its effects. Texts are raw.
@@ -29,9 +29,9 @@ pub(super) struct EventLog {
 pub(super) struct EventRow {
     pub(super) depth: usize,
     /// The index after its last descendant.
-    pub(super) next: usize,
-    pub(super) start: Point,
-    pub(super) end: Point,
+    pub(super) subtree_end: usize,
+    pub(super) start: LogPoint,
+    pub(super) end: LogPoint,
     pub(super) status: Status,
     /// The text while it is folded, with its effects.
     pub(super) summary: String,
@@ -43,15 +43,15 @@ pub(super) struct EventRow {
 
 impl EventLog {
     /// Replays the whole log of the state, whatever moment that is at. None if canceled.
-    pub(super) fn read(world: &World, watch: &Watch) -> Option<Self> {
-        let own = world.state.image().log();
+    pub(super) fn load(context: &Context, progress: &TaskProgress) -> Option<Self> {
+        let own = context.state.image().log();
         if own.segments().is_empty() && !own.has_older_history() {
             return Some(Self::default());
         }
         // If the files are gone, the history begins where the state does.
-        let log = Arc::new(own.again(None, Base::History).unwrap_or_else(|_| own.up_to(None)));
-        let options = HistoryOptions { reveal: world.secrets == Secrets::Revealed, ..HistoryOptions::default() };
-        let history = world.with_history(watch, |_| ClusterHistory::read(&log, &options, watch))??;
+        let log = Arc::new(own.reopen(None, BaseSnapshot::History).unwrap_or_else(|_| own.up_to(None)));
+        let options = HistoryOptions { reveal: context.secrets == Secrets::Revealed, ..HistoryOptions::default() };
+        let history = context.with_history(progress, |_| ClusterHistory::replay(&log, &options, progress))??;
         let mut times: Vec<i64> = history.all_events().iter().map(|event| event.start.time.0).collect();
         times.sort_unstable();
         let mut rows = Vec::new();
@@ -66,7 +66,7 @@ impl EventLog {
             times,
             brokers,
             intervals: history.intervals,
-            offline: history.offline,
+            offline: history.offline_counts,
             range: history.range,
         })
     }
@@ -81,13 +81,22 @@ fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
     let (index, start, end) = (rows.len(), event.start, event.end);
     let status = event.severity().map_or(Status::Plain, Status::from);
     let (summary, title) = (event.summary(), Some(event.title()));
-    rows.push(EventRow { depth, next: 0, start, end, status, summary, title, object: event.object() });
+    rows.push(EventRow { depth, subtree_end: 0, start, end, status, summary, title, object: event.notation() });
     // The details of a topic's event repeat its children.
     for summary in event.details().into_iter().filter(|_| event.is_fold() || event.children.is_empty()) {
         let (depth, next) = (depth + 1, rows.len() + 1);
-        rows.push(EventRow { depth, next, start, end, status: Status::Plain, summary, title: None, object: None });
+        rows.push(EventRow {
+            depth,
+            subtree_end: next,
+            start,
+            end,
+            status: Status::Plain,
+            summary,
+            title: None,
+            object: None,
+        });
     }
     event.children.iter().for_each(|child| flatten(child, depth + 1, rows));
     let next = rows.len();
-    rows.get_mut(index).into_iter().for_each(|row| row.next = next);
+    rows.get_mut(index).into_iter().for_each(|row| row.subtree_end = next);
 }

@@ -4,14 +4,14 @@
 //! by its path, which says what it is. `offset 163`, or the number alone, leads to that record of the log.
 
 use super::command::COMMANDS;
-use super::list::List;
+use super::list::ListCursor;
 use super::views::records::record_at;
-use super::views::{Entry, Target, ViewId};
-use super::work::{Task, Watch, take_result};
-use super::world::World;
+use super::views::{Target, ViewEntry, ViewId};
+use super::work::{Task, TaskProgress, take_result};
+use super::world::Context;
 use crate::ids::{Offset, Uuid};
 use crate::model::{Kind, TopicNames};
-use crate::record_text::{kind, look};
+use crate::record_text::{record_type_label, with_record};
 use crate::source::RecordRef;
 use crate::text::escape;
 use crate::tree::{Node, TopicsBy, Tree};
@@ -21,34 +21,34 @@ use rayon::prelude::*;
 use std::cmp::Reverse;
 
 /// The maximum number of results.
-const KEPT: usize = 50;
+const MAX_RESULTS: usize = 50;
 /// The number of results on the screen.
-const SHOWN: usize = 8;
+const MAX_VISIBLE: usize = 8;
 /// Topics that one core looks at before it reports.
-const CHUNK: usize = 4096;
+const CHUNK_SIZE: usize = 4096;
 
 #[derive(Debug, Default)]
-pub(super) struct Finder {
+pub(super) struct PromptSearch {
     text: String,
-    found: Vec<Target>,
+    results: Vec<Target>,
     task: Option<Task<Vec<Node>>>,
-    pub(super) list: List,
+    pub(super) list: ListCursor,
     /// Whether one of them was selected by a key.
     pub(super) is_selected: bool,
 }
 
-impl Finder {
+impl PromptSearch {
     /// Looks for a text that is being typed. Commands and paths need no search.
-    pub(super) fn search(&mut self, text: &str, world: &World) {
+    pub(super) fn start(&mut self, text: &str, world: &Context) {
         let text = text.trim();
         *self = Self { text: text.to_owned(), ..Self::default() };
-        self.found = ViewId::beginning(text).map(|entry: &Entry| Target::View(entry.id)).collect();
+        self.results = ViewId::with_prefix(text).map(|entry: &ViewEntry| Target::View(entry.id)).collect();
         let command = text.split(' ').next().unwrap_or_default();
         if text.is_empty() || text.starts_with(['/', '@']) || COMMANDS.contains(&command) && text.contains(' ') {
             return;
         }
         let (state, secrets, text) = (world.state.clone(), world.secrets, text.to_owned());
-        self.task = Some(world.work.start(move |watch| {
+        self.task = Some(world.executor.spawn(move |watch| {
             let tree = Tree::new(&state, secrets);
             find(&tree, &text, watch)
         }));
@@ -60,12 +60,12 @@ impl Finder {
 
     /// The selected one; the first, where none was selected by a key.
     pub(super) fn selected(&self) -> Option<&Target> {
-        self.found.get(self.list.cursor())
+        self.results.get(self.list.cursor())
     }
 
     /// Selects another one. Returns whether there are any.
     pub(super) fn select(&mut self, by: isize) -> bool {
-        match (self.found.is_empty(), self.is_selected) {
+        match (self.results.is_empty(), self.is_selected) {
             (true, _) => return false,
             (false, true) => self.list.step(by),
             (false, false) => self.list.select(if by < 0 { usize::MAX } else { 0 }),
@@ -75,25 +75,25 @@ impl Finder {
     }
 
     /// Collects the results. A record offset comes first if `offset` was typed, otherwise after the best match.
-    pub(super) fn update(&mut self, world: &World) {
+    pub(super) fn update(&mut self, world: &Context) {
         if let Some(found) = take_result(&mut self.task) {
-            let views = self.found.len();
+            let views = self.results.len();
             let nodes = found.into_iter().map(|node| Target::Node(world.by_name(node)));
-            self.found.extend(nodes);
-            let said = self.text.strip_prefix("offset ").map(str::trim_start);
+            self.results.extend(nodes);
+            let offset_text = self.text.strip_prefix("offset ").map(str::trim_start);
             let log = world.state.image().log();
-            if let Ok(offset) = said.unwrap_or(&self.text).parse()
-                && let Some(at) = record_at(log, Offset(offset))
+            if let Ok(offset) = offset_text.unwrap_or(&self.text).parse()
+                && let Some(record) = record_at(log, Offset(offset))
             {
-                let place = if said.is_some() { views } else { self.found.len().min(views.saturating_add(1)) };
-                self.found.insert(place, Target::Record(at));
+                let index = if offset_text.is_some() { views } else { self.results.len().min(views.saturating_add(1)) };
+                self.results.insert(index, Target::Record(record));
             }
         }
-        self.list.fit(self.found.len(), SHOWN);
+        self.list.fit(self.results.len(), MAX_VISIBLE);
     }
 
     /// The visible results as escaped name and description, and the selected index.
-    pub(super) fn lines(&self, world: &World) -> (Vec<(String, String)>, Option<usize>) {
+    pub(super) fn lines(&self, world: &Context) -> (Vec<(String, String)>, Option<usize>) {
         let tree = world.tree();
         let line = |found: &Target| match found {
             Target::View(id) => {
@@ -104,83 +104,83 @@ impl Finder {
             Target::Node(node) => {
                 let path = tree.path(node);
                 let path = path.strip_prefix("/image").unwrap_or(&path);
-                (escape(path).into_owned(), escape(&tree.note(node).words).into_owned())
+                (escape(path).into_owned(), escape(&tree.annotation(node).text).into_owned())
             }
-            Target::Record(at) => describe(*at, world),
+            Target::Record(record) => describe(*record, world),
             _ => Default::default(),
         };
-        let lines = self.found.iter().skip(self.list.top()).take(SHOWN).map(line).collect();
+        let lines = self.results.iter().skip(self.list.top()).take(MAX_VISIBLE).map(line).collect();
         (lines, self.is_selected.then(|| self.list.cursor().saturating_sub(self.list.top())))
     }
 }
 
 /// A record as a name and a few words.
-fn describe(at: RecordRef, world: &World) -> (String, String) {
-    let names = TopicNames::of(world.state.image());
+fn describe(record: RecordRef, world: &Context) -> (String, String) {
+    let names = TopicNames::from_image(world.state.image());
     let log = world.state.image().log();
-    let words = look(log, at, &names, |step| {
-        (format!("offset {}", step.offset), format!("{} {}", kind(step), escape(&step.about().name())))
+    let texts = with_record(log, record, &names, |step| {
+        (format!("offset {}", step.offset), format!("{} {}", record_type_label(step), escape(&step.subject().name())))
     });
-    words.unwrap_or_default()
+    texts.unwrap_or_default()
 }
 
 /// How well something fits: its score, then the shorter name.
-type Fit = (u32, Reverse<usize>);
+type Rank = (u32, Reverse<usize>);
 
 /// The best fits, the best one first. None if canceled.
-fn find(tree: &Tree<'_>, text: &str, watch: &Watch) -> Option<Vec<Node>> {
+fn find(tree: &Tree<'_>, text: &str, watch: &TaskProgress) -> Option<Vec<Node>> {
     let topics: Vec<_> = tree.state().image().topics().iter().collect();
-    watch.expect(topics.len());
+    watch.set_total(topics.len());
     let pattern = parse(text);
     let numbered = text
         .rsplit_once(|c: char| !c.is_ascii_digit())
         .filter(|(topic, _)| !topic.trim().is_empty())
         .and_then(|(topic, number)| Some((parse(topic.trim()), number.parse::<i32>().ok()?)));
-    let found: Option<Vec<Vec<(Fit, Node)>>> = topics
-        .par_chunks(CHUNK)
+    let found: Option<Vec<Vec<(Rank, Node)>>> = topics
+        .par_chunks(CHUNK_SIZE)
         .map(|chunk| {
             let mut matcher = Matcher::new(Config::DEFAULT);
-            let mut fits = Vec::new();
+            let mut matches = Vec::new();
             for topic in chunk {
                 let name: &str = topic.name();
                 let id = topic.id();
                 if let Some(score) = score(&pattern, name, &mut matcher) {
                     let node = Node::Topic(TopicsBy::Id, id);
-                    fits.push(((score, Reverse(name.len())), node));
+                    matches.push(((score, Reverse(name.len())), node));
                 }
                 if let Some((pattern, number)) = &numbered
                     && topic.partition(*number).is_some()
                     && let Some(score) = score(pattern, name, &mut matcher)
                 {
                     let node = Node::Partition(TopicsBy::Id, id, *number);
-                    fits.push(((score, Reverse(name.len())), node));
+                    matches.push(((score, Reverse(name.len())), node));
                 }
             }
-            best(&mut fits);
-            watch.go_on(chunk.len()).then_some(fits)
+            keep_best(&mut matches);
+            watch.advance(chunk.len()).then_some(matches)
         })
         .collect();
-    let mut fits: Vec<(Fit, Node)> = found?.into_iter().flatten().collect();
+    let mut matches: Vec<(Rank, Node)> = found?.into_iter().flatten().collect();
     if let Ok(id) = text.parse::<Uuid>()
         && tree.state().image().topics().by_id(id).is_some()
     {
-        let fit = (u32::MAX, Reverse(0));
-        fits.push((fit, Node::Topic(TopicsBy::Id, id)));
+        let rank = (u32::MAX, Reverse(0));
+        matches.push((rank, Node::Topic(TopicsBy::Id, id)));
     }
     let mut matcher = Matcher::new(Config::DEFAULT.match_paths());
     // Topics are found already; problems and transactions are not cluster objects.
     let is_walked = |node: &Node| {
-        let apart = [Node::Image, Node::Topics, Node::Local].contains(node);
-        !apart && !matches!(node, Node::Objects(Kind::Problem | Kind::Transaction))
+        let is_excluded = [Node::Image, Node::Topics, Node::Local].contains(node);
+        !is_excluded && !matches!(node, Node::Objects(Kind::Problem | Kind::Transaction))
     };
     let parts = [Node::Root, Node::Image].iter().flat_map(|node| tree.children(node)).map(|child| child.node);
     for part in parts.filter(is_walked) {
-        if !walk(tree, part, &pattern, &mut matcher, watch, &mut fits) {
+        if !walk(tree, part, &pattern, &mut matcher, watch, &mut matches) {
             return None;
         }
     }
-    best(&mut fits);
-    Some(fits.into_iter().map(|(_, node)| node).collect())
+    keep_best(&mut matches);
+    Some(matches.into_iter().map(|(_, node)| node).collect())
 }
 
 /// Adds the matches at and below a node. Returns false if canceled.
@@ -189,21 +189,21 @@ fn walk(
     node: Node,
     pattern: &Pattern,
     matcher: &mut Matcher,
-    watch: &Watch,
-    fits: &mut Vec<(Fit, Node)>,
+    watch: &TaskProgress,
+    matches: &mut Vec<(Rank, Node)>,
 ) -> bool {
     let path = tree.path(&node);
     if let Some(score) = score(pattern, &path, matcher) {
-        fits.push(((score, Reverse(path.len())), node.clone()));
+        matches.push(((score, Reverse(path.len())), node.clone()));
     }
-    if fits.len() > CHUNK {
-        best(fits);
+    if matches.len() > CHUNK_SIZE {
+        keep_best(matches);
     }
     if !node.is_directory() {
         return true;
     }
-    watch.go_on(0)
-        && tree.children(&node).into_iter().all(|child| walk(tree, child.node, pattern, matcher, watch, fits))
+    watch.advance(0)
+        && tree.children(&node).into_iter().all(|child| walk(tree, child.node, pattern, matcher, watch, matches))
 }
 
 fn parse(text: &str) -> Pattern {
@@ -215,8 +215,8 @@ fn score(pattern: &Pattern, text: &str, matcher: &mut Matcher) -> Option<u32> {
     pattern.score(Utf32Str::new(text, &mut chars), matcher)
 }
 
-fn best(fits: &mut Vec<(Fit, Node)>) {
+fn keep_best(matches: &mut Vec<(Rank, Node)>) {
     // Equal fits stay in the order of nodes, whatever order topics came in.
-    fits.sort_unstable_by(|(a, x), (b, y)| b.cmp(a).then_with(|| x.cmp(y)));
-    fits.truncate(KEPT);
+    matches.sort_unstable_by(|(a, x), (b, y)| b.cmp(a).then_with(|| x.cmp(y)));
+    matches.truncate(MAX_RESULTS);
 }

@@ -2,12 +2,12 @@
 
 use crate::text::display_width;
 
-fn width_of(c: char) -> usize {
+fn char_width(c: char) -> usize {
     if matches!(c, ' '..='~') { 1 } else { display_width(c.encode_utf8(&mut [0; 4])) }
 }
 
 /// How many bytes of a text fit into this many columns. Never half a wide character.
-fn prefix(text: &str, columns: usize) -> usize {
+fn prefix_len(text: &str, columns: usize) -> usize {
     // No character has more columns than bytes.
     if text.len() <= columns {
         return text.len();
@@ -17,31 +17,31 @@ fn prefix(text: &str, columns: usize) -> usize {
         return columns;
     }
     let mut used = 0usize;
-    for (at, c) in text.char_indices() {
-        used = used.saturating_add(width_of(c));
+    for (index, c) in text.char_indices() {
+        used = used.saturating_add(char_width(c));
         if used > columns {
-            return at;
+            return index;
         }
     }
     text.len()
 }
 
 /// A text of at most this many columns: the whole, or its start with `…`.
-pub(super) fn cut(text: &str, columns: usize) -> String {
-    if prefix(text, columns) == text.len() {
+pub(super) fn truncate_end(text: &str, columns: usize) -> String {
+    if prefix_len(text, columns) == text.len() {
         return text.to_owned();
     }
     if columns == 0 {
         return String::new();
     }
-    let mut out = text.get(..prefix(text, columns.saturating_sub(1))).unwrap_or_default().to_owned();
+    let mut out = text.get(..prefix_len(text, columns.saturating_sub(1))).unwrap_or_default().to_owned();
     out.push('…');
     out
 }
 
 /// A text of at most this many columns: the whole, or `…` and its end.
-pub(super) fn cut_start(text: &str, columns: usize) -> String {
-    if prefix(text, columns) == text.len() {
+pub(super) fn truncate_start(text: &str, columns: usize) -> String {
+    if prefix_len(text, columns) == text.len() {
         return text.to_owned();
     }
     if columns == 0 {
@@ -49,12 +49,12 @@ pub(super) fn cut_start(text: &str, columns: usize) -> String {
     }
     let mut used = 1usize;
     let mut from = text.len();
-    for (at, c) in text.char_indices().rev() {
-        used = used.saturating_add(width_of(c));
+    for (index, c) in text.char_indices().rev() {
+        used = used.saturating_add(char_width(c));
         if used > columns {
             break;
         }
-        from = at;
+        from = index;
     }
     format!("…{}", text.get(from..).unwrap_or_default())
 }
@@ -65,13 +65,13 @@ mod tests {
 
     #[test]
     fn wide_characters_are_never_halved() {
-        assert_eq!(cut("日本語", 6), "日本語");
-        assert_eq!(cut("日本語", 5), "日本…");
-        assert_eq!(cut("日本語", 4), "日…");
-        assert_eq!(cut("日本語", 1), "…");
-        assert_eq!(cut("日本語", 0), "");
-        assert_eq!(cut_start("日本語", 5), "…本語");
-        assert_eq!(cut_start("日本語", 4), "…語");
-        assert_eq!(cut("abc", 3), "abc");
+        assert_eq!(truncate_end("日本語", 6), "日本語");
+        assert_eq!(truncate_end("日本語", 5), "日本…");
+        assert_eq!(truncate_end("日本語", 4), "日…");
+        assert_eq!(truncate_end("日本語", 1), "…");
+        assert_eq!(truncate_end("日本語", 0), "");
+        assert_eq!(truncate_start("日本語", 5), "…本語");
+        assert_eq!(truncate_start("日本語", 4), "…語");
+        assert_eq!(truncate_end("abc", 3), "abc");
     }
 }

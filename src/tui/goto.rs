@@ -1,7 +1,7 @@
 //! Resolves, completes and corrects tree paths.
 
-use super::fit::cut;
-use crate::text::{Thousands, distance, escape};
+use super::fit::truncate_end;
+use crate::text::{Thousands, edit_distance, escape};
 use crate::tree::{Component, Node, Pattern, Tree, quote, split};
 
 /// How many names Tab lists.
@@ -14,42 +14,42 @@ const MAX_CANDIDATES: usize = 20;
 /// What is not there, with the nearest name, in escaped words.
 pub(super) fn find(tree: &Tree<'_>, from: &Node, path: &str) -> Result<Node, String> {
     find_all(tree, from, path).into_iter().next().ok_or_else(|| match path.starts_with('/') {
-        true => missing(tree, path),
-        false => missing(tree, &below(tree, from, path)),
+        true => describe_missing(tree, path),
+        false => describe_missing(tree, &join(tree, from, path)),
     })
 }
 
 /// All nodes that a path or pattern leads to.
 pub(super) fn find_all(tree: &Tree<'_>, from: &Node, path: &str) -> Vec<Node> {
-    let relative = if path.starts_with('/') { Vec::new() } else { tree.find(&below(tree, from, path)) };
+    let relative = if path.starts_with('/') { Vec::new() } else { tree.find(&join(tree, from, path)) };
     if relative.is_empty() { tree.find(path) } else { relative }
 }
 
-fn below(tree: &Tree<'_>, from: &Node, path: &str) -> String {
+fn join(tree: &Tree<'_>, from: &Node, path: &str) -> String {
     format!("{}/{path}", tree.path(from))
 }
 
-fn missing(tree: &Tree<'_>, path: &str) -> String {
-    let mut at = Node::Root;
+fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
+    let mut current = Node::Root;
     for component in split(path) {
-        let (Component::Exact(name) | Component::Typed(name)) = &component;
-        match tree.child(&at, name) {
-            Some(child) => at = child,
+        let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
+        match tree.child(&current, name) {
+            Some(child) => current = child,
             None if is_pattern(&component) => break,
             None => {
-                let place = tree.path(&at);
-                let start = format!("no {} in {}", cut(&escape(name), 40), escape(&place));
-                let children = tree.children(&at).into_iter();
-                let near = children.filter_map(|child| Some((distance(name, &child.name)?, child.name))).min();
-                return near.map_or(start.clone(), |(_, near)| format!("{start}; nearest: {}", escape(&near)));
+                let parent = tree.path(&current);
+                let start = format!("no {} in {}", truncate_end(&escape(name), 40), escape(&parent));
+                let children = tree.children(&current).into_iter();
+                let nearest = children.filter_map(|child| Some((edit_distance(name, &child.name)?, child.name))).min();
+                return nearest.map_or(start.clone(), |(_, nearest)| format!("{start}; nearest: {}", escape(&nearest)));
             }
         }
     }
-    format!("nothing matches {}", cut(&escape(path), 60))
+    format!("nothing matches {}", truncate_end(&escape(path), 60))
 }
 
 fn is_pattern(component: &Component) -> bool {
-    matches!(component, Component::Typed(name) if Pattern::new(name).is_some())
+    matches!(component, Component::Unquoted(name) if Pattern::new(name).is_some())
 }
 
 /// What a path that is being typed may become.
@@ -67,21 +67,21 @@ pub(super) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
     let cut = last_component(path);
     let (dir, start) = path.split_at_checked(cut)?;
     let relative = !path.starts_with('/');
-    let look = if relative { below(tree, from, dir) } else { dir.to_owned() };
-    let dir_node = tree.find(&look).into_iter().next()?;
+    let dir_path = if relative { join(tree, from, dir) } else { dir.to_owned() };
+    let dir_node = tree.find(&dir_path).into_iter().next()?;
     let start = start.strip_prefix('"').unwrap_or(start);
-    let found = tree.matching(&dir_node, start, MAX_CANDIDATES);
+    let found = tree.complete(&dir_node, start, MAX_CANDIDATES);
     let mut out = dir.to_owned();
-    match found.first.as_slice() {
+    match found.matches.as_slice() {
         [] => return None,
         [(name, is_directory)] => {
             out.push_str(&quote(name));
             out.extend(is_directory.then_some('/'));
         }
         // An open quote would have to be closed at once, so the common prefix stays without one.
-        _ => out.push_str(&found.common),
+        _ => out.push_str(&found.common_prefix),
     }
-    let mut names: Vec<String> = found.first.iter().map(|(name, _)| escape(name).into_owned()).collect();
+    let mut names: Vec<String> = found.matches.iter().map(|(name, _)| escape(name).into_owned()).collect();
     if found.total > names.len() {
         names.push(format!("… {} in all", Thousands(found.total as u64)));
     }
@@ -91,13 +91,13 @@ pub(super) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
 /// Where the last component begins: after the last slash outside quotes.
 fn last_component(path: &str) -> usize {
     let (mut from, mut quoted, mut escaped) = (0usize, false, false);
-    for (at, c) in path.char_indices() {
+    for (index, c) in path.char_indices() {
         match c {
             _ if escaped => escaped = false,
             '\\' if quoted => escaped = true,
-            '"' if at == from => quoted = true,
+            '"' if index == from => quoted = true,
             '"' => quoted = false,
-            '/' if !quoted => from = at.saturating_add(1),
+            '/' if !quoted => from = index.saturating_add(1),
             _ => {}
         }
     }
@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_component_begins_after_a_slash_outside_quotes() {
+    fn last_component_ignores_quoted_slashes() {
         assert_eq!(last_component("/image/to"), 7);
         assert_eq!(last_component("/image/"), 7);
         assert_eq!(last_component("im"), 0);

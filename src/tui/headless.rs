@@ -1,15 +1,15 @@
 //! Drives the browser without a terminal, for benchmarks, random walks and fuzzing.
 
 use super::keys::{BINDINGS, Command, Key};
-use super::layout::inside;
-use super::model::{Action, Content, Mode, Model, Reading};
+use super::layout::content_area;
+use super::model::{Action, Content, LoadingState, Mode, Model};
 use super::theme::Theme;
-use super::work::{Watch, Work};
-use super::world::{Loaded, Settings};
+use super::work::{Executor, TaskProgress};
+use super::world::{LoadedState, Settings};
 use super::{Event, frame};
 use crate::error::Result;
 use crate::image::State;
-use crate::log::Options;
+use crate::log::LogOptions;
 use crate::tree::Secrets;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -21,9 +21,9 @@ use std::sync::mpsc::{Receiver, channel};
 use tui_input::Input;
 
 /// Characters that take other room than their bytes suggest.
-const UNUSUAL: [char; 4] = ['日', '\u{301}', '\u{202e}', '\x1b'];
+const UNUSUAL_CHARS: [char; 4] = ['日', '\u{301}', '\u{202e}', '\x1b'];
 /// Lines for `:` that chance would hardly type.
-const LINES: [&str; 16] = [
+const PROMPT_LINES: [&str; 16] = [
     "partitions",
     "features",
     "files",
@@ -42,17 +42,17 @@ const LINES: [&str; 16] = [
     "changes",
 ];
 
-pub(super) fn settings(work: Work) -> Settings {
-    Settings { secrets: Secrets::Masked, may_reveal: true, work, flags: Vec::new(), now: None }
+pub(super) fn settings(executor: Executor) -> Settings {
+    Settings { secrets: Secrets::Masked, may_reveal: true, executor, flags: Vec::new(), now: None }
 }
 
 /// Reads a path as the browser does.
-pub(super) fn load(path: &Path) -> Result<Loaded> {
-    Loaded::open(&[path.to_owned()], None, &Options::default(), &Watch::default())
+pub(super) fn load(path: &Path) -> Result<LoadedState> {
+    LoadedState::open(&[path.to_owned()], None, &LogOptions::default(), &TaskProgress::default())
 }
 
 /// Parses keys: literal characters, and named keys in angle brackets.
-pub(super) fn keys_of(text: &str) -> Vec<Key> {
+pub(super) fn parse_keys(text: &str) -> Vec<Key> {
     const NAMED: [(&str, Key); 9] = [
         ("<Enter>", Key::Enter),
         ("<Esc>", Key::Esc),
@@ -87,7 +87,7 @@ pub struct HeadlessApp {
 impl HeadlessApp {
     /// The browser over a state that has been read, without time travel.
     pub fn new(state: Arc<State>) -> Self {
-        Self::with(Loaded::new(state))
+        Self::from_loaded(LoadedState::new(state))
     }
 
     /// The browser over a path.
@@ -95,12 +95,12 @@ impl HeadlessApp {
     /// # Errors
     /// When the path cannot be read.
     pub fn open(path: &Path) -> Result<Self> {
-        load(path).map(Self::with)
+        load(path).map(Self::from_loaded)
     }
 
-    fn with(loaded: Loaded) -> Self {
+    fn from_loaded(loaded: LoadedState) -> Self {
         let (size, (sender, events)) = ((120, 40), channel());
-        let mut model = Model::new(Reading::default(), settings(Work::Background(sender)), size);
+        let mut model = Model::new(LoadingState::default(), settings(Executor::Background(sender)), size);
         model.update(Action::Loaded(Box::new(Ok(loaded))));
         let Ok(screen) = Terminal::new(TestBackend::new(size.0, size.1));
         Self { model, events, screen }
@@ -108,10 +108,10 @@ impl HeadlessApp {
 
     /// Presses keys, such as `3j<Enter>`, and draws the next frame without waiting for background tasks.
     pub fn press(&mut self, keys: &str) -> &mut Self {
-        for key in keys_of(keys) {
+        for key in parse_keys(keys) {
             self.model.press(key);
         }
-        let Ok(_) = self.screen.draw(|frame| frame::draw(&self.model, Theme::Colours, frame));
+        let Ok(_) = self.screen.draw(|frame| frame::draw(&self.model, Theme::Color, frame));
         self
     }
 
@@ -121,8 +121,8 @@ impl HeadlessApp {
     /// When a background task does.
     pub fn finish(&mut self) -> String {
         while self.model.is_busy() {
-            assert!(matches!(self.events.recv(), Ok(Event::Worked)), "a background task failed");
-            self.model.update(Action::Worked);
+            assert!(matches!(self.events.recv(), Ok(Event::TaskDone)), "a background task failed");
+            self.model.update(Action::TaskDone);
         }
         self.press("").screen.backend().to_string()
     }
@@ -130,13 +130,13 @@ impl HeadlessApp {
 
 /// Logs that are read and diagnosed once, for many scripts to be played on.
 #[derive(Debug)]
-pub struct Stage {
-    logs: Vec<Loaded>,
+pub struct ScriptRunner {
+    logs: Vec<LoadedState>,
     /// The keys that are not printable ASCII.
     keys: Vec<Key>,
 }
 
-impl Stage {
+impl ScriptRunner {
     /// Each script begins at the end of the first log.
     ///
     /// # Errors
@@ -145,7 +145,7 @@ impl Stage {
         let mut logs = Vec::new();
         for path in paths {
             let mut loaded = load(path.as_ref())?;
-            let mut model = Model::new(Reading::default(), settings(Work::Inline), (0, 0));
+            let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
             model.update(Action::Loaded(Box::new(Ok(loaded.clone()))));
             if let Content::Ready(browser) = model.content {
                 (loaded.health, loaded.events) = (browser.world.health, browser.world.events);
@@ -153,7 +153,7 @@ impl Stage {
             logs.push(loaded);
         }
         let named = BINDINGS.iter().flat_map(|b| b.keys).copied().filter(|key| !matches!(key, Key::Char(_)));
-        Ok(Self { logs, keys: named.chain(UNUSUAL.map(Key::Char)).collect() })
+        Ok(Self { logs, keys: named.chain(UNUSUAL_CHARS.map(Key::Char)).collect() })
     }
 
     /// Plays bytes as events: printable ASCII and `\n` are those keys, the rest are other keys, the mouse and sizes of
@@ -162,46 +162,46 @@ impl Stage {
     /// # Panics
     /// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
     pub fn play(&self, script: &[u8], every: usize) -> String {
-        let mut model = Model::new(Reading::default(), settings(Work::Inline), (0, 0));
+        let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
         self.load(0).map(|action| model.update(action));
         // Most scripts leave the overview at once, so it is not laid out before the first event.
         model.size = (80, 20);
         let mut script = script.iter().copied();
         for step in 1usize.. {
-            let Some(what) = script.next() else { break };
+            let Some(byte) = script.next() else { break };
             let mut next = |end: u8| u16::from(script.next().unwrap_or(0).checked_rem(end).unwrap_or(0));
-            let action = match what {
+            let action = match byte {
                 0..3 => Some(Action::Resize(next(200), next(40))),
                 3 => self.load(next(8).into()),
                 4..10 => {
-                    Some(Action::Wheel { column: next(200), row: next(40), by: isize::from(what).saturating_sub(7) })
+                    Some(Action::Wheel { column: next(200), row: next(40), by: isize::from(byte).saturating_sub(7) })
                 }
                 10..16 => model.action(Key::Enter),
-                16..24 => Some(Action::Click { column: next(200), row: next(40), double: what < 20 }),
+                16..24 => Some(Action::Click { column: next(200), row: next(40), double: byte < 20 }),
                 24..32 => {
                     if let (Mode::Panes, Some(line)) =
-                        (&model.mode, LINES.get(usize::from(what % 8) + 8 * usize::from(next(2))))
+                        (&model.mode, PROMPT_LINES.get(usize::from(byte % 8) + 8 * usize::from(next(2))))
                     {
-                        model.mode = Mode::GoTo { line: Input::from(*line), hint: None, back: 0 };
+                        model.mode = Mode::Prompt { line: Input::from(*line), hint: None, history_index: 0 };
                     }
                     model.action(Key::Enter)
                 }
-                b' '..=b'~' => model.action(Key::Char(what.into())),
-                _ => self.keys.iter().cycle().nth(what.into()).and_then(|key| model.action(*key)),
+                b' '..=b'~' => model.action(Key::Char(byte.into())),
+                _ => self.keys.iter().cycle().nth(byte.into()).and_then(|key| model.action(*key)),
             };
             if let Content::Ready(browser) = &mut model.content {
                 browser.keeps_diagnosis = true;
             }
             // The search for a healthy state is many audits, and then a move like any other.
-            let action = action.filter(|action| !matches!(action, Action::Do(Command::Healthy)));
-            model.update(action.unwrap_or(Action::Worked));
-            assert!(sees_cursor(&model), "the cursor is outside at step {step}");
+            let action = action.filter(|action| !matches!(action, Action::Command(Command::LastHealthy)));
+            model.update(action.unwrap_or(Action::TaskDone));
+            assert!(is_cursor_visible(&model), "the cursor is outside at step {step}");
             if step.is_multiple_of(every) {
                 screen(&model);
             }
         }
-        let said = model.message.iter().chain(&model.copied).map(String::as_str);
-        screen(&model).content.iter().map(Cell::symbol).chain(said).collect()
+        let messages = model.message.iter().chain(&model.copied).map(String::as_str);
+        screen(&model).content.iter().map(Cell::symbol).chain(messages).collect()
     }
 
     fn load(&self, log: usize) -> Option<Action> {
@@ -218,12 +218,12 @@ fn screen(model: &Model) -> Buffer {
 }
 
 /// Whether the cursor is in the window of its view, where there is room for one.
-fn sees_cursor(model: &Model) -> bool {
+fn is_cursor_visible(model: &Model) -> bool {
     let (Content::Ready(browser), Some(layout)) = (&model.content, model.layout()) else {
         return true;
     };
     let (Some(screen), Some(view)) = (browser.screen(), browser.view()) else { return true };
     let list = view.list();
-    let page = layout.panels.get(screen.active).map_or(0, |area| list.page(inside(*area).height.into()));
+    let page = layout.panels.get(screen.active).map_or(0, |area| list.page(content_area(*area).height.into()));
     page == 0 || (list.top()..list.top() + page).contains(&list.cursor())
 }

@@ -1,18 +1,18 @@
 //! What the browser needs from the diagnosis, as plain data. No other file of the browser uses the diagnosis.
 
-use super::work::Watch;
-use super::world::Input;
+use super::work::TaskProgress;
+use super::world::Inputs;
 use crate::audit::rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::error::Error;
-use crate::evidence::{Cluster, Incomplete, Node, collect};
+use crate::evidence::{Cluster, IncompleteState, Node, collect};
 use crate::ids::{Offset, Timestamp};
-use crate::image::{State, Stop, Timeline};
-use crate::log::Options;
-use crate::page::{Page, Row, Tone, about, fix_rows, loss_rows, not_seen, step_rows, test_for};
+use crate::image::{State, Timeline, TimelinePoint};
+use crate::log::LogOptions;
+use crate::page::{Page, Row, Tone, evidence_rows, fix_rows, loss_rows, not_seen_row, partition_filter_for, step_rows};
 use crate::plan::{Assessment, assess};
 use crate::problem::Severity;
-use crate::text::{capital, sentence};
+use crate::text::{capitalize, sentence};
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -24,7 +24,7 @@ pub(super) struct Health {
     pub(super) verdict: String,
     pub(super) next_step: Option<String>,
     /// The most urgent first, including those that need no action.
-    pub(super) problems: Vec<Problem>,
+    pub(super) problems: Vec<ProblemSummary>,
     /// Whether the cluster was shut down, so that offline partitions are expected.
     pub(super) is_stopped: bool,
     /// Whether the state lacks records that could not be decoded.
@@ -32,7 +32,7 @@ pub(super) struct Health {
 }
 
 #[derive(Debug)]
-pub(super) struct Problem {
+pub(super) struct ProblemSummary {
     pub(super) severity: Severity,
     pub(super) code: &'static str,
     pub(super) message: String,
@@ -55,10 +55,10 @@ pub(super) struct NodeCopy {
 pub(super) fn open(
     paths: &[PathBuf],
     copy: Option<&Path>,
-    options: &Options,
-    watch: &Watch,
-) -> Result<(Stop, Input), Error> {
-    let mut evidence = collect(paths, &[], &Options { at: None, ..options.clone() });
+    options: &LogOptions,
+    watch: &TaskProgress,
+) -> Result<(TimelinePoint, Inputs), Error> {
+    let mut evidence = collect(paths, &[], &LogOptions { at: None, ..options.clone() });
     if evidence.clusters.is_empty() && !evidence.unreadable.is_empty() {
         return Err(evidence.unreadable.remove(0));
     }
@@ -70,7 +70,7 @@ pub(super) fn open(
         copies.extend(nodes.into_iter().map(|(_, node)| NodeCopy::new(node)));
     }
     copies.extend(evidence.unreadable.iter().filter_map(|error| {
-        let path = error.place().file.as_deref()?.to_owned();
+        let path = error.location().file.as_deref()?.to_owned();
         Some(NodeCopy { path, node: None, cluster: None, end: Err(error.to_string()) })
     }));
     let newest = copies.first().map(|copy| &copy.path).or(paths.first()).map_or(Path::new(""), PathBuf::as_path);
@@ -82,7 +82,7 @@ pub(super) fn open(
     let nodes = clusters.find(|cluster| has_copy(cluster, &stop.state)).into_iter().flat_map(|cluster| &cluster.nodes);
     let server_properties = nodes.filter_map(|node| node.config.clone()).collect();
     let timeline = Some(Arc::new(Mutex::new(timeline)));
-    Ok((stop, Input { paths: paths.to_vec(), copies, server_properties, options: options.clone(), timeline }))
+    Ok((stop, Inputs { paths: paths.to_vec(), copies, server_properties, options: options.clone(), timeline }))
 }
 
 /// Whether a state was read from one of a cluster's nodes.
@@ -106,20 +106,21 @@ impl NodeCopy {
 impl Health {
     /// At the end of the log, diagnoses the whole cluster as its files are now. Of an earlier state only the log knows.
     /// None if canceled.
-    pub(super) fn check(state: &State, is_end: bool, input: &Input, watch: &Watch) -> Option<Self> {
+    pub(super) fn check(state: &State, is_end: bool, input: &Inputs, watch: &TaskProgress) -> Option<Self> {
         let paths = if is_end { input.paths.as_slice() } else { &[] };
-        let evidence = collect(paths, &[], &Options { at: None, ..input.options.clone() });
-        let alone = || Cluster::new(vec![Arc::new(Node::from_log(Arc::clone(state.image().log())))]);
-        let cluster = evidence.clusters.into_iter().find(|cluster| has_copy(cluster, state)).unwrap_or_else(alone);
+        let evidence = collect(paths, &[], &LogOptions { at: None, ..input.options.clone() });
+        let single_node = || Cluster::new(vec![Arc::new(Node::from_log(Arc::clone(state.image().log())))]);
+        let cluster =
+            evidence.clusters.into_iter().find(|cluster| has_copy(cluster, state)).unwrap_or_else(single_node);
         let mut options = DiagnoseOptions::default();
-        options.rules.given.earlier = !is_end;
+        options.rules.overrides.is_past_state = !is_end;
         let assessment = assess(cluster, &options, watch)?;
-        let incomplete = Incomplete::of(state).map(|incomplete| incomplete.summary.join(" "));
-        let unseen = || not_seen(&assessment).map(|row| format!("Not seen: {}.", row.words));
+        let incomplete = IncompleteState::from_state(state).map(|incomplete| incomplete.summary.join(" "));
+        let not_seen_text = || not_seen_row(&assessment).map(|row| format!("Not seen: {}.", row.text));
         Some(Self {
             is_incomplete: incomplete.is_some(),
             verdict: incomplete.unwrap_or_else(|| assessment.headline()),
-            next_step: assessment.next_step().or_else(unseen),
+            next_step: assessment.next_step().or_else(not_seen_text),
             problems: assessment
                 .diagnosis
                 .causes
@@ -137,15 +138,15 @@ impl Health {
     }
 }
 
-fn describe(assessment: &Assessment, (index, cause): (usize, &Cause)) -> Problem {
+fn describe(assessment: &Assessment, (index, cause): (usize, &Cause)) -> ProblemSummary {
     let Assessment { cluster, plan, .. } = assessment;
     let (problem, title) = (&cause.problem, cause.title(cluster));
     let mut details = Page::default();
-    details.line(sentence(&title), Tone::of(problem.severity).unwrap_or(Tone::Heading));
-    details.gap();
-    let mut rows = about(cause);
-    let all = test_for(problem.code);
-    rows.extend(all.map(|test| Row::new("all of them", "as a table").leading_to(format!("?{test}"))));
+    details.line(sentence(&title), Tone::from_severity(problem.severity).unwrap_or(Tone::Heading));
+    details.blank_line();
+    let mut rows = evidence_rows(cause);
+    let condition = partition_filter_for(problem.code);
+    rows.extend(condition.map(|test| Row::new("all of them", "as a table").with_link(format!("?{test}"))));
     rows.extend(problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka)));
     if plan.has_only_fixes() || !cause.needs_action() {
         rows.extend(fix_rows(assessment, index));
@@ -154,11 +155,11 @@ fn describe(assessment: &Assessment, (index, cause): (usize, &Cause)) -> Problem
         rows.extend(step_rows(assessment, &|own| own == index));
     }
     rows.extend(rule(problem.code).map(|rule| Row::new("means", rule.meaning)));
-    let objects = problem.evidence.iter().flat_map(|evidence| &evidence.objects);
-    let others = objects.filter(|object| rows.iter().all(|row| row.leads_to.as_ref() != Some(&object.path)));
-    let others = others.map(|object| Row::new(&object.object, &object.what).leading_to(&object.path)).collect();
+    let objects = problem.affected.iter().flat_map(|evidence| &evidence.objects);
+    let others = objects.filter(|object| rows.iter().all(|row| row.link.as_ref() != Some(&object.path)));
+    let others = others.map(|object| Row::new(&object.name, &object.description).with_link(&object.path)).collect();
     details.rows(rows);
-    details.gap();
+    details.blank_line();
     details.rows(others);
-    Problem { severity: problem.severity, code: problem.code.as_str(), message: capital(&title), details }
+    ProblemSummary { severity: problem.severity, code: problem.code.as_str(), message: capitalize(&title), details }
 }

@@ -1,6 +1,6 @@
 //! The keymap: one table that leads from keys to commands, and makes the footer, the help and the guide.
 
-use super::views::{TABS, VIEWS, ViewId};
+use super::views::{TAB_COUNT, VIEWS, ViewId};
 use crate::image::Stride;
 use crate::text::named;
 use std::fmt;
@@ -74,20 +74,20 @@ pub(super) enum Command {
     Record,
     Bytes,
     Configs,
-    InTree,
+    ShowInTree,
     CopyPath,
     CopyValue,
     Filter,
-    NextHit,
-    PreviousHit,
+    NextMatch,
+    PreviousMatch,
     Sort,
-    All,
+    ToggleAll,
     /// To another moment of the log, forward or back.
     Step(Stride, bool),
     /// To the last moment at which nothing was wrong.
-    Healthy,
+    LastHealthy,
     /// To the end of the log.
-    Present,
+    EndOfLog,
     /// Zooms the timeline in or out.
     Zoom(bool),
     /// Unfolds or folds an event.
@@ -111,8 +111,8 @@ pub(super) enum Command {
     Close,
     Help,
     Reload,
-    ShellLine,
-    Secrets,
+    ShowCommandLine,
+    ToggleSecrets,
     Suspend,
     Quit,
     // At a prompt.
@@ -142,12 +142,18 @@ pub(super) struct Binding {
     pub(super) keys: &'static [Key],
     pub(super) command: Command,
     /// What the footer calls it.
-    pub(super) word: &'static str,
+    pub(super) label: &'static str,
     pub(super) help: &'static str,
 }
 
-const fn bind(group: Group, keys: &'static [Key], command: Command, word: &'static str, help: &'static str) -> Binding {
-    Binding { group, keys, command, word, help }
+const fn bind(
+    group: Group,
+    keys: &'static [Key],
+    command: Command,
+    label: &'static str,
+    help: &'static str,
+) -> Binding {
+    Binding { group, keys, command, label, help }
 }
 
 /// The keymap.
@@ -165,8 +171,8 @@ pub(super) const BINDINGS: &[Binding] = {
         bind(Go, &[K::Char('?')], C::Help, "help", "the keys that work here; again: all keys"),
         bind(Go, &[K::Char('C')], C::NextCopy, "next copy", "switch to the next node's copy of the metadata"),
         bind(Go, &[K::Char('R')], C::Reload, "reload", "reload the files"),
-        bind(Go, &[K::Char('$')], C::ShellLine, "command line", "show the equivalent command line"),
-        bind(Go, &[K::Char('S')], C::Secrets, "secrets", "show or mask secrets, if started with --reveal"),
+        bind(Go, &[K::Char('$')], C::ShowCommandLine, "command line", "show the equivalent command line"),
+        bind(Go, &[K::Char('S')], C::ToggleSecrets, "secrets", "show or mask secrets, if started with --reveal"),
         bind(Go, &[K::Ctrl('z')], C::Suspend, "suspend", "suspend to the shell (resume with fg)"),
         bind(Go, &[K::Ctrl('c')], C::Quit, "quit", "quit"),
         bind(Selection, &[K::Enter], C::Open, "open", "open it; on an event: go to that moment"),
@@ -175,21 +181,21 @@ pub(super) const BINDINGS: &[Binding] = {
         bind(Selection, &[K::Char('r')], C::Record, "record", "go to the record that last changed it"),
         bind(Selection, &[K::Char('b')], C::Bytes, "bytes", "the bytes of that record, field by field"),
         bind(Selection, &[K::Char('c')], C::Configs, "configs", "the configs in force, and where they are set"),
-        bind(Selection, &[K::Char('t')], C::InTree, "tree", "show it in the tree of kafka-metadata-shell"),
+        bind(Selection, &[K::Char('t')], C::ShowInTree, "tree", "show it in the tree of kafka-metadata-shell"),
         bind(Selection, &[K::Char('y')], C::CopyPath, "copy path", "copy its path"),
         bind(Selection, &[K::Char('Y')], C::CopyValue, "copy", "copy its details; inside them: the selected value"),
         bind(List, &[K::Char('/')], C::Filter, "filter", "filter: text, !text, a|b, or a condition: leader = 3"),
-        bind(List, &[K::Char('n')], C::NextHit, "next", "next match"),
-        bind(List, &[K::Char('N')], C::PreviousHit, "previous", "previous match"),
+        bind(List, &[K::Char('n')], C::NextMatch, "next", "next match"),
+        bind(List, &[K::Char('N')], C::PreviousMatch, "previous", "previous match"),
         bind(List, &[K::Char('s')], C::Sort, "sort", "sort by a column; again: reverse"),
-        bind(List, &[K::Char('a')], C::All, "all", "show or hide the remaining rows, columns or fields"),
+        bind(List, &[K::Char('a')], C::ToggleAll, "all", "show or hide the remaining rows, columns or fields"),
         bind(List, &[K::Char(' ')], C::Unfold, "unfold", "unfold or fold an event or a directory"),
         bind(Time, &[K::Char('D')], C::Diff, "what changed", "changes since the mark, or those of this event"),
         bind(Time, &[K::Char('m')], C::Mark, "mark", "mark this moment, to compare with D"),
         bind(Time, &[K::Char('K'), K::ShiftLeft], C::Step(Stride::Batch, false), "earlier", "one change back in time"),
         bind(Time, &[K::Char('J'), K::ShiftRight], C::Step(Stride::Batch, true), "later", "one change forward in time"),
-        bind(Time, &[K::Char('L')], C::Healthy, "last healthy", "go to the last healthy state"),
-        bind(Time, &[K::Char('E')], C::Present, "end of log", "back to the end of the log"),
+        bind(Time, &[K::Char('L')], C::LastHealthy, "last healthy", "go to the last healthy state"),
+        bind(Time, &[K::Char('E')], C::EndOfLog, "end of log", "back to the end of the log"),
         bind(Time, &[K::Char('+'), K::Char('=')], C::Zoom(true), "zoom in", "zoom into the timeline"),
         bind(Time, &[K::Char('-')], C::Zoom(false), "out", "zoom out of the timeline"),
         bind(Time, &[K::Char('F')], C::Follow, "follow", "follow a running node's log; again: stop"),
@@ -205,8 +211,8 @@ pub(super) const BINDINGS: &[Binding] = {
         bind(Move, &[K::Left, K::Char('h')], C::Left, "left", "scroll left; timeline: earlier; tree: collapse"),
         bind(Typing, &[K::Enter], C::Accept, "go", "apply the filter, or go there"),
         bind(Typing, &[K::Esc, K::Ctrl('c')], C::Cancel, "cancel", "cancel"),
-        bind(Typing, &[K::Up], C::PreviousHit, "up", "previous match, or previous input"),
-        bind(Typing, &[K::Down], C::NextHit, "down", "next match, or next input"),
+        bind(Typing, &[K::Up], C::PreviousMatch, "up", "previous match, or previous input"),
+        bind(Typing, &[K::Down], C::NextMatch, "down", "next match, or next input"),
         bind(Typing, &[K::Tab], C::Complete, "complete", "complete a command or a path"),
         bind(Typing, &[K::Backspace, K::Ctrl('h')], C::Edit(I::DeletePrevChar), "", "delete; on an empty line: cancel"),
         bind(Typing, &[K::Delete], C::Edit(I::DeleteNextChar), "", "delete the character under the cursor"),
@@ -221,15 +227,15 @@ pub(super) const BINDINGS: &[Binding] = {
 
 /// The digit of a main view.
 pub(super) fn view_key(id: ViewId) -> Option<Key> {
-    let place = VIEWS.iter().take(TABS).position(|entry| entry.id == id)?;
-    let digit = char::from_digit(u32::try_from(place).ok()?.saturating_add(1), 10)?;
+    let index = VIEWS.iter().take(TAB_COUNT).position(|entry| entry.id == id)?;
+    let digit = char::from_digit(u32::try_from(index).ok()?.saturating_add(1), 10)?;
     Some(Key::Char(digit))
 }
 
 /// The command for a key, depending on whether a prompt is open.
 pub(super) fn command(is_typing: bool, key: Key) -> Option<Command> {
-    let holds = |binding: &&Binding| (binding.group == Group::Typing) == is_typing && binding.keys.contains(&key);
-    if let Some(binding) = BINDINGS.iter().find(holds) {
+    let applies = |binding: &&Binding| (binding.group == Group::Typing) == is_typing && binding.keys.contains(&key);
+    if let Some(binding) = BINDINGS.iter().find(applies) {
         return Some(binding.command);
     }
     match key {
@@ -244,7 +250,7 @@ pub(super) fn binding(command: Command) -> Option<&'static Binding> {
 }
 
 /// The lines that a command moves by; None if it is not a movement.
-pub(super) fn moved(command: Command, page: usize) -> Option<isize> {
+pub(super) fn line_delta(command: Command, page: usize) -> Option<isize> {
     let page = isize::try_from(page).unwrap_or(isize::MAX);
     Some(match command {
         Command::Up => -1,
@@ -272,10 +278,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_key_means_two_things() {
+    fn no_key_is_bound_twice() {
         for is_typing in [true, false] {
-            let here = BINDINGS.iter().filter(|b| (b.group == Group::Typing) == is_typing);
-            let mut all: Vec<Key> = here.flat_map(|b| b.keys).copied().collect();
+            let bindings = BINDINGS.iter().filter(|b| (b.group == Group::Typing) == is_typing);
+            let mut all: Vec<Key> = bindings.flat_map(|b| b.keys).copied().collect();
             all.extend(VIEWS.iter().filter(|_| !is_typing).filter_map(|entry| view_key(entry.id)));
             for (n, key) in all.iter().enumerate() {
                 assert!(!all[n + 1..].contains(key), "{key}");

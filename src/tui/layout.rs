@@ -15,11 +15,11 @@ pub(super) const MIN_WIDTH: u16 = 40;
 pub(super) const MIN_HEIGHT: u16 = 10;
 
 /// Below this height the tabs are left out, and the time bar has one line.
-const LOW: u16 = 16;
+const COMPACT_HEIGHT: u16 = 16;
 /// The least height at which a panel is worth drawing, borders included.
-const USEFUL: u16 = 6;
+const MIN_PANEL_HEIGHT: u16 = 6;
 /// A panel that wants no more than this is completed before long lists grow.
-const SHORT: u16 = 14;
+const SHORT_PANEL_HEIGHT: u16 = 14;
 
 /// Where a view wants the details of its selection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub(super) enum Placement {
 
 /// What a screen asks of the layout.
 #[derive(Debug)]
-pub(super) struct Request {
+pub(super) struct LayoutRequest {
     /// The lines of content in each panel.
     pub(super) lines: Vec<usize>,
     pub(super) active: usize,
@@ -62,17 +62,17 @@ pub(super) struct Layout {
 }
 
 /// The content area of a panel.
-pub(super) fn inside(panel: Rect) -> Rect {
+pub(super) fn content_area(panel: Rect) -> Rect {
     panel.inner(Margin::new(1, 1))
 }
 
 impl Layout {
     /// None if the screen is too small.
-    pub(super) fn new((width, height): (u16, u16), request: &Request) -> Option<Self> {
+    pub(super) fn new((width, height): (u16, u16), request: &LayoutRequest) -> Option<Self> {
         if width < MIN_WIDTH || height < MIN_HEIGHT {
             return None;
         }
-        let tabs = u16::from(height >= LOW);
+        let tabs = u16::from(height >= COMPACT_HEIGHT);
         let time = if request.with_time { 1 + tabs } else { 0 };
         let banner = if request.details_open { 0 } else { request.banner.min(usize::from(height / 5)) as u16 };
         let body = height - 2 - tabs - time - banner;
@@ -84,7 +84,7 @@ impl Layout {
             _ => (*lines).clamp(1, 1000) as u16 + 2,
         });
         let wanted: Vec<u16> = wanted.collect();
-        let (area, detail) = place_details(body, wanted.iter().sum(), request);
+        let (area, detail) = split_details(body, wanted.iter().sum(), request);
         let panels = match request.is_dashboard {
             true => dashboard(area, &wanted, request.active),
             false => stack(area, &wanted, request.active),
@@ -94,7 +94,7 @@ impl Layout {
 }
 
 /// Divides the body between the panels, which want `wanted` lines, and the details.
-fn place_details(body: Rect, wanted: u16, request: &Request) -> (Rect, Rect) {
+fn split_details(body: Rect, wanted: u16, request: &LayoutRequest) -> (Rect, Rect) {
     let height = body.height;
     let panels = match request.placement {
         _ if request.is_dashboard => height * u16::from(!request.details_open),
@@ -103,12 +103,12 @@ fn place_details(body: Rect, wanted: u16, request: &Request) -> (Rect, Rect) {
                 Split::horizontal([Constraint::Fill(1), Constraint::Percentage(percent)]).areas(body);
             return (panels, detail);
         }
-        _ if request.details_open && height < 3 * USEFUL => 0,
-        _ if request.details_open => wanted.min((height / 4).max(USEFUL)),
-        _ if height < 2 * USEFUL => height,
-        Placement::Below => wanted.min(height - (height / 5 * 2).max(USEFUL)),
-        _ if height >= 5 * USEFUL => wanted.min(height - height / 3),
-        _ if wanted + USEFUL <= height => wanted,
+        _ if request.details_open && height < 3 * MIN_PANEL_HEIGHT => 0,
+        _ if request.details_open => wanted.min((height / 4).max(MIN_PANEL_HEIGHT)),
+        _ if height < 2 * MIN_PANEL_HEIGHT => height,
+        Placement::Below => wanted.min(height - (height / 5 * 2).max(MIN_PANEL_HEIGHT)),
+        _ if height >= 5 * MIN_PANEL_HEIGHT => wanted.min(height - height / 3),
+        _ if wanted + MIN_PANEL_HEIGHT <= height => wanted,
         _ => height,
     };
     let [panels, detail] = Split::vertical([panels, height - panels].map(Constraint::Length)).areas(body);
@@ -117,9 +117,9 @@ fn place_details(body: Rect, wanted: u16, request: &Request) -> (Rect, Rect) {
 
 /// Panels one below the other. Where room is short the active one comes first, and others shrink to their title.
 fn stack(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
-    let titles = u16::from(usize::from(area.height) >= wanted.len() + usize::from(USEFUL) - 1);
+    let titles = u16::from(usize::from(area.height) >= wanted.len() + usize::from(MIN_PANEL_HEIGHT) - 1);
     let order = std::iter::once(active).chain(0..wanted.len());
-    let mut heights = share(wanted, titles, order.collect(), area.height * 2 / 3, area.height);
+    let mut heights = distribute(wanted, titles, order.collect(), area.height * 2 / 3, area.height);
     let spare = area.height.saturating_sub(heights.iter().sum());
     let tallest = (0..wanted.len()).rev().max_by_key(|index| wanted.get(*index));
     if let Some(height) = tallest.and_then(|index| heights.get_mut(index)) {
@@ -141,9 +141,9 @@ fn dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     let tallest = |row: &Row| row.iter().filter_map(|(panel, _)| wanted.get(*panel)).copied().max().unwrap_or(0);
     let row_of = |index: usize| rows.iter().position(|row| row.iter().any(|(panel, _)| *panel == index));
     let needs: Vec<u16> = rows.iter().map(tallest).collect();
-    let mut heights = share(&needs, 0, priority.to_vec(), USEFUL - 1, area.height);
+    let mut heights = distribute(&needs, 0, priority.to_vec(), MIN_PANEL_HEIGHT - 1, area.height);
     if let Some(hidden) = row_of(active).filter(|row| heights.get(*row) == Some(&0)) {
-        heights = share(&needs, 0, [&[hidden], priority].concat(), USEFUL - 1, area.height);
+        heights = distribute(&needs, 0, [&[hidden], priority].concat(), MIN_PANEL_HEIGHT - 1, area.height);
     }
     let spare = area.height.saturating_sub(heights.iter().sum());
     let longest = (0..rows.len() - 1).filter(|row| heights.get(*row) > Some(&0)).max_by_key(|row| needs.get(*row));
@@ -151,7 +151,7 @@ fn dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     let mut panels = vec![Rect::ZERO; wanted.len()];
     for (row, area) in rows.iter().zip(Split::vertical(heights.into_iter().map(Constraint::Length)).split(area).iter())
     {
-        let areas = Split::horizontal(row.iter().map(|(_, share)| Constraint::Fill(*share))).split(*area);
+        let areas = Split::horizontal(row.iter().map(|(_, distribute)| Constraint::Fill(*distribute))).split(*area);
         for ((index, _), area) in row.iter().zip(areas.iter()) {
             panels.get_mut(*index).into_iter().for_each(|panel| *panel = *area);
         }
@@ -161,26 +161,28 @@ fn dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
 
 /// Shares lines among rows that start at `least` each. The first in `order` gets up to `first` lines, and the others a
 /// useful height if that fits. Then the short rows are completed, and the long ones grow in turn.
-fn share(wanted: &[u16], least: u16, order: Vec<usize>, first: u16, available: u16) -> Vec<u16> {
-    let mut heights = vec![least; wanted.len()];
-    let mut left = available.saturating_sub(heights.iter().sum());
+fn distribute(wanted: &[u16], minimum: u16, order: Vec<usize>, first: u16, available: u16) -> Vec<u16> {
+    let mut heights = vec![minimum; wanted.len()];
+    let mut remaining = available.saturating_sub(heights.iter().sum());
     // Grows a row to `goal(height, wanted, left)`, as far as it wants and there are lines left.
     let mut grow = |index: usize, goal: &dyn Fn(u16, u16, u16) -> u16| {
         let (Some(height), Some(wanted)) = (heights.get_mut(index), wanted.get(index)) else { return false };
-        let more = goal(*height, *wanted, left).min(*wanted).saturating_sub(*height).min(left);
-        (*height, left) = (*height + more, left - more);
+        let more = goal(*height, *wanted, remaining).min(*wanted).saturating_sub(*height).min(remaining);
+        (*height, remaining) = (*height + more, remaining - more);
         more > 0
     };
     order.first().map(|index| grow(*index, &|_, _, _| first.max(3)));
     for index in &order {
-        grow(*index, &|height, wanted, left| if wanted.min(USEFUL - 1) <= height + left { USEFUL - 1 } else { 0 });
+        grow(*index, &|height, wanted, remaining| {
+            if wanted.min(MIN_PANEL_HEIGHT - 1) <= height + remaining { MIN_PANEL_HEIGHT - 1 } else { 0 }
+        });
     }
     for index in &order {
-        grow(*index, &|height, wanted, _| if height > least && wanted <= SHORT { wanted } else { 0 });
+        grow(*index, &|height, wanted, _| if height > minimum && wanted <= SHORT_PANEL_HEIGHT { wanted } else { 0 });
     }
     while order
         .iter()
-        .filter(|index| grow(**index, &|height, _, _| if height > least { height + 1 } else { 0 }))
+        .filter(|index| grow(**index, &|height, _, _| if height > minimum { height + 1 } else { 0 }))
         .count()
         > 0
     {}

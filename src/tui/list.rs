@@ -1,33 +1,33 @@
 //! The cursor in a list of lines, and the window over it.
 
-use super::keys::{Command, moved};
+use super::keys::{Command, line_delta};
 
 /// A cursor and the first line on the screen. Heights are those of the whole view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct List {
+pub(super) struct ListCursor {
     /// The number of fixed header lines.
-    heads: usize,
+    header_lines: usize,
     len: usize,
     cursor: usize,
     top: usize,
 }
 
-impl List {
+impl ListCursor {
     /// A list below some lines that always stay.
-    pub(super) fn under(heads: usize) -> Self {
-        Self { heads, ..Self::default() }
+    pub(super) fn with_header(header_lines: usize) -> Self {
+        Self { header_lines, ..Self::default() }
     }
 
     pub(super) fn set_header(&mut self, lines: usize) {
-        self.heads = lines;
+        self.header_lines = lines;
     }
 
     /// Handles a movement. Returns false for other commands.
-    pub(super) fn go(&mut self, command: Command, height: usize) -> bool {
+    pub(super) fn handle(&mut self, command: Command, height: usize) -> bool {
         let by = match command {
-            Command::NextHit => Some(1),
-            Command::PreviousHit => Some(-1),
-            _ => moved(command, height.saturating_sub(self.heads)),
+            Command::NextMatch => Some(1),
+            Command::PreviousMatch => Some(-1),
+            _ => line_delta(command, height.saturating_sub(self.header_lines)),
         };
         self.step(by.unwrap_or(0));
         by.is_some()
@@ -35,7 +35,7 @@ impl List {
 
     /// The lines that fit below the header.
     pub(super) fn page(&self, height: usize) -> usize {
-        height.saturating_sub(self.heads)
+        height.saturating_sub(self.header_lines)
     }
 
     /// The selected line.
@@ -70,7 +70,7 @@ impl List {
 
     /// Selects a line by its index on the screen. Returns whether there is one.
     pub(super) fn select_line(&mut self, line: usize) -> bool {
-        let below = line.checked_sub(self.heads);
+        let below = line.checked_sub(self.header_lines);
         let line = below.map(|line| self.top.saturating_add(line));
         let inside = line.filter(|line| *line < self.len);
         self.cursor = inside.unwrap_or(self.cursor);
@@ -79,7 +79,7 @@ impl List {
 
     /// Moves the window, the cursor only as far as it must to stay inside.
     pub(super) fn scroll(&mut self, by: isize, height: usize) {
-        let height = height.saturating_sub(self.heads);
+        let height = height.saturating_sub(self.header_lines);
         let last_top = self.len.saturating_sub(height);
         self.top = self.top.saturating_add_signed(by).min(last_top);
         let last = self.top.saturating_add(height.saturating_sub(1));
@@ -87,12 +87,12 @@ impl List {
     }
 
     /// Shows some lines before the first one on the screen, as far as there are any and the cursor stays.
-    pub(super) fn lead_in(&mut self, lines: usize) {
+    pub(super) fn show_before(&mut self, lines: usize) {
         self.top = self.top.saturating_sub(lines);
     }
 
     /// Moves the window so that it also shows some lines after the cursor, as far as the cursor stays inside.
-    pub(super) fn look_ahead(&mut self, lines: usize, height: usize) {
+    pub(super) fn show_after(&mut self, lines: usize, height: usize) {
         self.top = self.top.max((self.cursor + lines + 1).saturating_sub(self.page(height))).min(self.cursor);
     }
 
@@ -104,7 +104,7 @@ impl List {
 
     /// Clamps the cursor and the window to a new length and height.
     pub(super) fn fit(&mut self, len: usize, height: usize) {
-        let height = height.saturating_sub(self.heads);
+        let height = height.saturating_sub(self.header_lines);
         self.len = len;
         self.select(self.cursor);
         if height == 0 {
@@ -121,8 +121,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_cursor_stays_inside_and_the_window_follows() {
-        let mut list = List::default();
+    fn window_follows_cursor() {
+        let mut list = ListCursor::default();
         list.fit(10, 4);
         for (by, cursor, top) in [(3, 3, 0), (1, 4, 1), (-2, 2, 1), (isize::MAX, 9, 6)] {
             list.step(by);

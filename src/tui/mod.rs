@@ -38,24 +38,24 @@ mod world;
 #[cfg(test)]
 mod tests;
 
-pub use headless::{HeadlessApp, Stage};
+pub use headless::{HeadlessApp, ScriptRunner};
 #[cfg(unix)]
-pub(crate) use terminal::{end_frames, give_back};
+pub(crate) use terminal::{restore_terminal, stop_drawing};
 pub use theme::Theme;
 
-use crate::error::{Denied, Error, ErrorKind};
+use crate::error::{Error, ErrorKind, PermissionDenied};
 use crate::ids::Timestamp;
 use crate::log;
 use crate::tree::Secrets;
 use keys::{Command, Key};
-use model::{Action, Content, Effect, Model, Reading};
+use model::{Action, Content, Effect, LoadingState, Model};
 use std::fmt;
 use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-use work::{Watch, Work};
-use world::{Loaded, Settings};
+use work::{Executor, TaskProgress};
+use world::{LoadedState, Settings};
 
 #[derive(Clone, Debug, Default)]
 pub struct Options {
@@ -63,13 +63,13 @@ pub struct Options {
     pub secrets: Secrets,
     pub theme: Theme,
     /// How files are read.
-    pub reading: log::Options,
+    pub log_options: log::LogOptions,
     /// The same as command-line options, without `--at` and `--reveal`. The key `$` prints them.
     pub flags: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Left {
+pub struct Exit {
     /// The number of the signal that asked for it, if one did: whoever sent it expects the process to end
     /// by it.
     pub signal: Option<i32>,
@@ -79,7 +79,7 @@ pub struct Left {
 
 /// Why the browser ended other than by being left.
 #[derive(Debug)]
-pub enum Failure {
+pub enum BrowseError {
     /// The files could not be read.
     Load(Error),
     /// The terminal could not be used.
@@ -88,17 +88,17 @@ pub enum Failure {
     Panicked(String),
 }
 
-impl fmt::Display for Failure {
+impl fmt::Display for BrowseError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Load(error) => error.fmt(f),
             Self::Terminal(error) => write!(f, "the terminal cannot be used: {error}"),
-            Self::Panicked(words) => write!(f, "internal error: {words}"),
+            Self::Panicked(message) => write!(f, "internal error: {message}"),
         }
     }
 }
 
-impl std::error::Error for Failure {
+impl std::error::Error for BrowseError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
             Self::Load(_) | Self::Panicked(_) => None,
@@ -107,7 +107,7 @@ impl std::error::Error for Failure {
     }
 }
 
-impl From<std::io::Error> for Failure {
+impl From<std::io::Error> for BrowseError {
     fn from(error: std::io::Error) -> Self {
         Self::Terminal(error)
     }
@@ -116,76 +116,76 @@ impl From<std::io::Error> for Failure {
 #[derive(Debug)]
 enum Event {
     Key(Key),
-    Does(Action),
-    Read(Result<Box<Loaded>, Error>),
+    Action(Action),
+    Loaded(Result<Box<LoadedState>, Error>),
     /// A task is done.
-    Worked,
+    TaskDone,
     /// A thread in the background panicked.
     Panicked,
     /// Text that came at once, not key by key.
     Paste(String),
     /// The process was asked to stop for a while.
     #[cfg(unix)]
-    Stop,
+    Suspend,
     /// The process was resumed.
     #[cfg(unix)]
-    Continued,
+    Resume,
     /// The process was asked to end by a signal.
     #[cfg(unix)]
-    End(i32),
+    Terminate(i32),
     /// The terminal is gone.
-    Gone,
+    TerminalClosed,
 }
 
 /// How long nothing is drawn at first, so that a small state appears without a flicker.
-const BEFORE_FIRST_FRAME: Duration = Duration::from_millis(60);
+const FIRST_FRAME_DELAY: Duration = Duration::from_millis(60);
 /// How long an answer is waited for before a frame without it is drawn: most work is done by then.
-const BEFORE_FRAME: Duration = Duration::from_millis(8);
+const MAX_FRAME_DELAY: Duration = Duration::from_millis(8);
 /// How often progress is drawn while there is some.
-const PROGRESS: Duration = Duration::from_millis(100);
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Takes the terminal and browses the metadata below `paths` until the user leaves. Several nodes open on the newest
 /// copy.
 ///
 /// # Errors
 /// When the first reading fails (the terminal is then the shell's again), or the terminal does.
-pub fn run(paths: Vec<PathBuf>, options: Options) -> Result<Left, Failure> {
-    terminal::guard_panics();
+pub fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseError> {
+    terminal::install_panic_hook();
     let (sender, events) = channel();
-    let watch = Watch::default();
-    read(paths.clone(), None, options.reading.clone(), watch.clone(), sender.clone());
+    let watch = TaskProgress::default();
+    spawn_load(paths.clone(), None, options.log_options.clone(), watch.clone(), sender.clone());
     #[cfg(unix)]
-    signals::listen(sender.clone())?;
-    let mut next = match events.recv_timeout(BEFORE_FIRST_FRAME) {
+    signals::spawn_listener(sender.clone())?;
+    let mut next = match events.recv_timeout(FIRST_FRAME_DELAY) {
         // Report an unreadable path before taking over the screen.
-        Ok(Event::Read(Err(error))) => return Err(Failure::Load(error)),
+        Ok(Event::Loaded(Err(error))) => return Err(BrowseError::Load(error)),
         #[cfg(unix)]
-        Ok(Event::End(signal)) => {
-            return Ok(Left { signal: Some(signal), ..Left::default() });
+        Ok(Event::Terminate(signal)) => {
+            return Ok(Exit { signal: Some(signal), ..Exit::default() });
         }
         first => first.ok(),
     };
     let now = SystemTime::now().duration_since(UNIX_EPOCH).ok().and_then(|now| now.as_millis().try_into().ok());
-    let mut screen = terminal::Screen::take()?;
-    terminal::listen(sender.clone());
+    let mut screen = terminal::Screen::open()?;
+    terminal::spawn_input_reader(sender.clone());
     let settings = Settings {
         secrets: Secrets::Masked,
         may_reveal: options.secrets == Secrets::Revealed,
-        work: Work::Background(sender.clone()),
+        executor: Executor::Background(sender.clone()),
         flags: options.flags,
         now: now.map(Timestamp),
     };
-    let mut model = Model::new(Reading { paths, watch }, settings, screen.size()?);
+    let mut model = Model::new(LoadingState { paths, progress: watch }, settings, screen.size()?);
     loop {
-        let asked = Instant::now();
+        let started = Instant::now();
         while let Some(event) = next {
             match handle(&mut model, event)? {
                 None => {}
                 Some(Effect::Load(paths, copy)) => {
-                    read(paths, copy, options.reading.clone(), Watch::default(), sender.clone());
+                    spawn_load(paths, copy, options.log_options.clone(), TaskProgress::default(), sender.clone());
                 }
                 Some(effect @ (Effect::Suspend | Effect::Resume)) => {
-                    if effect == Effect::Suspend { screen.suspend() } else { screen.take_again() }?;
+                    if effect == Effect::Suspend { screen.suspend() } else { screen.resume() }?;
                     let (columns, rows) = screen.size()?;
                     model.update(Action::Resize(columns, rows));
                 }
@@ -200,58 +200,60 @@ pub fn run(paths: Vec<PathBuf>, options: Options) -> Result<Left, Failure> {
                     let copied = std::mem::take(&mut model.copied);
                     // The process ends: millions of partitions need not be freed one by one.
                     std::mem::forget(model);
-                    return Ok(Left { signal, copied });
+                    return Ok(Exit { signal, copied });
                 }
             }
             // Handle queued events before drawing the next frame.
-            next = match BEFORE_FRAME.checked_sub(asked.elapsed()) {
-                Some(left) if model.is_busy() => events.recv_timeout(left).ok(),
+            next = match MAX_FRAME_DELAY.checked_sub(started.elapsed()) {
+                Some(remaining) if model.is_busy() => events.recv_timeout(remaining).ok(),
                 Some(_) => events.try_recv().ok(),
                 None => None,
             };
         }
         screen.draw(|frame| frame::draw(&model, options.theme, frame))?;
-        next = wait(&events, model.is_busy());
+        next = next_event(&events, model.is_busy());
     }
 }
 
 /// The next event; none when it is time to draw progress.
-fn wait(events: &Receiver<Event>, busy: bool) -> Option<Event> {
+fn next_event(events: &Receiver<Event>, busy: bool) -> Option<Event> {
     if busy {
-        return events.recv_timeout(PROGRESS).ok();
+        return events.recv_timeout(PROGRESS_INTERVAL).ok();
     }
     // The loop holds a sender, so that this cannot end without an event.
     events.recv().ok()
 }
 
-fn handle(model: &mut Model, event: Event) -> Result<Option<Effect>, Failure> {
+fn handle(model: &mut Model, event: Event) -> Result<Option<Effect>, BrowseError> {
     Ok(match event {
         Event::Key(key) => model.press(key),
-        Event::Does(action) => model.update(action),
+        Event::Action(action) => model.update(action),
         Event::Paste(text) => {
             paste(model, &text);
             None
         }
-        Event::Read(Err(error)) if matches!(model.content, Content::Loading(_)) => return Err(Failure::Load(error)),
-        Event::Read(result) => {
-            model.update(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(|error| why(&error)))))
+        Event::Loaded(Err(error)) if matches!(model.content, Content::Loading(_)) => {
+            return Err(BrowseError::Load(error));
         }
-        Event::Worked => model.update(Action::Worked),
-        Event::Panicked => return Err(Failure::Panicked(terminal::panics())),
+        Event::Loaded(result) => {
+            model.update(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(|error| describe_error(&error)))))
+        }
+        Event::TaskDone => model.update(Action::TaskDone),
+        Event::Panicked => return Err(BrowseError::Panicked(terminal::background_panics())),
         #[cfg(unix)]
-        Event::Stop => Some(Effect::Suspend),
+        Event::Suspend => Some(Effect::Suspend),
         #[cfg(unix)]
-        Event::Continued => Some(Effect::Resume),
+        Event::Resume => Some(Effect::Resume),
         #[cfg(unix)]
-        Event::End(signal) => Some(Effect::Signal(signal)),
-        Event::Gone => Some(Effect::Quit),
+        Event::Terminate(signal) => Some(Effect::Signal(signal)),
+        Event::TerminalClosed => Some(Effect::Quit),
     })
 }
 
 /// Why something could not be read, in one line.
-fn why(error: &Error) -> String {
+fn describe_error(error: &Error) -> String {
     match error.kind() {
-        ErrorKind::Denied(_) => format!("{error}; {}", Denied::ADVICE),
+        ErrorKind::Denied(_) => format!("{error}; {}", PermissionDenied::ADVICE),
         _ => error.to_string(),
     }
 }
@@ -259,18 +261,24 @@ fn why(error: &Error) -> String {
 /// Pastes into the open prompt. Without one the text is dropped, because it would trigger key bindings.
 fn paste(model: &mut Model, text: &str) {
     for c in text.chars().filter(|c| !c.is_control()) {
-        if let Some(action @ Action::Do(Command::Edit(_))) = model.action(Key::Char(c)) {
+        if let Some(action @ Action::Command(Command::Edit(_))) = model.action(Key::Char(c)) {
             model.update(action);
         }
     }
 }
 
 /// Reads in the background.
-fn read(paths: Vec<PathBuf>, copy: Option<PathBuf>, options: log::Options, watch: Watch, events: Sender<Event>) {
+fn spawn_load(
+    paths: Vec<PathBuf>,
+    copy: Option<PathBuf>,
+    options: log::LogOptions,
+    watch: TaskProgress,
+    events: Sender<Event>,
+) {
     std::thread::spawn(move || {
-        let reading = || Loaded::open(&paths, copy.as_deref(), &options, &watch).map(Box::new);
-        let event = match std::panic::catch_unwind(AssertUnwindSafe(reading)) {
-            Ok(result) => Event::Read(result),
+        let load_state = || LoadedState::open(&paths, copy.as_deref(), &options, &watch).map(Box::new);
+        let event = match std::panic::catch_unwind(AssertUnwindSafe(load_state)) {
+            Ok(result) => Event::Loaded(result),
             Err(_) => Event::Panicked,
         };
         // Nobody listens any more when the user has left.

@@ -2,15 +2,15 @@
 
 use super::browser::{Browser, content_size};
 use super::copy;
-use super::find::Finder;
+use super::find::PromptSearch;
 use super::frame::{footer, header, help, time};
-use super::keys::{self, Command, Key, moved};
-use super::layout::{Layout, inside};
-use super::list::List;
-use super::time::{Move, TimeBar};
-use super::views::{Step, View, ViewId};
-use super::work::Watch;
-use super::world::{Loaded, Settings, World};
+use super::keys::{self, Command, Key, line_delta};
+use super::layout::{Layout, content_area};
+use super::list::ListCursor;
+use super::time::{Destination, TimeTravel};
+use super::views::{Response, View, ViewId};
+use super::work::TaskProgress;
+use super::world::{Context, LoadedState, Settings};
 use crate::text::escape;
 use crate::tree::Secrets;
 use ratatui::layout::{Position, Rect};
@@ -21,7 +21,7 @@ use tui_input::Input;
 #[derive(Debug)]
 pub(super) enum Action {
     /// A key that is bound.
-    Do(Command),
+    Command(Command),
     /// The mouse chose a place.
     Click {
         column: u16,
@@ -34,9 +34,9 @@ pub(super) enum Action {
     /// The screen has another size: columns, rows.
     Resize(u16, u16),
     /// The state was read, or why it was not.
-    Loaded(Box<Result<Loaded, String>>),
+    Loaded(Box<Result<LoadedState, String>>),
     /// A background task finished.
-    Worked,
+    TaskDone,
 }
 
 /// A side effect for the event loop to perform.
@@ -71,12 +71,12 @@ pub(super) enum Mode {
         line: Input,
     },
     /// A place to go to, or a command, is being typed.
-    GoTo {
+    Prompt {
         line: Input,
         /// What may be typed, what Tab found, or what is wrong, escaped.
         hint: Option<String>,
         /// The position in the input history.
-        back: usize,
+        history_index: usize,
     },
     /// The help, from a line on: the keys that work here, or all of them.
     Help {
@@ -86,23 +86,23 @@ pub(super) enum Mode {
     /// The column to sort by is being selected.
     Sort {
         columns: Vec<String>,
-        list: List,
+        list: ListCursor,
     },
 }
 
 /// What is being read.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Reading {
+pub(super) struct LoadingState {
     pub(super) paths: Vec<PathBuf>,
     /// How far it is.
-    pub(super) watch: Watch,
+    pub(super) progress: TaskProgress,
 }
 
 /// What is browsed.
 #[derive(Debug)]
 pub(super) enum Content {
     /// Nothing yet.
-    Loading(Reading),
+    Loading(LoadingState),
     /// A state.
     Ready(Box<Browser>),
 }
@@ -119,32 +119,32 @@ pub(super) struct Model {
     /// Whether files are read while others are on the screen.
     pub(super) reloading: bool,
     /// What is found for a line at `:`.
-    pub(super) finder: Finder,
+    pub(super) search: PromptSearch,
     /// What was copied, escaped.
     pub(super) copied: Vec<String>,
     /// The input history of `:`, oldest first.
-    pub(super) lines: Vec<String>,
+    pub(super) prompt_history: Vec<String>,
     /// Keys typed ahead while loading.
-    early: Vec<Key>,
+    type_ahead: Vec<Key>,
 }
 
 /// The most keys that are kept for later.
-const EARLY: usize = 256;
+const MAX_TYPE_AHEAD: usize = 256;
 
 impl Model {
     /// A model that waits for its state.
-    pub(super) fn new(reading: Reading, settings: Settings, size: (u16, u16)) -> Self {
+    pub(super) fn new(loading: LoadingState, settings: Settings, size: (u16, u16)) -> Self {
         Self {
-            content: Content::Loading(reading),
+            content: Content::Loading(loading),
             mode: Mode::Panes,
             message: None,
             size,
             settings,
             reloading: false,
-            finder: Finder::default(),
+            search: PromptSearch::default(),
             copied: Vec::new(),
-            lines: Vec::new(),
-            early: Vec::new(),
+            prompt_history: Vec::new(),
+            type_ahead: Vec::new(),
         }
     }
 
@@ -152,46 +152,46 @@ impl Model {
     pub(super) fn press(&mut self, key: Key) -> Option<Effect> {
         let action = self.action(key);
         let command = match &action {
-            Some(Action::Do(command)) => Some(*command),
+            Some(Action::Command(command)) => Some(*command),
             _ => None,
         };
-        let is_early = match &self.mode {
+        let must_wait = match &self.mode {
             Mode::Help { .. } | Mode::Sort { .. } => false,
-            _ if !self.early.is_empty() => true,
+            _ if !self.type_ahead.is_empty() => true,
             Mode::Panes => {
-                let is_for_here = matches!(command, Some(Command::Mark | Command::Diff | Command::ShellLine));
+                let needs_moment = matches!(command, Some(Command::Mark | Command::Diff | Command::ShowCommandLine));
                 !matches!(self.content, Content::Ready(_))
-                    || !self.has_rows() && command.is_some_and(is_about_rows)
-                    || self.is_moving() && is_for_here
+                    || !self.has_rows() && command.is_some_and(needs_rows)
+                    || self.is_traveling() && needs_moment
             }
             // Wait for the results of the full input, not of a prefix.
             Mode::Filter { .. } => {
-                use Command::{Accept, NextHit, PreviousHit};
-                let chooses = matches!(command, Some(Accept | NextHit | PreviousHit));
-                chooses && !self.has_rows()
+                use Command::{Accept, NextMatch, PreviousMatch};
+                let selects = matches!(command, Some(Accept | NextMatch | PreviousMatch));
+                selects && !self.has_rows()
             }
-            Mode::GoTo { .. } => command == Some(Command::Accept) && self.finder.is_busy(),
+            Mode::Prompt { .. } => command == Some(Command::Accept) && self.search.is_busy(),
         };
-        if !is_early {
+        if !must_wait {
             return self.update(action?);
         }
         let opens_prompt = |key: &Key| matches!(key, Key::Char(':' | '/'));
-        let is_typing = self.early.iter().any(opens_prompt);
+        let is_typing = self.type_ahead.iter().any(opens_prompt);
         // There is no prompt on the screen yet that it could drop.
         let is_loading = matches!(self.content, Content::Loading(_));
         match &action {
             // Discard the queued keys.
-            Some(Action::Do(Command::Back | Command::Cancel)) => {
-                self.early.clear();
+            Some(Action::Command(Command::Back | Command::Cancel)) => {
+                self.type_ahead.clear();
                 return self.update(action?);
             }
-            Some(Action::Do(Command::Suspend)) => return self.update(action?),
-            Some(Action::Do(Command::Quit | Command::Close | Command::Help))
+            Some(Action::Command(Command::Suspend)) => return self.update(action?),
+            Some(Action::Command(Command::Quit | Command::Close | Command::Help))
                 if !is_typing || is_loading && key == Key::Ctrl('c') =>
             {
                 return self.update(action?);
             }
-            _ if self.early.len() < EARLY => self.early.push(key),
+            _ if self.type_ahead.len() < MAX_TYPE_AHEAD => self.type_ahead.push(key),
             _ => {}
         }
         None
@@ -199,8 +199,8 @@ impl Model {
 
     /// What a key means now.
     pub(super) fn action(&self, key: Key) -> Option<Action> {
-        let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::GoTo { .. });
-        keys::command(is_typing, key).map(Action::Do)
+        let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::Prompt { .. });
+        keys::command(is_typing, key).map(Action::Command)
     }
 
     /// The areas of the screen; none when it is too small or nothing is read yet.
@@ -214,7 +214,7 @@ impl Model {
     /// Whether something on the screen waits for a background task.
     pub(super) fn is_busy(&self) -> bool {
         match &self.content {
-            Content::Ready(browser) => browser.is_busy() || self.finder.is_busy(),
+            Content::Ready(browser) => browser.is_busy() || self.search.is_busy(),
             Content::Loading(_) => true,
         }
     }
@@ -222,9 +222,9 @@ impl Model {
     /// Does an action.
     pub(super) fn update(&mut self, action: Action) -> Option<Effect> {
         let effect = match action {
-            Action::Do(command) => {
+            Action::Command(command) => {
                 self.message = None;
-                self.command(command)
+                self.handle_command(command)
             }
             Action::Click { column, row, double } => {
                 self.message = None;
@@ -239,24 +239,24 @@ impl Model {
                 None
             }
             Action::Loaded(result) => {
-                self.loaded(*result);
+                self.on_loaded(*result);
                 None
             }
-            Action::Worked => None,
+            Action::TaskDone => None,
         };
         let effect = effect.or_else(|| self.load_requested_copy());
         self.refresh();
-        if self.early.is_empty() || !self.has_rows() || self.is_moving() || self.finder.is_busy() {
+        if self.type_ahead.is_empty() || !self.has_rows() || self.is_traveling() || self.search.is_busy() {
             return effect;
         }
-        let early = std::mem::take(&mut self.early).into_iter();
-        early.fold(effect, |effect, key| effect.or(self.press(key)))
+        let type_ahead = std::mem::take(&mut self.type_ahead).into_iter();
+        type_ahead.fold(effect, |effect, key| effect.or(self.press(key)))
     }
 
     /// Whether a time move is in progress.
-    fn is_moving(&self) -> bool {
+    fn is_traveling(&self) -> bool {
         match &self.content {
-            Content::Ready(browser) => browser.time.busy().is_some(),
+            Content::Ready(browser) => browser.time.progress().is_some(),
             Content::Loading(_) => false,
         }
     }
@@ -276,10 +276,10 @@ impl Model {
     /// Collects background results, and fits everything to the screen.
     fn refresh(&mut self) {
         if let Content::Ready(browser) = &mut self.content {
-            self.finder.update(&browser.world);
+            self.search.update(&browser.world);
             // While something is typed, what it is about stays.
             if matches!(self.mode, Mode::Panes | Mode::Help { .. })
-                && let Some(message) = browser.arrive()
+                && let Some(message) = browser.poll_time_travel()
             {
                 self.message = Some(message);
             }
@@ -289,7 +289,7 @@ impl Model {
         match &mut self.mode {
             Mode::Help { top, .. } => *top = (*top).min(last),
             Mode::Sort { columns, list } => list.fit(columns.len(), usize::from(self.size.1) / 2),
-            Mode::Panes | Mode::Filter { .. } | Mode::GoTo { .. } => {}
+            Mode::Panes | Mode::Filter { .. } | Mode::Prompt { .. } => {}
         }
     }
 
@@ -305,14 +305,14 @@ impl Model {
         self.load(paths, Some(copy))
     }
 
-    fn loaded(&mut self, result: Result<Loaded, String>) {
+    fn on_loaded(&mut self, result: Result<LoadedState, String>) {
         self.reloading = false;
-        let loaded = match result {
-            Ok(loaded) => loaded,
-            Err(why) => return self.message = Some(escape(&why).into_owned()),
+        let on_loaded = match result {
+            Ok(on_loaded) => on_loaded,
+            Err(reason) => return self.message = Some(escape(&reason).into_owned()),
         };
-        let mut world = World::new(loaded, &self.settings);
-        let time = TimeBar::new(world.input.timeline.clone(), world.here.clone());
+        let mut world = Context::new(on_loaded, &self.settings);
+        let time = TimeTravel::new(world.input.timeline.clone(), world.moment.clone());
         let Content::Ready(browser) = &mut self.content else {
             return self.content = Content::Ready(Box::new(Browser::new(world, time)));
         };
@@ -328,11 +328,11 @@ impl Model {
         }
     }
 
-    fn command(&mut self, command: Command) -> Option<Effect> {
+    fn handle_command(&mut self, command: Command) -> Option<Effect> {
         match (&mut self.mode, &mut self.content, command) {
             (.., Command::Quit) => return Some(Effect::Quit),
             (.., Command::Suspend) => return Some(Effect::Suspend),
-            (Mode::Help { top, all }, ..) => match moved(command, help::height(self.size)) {
+            (Mode::Help { top, all }, ..) => match line_delta(command, help::height(self.size)) {
                 Some(by) => *top = top.saturating_add_signed(by),
                 None if command == Command::Help && !*all => (*top, *all) = (0, true),
                 None => self.mode = Mode::Panes,
@@ -341,20 +341,20 @@ impl Model {
                 if let (Command::Open, Some((view, world))) = (command, browser.view_mut()) {
                     view.sort(list.cursor(), world);
                 }
-                if !list.go(command, 8) {
+                if !list.handle(command, 8) {
                     self.mode = Mode::Panes;
                 }
             }
             (.., Command::Help) => self.mode = Mode::Help { top: 0, all: false },
             (_, Content::Loading(_), _) => return (command == Command::Close).then_some(Effect::Quit),
-            (Mode::Filter { .. }, ..) => return self.at_filter(command),
-            (Mode::GoTo { .. }, ..) => return self.at_goto(command),
-            (Mode::Panes, ..) => return self.in_panes(command),
+            (Mode::Filter { .. }, ..) => return self.handle_in_filter(command),
+            (Mode::Prompt { .. }, ..) => return self.handle_in_prompt(command),
+            (Mode::Panes, ..) => return self.handle_in_panes(command),
         }
         None
     }
 
-    fn in_panes(&mut self, command: Command) -> Option<Effect> {
+    fn handle_in_panes(&mut self, command: Command) -> Option<Effect> {
         let layout = self.layout();
         let Content::Ready(browser) = &mut self.content else { return None };
         let in_details = browser.focus == Focus::Detail;
@@ -373,7 +373,7 @@ impl Model {
             Command::Sort => match browser.view()?.columns() {
                 (columns, _) if columns.is_empty() => *message = Some("nothing to sort here".to_owned()),
                 (columns, current) => {
-                    let mut list = List::default();
+                    let mut list = ListCursor::default();
                     list.fit(columns.len(), 0);
                     list.select(current);
                     self.mode = Mode::Sort { columns, list };
@@ -381,13 +381,13 @@ impl Model {
             },
             Command::Show(id) => browser.select_tab(id),
             Command::Focus(forward) => browser.cycle_focus(forward),
-            Command::Step(stride, forward) => browser.travel(Move::Step(stride, forward)),
-            Command::Healthy => browser.travel(Move::Healthy),
-            Command::Present => browser.travel(Move::To("end".to_owned())),
-            Command::Follow => *message = Some(browser.time.follow(&browser.world.work).to_owned()),
+            Command::Step(stride, forward) => browser.travel(Destination::Step(stride, forward)),
+            Command::LastHealthy => browser.travel(Destination::Healthy),
+            Command::EndOfLog => browser.travel(Destination::Typed("end".to_owned())),
+            Command::Follow => *message = Some(browser.time.toggle_follow(&browser.world.executor).to_owned()),
             Command::Mark => *message = Some(browser.toggle_mark().to_owned()),
-            Command::Diff if !browser.view()?.offers().contains(&command) => browser.show(ViewId::Changes),
-            Command::Back | Command::Close if browser.time.stay() => {}
+            Command::Diff if !browser.view()?.commands().contains(&command) => browser.show(ViewId::Changes),
+            Command::Back | Command::Close if browser.time.cancel() => {}
             Command::Close => return (!browser.close()).then_some(Effect::Quit),
             Command::Back if in_details => browser.close_details(),
             Command::Reload | Command::NextCopy => {
@@ -399,30 +399,30 @@ impl Model {
                 }
                 *message = Some("there is one copy here; open a directory that has several nodes".to_owned());
             }
-            Command::ShellLine => *message = Some(browser.command_line(&self.settings.flags)),
+            Command::ShowCommandLine => *message = Some(browser.command_line(&self.settings.flags)),
             Command::CopyPath | Command::CopyValue => return self.copy(command),
-            Command::Secrets if !self.settings.may_reveal => {
+            Command::ToggleSecrets if !self.settings.may_reveal => {
                 *message = Some("secrets stay masked: start with --reveal to show them".to_owned());
             }
-            Command::Secrets => {
+            Command::ToggleSecrets => {
                 let reveal = self.settings.secrets == Secrets::Masked;
                 self.settings.secrets = if reveal { Secrets::Revealed } else { Secrets::Masked };
                 browser.set_world(browser.world.with_secrets(self.settings.secrets));
                 *message = Some(if reveal { "secrets are shown" } else { "secrets are masked" }.to_owned());
             }
-            Command::All if in_details => *message = browser.act_on_selection(command),
+            Command::ToggleAll if in_details => *message = browser.handle_on_selection(command),
             Command::Details
             | Command::Bytes
             | Command::History
             | Command::Record
             | Command::Configs
-            | Command::InTree => {
-                *message = browser.act_on_selection(command);
+            | Command::ShowInTree => {
+                *message = browser.handle_on_selection(command);
             }
             _ if in_details && command != Command::Diff => {
                 let height = layout.map_or(1, |layout| content_size(layout.detail).1);
-                match browser.detail.as_mut()?.act(command, height) {
-                    Some(step) => *message = browser.step(step),
+                match browser.detail.as_mut()?.handle(command, height) {
+                    Some(step) => *message = browser.perform(step),
                     None if command == Command::Left => browser.close_details(),
                     None => {}
                 }
@@ -434,10 +434,10 @@ impl Model {
                 let (view, world) = browser.view_mut()?;
                 let step = match view.filter().filter(|filter| command == Command::Back && !filter.text().is_empty()) {
                     Some(_) => view.clear_filter(world),
-                    None if command == Command::Back => Step::Back,
-                    None => view.act(command, world, height.max(1)),
+                    None if command == Command::Back => Response::Back,
+                    None => view.handle(command, world, height.max(1)),
                 };
-                *message = browser.step(step);
+                *message = browser.perform(step);
             }
         }
         None
@@ -453,7 +453,7 @@ impl Model {
             self.message = Some("nothing to copy here".to_owned());
             return None;
         };
-        let fits = text.len() <= copy::MOST;
+        let fits = text.len() <= copy::MAX_BYTES;
         self.message = Some(match text.lines().next() {
             Some(first) if fits => format!("copied, and printed when you leave: {}", first.trim()),
             _ => "too long for a clipboard: it is printed when you leave".to_owned(),
@@ -470,41 +470,41 @@ impl Model {
         let layout = self.layout().filter(|_| matches!(self.mode, Mode::Panes))?;
         let Content::Ready(browser) = &mut self.content else { return None };
         let relative = |area: Rect| {
-            let area = inside(area);
+            let area = content_area(area);
             area.contains(at).then(|| (usize::from(at.x - area.x), usize::from(at.y - area.y)))
         };
         if layout.keys.contains(at) {
             let command = footer::command_at(browser, layout.keys.width, at.x)?;
-            return self.command(command);
+            return self.handle_command(command);
         } else if layout.tabs.contains(at) {
             browser.show(header::tab_at(browser.current(), layout.tabs.width, at.x)?);
         } else if layout.time.contains(at) {
-            browser.travel(Move::Offset(time::offset_at(browser, layout.time, at)?));
+            browser.travel(Destination::Offset(time::offset_at(browser, layout.time, at)?));
         } else if let Some(position) = relative(layout.detail) {
             let step = browser.detail.as_mut()?.click(position, double);
             browser.focus = Focus::Detail;
-            self.message = browser.step(step?);
+            self.message = browser.perform(step?);
         } else {
             let index = layout.panels.iter().position(|panel| panel.contains(at))?;
             browser.close_details();
             browser.screen_mut()?.0.active = index;
             let (view, world) = browser.view_mut()?;
             let step = view.click(relative(*layout.panels.get(index)?)?, double, world);
-            self.message = browser.step(step);
+            self.message = browser.perform(step);
         }
         None
     }
 
-    fn wheel(&mut self, at: Position, by: isize) -> Option<()> {
+    fn wheel(&mut self, position: Position, by: isize) -> Option<()> {
         let layout = self.layout()?;
         match (&mut self.mode, &mut self.content) {
             (Mode::Help { top, .. }, _) => *top = top.saturating_add_signed(by),
-            (_, Content::Ready(browser)) if layout.detail.contains(at) => {
+            (_, Content::Ready(browser)) if layout.detail.contains(position) => {
                 browser.detail.as_mut()?.scroll(by, content_size(layout.detail).1);
             }
             (_, Content::Ready(browser)) => {
                 let mut panels = browser.screen_mut()?.0.panels.iter_mut().zip(layout.panels);
-                let (view, area) = panels.find(|(_, area)| area.contains(at))?;
+                let (view, area) = panels.find(|(_, area)| area.contains(position))?;
                 view.scroll(by, content_size(area).1);
             }
             (_, Content::Loading(_)) => {}
@@ -514,11 +514,11 @@ impl Model {
 }
 
 /// Whether a command is about rows, so that it waits for them.
-fn is_about_rows(command: Command) -> bool {
+fn needs_rows(command: Command) -> bool {
     use Command as C;
     let needs_selection = matches!(
         command,
-        C::Open | C::Details | C::History | C::Record | C::Bytes | C::Configs | C::InTree | C::Unfold | C::Diff
+        C::Open | C::Details | C::History | C::Record | C::Bytes | C::Configs | C::ShowInTree | C::Unfold | C::Diff
     );
-    needs_selection || moved(command, 1).is_some() || matches!(command, C::CopyPath | C::CopyValue)
+    needs_selection || line_delta(command, 1).is_some() || matches!(command, C::CopyPath | C::CopyValue)
 }

@@ -1,10 +1,10 @@
 //! A [`Page`] on the screen: wrapped to the pane, with a cursor, and with links that Enter opens.
 
 use super::keys::Command;
-use super::list::List;
+use super::list::ListCursor;
 use super::pen::Canvas;
 use super::theme;
-use super::views::{Step, Target};
+use super::views::{Response, Target};
 use crate::page::{self, Page, Tone};
 use crate::text::display_width;
 use ratatui::style::Style;
@@ -16,10 +16,10 @@ pub(super) struct Pager {
     page: Page,
     width: usize,
     /// The page at that width. A line with a very long word may still be too wide.
-    lines: Vec<page::Line>,
+    lines: Vec<page::StyledLine>,
     /// The lines on the screen, each with its index in `lines`.
-    folded: Vec<(usize, Line<'static>)>,
-    pub(super) list: List,
+    wrapped: Vec<(usize, Line<'static>)>,
+    pub(super) list: ListCursor,
 }
 
 impl Pager {
@@ -35,14 +35,15 @@ impl Pager {
             let width = width.saturating_sub(3);
             self.lines = self.page.lines(Some(width));
             let lines = self.lines.iter().enumerate();
-            self.folded =
-                lines.flat_map(|(index, line)| fold(line, width).into_iter().map(move |line| (index, line))).collect();
+            self.wrapped = lines
+                .flat_map(|(index, line)| wrap_line(line, width).into_iter().map(move |line| (index, line)))
+                .collect();
         }
-        self.list.fit(self.folded.len(), height);
+        self.list.fit(self.wrapped.len(), height);
     }
 
     fn link(&self, line: usize) -> Option<&String> {
-        self.lines.get(self.folded.get(line)?.0)?.leads_to.as_ref()
+        self.lines.get(self.wrapped.get(line)?.0)?.link.as_ref()
     }
 
     /// Selects the first link among the first `height` lines, unless the cursor has been moved.
@@ -52,32 +53,33 @@ impl Pager {
         }
     }
 
-    pub(super) fn act(&mut self, command: Command, height: usize) -> Option<Step> {
+    pub(super) fn handle(&mut self, command: Command, height: usize) -> Option<Response> {
         match command {
-            Command::Open | Command::Right => Some(Step::Go(Target::from_link(self.link(self.list.cursor())?))),
-            _ => self.list.go(command, height).then_some(Step::Stay),
+            Command::Open | Command::Right => Some(Response::Go(Target::from_link(self.link(self.list.cursor())?))),
+            _ => self.list.handle(command, height).then_some(Response::Handled),
         }
     }
 
     /// The whole page, escaped and not wrapped.
     pub(super) fn text(&self) -> String {
-        let text = |line: &page::Line| line.pieces.iter().map(|(_, text)| text.as_str()).collect::<String>();
+        let text = |line: &page::StyledLine| line.spans.iter().map(|(_, text)| text.as_str()).collect::<String>();
         self.page.lines(None).iter().map(text).collect::<Vec<_>>().join("\n")
     }
 
     /// The value of the selected row, escaped, joined again if it was wrapped.
     pub(super) fn selected_value(&self) -> Option<String> {
-        let is_continuation = |line: &page::Line| matches!(&*line.pieces, [(_, label), _] if label.trim().is_empty());
-        let selected = self.folded.get(self.list.cursor())?.0;
+        let is_continuation =
+            |line: &page::StyledLine| matches!(&*line.spans, [(_, label), _] if label.trim().is_empty());
+        let selected = self.wrapped.get(self.list.cursor())?.0;
         let first = self.lines.get(..=selected)?.iter().rposition(|line| !is_continuation(line)).unwrap_or(0);
         let row = self.lines.iter().skip(first).enumerate().take_while(|(n, line)| *n == 0 || is_continuation(line));
-        let parts = row.filter_map(|(_, line)| line.pieces.last()).map(|(_, text)| text.trim().trim_end_matches(" \\"));
+        let parts = row.filter_map(|(_, line)| line.spans.last()).map(|(_, text)| text.trim().trim_end_matches(" \\"));
         Some(parts.collect::<Vec<_>>().join(" "))
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
         let top = self.list.top();
-        let shown = self.folded.iter().enumerate().skip(top).take(canvas.height());
+        let shown = self.wrapped.iter().enumerate().skip(top).take(canvas.height());
         let lines = shown.map(|(index, (_, line))| {
             let mut line = line.clone();
             line.spans.insert(0, Span::raw(" "));
@@ -94,20 +96,20 @@ impl Pager {
 pub(super) fn tone_style(tone: Option<Tone>) -> Style {
     match tone {
         Some(Tone::Heading) => theme::TITLE,
-        Some(Tone::Notice) => theme::WARNING,
-        Some(Tone::Bad | Tone::Removed) => theme::ERROR,
-        Some(Tone::Quiet) => theme::DIM,
+        Some(Tone::Warning) => theme::WARNING,
+        Some(Tone::Error | Tone::Removed) => theme::ERROR,
+        Some(Tone::Dim) => theme::DIM,
         Some(Tone::Added) => theme::GOOD,
         None => theme::TEXT,
     }
 }
 
 /// Breaks a line that is too wide, so that no part of a path or an id is lost.
-pub(super) fn fold(line: &page::Line, width: usize) -> Vec<Line<'static>> {
-    let label = line.pieces.first().filter(|_| line.pieces.len() > 1).map_or(0, |(_, label)| display_width(label));
+pub(super) fn wrap_line(line: &page::StyledLine, width: usize) -> Vec<Line<'static>> {
+    let label = line.spans.first().filter(|_| line.spans.len() > 1).map_or(0, |(_, label)| display_width(label));
     let indent = if label > width / 2 { 0 } else { label };
     let (mut lines, mut current) = (Vec::new(), Line::default());
-    for (tone, text) in &line.pieces {
+    for (tone, text) in &line.spans {
         let room = width.saturating_sub(current.width());
         let parts =
             if display_width(text) <= room { vec![text.into()] } else { textwrap::wrap(text, room.max(width / 2)) };

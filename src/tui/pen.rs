@@ -1,6 +1,6 @@
 //! Writes text into the buffer of a frame: never beyond its line, never half a wide character.
 
-use super::fit::cut;
+use super::fit::truncate_end;
 use super::theme::{self, Status};
 use crate::text::display_width;
 use ratatui::buffer::Buffer;
@@ -16,10 +16,10 @@ pub(super) struct Canvas<'a> {
 
 impl Canvas<'_> {
     /// A pen at the start of a line, counted from the top of the area. Below the area it writes nothing.
-    pub(super) fn line(&mut self, line: usize) -> Pen<'_> {
+    pub(super) fn line(&mut self, line: usize) -> LineWriter<'_> {
         let line = u16::try_from(line).unwrap_or(u16::MAX);
         let y = self.area.y.saturating_add(line);
-        Pen::at(self.buffer, self.area, y)
+        LineWriter::at_row(self.buffer, self.area, y)
     }
 
     /// Lines of the area.
@@ -38,45 +38,45 @@ impl Canvas<'_> {
 }
 
 /// Writes along one line of an area and never beyond it.
-pub(super) struct Pen<'a> {
+pub(super) struct LineWriter<'a> {
     buffer: &'a mut Buffer,
     pub(super) x: u16,
     y: u16,
     end: u16,
 }
 
-impl<'a> Pen<'a> {
+impl<'a> LineWriter<'a> {
     /// At the start of the first line of an area.
     pub(super) fn new(buffer: &'a mut Buffer, area: Rect) -> Self {
-        Self::at(buffer, area, area.y)
+        Self::at_row(buffer, area, area.y)
     }
 
     /// At the start of a line of an area. A line outside takes nothing.
-    pub(super) fn at(buffer: &'a mut Buffer, area: Rect, y: u16) -> Self {
+    pub(super) fn at_row(buffer: &'a mut Buffer, area: Rect, y: u16) -> Self {
         let area = area.intersection(buffer.area);
         let inside = (area.top()..area.bottom()).contains(&y);
         Self { buffer, x: area.left(), y, end: if inside { area.right() } else { area.left() } }
     }
 
     /// Columns that are left.
-    pub(super) fn left(&self) -> usize {
+    pub(super) fn remaining(&self) -> usize {
         self.end.saturating_sub(self.x).into()
     }
 
     /// Writes what fits, with `…` where it is cut.
     pub(super) fn write(&mut self, text: &str, style: Style) {
-        if self.left() == 0 || text.is_empty() {
+        if self.remaining() == 0 || text.is_empty() {
             return;
         }
-        let text = cut(text, self.left());
-        let (x, _) = self.buffer.set_stringn(self.x, self.y, &text, self.left(), style);
+        let text = truncate_end(text, self.remaining());
+        let (x, _) = self.buffer.set_stringn(self.x, self.y, &text, self.remaining(), style);
         self.x = x;
     }
 
     /// Writes a fixed-width cell, optionally right-aligned.
     pub(super) fn write_cell(&mut self, text: &str, width: usize, right: bool, style: Style) {
-        let width = width.min(self.left());
-        let text = cut(text, width);
+        let width = width.min(self.remaining());
+        let text = truncate_end(text, width);
         let blanks = width.saturating_sub(display_width(&text));
         if right {
             self.skip(blanks);
@@ -88,13 +88,13 @@ impl<'a> Pen<'a> {
     }
 
     pub(super) fn skip(&mut self, columns: usize) {
-        let columns = columns.min(self.left());
+        let columns = columns.min(self.remaining());
         self.x = self.x.saturating_add(u16::try_from(columns).unwrap_or(0));
     }
 
     /// Writes what fits at the right end, which is then taken.
     pub(super) fn write_right(&mut self, text: &str, style: Style) {
-        let text = cut(text, self.left());
+        let text = truncate_end(text, self.remaining());
         let width = u16::try_from(display_width(&text)).unwrap_or(0);
         let x = self.end.saturating_sub(width);
         if width > 0 && x >= self.x {

@@ -15,11 +15,11 @@ fn cancels(command: Command, line: &Input) -> bool {
 
 impl Model {
     pub(super) fn open_prompt(&mut self) {
-        self.finder = Default::default();
-        self.mode = Mode::GoTo { line: Input::default(), hint: Some(EXAMPLES.to_owned()), back: 0 };
+        self.search = Default::default();
+        self.mode = Mode::Prompt { line: Input::default(), hint: Some(EXAMPLES.to_owned()), history_index: 0 };
     }
 
-    pub(super) fn at_filter(&mut self, command: Command) -> Option<Effect> {
+    pub(super) fn handle_in_filter(&mut self, command: Command) -> Option<Effect> {
         let (Mode::Filter { line }, Content::Ready(browser)) = (&mut self.mode, &mut self.content) else {
             return None;
         };
@@ -27,38 +27,40 @@ impl Model {
         match command {
             _ if command == Command::Accept || cancels(command, line) => {
                 let step = view.end_filter(command == Command::Accept, world);
-                (self.message, self.mode) = (browser.step(step), Mode::Panes);
+                (self.message, self.mode) = (browser.perform(step), Mode::Panes);
             }
             Command::Edit(request) => {
                 line.handle(request);
                 view.set_filter(line.value(), world);
             }
-            _ => drop(view.act(command, world, 1)),
+            _ => drop(view.handle(command, world, 1)),
         }
         None
     }
 
-    pub(super) fn at_goto(&mut self, command: Command) -> Option<Effect> {
-        let (Mode::GoTo { line, hint, back }, Content::Ready(browser)) = (&mut self.mode, &mut self.content) else {
+    pub(super) fn handle_in_prompt(&mut self, command: Command) -> Option<Effect> {
+        let (Mode::Prompt { line, hint, history_index: back }, Content::Ready(browser)) =
+            (&mut self.mode, &mut self.content)
+        else {
             return None;
         };
         match command {
             _ if cancels(command, line) => self.mode = Mode::Panes,
             Command::Accept if line.value().trim().is_empty() => self.mode = Mode::Panes,
             Command::Accept => {
-                self.lines.retain(|earlier| earlier != line.value());
-                self.lines.push(line.value().to_owned());
+                self.prompt_history.retain(|earlier| earlier != line.value());
+                self.prompt_history.push(line.value().to_owned());
                 // A match that was selected with the arrows wins; the best match is the fallback.
-                let found = self.finder.selected().cloned();
+                let found = self.search.selected().cloned();
                 let outcome = match &found {
-                    Some(target) if self.finder.is_selected => Outcome::Done(browser.go(target.clone())),
+                    Some(target) if self.search.is_selected => Outcome::Done(browser.go(target.clone())),
                     _ => browser.execute(line.value()),
                 };
                 match (outcome, found) {
                     (Outcome::Done(message), _) => self.message = message,
                     (Outcome::Failed(_), Some(target)) => self.message = browser.go(target),
-                    (Outcome::Failed(why), None) => {
-                        *hint = Some(why);
+                    (Outcome::Failed(reason), None) => {
+                        *hint = Some(reason);
                         return None;
                     }
                     (Outcome::Open(path), _) => {
@@ -71,24 +73,24 @@ impl Model {
             }
             Command::Complete => match browser.complete(line.value()) {
                 Some(completion) => {
-                    self.finder.search(&completion.text, &browser.world);
+                    self.search.start(&completion.text, &browser.world);
                     (*line, *hint) = (Input::new(completion.text), completion.candidates);
                 }
                 None => *hint = Some("no match".to_owned()),
             },
-            Command::PreviousHit | Command::NextHit => {
-                let older = command == Command::PreviousHit;
-                if *back == 0 && !line.value().is_empty() && self.finder.select(if older { -1 } else { 1 }) {
+            Command::PreviousMatch | Command::NextMatch => {
+                let older = command == Command::PreviousMatch;
+                if *back == 0 && !line.value().is_empty() && self.search.select(if older { -1 } else { 1 }) {
                     return None;
                 }
-                *back = if older { self.lines.len().min(*back + 1) } else { back.saturating_sub(1) };
-                let earlier = self.lines.get(self.lines.len() - *back);
+                *back = if older { self.prompt_history.len().min(*back + 1) } else { back.saturating_sub(1) };
+                let earlier = self.prompt_history.get(self.prompt_history.len() - *back);
                 (*line, *hint) = (Input::new(earlier.cloned().unwrap_or_default()), None);
             }
             Command::Edit(request) => {
                 line.handle(request);
                 (*hint, *back) = (None, 0);
-                self.finder.search(line.value(), &browser.world);
+                self.search.start(line.value(), &browser.world);
             }
             _ => {}
         }

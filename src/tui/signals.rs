@@ -11,25 +11,25 @@ use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 /// How long the screen's thread may take to leave.
-const PATIENCE: Duration = Duration::from_secs(2);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Sends an event for each signal, from now on.
-pub(super) fn listen(events: Sender<Event>) -> io::Result<()> {
+pub(super) fn spawn_listener(events: Sender<Event>) -> io::Result<()> {
     let mut signals = signal_hook::iterator::Signals::new([SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGCONT])?;
     std::thread::spawn(move || {
         for signal in signals.forever() {
             let event = match signal {
-                SIGTSTP => Event::Stop,
-                SIGCONT => Event::Continued,
-                signal => Event::End(signal),
+                SIGTSTP => Event::Suspend,
+                SIGCONT => Event::Resume,
+                signal => Event::Terminate(signal),
             };
-            let ends = matches!(event, Event::End(_));
-            let heard = events.send(event).is_ok();
-            if ends {
-                if heard {
-                    std::thread::sleep(PATIENCE);
+            let terminates = matches!(event, Event::Terminate(_));
+            let is_delivered = events.send(event).is_ok();
+            if terminates {
+                if is_delivered {
+                    std::thread::sleep(EXIT_TIMEOUT);
                 }
-                terminal::give_back();
+                terminal::restore_terminal();
                 let _ = emulate_default_handler(signal);
             }
         }
@@ -39,21 +39,21 @@ pub(super) fn listen(events: Sender<Event>) -> io::Result<()> {
 
 /// Suspends the process group, like Ctrl-Z, and returns when it is resumed. An orphaned group is not suspended.
 #[expect(unsafe_code, reason = "the default action of a signal cannot be had otherwise")]
-pub(super) fn stop() {
+pub(super) fn suspend_process() {
     // SAFETY: all pointers are to locals of the type that is wanted, zeros are a valid `sigaction`, and
     // no code of ours runs as a handler. What was there before is put back.
     unsafe {
         let mut action: libc::sigaction = std::mem::zeroed();
-        let mut usual: libc::sigaction = std::mem::zeroed();
+        let mut previous: libc::sigaction = std::mem::zeroed();
         // Signal the others first, before this process stops.
         action.sa_sigaction = libc::SIG_IGN;
-        if libc::sigaction(SIGTSTP, &raw const action, &raw mut usual) != 0 {
+        if libc::sigaction(SIGTSTP, &raw const action, &raw mut previous) != 0 {
             return;
         }
         libc::kill(0, SIGTSTP);
         action.sa_sigaction = libc::SIG_DFL;
         libc::sigaction(SIGTSTP, &raw const action, std::ptr::null_mut());
         libc::raise(SIGTSTP);
-        libc::sigaction(SIGTSTP, &raw const usual, std::ptr::null_mut());
+        libc::sigaction(SIGTSTP, &raw const previous, std::ptr::null_mut());
     }
 }

@@ -20,22 +20,22 @@ use std::sync::{Mutex, Once};
 use std::time::{Duration, Instant};
 
 /// Lines that one turn of the wheel scrolls.
-const WHEEL: isize = 3;
+const WHEEL_LINES: isize = 3;
 /// Two clicks on one cell within this time are a double click.
-const DOUBLE_CLICK: Duration = Duration::from_millis(400);
+const DOUBLE_CLICK_TIME: Duration = Duration::from_millis(400);
 
 /// The screen, taken from the shell until it is dropped.
 pub(super) struct Screen(Terminal<CrosstermBackend<Stdout>>);
 
 impl Screen {
     /// Takes the screen.
-    pub(super) fn take() -> io::Result<Self> {
+    pub(super) fn open() -> io::Result<Self> {
         // The theme has handled NO_COLOR already.
         style::force_color_output(true);
         enter()?;
         let terminal = Terminal::new(CrosstermBackend::new(io::stdout()));
         if terminal.is_err() {
-            restore();
+            flush_and_restore();
         }
         Ok(Self(terminal?))
     }
@@ -48,12 +48,12 @@ impl Screen {
 
     /// Draws a frame, unless that was the last one.
     pub(super) fn draw(&mut self, view: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {
-        DRAWS.store(true, Ordering::SeqCst);
-        let drawn = match ENDED.load(Ordering::SeqCst) {
+        IS_DRAWING.store(true, Ordering::SeqCst);
+        let drawn = match IS_STOPPED.load(Ordering::SeqCst) {
             true => Ok(()),
             false => self.0.draw(view).map(|_| ()),
         };
-        DRAWS.store(false, Ordering::SeqCst);
+        IS_DRAWING.store(false, Ordering::SeqCst);
         drawn
     }
 
@@ -61,16 +61,16 @@ impl Screen {
     pub(super) fn copy(&mut self, text: &str) -> io::Result<()> {
         let in_tmux = std::env::var_os("TMUX").is_some();
         let mut out = io::stdout();
-        out.write_all(super::copy::sequence(text, in_tmux).as_bytes())?;
+        out.write_all(super::copy::osc52(text, in_tmux).as_bytes())?;
         out.flush()
     }
 
     /// Gives the shell its own screen until the process is continued.
     #[cfg(unix)]
     pub(super) fn suspend(&mut self) -> io::Result<()> {
-        restore();
-        super::signals::stop();
-        self.take_again()
+        flush_and_restore();
+        super::signals::suspend_process();
+        self.resume()
     }
 
     /// There is no such thing here.
@@ -80,7 +80,7 @@ impl Screen {
     }
 
     /// Sets up the screen again after a suspend.
-    pub(super) fn take_again(&mut self) -> io::Result<()> {
+    pub(super) fn resume(&mut self) -> io::Result<()> {
         // Else the terminal counts as raw already.
         let _ = terminal::disable_raw_mode();
         enter()?;
@@ -94,49 +94,49 @@ impl Screen {
 /// Panic messages of background threads.
 static PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-/// Restores the terminal before this thread's panic message is printed. Other threads save theirs for [`panics`],
+/// Restores the terminal before this thread's panic message is printed. Other threads save theirs for [`background_panics`],
 /// because they cannot write to the screen.
-pub(super) fn guard_panics() {
+pub(super) fn install_panic_hook() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
         let owner = std::thread::current().id();
-        let usual = std::panic::take_hook();
+        let default_hook = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
             if std::thread::current().id() == owner {
-                restore();
-                usual(panic);
-            } else if let Ok(mut said) = PANICS.lock() {
-                said.push(panic.to_string());
+                flush_and_restore();
+                default_hook(panic);
+            } else if let Ok(mut messages) = PANICS.lock() {
+                messages.push(panic.to_string());
             }
         }));
     });
 }
 
 /// Panic messages of background threads.
-pub(super) fn panics() -> String {
-    PANICS.lock().map_or_else(|_| String::new(), |said| said.join("; "))
+pub(super) fn background_panics() -> String {
+    PANICS.lock().map_or_else(|_| String::new(), |messages| messages.join("; "))
 }
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        restore();
+        flush_and_restore();
     }
 }
 
 /// Whether the screen is taken.
-static TAKEN: AtomicBool = AtomicBool::new(false);
+static IS_ACTIVE: AtomicBool = AtomicBool::new(false);
 /// Whether a frame is on its way to the terminal.
-static DRAWS: AtomicBool = AtomicBool::new(false);
+static IS_DRAWING: AtomicBool = AtomicBool::new(false);
 /// Whether drawing has stopped permanently.
-static ENDED: AtomicBool = AtomicBool::new(false);
+static IS_STOPPED: AtomicBool = AtomicBool::new(false);
 
 /// Stops drawing, and waits briefly for a frame in flight so that it cannot garble the next message. Safe in a signal
 /// handler, even on the drawing thread.
 #[cfg(unix)]
-pub(crate) fn end_frames() {
-    ENDED.store(true, Ordering::SeqCst);
+pub(crate) fn stop_drawing() {
+    IS_STOPPED.store(true, Ordering::SeqCst);
     for _ in 0..30 {
-        if !DRAWS.load(Ordering::SeqCst) {
+        if !IS_DRAWING.load(Ordering::SeqCst) {
             return;
         }
         std::thread::sleep(Duration::from_millis(10));
@@ -144,7 +144,7 @@ pub(crate) fn end_frames() {
 }
 
 fn enter() -> io::Result<()> {
-    TAKEN.store(true, Ordering::SeqCst);
+    IS_ACTIVE.store(true, Ordering::SeqCst);
     let entered = terminal::enable_raw_mode().and_then(|()| {
         execute!(
             io::stdout(),
@@ -156,27 +156,27 @@ fn enter() -> io::Result<()> {
         )
     });
     if entered.is_err() {
-        restore();
+        flush_and_restore();
     }
     entered
 }
 
 /// Restores the terminal, ignoring errors.
-fn restore() {
+fn flush_and_restore() {
     let _ = io::stdout().flush();
-    give_back();
+    restore_terminal();
 }
 
 /// Restores the terminal if needed, and returns whether it was. Safe in a signal handler: only `tcsetattr` takes a
 /// lock, which is otherwise held just while the mode changes.
 #[cfg(unix)]
-pub(crate) fn give_back() -> bool {
+pub(crate) fn restore_terminal() -> bool {
     use std::os::fd::AsFd as _;
     /// The end of a sequence that was cut, pasting, mouse, styles, the shell's own screen, the cursor.
     const SEQUENCES: &[u8] = b"\x1b\\\x1b[?2004l\
         \x1b[?1006l\x1b[?1015l\x1b[?1003l\x1b[?1002l\x1b[?1000l\
         \x1b[0m\x1b[?1049l\x1b[?25h";
-    if !TAKEN.swap(false, Ordering::SeqCst) {
+    if !IS_ACTIVE.swap(false, Ordering::SeqCst) {
         return false;
     }
     if let Ok(out) = io::stdout().as_fd().try_clone_to_owned() {
@@ -189,7 +189,7 @@ pub(crate) fn give_back() -> bool {
 /// Restores the terminal if needed, and returns whether it was.
 #[cfg(not(unix))]
 pub(crate) fn give_back() -> bool {
-    let taken = TAKEN.swap(false, Ordering::SeqCst);
+    let taken = IS_ACTIVE.swap(false, Ordering::SeqCst);
     if taken {
         let _ = execute!(
             io::stdout(),
@@ -204,7 +204,7 @@ pub(crate) fn give_back() -> bool {
 }
 
 /// Sends what the terminal says, until nobody listens or the terminal is gone.
-pub(super) fn listen(events: Sender<Event>) {
+pub(super) fn spawn_input_reader(events: Sender<Event>) {
     std::thread::spawn(move || {
         let forward = AssertUnwindSafe(|| forward(&events));
         // Without a reader no key would end the browser.
@@ -215,12 +215,12 @@ pub(super) fn listen(events: Sender<Event>) {
 }
 
 fn forward(events: &Sender<Event>) {
-    let mut clicks = Clicks::default();
+    let mut clicks = ClickTracker::default();
     while let Ok(event) = event::read() {
         let event = match event {
-            event::Event::Key(key) if key.is_press() || key.is_repeat() => key_of(key).map(Event::Key),
-            event::Event::Mouse(mouse) => clicks.action(mouse).map(Event::Does),
-            event::Event::Resize(columns, rows) => Some(Event::Does(Action::Resize(columns, rows))),
+            event::Event::Key(key) if key.is_press() || key.is_repeat() => convert_key(key).map(Event::Key),
+            event::Event::Mouse(mouse) => clicks.action(mouse).map(Event::Action),
+            event::Event::Resize(columns, rows) => Some(Event::Action(Action::Resize(columns, rows))),
             event::Event::Paste(text) => Some(Event::Paste(text)),
             _ => None,
         };
@@ -230,10 +230,10 @@ fn forward(events: &Sender<Event>) {
             return;
         }
     }
-    let _ = events.send(Event::Gone);
+    let _ = events.send(Event::TerminalClosed);
 }
 
-fn key_of(key: KeyEvent) -> Option<Key> {
+fn convert_key(key: KeyEvent) -> Option<Key> {
     let control = key.modifiers.contains(KeyModifiers::CONTROL);
     let alt = key.modifiers.contains(KeyModifiers::ALT);
     Some(match key.code {
@@ -264,21 +264,22 @@ fn key_of(key: KeyEvent) -> Option<Key> {
 
 /// Detects double clicks, which terminals do not report.
 #[derive(Default)]
-struct Clicks(Option<(Instant, u16, u16)>);
+struct ClickTracker(Option<(Instant, u16, u16)>);
 
-impl Clicks {
+impl ClickTracker {
     fn action(&mut self, mouse: MouseEvent) -> Option<Action> {
         let (column, row) = (mouse.column, mouse.row);
         match mouse.kind {
             MouseEventKind::Down(MouseButton::Left) => {
                 let last = self.0.take();
-                let double = last.is_some_and(|(time, x, y)| (x, y) == (column, row) && time.elapsed() < DOUBLE_CLICK);
+                let double =
+                    last.is_some_and(|(time, x, y)| (x, y) == (column, row) && time.elapsed() < DOUBLE_CLICK_TIME);
                 // A third click is a first one again.
                 self.0 = (!double).then(|| (Instant::now(), column, row));
                 Some(Action::Click { column, row, double })
             }
-            MouseEventKind::ScrollUp => Some(Action::Wheel { column, row, by: WHEEL.saturating_neg() }),
-            MouseEventKind::ScrollDown => Some(Action::Wheel { column, row, by: WHEEL }),
+            MouseEventKind::ScrollUp => Some(Action::Wheel { column, row, by: WHEEL_LINES.saturating_neg() }),
+            MouseEventKind::ScrollDown => Some(Action::Wheel { column, row, by: WHEEL_LINES }),
             _ => None,
         }
     }

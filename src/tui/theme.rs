@@ -2,7 +2,7 @@
 //! symbol or a word.
 
 use crate::problem::Severity;
-use crate::tree::Sign;
+use crate::tree::StatusMark;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier, Style};
 
@@ -10,7 +10,7 @@ use ratatui::style::{Color, Modifier, Style};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Theme {
     #[default]
-    Colours,
+    Color,
     /// Bold, dim and reversed text only.
     Plain,
 }
@@ -36,7 +36,7 @@ pub(super) const ERROR: Style = Style::new().fg(Color::Red);
 /// A replica on a broker that is down.
 pub(super) const DOWN: Style = ERROR.add_modifier(Modifier::CROSSED_OUT);
 /// What a filter matched.
-pub(super) const HIT: Style = ACCENT.add_modifier(Modifier::UNDERLINED);
+pub(super) const MATCH: Style = ACCENT.add_modifier(Modifier::UNDERLINED);
 /// What the last step in time changed.
 pub(super) const CHANGED: Style = TITLE.add_modifier(Modifier::UNDERLINED);
 
@@ -106,19 +106,19 @@ impl Status {
     }
 }
 
-impl From<Sign> for Status {
-    fn from(sign: Sign) -> Self {
+impl From<StatusMark> for Status {
+    fn from(sign: StatusMark) -> Self {
         match sign {
-            Sign::Good => Self::Good,
-            Sign::Warning => Self::Warning,
-            Sign::Error => Self::Error,
-            Sign::Decommissioned => Self::Decommissioned,
+            StatusMark::Good => Self::Good,
+            StatusMark::Warning => Self::Warning,
+            StatusMark::Error => Self::Error,
+            StatusMark::Decommissioned => Self::Decommissioned,
         }
     }
 }
 
 impl From<Severity> for Status {
     fn from(severity: Severity) -> Self {
-        Sign::of(severity).map_or(Self::Plain, Self::from)
+        StatusMark::from_severity(severity).map_or(Self::Plain, Self::from)
     }
 }

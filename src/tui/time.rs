@@ -1,15 +1,15 @@
 //! Time travel: the current position in the log, and moving to another.
 
 use super::changes::first_difference;
-use super::work::{Task, Watch, Work, take_result};
-use super::world::Loaded;
+use super::work::{Executor, Task, TaskProgress, take_result};
+use super::world::LoadedState;
 use crate::diff::Difference;
 use crate::error::{Error, ErrorKind};
-use crate::history::{last_healthy, schema_name};
+use crate::history::{find_last_healthy, schema_name};
 use crate::ids::{NodeId, Offset, Timestamp};
-use crate::image::{Followed, Progress, State, Stop, Stride, Timeline};
-use crate::log::{Diverged, Moment, Record};
-use crate::text::{Clock, Thousands, TypedTime, escape, parse_when};
+use crate::image::{LiveState, Progress, State, Stride, Timeline, TimelinePoint};
+use crate::log::{Divergence, Moment, Record};
+use crate::text::{Clock, Thousands, TimeSpec, escape, resolve_time};
 use std::sync::{Arc, Mutex};
 
 /// A timeline that background work can use.
@@ -17,11 +17,11 @@ pub(super) type SharedTimeline = Arc<Mutex<Timeline>>;
 
 /// A way to another moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Move {
+pub(super) enum Destination {
     /// A step, forward or back.
     Step(Stride, bool),
     /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes to B.
-    To(String),
+    Typed(String),
     Offset(Offset),
     /// To the last one without a problem.
     Healthy,
@@ -29,7 +29,7 @@ pub(super) enum Move {
 
 /// The position of a state in its log, and what happened there.
 #[derive(Clone, Debug)]
-pub(super) struct Here {
+pub(super) struct LogPosition {
     pub(super) offset: Offset,
     /// Whether nothing comes after it.
     pub(super) is_end: bool,
@@ -37,21 +37,21 @@ pub(super) struct Here {
     pub(super) time: Option<Timestamp>,
     pub(super) leader: Option<NodeId>,
     /// The first change of the last step.
-    pub(super) first: Option<Arc<Difference>>,
+    pub(super) first_change: Option<Arc<Difference>>,
     /// How many changes it made.
-    pub(super) all: usize,
+    pub(super) change_count: usize,
     /// The name of the record there.
     pub(super) record: Option<&'static str>,
     /// Whether what the record says waits for its transaction to end.
     pub(super) is_pending: bool,
 }
 
-impl Here {
+impl LogPosition {
     /// Where one arrived.
-    pub(super) fn of(stop: &Stop) -> Self {
+    pub(super) fn from_stop(stop: &TimelinePoint) -> Self {
         let image = stop.state.image();
         let log = image.log();
-        let batch = log.batch_with(stop.offset);
+        let batch = log.batch_at_offset(stop.offset);
         let epoch = batch.as_ref().map(|batch| batch.header().epoch);
         let leader = epoch.and_then(|epoch| image.quorum().leader_of(epoch));
         let provenance = image.provenance();
@@ -59,32 +59,32 @@ impl Here {
         let first = first_difference(stop);
         let mut records = batch.into_iter().flat_map(|batch| batch.records());
         // Name the record whose change is shown.
-        let record = first.as_ref().and_then(|difference| difference.after).or_else(|| {
-            let here = |record: &Record<'_>| record.offset() == stop.offset;
-            records.find_map(|record| Some(record.ok().filter(here)?.reference()))
+        let record = first.as_ref().and_then(|difference| difference.after_record).or_else(|| {
+            let moment = |record: &Record<'_>| record.offset() == stop.offset;
+            records.find_map(|record| Some(record.ok().filter(moment)?.reference()))
         });
         Self {
             offset: stop.offset,
             is_end: stop.is_end,
             time: Some(time).filter(|time| time.0 >= 0),
             leader: leader.map(|leader| leader.leader),
-            all: stop.effects.all,
-            first: first.map(Arc::new),
+            change_count: stop.changes.total,
+            first_change: first.map(Arc::new),
             record: record.and_then(|record| schema_name(log, record)),
             is_pending: stop.state.open_transaction().is_some(),
         }
     }
 
     /// The end of a state by itself.
-    pub(super) fn alone(state: &State) -> Self {
+    pub(super) fn end_of(state: &State) -> Self {
         let provenance = state.image().provenance();
         Self {
             offset: provenance.offset,
             is_end: true,
             time: Some(provenance.time),
             leader: None,
-            first: None,
-            all: 0,
+            first_change: None,
+            change_count: 0,
             record: None,
             is_pending: false,
         }
@@ -105,77 +105,77 @@ impl Here {
 #[derive(Clone, Debug)]
 pub(super) struct Mark {
     pub(super) state: Arc<State>,
-    pub(super) here: Here,
+    pub(super) moment: LogPosition,
 }
 
 impl Mark {
-    fn of(stop: Stop) -> Self {
-        Self { here: Here::of(&stop), state: Arc::new(stop.state) }
+    fn from_stop(stop: TimelinePoint) -> Self {
+        Self { moment: LogPosition::from_stop(&stop), state: Arc::new(stop.state) }
     }
 }
 
 /// What moving led to.
-type Arrival = Result<Loaded, String>;
+type TravelResult = Result<LoadedState, String>;
 
 /// What came while the log is followed.
 #[derive(Debug)]
-enum Update {
+enum FollowUpdate {
     /// Something changed.
-    Changed(Box<Loaded>),
+    Changed(Box<LoadedState>),
     /// The log was truncated or replaced: the new state and offset range.
-    Other(Box<Loaded>, Diverged, (Offset, Offset)),
+    Replaced(Box<LoadedState>, Divergence, (Offset, Offset)),
     /// Only NoOp records were added.
-    Idle(Arc<State>, Here),
+    Idle(Arc<State>, LogPosition),
     /// The log cannot be read, for a reason: perhaps it is being replaced.
-    Away(String),
+    Unreadable(String),
     /// It can be read again, and is as it was.
-    Back,
+    Readable,
 }
 
 /// What is known of a log that is followed.
 #[derive(Debug)]
-pub(super) struct Following {
-    task: Option<Task<Result<Update, String>>>,
+pub(super) struct FollowState {
+    task: Option<Task<Result<FollowUpdate, String>>>,
     /// Where it began.
-    pub(super) since: Here,
+    pub(super) since: LogPosition,
     /// How many changes came since then.
     pub(super) changes: usize,
     /// Whether the log could not be read at the last look.
-    is_away: bool,
+    is_unreadable: bool,
 }
 
 /// What came, for the screen.
 #[derive(Debug)]
-pub(super) enum Arrived {
+pub(super) enum StateUpdate {
     /// Another state.
-    At(Box<Loaded>),
+    Changed(Box<LoadedState>),
     /// The same state, later.
-    Later(Arc<State>),
+    Unchanged(Arc<State>),
 }
 
 #[derive(Debug)]
-pub(super) struct TimeBar {
+pub(super) struct TimeTravel {
     timeline: Option<SharedTimeline>,
-    pub(super) here: Here,
+    pub(super) moment: LogPosition,
     /// The offsets that the bar spans.
     pub(super) span: (Offset, Offset),
     /// What was asked for since `here`.
-    moves: Vec<Move>,
-    task: Option<Task<Arrival>>,
+    moves: Vec<Destination>,
+    task: Option<Task<TravelResult>>,
     /// Whether it is on the screen: since the first move.
     pub(super) is_shown: bool,
-    pub(super) following: Option<Following>,
+    pub(super) following: Option<FollowState>,
 }
 
-impl TimeBar {
+impl TimeTravel {
     /// At the moment that was read first.
-    pub(super) fn new(timeline: Option<SharedTimeline>, here: Here) -> Self {
+    pub(super) fn new(timeline: Option<SharedTimeline>, moment: LogPosition) -> Self {
         let span = timeline.as_ref().and_then(|timeline| span(&*timeline.lock().ok()?));
         Self {
             timeline,
-            is_shown: !here.is_end,
-            span: span.unwrap_or((here.offset, here.offset)),
-            here,
+            is_shown: !moment.is_end,
+            span: span.unwrap_or((moment.offset, moment.offset)),
+            moment,
             moves: Vec::new(),
             task: None,
             following: None,
@@ -183,7 +183,7 @@ impl TimeBar {
     }
 
     /// Starts a move. An unfinished move is canceled and merged into this one.
-    pub(super) fn go(&mut self, to: Move, work: &Work) {
+    pub(super) fn travel_to(&mut self, to: Destination, executor: &Executor) {
         let Some(timeline) = self.timeline.clone() else {
             return;
         };
@@ -191,118 +191,118 @@ impl TimeBar {
         // Moving stops following.
         self.following = None;
         self.moves.push(to);
-        let (moves, from) = (self.moves.clone(), self.here.clone());
+        let (moves, from) = (self.moves.clone(), self.moment.clone());
         self.task = None;
-        self.task = Some(work.start(move |watch| {
+        self.task = Some(executor.spawn(move |progress| {
             // The task that holds the lock was canceled, and will release it soon.
             let mut timeline = timeline.lock().ok()?;
-            travel(&mut timeline, &from, &moves, watch).transpose()
+            travel(&mut timeline, &from, &moves, progress).transpose()
         }));
     }
 
     /// The progress of the move, in percent.
-    pub(super) fn busy(&self) -> Option<usize> {
+    pub(super) fn progress(&self) -> Option<usize> {
         self.task.as_ref().map(Task::percent)
     }
 
     /// Cancels the move. Returns whether there was one.
-    pub(super) fn stay(&mut self) -> bool {
+    pub(super) fn cancel(&mut self) -> bool {
         self.moves.clear();
         self.task.take().is_some()
     }
 
     /// Takes the result of a move, or newly written records.
-    pub(super) fn arrived(&mut self, work: &Work) -> Option<Result<Arrived, String>> {
+    pub(super) fn poll(&mut self, executor: &Executor) -> Option<Result<StateUpdate, String>> {
         if let Some(arrival) = take_result(&mut self.task) {
             self.moves.clear();
             return Some(arrival.map(|loaded| {
-                self.here = loaded.here.clone();
-                Arrived::At(Box::new(loaded))
+                self.moment = loaded.moment.clone();
+                StateUpdate::Changed(Box::new(loaded))
             }));
         }
         let following = self.following.as_mut()?;
         let update = take_result(&mut following.task)?;
-        following.is_away = matches!(update, Ok(Update::Away(_)));
+        following.is_unreadable = matches!(update, Ok(FollowUpdate::Unreadable(_)));
         let arrived = match update {
-            Ok(Update::Away(why)) => {
-                self.watch_log(work);
-                return Some(Err(format!("waiting for the log to come back: {why}")));
+            Ok(FollowUpdate::Unreadable(reason)) => {
+                self.spawn_poll(executor);
+                return Some(Err(format!("waiting for the log to come back: {reason}")));
             }
-            Ok(Update::Back) => {
-                self.watch_log(work);
+            Ok(FollowUpdate::Readable) => {
+                self.spawn_poll(executor);
                 return Some(Err("the log is back; following again".to_owned()));
             }
-            Ok(Update::Changed(loaded)) => {
+            Ok(FollowUpdate::Changed(loaded)) => {
                 // Records that existed before following began are not new.
-                if loaded.here.offset > following.since.offset {
-                    following.changes = following.changes.saturating_add(loaded.here.all);
+                if loaded.moment.offset > following.since.offset {
+                    following.changes = following.changes.saturating_add(loaded.moment.change_count);
                 }
-                self.here = loaded.here.clone();
-                Arrived::At(loaded)
+                self.moment = loaded.moment.clone();
+                StateUpdate::Changed(loaded)
             }
-            Ok(Update::Other(mut loaded, parted, span)) => {
+            Ok(FollowUpdate::Replaced(mut loaded, divergence, span)) => {
                 // Offsets of the old log no longer apply.
                 self.span = span;
-                following.since = loaded.here.clone();
+                following.since = loaded.moment.clone();
                 following.changes = 0;
-                self.here = loaded.here.clone();
-                loaded.message = Some(if parted.is_loss() {
+                self.moment = loaded.moment.clone();
+                loaded.message = Some(if divergence.is_loss() {
                     "the node truncated or replaced its log; showing the new contents"
                 } else {
                     "the log begins with a snapshot that the node fetched"
                 });
-                Arrived::At(loaded)
+                StateUpdate::Changed(loaded)
             }
-            Ok(Update::Idle(state, here)) => {
+            Ok(FollowUpdate::Idle(state, moment)) => {
                 // What changed last stays on the bar.
-                (self.here.offset, self.here.time) = (here.offset, here.time);
-                Arrived::Later(state)
+                (self.moment.offset, self.moment.time) = (moment.offset, moment.time);
+                StateUpdate::Unchanged(state)
             }
-            Err(why) => {
+            Err(reason) => {
                 self.following = None;
-                return Some(Err(why));
+                return Some(Err(reason));
             }
         };
-        self.span.1 = self.span.1.max(self.here.offset);
-        self.watch_log(work);
+        self.span.1 = self.span.1.max(self.moment.offset);
+        self.spawn_poll(executor);
         Some(Ok(arrived))
     }
 
     /// Toggles following. Returns a status message.
-    pub(super) fn follow(&mut self, work: &Work) -> &'static str {
+    pub(super) fn toggle_follow(&mut self, executor: &Executor) -> &'static str {
         if self.following.take().is_some() {
             return "no longer following";
         }
         self.is_shown = true;
-        self.stay();
-        self.following = Some(Following { task: None, since: self.here.clone(), changes: 0, is_away: false });
-        self.watch_log(work);
+        self.cancel();
+        self.following = Some(FollowState { task: None, since: self.moment.clone(), changes: 0, is_unreadable: false });
+        self.spawn_poll(executor);
         "following the log; F stops"
     }
 
     /// Polls the log in the background.
-    pub(super) fn watch_log(&mut self, work: &Work) {
+    pub(super) fn spawn_poll(&mut self, executor: &Executor) {
         let (Some(timeline), Some(following)) = (self.timeline.clone(), &mut self.following) else {
             return;
         };
-        let (waiting, at_end) = (work.clone(), self.here.is_end);
-        let was_away = following.is_away;
-        following.task = Some(work.start(move |watch| {
-            let words = |error: Error| escape(&error.to_string()).into_owned();
+        let (sleeper, at_end) = (executor.clone(), self.moment.is_end);
+        let was_unreadable = following.is_unreadable;
+        following.task = Some(executor.spawn(move |progress| {
+            let describe = |error: Error| escape(&error.to_string()).into_owned();
             loop {
                 // Release the lock so that a move can take it.
                 let (update, follows) = {
                     let mut timeline = timeline.lock().ok()?;
-                    (wait(&mut timeline, at_end, watch), timeline.follows())
+                    (poll_log(&mut timeline, at_end, progress), timeline.is_following())
                 };
                 match update {
                     Ok(Some(update)) => return Some(Ok(update)),
-                    Ok(None) if was_away => return Some(Ok(Update::Back)),
-                    Err(error) if !follows => return Some(Err(words(error))),
-                    Err(error) if !was_away => return Some(Ok(Update::Away(words(error)))),
+                    Ok(None) if was_unreadable => return Some(Ok(FollowUpdate::Readable)),
+                    Err(error) if !follows => return Some(Err(describe(error))),
+                    Err(error) if !was_unreadable => return Some(Ok(FollowUpdate::Unreadable(describe(error)))),
                     Ok(None) | Err(_) => {}
                 }
-                if !watch.go_on(0) || !waiting.pause(Followed::PAUSE) || !watch.go_on(0) {
+                if !progress.advance(0) || !sleeper.pause(LiveState::POLL_INTERVAL) || !progress.advance(0) {
                     return None;
                 }
             }
@@ -311,117 +311,122 @@ impl TimeBar {
 }
 
 /// Looks once what came.
-fn wait(timeline: &mut Timeline, at_end: bool, watch: &Watch) -> Result<Option<Update>, Error> {
-    if !timeline.follows() {
-        return Ok(Some(Update::Changed(Box::new(Loaded::at(timeline.follow()?)))));
+fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> Result<Option<FollowUpdate>, Error> {
+    if !timeline.is_following() {
+        return Ok(Some(FollowUpdate::Changed(Box::new(LoadedState::from_stop(timeline.follow()?)))));
     }
-    if let Some((stop, parted)) = timeline.advance(watch)? {
-        if let Some(parted) = parted {
+    if let Some((stop, divergence)) = timeline.poll(progress)? {
+        if let Some(divergence) = divergence {
             let span = span(timeline).unwrap_or((stop.offset, stop.offset));
-            let loaded = Box::new(Loaded::at(stop));
-            return Ok(Some(Update::Other(loaded, parted, span)));
+            let loaded = Box::new(LoadedState::from_stop(stop));
+            return Ok(Some(FollowUpdate::Replaced(loaded, divergence, span)));
         }
-        return Ok(Some(match stop.effects.all {
+        return Ok(Some(match stop.changes.total {
             0 if at_end => {
-                let here = Here::of(&stop);
-                Update::Idle(Arc::new(stop.state), here)
+                let moment = LogPosition::from_stop(&stop);
+                FollowUpdate::Idle(Arc::new(stop.state), moment)
             }
-            _ => Update::Changed(Box::new(Loaded::at(stop))),
+            _ => FollowUpdate::Changed(Box::new(LoadedState::from_stop(stop))),
         }));
     }
     // From another moment it goes to the end first.
-    let end = timeline.last().filter(|_| !at_end);
-    let stop = end.map(|end| timeline.visit(end, Stride::Record, watch));
+    let end = timeline.last_offset().filter(|_| !at_end);
+    let stop = end.map(|end| timeline.state_at(end, Stride::Record, progress));
     let stop = stop.transpose()?.flatten();
-    Ok(stop.map(|stop| Update::Changed(Box::new(Loaded::at(stop)))))
+    Ok(stop.map(|stop| FollowUpdate::Changed(Box::new(LoadedState::from_stop(stop)))))
 }
 
 /// The first and the last offset available.
 fn span(timeline: &Timeline) -> Option<(Offset, Offset)> {
-    let first = timeline.reach().first()?.first;
-    Some((first, timeline.last()?))
+    let first = timeline.available_ranges().first()?.first;
+    Some((first, timeline.last_offset()?))
 }
 
 /// Applies all moves and loads the resulting state. None if canceled.
-fn travel(timeline: &mut Timeline, from: &Here, moves: &[Move], watch: &Watch) -> Result<Option<Loaded>, String> {
-    let (mut at, mut last) = (from.offset, Stride::Record);
+fn travel(
+    timeline: &mut Timeline,
+    from: &LogPosition,
+    moves: &[Destination],
+    progress: &TaskProgress,
+) -> Result<Option<LoadedState>, String> {
+    let (mut target_offset, mut last) = (from.offset, Stride::Record);
     let (mut blocked, mut marked) = (None, None);
     let mut message = None;
     for to in moves {
         match to {
-            Move::Step(stride, forward) => {
+            Destination::Step(stride, forward) => {
                 last = *stride;
-                match timeline.step(at, *stride, *forward, watch) {
-                    Some(next) => at = next,
-                    None if !watch.go_on(0) => return Ok(None),
+                match timeline.step(target_offset, *stride, *forward, progress) {
+                    Some(next) => target_offset = next,
+                    None if !progress.advance(0) => return Ok(None),
                     None if *forward => blocked = Some("this is the end of the log"),
                     None => blocked = Some("no earlier state is available"),
                 }
             }
-            Move::Offset(offset) => (at, last) = (*offset, Stride::Batch),
-            Move::Healthy => {
+            Destination::Offset(offset) => (target_offset, last) = (*offset, Stride::Batch),
+            Destination::Healthy => {
                 last = Stride::Batch;
                 let log = timeline.log().cloned();
-                match log.and_then(|log| last_healthy(&log, watch)) {
-                    Some(offset) => at = offset,
-                    None if !watch.go_on(0) => return Ok(None),
+                match log.and_then(|log| find_last_healthy(&log, progress)) {
+                    Some(offset) => target_offset = offset,
+                    None if !progress.advance(0) => return Ok(None),
                     None => return Err("the log has no healthy state".to_owned()),
                 }
                 message = Some("this is the last healthy state; E returns to the end of the log");
             }
-            Move::To(text) => {
+            Destination::Typed(text) => {
                 last = Stride::Record;
                 let (begin, end) = text.split_once("..").unwrap_or(("", text));
                 if !begin.is_empty() {
                     // Clamp a range to the start of the log.
-                    let (begin, beyond) = resolve(timeline, from, begin, true)?;
+                    let (begin, notice) = resolve(timeline, from, begin, true)?;
                     marked = Some(begin);
-                    message = beyond;
+                    message = notice;
                 }
-                let (end_offset, beyond) = resolve(timeline, from, end, false)?;
-                at = end_offset;
-                message = message.or(beyond);
+                let (end_offset, notice) = resolve(timeline, from, end, false)?;
+                target_offset = end_offset;
+                message = message.or(notice);
                 // For a time, go to the last real change rather than the last record.
-                let is_time = end.parse::<TypedTime>().is_ok();
-                if is_time && let Some(listed) = timeline.step(at.plus(1), Stride::Record, false, watch) {
-                    at = listed;
+                let is_time = end.parse::<TimeSpec>().is_ok();
+                if is_time && let Some(listed) = timeline.step(target_offset.plus(1), Stride::Record, false, progress) {
+                    target_offset = listed;
                     message = message.or(Some("the last change before that time; J moves to the next"));
                 }
             }
         }
     }
-    if let Some(blocked) = blocked.filter(|_| at == from.offset) {
+    if let Some(blocked) = blocked.filter(|_| target_offset == from.offset) {
         return Err(blocked.to_owned());
     }
-    let mut visit = |at, stride| {
-        let stop = timeline.visit(at, stride, watch);
+    let mut visit = |target_offset, stride| {
+        let stop = timeline.state_at(target_offset, stride, progress);
         stop.map_err(|error| match error.kind() {
-            ErrorKind::Replaced => "the log changed after it was read: press R to reload".to_owned(),
+            ErrorKind::LogReplaced => "the log changed after it was read: press R to reload".to_owned(),
             _ => escape(&error.to_string()).into_owned(),
         })
     };
     let mark = match marked {
-        Some(at) => match visit(at, Stride::Record)? {
-            Some(stop) => Some(Mark::of(stop)),
+        Some(target_offset) => match visit(target_offset, Stride::Record)? {
+            Some(stop) => Some(Mark::from_stop(stop)),
             None => return Ok(None),
         },
         None => None,
     };
-    let stop = visit(at, last)?;
-    Ok(stop.map(|stop| Loaded { mark, message, ..Loaded::at(stop) }))
+    let stop = visit(target_offset, last)?;
+    Ok(stop.map(|stop| LoadedState { mark, message, ..LoadedState::from_stop(stop) }))
 }
 
 /// Resolves a typed time to an offset, with a message if it is outside the log. Earlier times are clamped to the start
 /// on request, or if they are relative.
 fn resolve(
     timeline: &Timeline,
-    from: &Here,
+    from: &LogPosition,
     text: &str,
     from_start: bool,
 ) -> Result<(Offset, Option<&'static str>), String> {
     let text = text.trim();
-    let reach = timeline.reach();
-    let last = timeline.last().unwrap_or(Offset(-1));
+    let reach = timeline.available_ranges();
+    let last = timeline.last_offset().unwrap_or(Offset(-1));
     let first = reach.first().map_or(last, |reach| reach.first);
     let first_time = reach.first().and_then(|reach| reach.first_time);
     let end = reach.last().and_then(|reach| reach.last_time);
@@ -432,12 +437,12 @@ fn resolve(
         _ => match text.replace(',', "").parse() {
             Ok(offset) if !text.starts_with(['+', '-']) => Moment::Offset(Offset(offset)),
             _ => {
-                let time = parse_when(text, from.time.unwrap_or(end), end);
+                let time = resolve_time(text, from.time.unwrap_or(end), end);
                 let time = time.map_err(|error| error.to_string())?;
                 // Times are shown to the second, so the time of an event must include that event.
-                let is_whole_second = time.0 % 1000 == 0 && text.matches(':').count() == 2 && !from_start;
+                let is_exact_second = time.0 % 1000 == 0 && text.matches(':').count() == 2 && !from_start;
                 let last = Timestamp(time.0.saturating_add(999)).min(end.max(time));
-                Moment::Time(if is_whole_second { last } else { time })
+                Moment::Time(if is_exact_second { last } else { time })
             }
         },
     };
@@ -451,18 +456,18 @@ fn resolve(
     let offset = timeline.resolve(moment);
     let offset = offset.map_err(|error| match error.kind() {
         // The path is already on the screen.
-        ErrorKind::OutOfReach(words) => words.clone(),
+        ErrorKind::MomentUnavailable(describe) => describe.clone(),
         _ => escape(&error.to_string()).into_owned(),
     })?;
     Ok((offset, late.then_some("the log ends before that; showing its end")))
 }
 
-impl Progress for Watch {
-    fn expect(&self, all: usize) {
-        Watch::expect(self, all);
+impl Progress for TaskProgress {
+    fn set_total(&self, all: usize) {
+        TaskProgress::set_total(self, all);
     }
 
-    fn go_on(&self, more: usize) -> bool {
-        Watch::go_on(self, more)
+    fn advance(&self, more: usize) -> bool {
+        TaskProgress::advance(self, more)
     }
 }

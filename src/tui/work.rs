@@ -12,21 +12,21 @@ use std::time::Duration;
 
 /// Starts work.
 #[derive(Clone, Debug)]
-pub(super) enum Work {
+pub(super) enum Executor {
     /// On a thread of its own; the event loop is notified when it is done.
     Background(Sender<Event>),
     /// Synchronously, for tests.
     Inline,
     /// When the answer is first looked for.
-    Later(Box<Self>),
+    Deferred(Box<Self>),
 }
 
-impl Work {
+impl Executor {
     /// The same, but nothing begins before its answer is looked for.
-    pub(super) fn later(&self) -> Self {
+    pub(super) fn deferred(&self) -> Self {
         match self {
-            Self::Later(_) => self.clone(),
-            now => Self::Later(Box::new(now.clone())),
+            Self::Deferred(_) => self.clone(),
+            now => Self::Deferred(Box::new(now.clone())),
         }
     }
 
@@ -38,22 +38,26 @@ impl Work {
                 true
             }
             Self::Inline => false,
-            Self::Later(work) => work.pause(time),
+            Self::Deferred(work) => work.pause(time),
         }
     }
 
     /// Starts work. It returns nothing when it saw that it was cancelled.
-    pub(super) fn start<T: Send + 'static>(&self, work: impl FnOnce(&Watch) -> Option<T> + Send + 'static) -> Task<T> {
-        let mut task = Task { answer: Arc::new(Mutex::new(None)), watch: Watch::default(), waiting: None };
-        let (answer, watch) = (task.answer.clone(), task.watch.clone());
+    pub(super) fn spawn<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&TaskProgress) -> Option<T> + Send + 'static,
+    ) -> Task<T> {
+        let mut task =
+            Task { result: Arc::new(Mutex::new(None)), progress: TaskProgress::default(), deferred_job: None };
+        let (result, progress) = (task.result.clone(), task.progress.clone());
         let run = move || {
-            let done = work(&watch);
-            if let Ok(mut answer) = answer.lock() {
-                *answer = done;
+            let done = work(&progress);
+            if let Ok(mut result) = result.lock() {
+                *result = done;
             }
         };
         match self {
-            Self::Later(work) => task.waiting = Some(Waiting(*work.clone(), Box::new(run))),
+            Self::Deferred(work) => task.deferred_job = Some(DeferredJob(*work.clone(), Box::new(run))),
             now => now.run(run),
         }
         task
@@ -65,7 +69,7 @@ impl Work {
                 let events = events.clone();
                 std::thread::spawn(move || {
                     let event = match std::panic::catch_unwind(AssertUnwindSafe(run)) {
-                        Ok(()) => Event::Worked,
+                        Ok(()) => Event::TaskDone,
                         Err(_) => Event::Panicked,
                     };
                     // Nobody listens any more when the user has left.
@@ -73,15 +77,15 @@ impl Work {
                 });
             }
             Self::Inline => run(),
-            Self::Later(work) => work.run(run),
+            Self::Deferred(work) => work.run(run),
         }
     }
 }
 
 /// Work that has not begun.
-struct Waiting(Work, Box<dyn FnOnce() + Send>);
+struct DeferredJob(Executor, Box<dyn FnOnce() + Send>);
 
-impl std::fmt::Debug for Waiting {
+impl std::fmt::Debug for DeferredJob {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Waiting").finish_non_exhaustive()
     }
@@ -89,70 +93,70 @@ impl std::fmt::Debug for Waiting {
 
 /// The progress and cancellation flag of a task.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Watch(Arc<Progress>);
+pub(super) struct TaskProgress(Arc<Counters>);
 
 #[derive(Debug, Default)]
-struct Progress {
+struct Counters {
     cancelled: AtomicBool,
-    all: AtomicUsize,
+    total: AtomicUsize,
     done: AtomicUsize,
 }
 
-impl Watch {
+impl TaskProgress {
     /// Sets the total amount of work.
-    pub(super) fn expect(&self, all: usize) {
+    pub(super) fn set_total(&self, total: usize) {
         self.0.done.store(0, Ordering::Relaxed);
-        self.0.all.store(all, Ordering::Relaxed);
+        self.0.total.store(total, Ordering::Relaxed);
     }
 
     /// Reports progress. Returns false if the task was canceled.
-    pub(super) fn go_on(&self, more: usize) -> bool {
-        self.0.done.fetch_add(more, Ordering::Relaxed);
+    pub(super) fn advance(&self, amount: usize) -> bool {
+        self.0.done.fetch_add(amount, Ordering::Relaxed);
         !self.0.cancelled.load(Ordering::Relaxed)
     }
 
     /// How much is done, in percent.
     pub(super) fn percent(&self) -> usize {
-        let all = self.0.all.load(Ordering::Relaxed).max(1);
-        let done = self.0.done.load(Ordering::Relaxed).min(all);
-        done.saturating_mul(100).checked_div(all).unwrap_or(0)
+        let total = self.0.total.load(Ordering::Relaxed).max(1);
+        let done = self.0.done.load(Ordering::Relaxed).min(total);
+        done.saturating_mul(100).checked_div(total).unwrap_or(0)
     }
 }
 
 /// An answer that is being worked on. Dropping it cancels the work.
 #[derive(Debug)]
 pub(super) struct Task<T> {
-    answer: Arc<Mutex<Option<T>>>,
-    watch: Watch,
-    waiting: Option<Waiting>,
+    result: Arc<Mutex<Option<T>>>,
+    progress: TaskProgress,
+    deferred_job: Option<DeferredJob>,
 }
 
 impl<T> Task<T> {
     /// The answer, once, when it is there.
     pub(super) fn take(&mut self) -> Option<T> {
-        if let Some(Waiting(work, run)) = self.waiting.take() {
+        if let Some(DeferredJob(work, run)) = self.deferred_job.take() {
             work.run(run);
         }
-        self.answer.lock().ok()?.take()
+        self.result.lock().ok()?.take()
     }
 
     /// How much is done, in percent.
     pub(super) fn percent(&self) -> usize {
-        self.watch.percent()
+        self.progress.percent()
     }
 }
 
 impl<T> Drop for Task<T> {
     fn drop(&mut self) {
-        self.watch.0.cancelled.store(true, Ordering::Relaxed);
+        self.progress.0.cancelled.store(true, Ordering::Relaxed);
     }
 }
 
 /// The answer of a task that is done; the task is then gone.
 pub(super) fn take_result<T>(task: &mut Option<Task<T>>) -> Option<T> {
-    let answer = task.as_mut()?.take()?;
+    let result = task.as_mut()?.take()?;
     *task = None;
-    Some(answer)
+    Some(result)
 }
 
 #[cfg(test)]
@@ -161,40 +165,40 @@ mod tests {
     use std::sync::mpsc::channel;
 
     #[test]
-    fn an_answer_comes_with_an_event_and_a_dropped_task_is_canceled() {
+    fn tasks_notify_when_done_and_cancel_on_drop() {
         let (sender, events) = channel();
-        let work = Work::Background(sender);
-        let mut task = Some(work.start(|watch| {
-            watch.expect(4);
-            watch.go_on(1).then_some(7)
+        let work = Executor::Background(sender);
+        let mut task = Some(work.spawn(|progress| {
+            progress.set_total(4);
+            progress.advance(1).then_some(7)
         }));
-        assert!(matches!(events.recv().unwrap(), Event::Worked));
+        assert!(matches!(events.recv().unwrap(), Event::TaskDone));
         assert_eq!(task.as_ref().unwrap().percent(), 25);
         assert_eq!((take_result(&mut task), task.is_none()), (Some(7), true));
 
-        let (go, gone) = channel::<()>();
-        let task = work.start(move |watch| {
-            gone.recv().ok();
-            assert!(!watch.go_on(1));
+        let (go, started) = channel::<()>();
+        let task = work.spawn(move |progress| {
+            started.recv().ok();
+            assert!(!progress.advance(1));
             None::<()>
         });
         drop(task);
         go.send(()).unwrap();
-        assert!(matches!(events.recv().unwrap(), Event::Worked));
+        assert!(matches!(events.recv().unwrap(), Event::TaskDone));
 
-        let begun = Arc::new(AtomicBool::new(false));
-        let (begins, later) = (begun.clone(), work.later());
-        let mut task = Some(later.start(move |_| {
-            begins.store(true, Ordering::Relaxed);
+        let has_started = Arc::new(AtomicBool::new(false));
+        let (flag, deferred) = (has_started.clone(), work.deferred());
+        let mut task = Some(deferred.spawn(move |_| {
+            flag.store(true, Ordering::Relaxed);
             Some(1)
         }));
         assert!(events.recv_timeout(Duration::from_millis(20)).is_err());
-        assert!(!begun.load(Ordering::Relaxed));
+        assert!(!has_started.load(Ordering::Relaxed));
         take_result(&mut task);
-        assert!(matches!(events.recv().unwrap(), Event::Worked));
-        assert!(begun.load(Ordering::Relaxed));
+        assert!(matches!(events.recv().unwrap(), Event::TaskDone));
+        assert!(has_started.load(Ordering::Relaxed));
 
-        let _task = work.start(|_| -> Option<()> { panic!("on purpose") });
+        let _task = work.spawn(|_| -> Option<()> { panic!("on purpose") });
         assert!(matches!(events.recv().unwrap(), Event::Panicked));
     }
 }

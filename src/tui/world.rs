@@ -3,39 +3,39 @@
 use super::events::EventLog;
 use super::health::{self, Health, NodeCopy};
 use super::theme::Status;
-use super::time::{Here, Mark, SharedTimeline};
-use super::work::{Watch, Work};
+use super::time::{LogPosition, Mark, SharedTimeline};
+use super::work::{Executor, TaskProgress};
 use crate::analysis::NodeHistory;
 use crate::error::Error;
 use crate::ids::Timestamp;
-use crate::image::{State, Stop};
-use crate::log::{Options, ServerProperties};
-use crate::model::{Derived, Kind};
+use crate::image::{State, TimelinePoint};
+use crate::log::{LogOptions, ServerProperties};
+use crate::model::{DerivedState, Kind};
 use crate::table::Table;
-use crate::tree::{Node, Note, Secrets, Sign, TopicsBy, Tree};
+use crate::tree::{Annotation, Node, Secrets, StatusMark, TopicsBy, Tree};
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
 /// The files that are browsed.
 #[derive(Debug, Default)]
-pub(super) struct Input {
+pub(super) struct Inputs {
     /// As the user gave them.
     pub(super) paths: Vec<PathBuf>,
     /// The copies below them, newest first; empty if there is only one.
     pub(super) copies: Vec<NodeCopy>,
     /// The `server.properties` files that were given or found beside the nodes.
     pub(super) server_properties: Vec<ServerProperties>,
-    pub(super) options: Options,
+    pub(super) options: LogOptions,
     /// None for a state without time travel.
     pub(super) timeline: Option<SharedTimeline>,
 }
 
 /// A state that was read, or that a move in time led to.
 #[derive(Clone, Debug)]
-pub(super) struct Loaded {
+pub(super) struct LoadedState {
     pub(super) state: Arc<State>,
-    pub(super) here: Here,
+    pub(super) moment: LogPosition,
     /// The nodes that the last step to it changed, and those above them.
     pub(super) changed: Arc<HashSet<Node>>,
     /// A mark that was set on the way.
@@ -44,17 +44,17 @@ pub(super) struct Loaded {
     /// Its diagnosis, if that is known already.
     pub(super) health: Option<Arc<Health>>,
     /// Set when the files were opened, and not after a move.
-    pub(super) input: Option<Arc<Input>>,
+    pub(super) input: Option<Arc<Inputs>>,
     /// The history of its log, if that is known already.
     pub(super) events: Option<Arc<EventLog>>,
 }
 
-impl Loaded {
+impl LoadedState {
     /// A state without time travel.
     pub(super) fn new(state: Arc<State>) -> Self {
-        let here = Here::alone(&state);
+        let moment = LogPosition::end_of(&state);
         Self {
-            here,
+            moment,
             changed: Arc::default(),
             mark: None,
             message: None,
@@ -69,17 +69,21 @@ impl Loaded {
     pub(super) fn open(
         paths: &[PathBuf],
         copy: Option<&Path>,
-        options: &Options,
-        watch: &Watch,
+        options: &LogOptions,
+        progress: &TaskProgress,
     ) -> Result<Self, Error> {
-        let (stop, input) = health::open(paths, copy, options, watch)?;
-        Ok(Self { here: Here::of(&stop), input: Some(Arc::new(input)), ..Self::new(Arc::new(stop.state)) })
+        let (stop, input) = health::open(paths, copy, options, progress)?;
+        Ok(Self {
+            moment: LogPosition::from_stop(&stop),
+            input: Some(Arc::new(input)),
+            ..Self::new(Arc::new(stop.state))
+        })
     }
 
     /// The state at another moment.
-    pub(super) fn at(stop: Stop) -> Self {
-        let changed = Arc::new(Tree::new(&stop.state, Secrets::Masked).changed(&stop.effects.changes));
-        Self { here: Here::of(&stop), changed, ..Self::new(Arc::new(stop.state)) }
+    pub(super) fn from_stop(stop: TimelinePoint) -> Self {
+        let changed = Arc::new(Tree::new(&stop.state, Secrets::Masked).changed_nodes(&stop.changes.first));
+        Self { moment: LogPosition::from_stop(&stop), changed, ..Self::new(Arc::new(stop.state)) }
     }
 }
 
@@ -89,7 +93,7 @@ pub(super) struct Settings {
     pub(super) secrets: Secrets,
     /// Whether a key may show secrets.
     pub(super) may_reveal: bool,
-    pub(super) work: Work,
+    pub(super) executor: Executor,
     /// The options that a command needs to read the files as the browser does.
     pub(super) flags: Vec<String>,
     /// The current time, if ages are shown.
@@ -99,39 +103,39 @@ pub(super) struct Settings {
 /// The state on the screen. Views are given it with each call and keep nothing that borrows from it. It is cheap to
 /// clone for a background task.
 #[derive(Clone)]
-pub(super) struct World {
+pub(super) struct Context {
     pub(super) state: Arc<State>,
-    pub(super) input: Arc<Input>,
+    pub(super) input: Arc<Inputs>,
     pub(super) secrets: Secrets,
     /// The diagnosis, once it is ready.
     pub(super) health: Option<Arc<Health>>,
     /// The history of the whole log, once it is ready.
     pub(super) events: Option<Arc<EventLog>>,
     /// Starts what may take longer than a frame.
-    pub(super) work: Work,
+    pub(super) executor: Executor,
     /// The position of the state in the log.
-    pub(super) here: Here,
+    pub(super) moment: LogPosition,
     /// The nodes that the last step changed, and those above them.
     pub(super) changed: Arc<HashSet<Node>>,
     /// The point in time that diffs compare with.
     pub(super) mark: Option<Mark>,
     /// Grows whenever a background result is added, so that views can catch up.
     pub(super) revision: usize,
-    sheets: Arc<[OnceLock<Arc<Sheet>>; Kind::ALL.len()]>,
+    tables: Arc<[OnceLock<Arc<OwnedTable>>; Kind::ALL.len()]>,
     derived: Arc<DerivedCache>,
     /// Held while the log is replayed for `derived`. It is shared with other moments.
     replay: Arc<Mutex<()>>,
 }
 
-impl std::fmt::Debug for World {
+impl std::fmt::Debug for Context {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("World").field(&self.here.offset).finish()
+        f.debug_tuple("World").field(&self.moment.offset).finish()
     }
 }
 
-impl World {
-    pub(super) fn new(loaded: Loaded, settings: &Settings) -> Self {
-        let Loaded { state, here, changed, mark, health, input, events, .. } = loaded;
+impl Context {
+    pub(super) fn new(loaded: LoadedState, settings: &Settings) -> Self {
+        let LoadedState { state, moment, changed, mark, health, input, events, .. } = loaded;
         let input = input.unwrap_or_default();
         Self {
             derived: DerivedCache::build(&state, &input),
@@ -140,25 +144,25 @@ impl World {
             events,
             secrets: settings.secrets,
             health,
-            work: settings.work.clone(),
-            here,
+            executor: settings.executor.clone(),
+            moment,
             changed,
             mark,
             revision: 0,
-            sheets: Arc::default(),
+            tables: Arc::default(),
             replay: Arc::default(),
         }
     }
 
     /// Another moment of the same log.
-    pub(super) fn moved(&self, loaded: Loaded) -> Self {
-        let Loaded { state, here, changed, mark, health, .. } = loaded;
+    pub(super) fn at_moment(&self, loaded: LoadedState) -> Self {
+        let LoadedState { state, moment, changed, mark, health, .. } = loaded;
         let (mark, derived) = (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
-        Self { state, here, changed, mark, health, sheets: Arc::default(), derived, ..self.clone() }
+        Self { state, moment, changed, mark, health, tables: Arc::default(), derived, ..self.clone() }
     }
 
     pub(super) fn with_secrets(&self, secrets: Secrets) -> Self {
-        Self { secrets, events: None, sheets: Arc::default(), ..self.clone() }
+        Self { secrets, events: None, tables: Arc::default(), ..self.clone() }
     }
 
     /// Whether the cluster was shut down, so that fenced brokers and offline partitions are expected.
@@ -167,12 +171,12 @@ impl World {
     }
 
     /// The state of a node, given its note.
-    pub(super) fn status(&self, note: &Note) -> Status {
-        let sign = note.sign.filter(|sign| !self.is_stopped() || *sign == Sign::Decommissioned);
+    pub(super) fn status(&self, note: &Annotation) -> Status {
+        let sign = note.status.filter(|sign| !self.is_stopped() || *sign == StatusMark::Decommissioned);
         sign.map_or(Status::Plain, Status::from)
     }
 
-    /// The position of the open copy in [`Input::copies`].
+    /// The position of the open copy in [`Inputs::copies`].
     pub(super) fn copy_index(&self) -> Option<usize> {
         let path = self.state.image().log().path();
         self.input.copies.iter().position(|copy| copy.path == path)
@@ -185,7 +189,7 @@ impl World {
     /// Prefers a topic's by-name node to its by-id node.
     pub(super) fn by_name(&self, node: Node) -> Node {
         let topics = self.state.image().topics();
-        let is_named = |id| topics.by_id(id).is_some_and(|topic| topics.is_named(topic));
+        let is_named = |id| topics.by_id(id).is_some_and(|topic| topics.is_reachable_by_name(topic));
         match node {
             Node::Topic(_, id) if is_named(id) => Node::Topic(TopicsBy::Name, id),
             Node::Partition(_, id, n) if is_named(id) => Node::Partition(TopicsBy::Name, id, n),
@@ -197,63 +201,65 @@ impl World {
     /// task. None if canceled.
     pub(super) fn with_history<'w, T>(
         &'w self,
-        watch: &Watch,
-        read: impl for<'a> FnOnce(&'w Derived<'a>) -> T,
+        progress: &TaskProgress,
+        read: impl for<'a> FnOnce(&'w DerivedState<'a>) -> T,
     ) -> Option<T> {
         // A replay cannot be interrupted, so those of moments that were left meanwhile must not even start. One at a
         // time also bounds the memory.
-        let _alone = self.replay.lock();
-        watch.go_on(0).then(|| self.derived.with_dependent(|_, derived| read(derived)))
+        let _guard = self.replay.lock();
+        progress.advance(0).then(|| self.derived.with_dependent(|_, derived| read(derived)))
     }
 
-    /// The past of the nodes; see [`World::with_history`].
-    pub(super) fn node_history(&self, watch: &Watch) -> Option<&NodeHistory> {
-        self.with_history(watch, |derived| derived.node_history())
+    /// The past of the nodes; see [`Context::with_history`].
+    pub(super) fn node_history(&self, progress: &TaskProgress) -> Option<&NodeHistory> {
+        self.with_history(progress, |derived| derived.node_history())
     }
 
     /// The table of a kind, if it has been built.
-    pub(super) fn cached_sheet(&self, kind: Kind) -> Option<Arc<Sheet>> {
-        self.sheets.get(kind as usize)?.get().cloned()
+    pub(super) fn cached_table(&self, kind: Kind) -> Option<Arc<OwnedTable>> {
+        self.tables.get(kind as usize)?.get().cloned()
     }
 
     /// Builds and caches the table of a kind. Slow, so call it from a task.
-    pub(super) fn sheet(&self, kind: Kind) -> Arc<Sheet> {
-        let build = || Arc::new(Sheet::build(self.state.clone(), self.secrets, kind));
-        self.sheets.get(kind as usize).map_or_else(build, |sheet| sheet.get_or_init(build).clone())
+    pub(super) fn table(&self, kind: Kind) -> Arc<OwnedTable> {
+        let build = || Arc::new(OwnedTable::build(self.state.clone(), self.secrets, kind));
+        self.tables.get(kind as usize).map_or_else(build, |sheet| sheet.get_or_init(build).clone())
     }
 }
 
 self_cell::self_cell!(
     /// What is derived from a state, shared by all tasks.
     struct DerivedCache {
-        owner: (Arc<State>, Arc<Input>),
+        owner: (Arc<State>, Arc<Inputs>),
         #[not_covariant]
-        dependent: Derived,
+        dependent: DerivedState,
     }
 );
 
 impl DerivedCache {
-    fn build(state: &Arc<State>, input: &Arc<Input>) -> Arc<Self> {
+    fn build(state: &Arc<State>, input: &Arc<Inputs>) -> Arc<Self> {
         let owner = (state.clone(), input.clone());
-        Arc::new(Self::new(owner, |(state, input)| Derived::with_files(state, &input.server_properties).with_history()))
+        Arc::new(Self::new(owner, |(state, input)| {
+            DerivedState::with_files(state, &input.server_properties).with_history()
+        }))
     }
 }
 
 self_cell::self_cell!(
     /// A table that owns its state.
-    pub(super) struct Sheet {
+    pub(super) struct OwnedTable {
         owner: Arc<State>,
         #[not_covariant]
         dependent: Table,
     }
 );
 
-impl Sheet {
+impl OwnedTable {
     fn build(state: Arc<State>, secrets: Secrets, kind: Kind) -> Self {
         let sheet = Self::new(state, |state| Table::new(state, kind, secrets == Secrets::Revealed));
         // Warm the shared caches here, off the UI thread.
         sheet.with_dependent(|_, table| {
-            if let Some(object) = table.cursor().at(0) {
+            if let Some(object) = table.cursor().seek(0) {
                 kind.fields().for_each(|field| drop(table.value(field, object)));
             }
         });
@@ -261,7 +267,7 @@ impl Sheet {
     }
 }
 
-impl std::fmt::Debug for Sheet {
+impl std::fmt::Debug for OwnedTable {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.with_dependent(|_, table| f.debug_tuple("Sheet").field(&table.kind()).finish())
     }

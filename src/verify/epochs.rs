@@ -1,7 +1,7 @@
 //! Checks that each epoch begins with a leader change, and that `quorum-state` and `leader-epoch-checkpoint` agree with
 //! the log.
 
-use crate::error::Place;
+use crate::error::Location;
 use crate::ids::{Epoch, NodeId, Offset};
 use crate::image::State;
 use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
@@ -11,19 +11,19 @@ use crate::record::{self, ControlRecord, LeaderChangeMessage};
 /// Checks the epochs of a log and the files that record them.
 pub fn check_epochs(state: &State) -> Defects {
     let log = state.image().log();
-    let (mut epochs, mut defects) = (Epochs::default(), Defects::default());
+    let (mut epochs, mut defects) = (EpochTracker::default(), Defects::default());
     for file in log.segments() {
-        for batch in log.batches_of(file) {
-            epochs.batch(&batch, &mut defects);
+        for batch in log.file_batches(file) {
+            epochs.add_batch(&batch, &mut defects);
         }
     }
-    epochs.check(state, &mut defects);
+    epochs.check_side_files(state, &mut defects);
     defects
 }
 
 /// Tracks the epochs across segments.
 #[derive(Debug, Default)]
-struct Epochs {
+struct EpochTracker {
     epoch: Option<Epoch>,
     highest: Option<Epoch>,
     leader: Option<NodeId>,
@@ -33,10 +33,10 @@ struct Epochs {
     starts: Vec<(Epoch, Offset)>,
 }
 
-impl Epochs {
+impl EpochTracker {
     /// Processes the next batch of the log.
     // Kafka: LeaderState appends the LeaderChangeMessage before anything else of its epoch.
-    fn batch(&mut self, batch: &Batch<'_>, defects: &mut Defects) {
+    fn add_batch(&mut self, batch: &Batch<'_>, defects: &mut Defects) {
         if !batch.is_trusted() {
             self.next = None;
             return;
@@ -44,49 +44,49 @@ impl Epochs {
         let header = batch.header();
         let (base, epoch) = (header.base_offset, header.epoch);
         // Only a new highest epoch counts. A decrease is reported elsewhere.
-        let begins = match self.highest {
+        let is_epoch_start = match self.highest {
             None => base == Offset(0),
             Some(before) => epoch > before && self.next == Some(base),
         };
-        let same = self.epoch == Some(epoch);
+        let is_same_epoch = self.epoch == Some(epoch);
         let leader = leader_change(batch);
         match leader {
             // Kafka: up to 3.5 the first leader could write its bootstrap records first (KAFKA-15345).
-            None if begins && base > Offset(0) => {
-                let words = format!("epoch {epoch} begins without a leader change record");
+            None if is_epoch_start && base > Offset(0) => {
+                let message = format!("epoch {epoch} begins without a leader change record");
                 defects.push(
-                    Defect::new(Code::LeaderChangeMismatch, batch.place(), words)
+                    Defect::new(Code::LeaderChangeMismatch, batch.location(), message)
                         .values("a leader change", "another record")
                         .kafka("does not look for it at start"),
                 );
             }
-            Some(leader) if same && (self.leader.is_some() || self.starts.len() > 1) => {
-                self.second(batch, leader, defects);
+            Some(leader) if is_same_epoch && (self.leader.is_some() || self.starts.len() > 1) => {
+                self.report_second_leader_change(batch, leader, defects);
             }
             _ => {}
         }
-        if begins && !same {
+        if is_epoch_start && !is_same_epoch {
             self.starts.push((epoch, base));
         }
-        self.leader = if same { leader.or(self.leader) } else { leader };
+        self.leader = if is_same_epoch { leader.or(self.leader) } else { leader };
         self.epoch = Some(epoch);
         self.highest = self.highest.max(self.epoch);
         self.next = Some(header.last_offset().plus(1));
     }
 
-    fn second(&self, batch: &Batch<'_>, leader: NodeId, defects: &mut Defects) {
+    fn report_second_leader_change(&self, batch: &Batch<'_>, leader: NodeId, defects: &mut Defects) {
         let epoch = batch.header().epoch;
         let defect = match self.leader {
             Some(before) if before != leader => Defect::new(
                 Code::LeaderChangeMismatch,
-                batch.place(),
+                batch.location(),
                 format!("epoch {epoch} has a second leader, {leader}, after {before}"),
             )
             .values(before.0.to_string(), leader.0.to_string())
             .severity(Severity::Error),
             _ => Defect::new(
                 Code::LeaderChangeMismatch,
-                batch.place(),
+                batch.location(),
                 format!("a leader change inside epoch {epoch}, which has begun already"),
             ),
         };
@@ -94,19 +94,19 @@ impl Epochs {
     }
 
     /// Compares `leader-epoch-checkpoint` and `quorum-state` with the log.
-    fn check(&self, state: &State, defects: &mut Defects) {
+    fn check_side_files(&self, state: &State, defects: &mut Defects) {
         let log = state.image().log();
         if let Some(file) = &log.side_files().leader_epochs {
-            self.leader_epochs(file, log, defects);
+            self.check_leader_epochs(file, log, defects);
         }
         if let Some(file) = &log.side_files().quorum_state {
-            self.quorum_state(file, state, defects);
+            self.check_quorum_state(file, state, defects);
         }
     }
 
     // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
     // to a leader that has not written yet.
-    fn leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
+    fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
         let start = log
             .segments()
             .first()
@@ -122,7 +122,7 @@ impl Epochs {
             if offset < start || offset >= end {
                 continue;
             }
-            if let Some(batch) = log.batch_with(offset) {
+            if let Some(batch) = log.batch_at_offset(offset) {
                 let found = batch.header();
                 // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
                 if found.epoch != epoch || (found.base_offset != offset && offset != first) {
@@ -143,8 +143,8 @@ impl Epochs {
                 wrong.push(format!("no epoch {} from offset {}, but the log has it", start.0, start.1));
             }
         }
-        let defect = |words: String| {
-            Defect::new(Code::SideFileMismatch, Place::file(file.path.clone()), words)
+        let defect = |message: String| {
+            Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message)
                 .kafka("rebuilds the entries from the log at start")
         };
         if let Some(first) = wrong.first() {
@@ -159,35 +159,36 @@ impl Epochs {
                 1 => "the last epoch".to_owned(),
                 n => format!("the last {n} epochs"),
             };
-            let words = format!("leader-epoch-checkpoint does not have {last} of the log yet");
-            defects.push(defect(words).severity(Severity::Info).kafka("adds what is missing at start"));
+            let message = format!("leader-epoch-checkpoint does not have {last} of the log yet");
+            defects.push(defect(message).severity(Severity::Info).kafka("adds what is missing at start"));
         }
     }
 
     // Kafka: QuorumState.initialize takes the log's epoch when it is later than that of the file.
-    fn quorum_state(&self, file: &QuorumState, state: &State, defects: &mut Defects) {
+    fn check_quorum_state(&self, file: &QuorumState, state: &State, defects: &mut Defects) {
         let image = state.image();
         let log = image.log();
-        let defect = |words: String| Defect::new(Code::SideFileMismatch, Place::file(file.path.clone()), words);
+        let defect = |message: String| Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message);
         if let Some(epoch) = self.epoch.filter(|epoch| *epoch > file.leader_epoch) {
-            let words = format!("quorum-state has epoch {}, but the log has reached epoch {epoch}", file.leader_epoch);
+            let message =
+                format!("quorum-state has epoch {}, but the log has reached epoch {epoch}", file.leader_epoch);
             defects.push(
-                defect(words)
+                defect(message)
                     .values(format!("at least {epoch}"), file.leader_epoch.0.to_string())
                     .kafka("takes the epoch of the log, and forgets the vote"),
             );
         }
-        if let Some(led) = image.quorum().leader_of(file.leader_epoch) {
-            let place = crate::image::place(log, led.record);
-            if file.leader_id.0 >= 0 && file.leader_id != led.leader {
-                let words = format!(
+        if let Some(leader) = image.quorum().leader_of(file.leader_epoch) {
+            let location = crate::image::record_location(log, leader.record);
+            if file.leader_id.0 >= 0 && file.leader_id != leader.leader {
+                let message = format!(
                     "quorum-state names {} as the leader of epoch {}, but the log names {}",
-                    file.leader_id, led.epoch, led.leader
+                    file.leader_id, leader.epoch, leader.leader
                 );
                 defects.push(
-                    defect(words)
-                        .values(led.leader.0.to_string(), file.leader_id.0.to_string())
-                        .against(place.clone(), format!("leader change to {}", led.leader))
+                    defect(message)
+                        .values(leader.leader.0.to_string(), file.leader_id.0.to_string())
+                        .conflicts_with(location.clone(), format!("leader change to {}", leader.leader))
                         .kafka("does not compare them: one epoch then has two leaders"),
                 );
             }
@@ -198,13 +199,14 @@ impl Epochs {
             };
             if let Some(voters) = &file.current_voters
                 && !voters.is_empty()
-                && sorted(voters) != sorted(&led.voters)
+                && sorted(voters) != sorted(&leader.voters)
             {
-                let words = format!("quorum-state lists different voters than the leader of epoch {} had", led.epoch);
+                let message =
+                    format!("quorum-state lists different voters than the leader of epoch {} had", leader.epoch);
                 defects.push(
-                    defect(words)
-                        .values(list(&led.voters), list(voters))
-                        .against(place, "the leader change with its voters")
+                    defect(message)
+                        .values(join_ids(&leader.voters), join_ids(voters))
+                        .conflicts_with(location, "the leader change with its voters")
                         .kafka("uses controller.quorum.voters of each node")
                         .circumstance(Circumstance::VotersDiffer),
                 );
@@ -213,17 +215,17 @@ impl Epochs {
         // Kafka: ReplicaKey. Only voters of a dynamic quorum have directory ids.
         let kraft = image.quorum().kraft_version().map_or(0, |(level, _)| level);
         if let Some(id) = file.voted_directory_id.filter(|_| kraft == 0) {
-            let words = format!(
+            let message = format!(
                 "quorum-state has a vote for {} with directory id {id}, which only dynamic quorums use, but the log \
                  says that kraft.version is 0",
                 file.voted_id
             );
-            defects.push(defect(words).severity(Severity::Info));
+            defects.push(defect(message).severity(Severity::Info));
         }
     }
 }
 
-fn list(ids: &[NodeId]) -> String {
+fn join_ids(ids: &[NodeId]) -> String {
     let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
     ids.join(", ")
 }

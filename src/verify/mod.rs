@@ -13,9 +13,9 @@ mod walk;
 pub use epochs::check_epochs;
 pub use replay::check_snapshot;
 
-use crate::error::Place;
+use crate::error::Location;
 use crate::image::State;
-use crate::log::{Log, LogFile, Options};
+use crate::log::{Log, LogFile, LogOptions};
 use crate::problem::{Code, Defect, Defects, Severity};
 use std::path::Path;
 use std::sync::Arc;
@@ -23,16 +23,16 @@ use std::sync::Arc;
 /// Checks what Kafka reads at a start, as far as a replay has not. This is quick.
 pub fn check_loaded(log: &Log) -> Defects {
     let mut defects = walk::check_frames(log);
-    if let Some(file) = log.checkpoint() {
-        checkpoint::alone(file, log, &mut defects);
-        checkpoint::against_log(file, log, &mut defects);
+    if let Some(file) = log.snapshot() {
+        checkpoint::check_structure(file, log, &mut defects);
+        checkpoint::check_against_log(file, log, &mut defects);
     }
     defects.extend(check_unfinished_snapshot(log));
     // Opening does not report an empty log, because a new log is empty too.
-    let is_empty = log.batch_count() == 0 && log.defects().worst() <= Some(Severity::Info);
+    let is_empty = log.batch_count() == 0 && log.defects().max_severity() <= Some(Severity::Info);
     if let Some(file) = log.files().first().filter(|_| is_empty) {
-        let place = Place::file(Arc::clone(file.path()));
-        defects.push(Defect::new(Code::EmptyLog, place, "no record in any file: no controller has led yet"));
+        let location = Location::file(Arc::clone(file.path()));
+        defects.push(Defect::new(Code::EmptyLog, location, "no record in any file: no controller has led yet"));
     }
     defects
 }
@@ -40,14 +40,14 @@ pub fn check_loaded(log: &Log) -> Defects {
 /// Kafka loads the newest snapshot even if it has no footer, and then stops at any damage in it.
 fn check_unfinished_snapshot(log: &Log) -> Defects {
     use Code::{CrcMismatch, NoFooter, NoHeader, NotABatch, UnsupportedMagic, ZeroTail};
-    let unfinished = log.defects().kept().iter().filter(|defect| defect.code == NoFooter);
-    let newest = unfinished.filter_map(|defect| defect.place.file.as_ref()).max();
-    let Some(path) = newest.filter(|path| log.checkpoint().is_none_or(|used| used.path() < *path)) else {
+    let unfinished = log.defects().stored().iter().filter(|defect| defect.code == NoFooter);
+    let newest = unfinished.filter_map(|defect| defect.location.file.as_ref()).max();
+    let Some(path) = newest.filter(|path| log.snapshot().is_none_or(|used| used.path() < *path)) else {
         return Defects::default();
     };
     let mut defects = check_snapshot_file(path, log);
     defects.retain_codes(|code| matches!(code, CrcMismatch | NoHeader | NotABatch | UnsupportedMagic | ZeroTail));
-    defects.beyond(log.defects())
+    defects.without(log.defects())
 }
 
 /// The size in bytes of all that [`check_every_record`] reads.
@@ -57,7 +57,7 @@ pub fn total_size(log: &Log) -> u64 {
 }
 
 fn unused_snapshots(log: &Log) -> impl Iterator<Item = &Arc<Path>> {
-    log.snapshot_paths().filter(|path| log.checkpoint().is_none_or(|used| used.path() != *path))
+    log.snapshot_paths().filter(|path| log.snapshot().is_none_or(|used| used.path() != *path))
 }
 
 /// Decodes every record, including those of older snapshots and of the log before the newest one. Kafka loads none of
@@ -67,9 +67,9 @@ pub fn check_every_record(log: &Log) -> Defects {
     // Damage that made a snapshot unusable was reported when the log was opened.
     let is_reported = |path: &Path| {
         log.defects()
-            .kept()
+            .stored()
             .iter()
-            .any(|defect| defect.place.file.as_deref() == Some(path) && defect.severity > Severity::Info)
+            .any(|defect| defect.location.file.as_deref() == Some(path) && defect.severity > Severity::Info)
     };
     for path in unused_snapshots(log).filter(|path| !is_reported(path)) {
         defects.extend(check_unused_snapshot(path, log));
@@ -79,23 +79,23 @@ pub fn check_every_record(log: &Log) -> Defects {
 }
 
 fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
-    let snapshot = match Log::open(path, &Options { at: None, ..log.options().clone() }) {
+    let snapshot = match Log::open(path, &LogOptions { at: None, ..log.options().clone() }) {
         Ok(snapshot) => Arc::new(snapshot),
         Err(error) => {
             let unreadable = || {
                 let summary = format!("the file cannot be read: {error}");
-                Defect::new(Code::UnreadableFile, Place::file(Arc::clone(path)), summary)
+                Defect::new(Code::UnreadableFile, Location::file(Arc::clone(path)), summary)
             };
             return Defects::from_iter([error.denied().map_or_else(unreadable, |denied| Defect::denied(path, denied))]);
         }
     };
     let mut defects = State::read(Arc::clone(&snapshot)).defects().clone();
     // The snapshot shares its small files with the log.
-    defects.retain(|defect| defect.place.file.as_ref() == Some(path) && defect.code.is_damage());
+    defects.retain(|defect| defect.location.file.as_ref() == Some(path) && defect.code.is_damage());
     defects.extend(walk::check_records(&snapshot));
     for file in snapshot.files() {
-        checkpoint::alone(file, &snapshot, &mut defects);
-        checkpoint::against_log(file, log, &mut defects);
+        checkpoint::check_structure(file, &snapshot, &mut defects);
+        checkpoint::check_against_log(file, log, &mut defects);
     }
     defects
 }

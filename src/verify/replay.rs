@@ -4,7 +4,7 @@
 //! two.
 
 use crate::diff::{Action, Difference, Selection, diff};
-use crate::error::Place;
+use crate::error::Location;
 use crate::image::{Records, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs;
@@ -18,10 +18,10 @@ use std::sync::Arc;
 pub fn check_snapshot(replayed: &State, loaded: &State) -> Defects {
     let mut defects = Defects::default();
     let has_same_end = replayed.image().provenance().offset == loaded.image().provenance().offset;
-    if let Some(snapshot) = loaded.image().log().checkpoint().filter(|_| has_same_end) {
-        let (writer, place) = (Writer::of(replayed), Place::file(Arc::clone(snapshot.path())));
-        let Ok(()) = diff(replayed, loaded, &Selection::of_snapshot(), &mut |difference: Difference| {
-            defects.push(defect(&difference, writer.cause(&difference), replayed, place.clone()));
+    if let Some(snapshot) = loaded.image().log().snapshot().filter(|_| has_same_end) {
+        let (limits, location) = (SnapshotWriterLimits::new(replayed), Location::file(Arc::clone(snapshot.path())));
+        let Ok(()) = diff(replayed, loaded, &Selection::snapshot_contents(), &mut |difference: Difference| {
+            defects.push(defect(&difference, limits.explain(&difference), replayed, location.clone()));
             Ok::<_, Infallible>(())
         });
     }
@@ -30,25 +30,25 @@ pub fn check_snapshot(replayed: &State, loaded: &State) -> Defects {
 
 /// Models what Kafka's snapshot writer cannot represent at a state's feature levels.
 // Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord.
-struct Writer<'a> {
+struct SnapshotWriterLimits<'a> {
     records: Records<'a>,
     level: i16,
-    elr: bool,
+    has_elr: bool,
 }
 
-impl<'a> Writer<'a> {
-    fn of(state: &'a State) -> Self {
+impl<'a> SnapshotWriterLimits<'a> {
+    fn new(state: &'a State) -> Self {
         let features = state.image().features();
         Self {
             records: state.image().records(),
             level: features.metadata_version().map_or(1, |(level, _)| level),
-            elr: features.level("eligible.leader.replicas.version") > 0,
+            has_elr: features.level("eligible.leader.replicas.version") > 0,
         }
     }
 
     /// Returns the explanation if the difference is expected.
-    fn cause(&self, difference: &Difference) -> Option<String> {
-        let gone = difference.action == Action::Removed;
+    fn explain(&self, difference: &Difference) -> Option<String> {
+        let is_removed = difference.action == Action::Removed;
         let only = |names: &[&str]| {
             difference.action == Action::Changed && difference.fields.iter().all(|field| names.contains(&&*field.name))
         };
@@ -58,28 +58,30 @@ impl<'a> Writer<'a> {
             })
         };
         match &difference.id {
-            Id::Partition(..) if !self.elr && only(&["elr", "lastKnownElr"]) => {
+            Id::Partition(..) if !self.has_elr && only(&["elr", "lastKnownElr"]) => {
                 Some("Kafka's writer leaves ELR out while the feature is off".into())
             }
             Id::Partition(..) if only(&["directories"]) => below(17, "directories of replicas"),
             Id::Broker(_) if only(&["logDirs"]) => below(17, "log directories of brokers"),
             Id::Broker(_) if only(&["cordonedLogDirs"]) => below(30, "cordoned directories"),
             Id::Broker(_) if only(&["isMigratingZkBroker"]) => below(8, "that a broker migrates from ZooKeeper"),
-            Id::Config(resource, key) if gone && !configs::kept_on_replay(ConfigResourceType(resource.kind), key) => {
+            Id::Config(resource, key)
+                if is_removed && !configs::survives_replay(ConfigResourceType(resource.kind), key) =>
+            {
                 Some("Kafka 4.2 and later drop keys that they do not know when they load a log".into())
             }
-            _ if gone => {
-                let first = self.records.first_level(difference.before?)?;
-                below(first.level, first.gates)
+            _ if is_removed => {
+                let first = self.records.first_level(difference.before_record?)?;
+                below(first.level, first.description)
             }
             _ => None,
         }
     }
 }
 
-fn defect(difference: &Difference, cause: Option<String>, replayed: &State, place: Place) -> Defect {
+fn defect(difference: &Difference, cause: Option<String>, replayed: &State, location: Location) -> Defect {
     let (name, object) =
-        (place.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display(), difference.words());
+        (location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display(), difference.describe());
     let summary = match difference.action {
         Action::Added => format!("{name} has {object}, which the log does not have"),
         Action::Removed => format!("{name} lacks {object}, which the log has"),
@@ -87,7 +89,7 @@ fn defect(difference: &Difference, cause: Option<String>, replayed: &State, plac
         Action::Changed => format!("{name} has another value for {object} than the log"),
     };
     let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));
-    let mut defect = Defect::new(Code::SnapshotDiffers, place.clone(), summary);
+    let mut defect = Defect::new(Code::SnapshotDiffers, location.clone(), summary);
     if difference.action == Action::Changed {
         let side = |pick: fn(&FieldChange) -> &Option<Value>| {
             let all = difference.fields.iter().map(|field| {
@@ -98,11 +100,11 @@ fn defect(difference: &Difference, cause: Option<String>, replayed: &State, plac
         };
         defect = defect.values(side(|field| &field.before), side(|field| &field.after));
     }
-    if let Some(origin) = difference.before.and_then(|record| replayed.image().log().origin(record)) {
-        let other = Place::file(origin.file).at(origin.position).offset(origin.offset);
-        defect = defect.against(other, "the record of the log that last set it");
+    if let Some(origin) = difference.before_record.and_then(|record| replayed.image().log().origin(record)) {
+        let other = Location::file(origin.file).with_position(origin.position).with_offset(origin.offset);
+        defect = defect.conflicts_with(other, "the record of the log that last set it");
     }
-    let is_volatile = difference.action == Action::Changed && difference.fields.iter().all(|field| field.volatile);
+    let is_volatile = difference.action == Action::Changed && difference.fields.iter().all(|field| field.is_volatile);
     match difference.id {
         _ if cause.is_some() || is_volatile => defect.severity(Severity::Info),
         Id::Controller(_) if difference.action == Action::Removed => defect

@@ -58,7 +58,7 @@ struct Partition {
     epoch: i32,
 }
 
-pub(super) struct Cluster {
+pub(super) struct DemoCluster {
     edition: Edition,
     now: i64,
     next_snapshot: Option<i64>,
@@ -76,7 +76,7 @@ pub(super) struct Cluster {
     next_producer_id: i64,
 }
 
-impl Cluster {
+impl DemoCluster {
     pub(super) fn new(edition: Edition) -> Self {
         Self {
             edition,
@@ -104,7 +104,7 @@ impl Cluster {
     }
 
     /// Lets the cluster idle until `time`, given as `HH:MM:SS`.
-    pub(super) fn at(&mut self, time: &str) -> &mut Self {
+    pub(super) fn advance_to(&mut self, time: &str) -> &mut Self {
         let time = parse_time(time);
         assert!(time >= self.now, "the script goes back in time");
         while self.log.last_append.0 + IDLE_INTERVAL <= time {

@@ -1,7 +1,7 @@
 //! The metadata log of the demo, and the directories of the controllers that hold it.
 
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::writer::{BatchWriter, CheckpointWriter, checkpoint_name, segment_name};
+use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
 use kraftlens::record::RecordBuilder;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -72,7 +72,7 @@ impl MetadataLog {
     /// Adds a snapshot at the end of the log. `control` is the KRaftVersionRecord and the VotersRecord.
     pub(super) fn snapshot(&mut self, time: Timestamp, control: [RecordBuilder; 2], records: &[RecordBuilder]) {
         let [version, voters] = control.map(|record| record.to_bytes().unwrap());
-        let mut writer = CheckpointWriter::new(self.epoch, self.last_append, time, &[(5, &version), (6, &voters)]);
+        let mut writer = SnapshotWriter::new(self.epoch, self.last_append, time, &[(5, &version), (6, &voters)]);
         for record in records {
             writer.push(&record.to_bytes().unwrap());
         }
@@ -118,7 +118,7 @@ impl MetadataLog {
             ("quorum-state".into(), quorum_state.into()),
         ];
         let snapshots = self.snapshots.iter().filter(|snapshot| snapshot.end >= start);
-        files.extend(snapshots.map(|s| (checkpoint_name(s.end, s.epoch), s.bytes.clone())));
+        files.extend(snapshots.map(|s| (snapshot_name(s.end, s.epoch), s.bytes.clone())));
 
         let dir = PathBuf::from(format!("controller-{node}"));
         let identity =

@@ -5,7 +5,7 @@
 mod cluster;
 mod disk;
 
-use cluster::{ALL, Cluster, DESCRIBE, GROUP, LITERAL, PREFIXED, READ, TOPIC, WRITE};
+use cluster::{ALL, DESCRIBE, DemoCluster, GROUP, LITERAL, PREFIXED, READ, TOPIC, WRITE};
 use kraftlens::kafka::releases::Release;
 use std::collections::BTreeMap;
 use std::fs;
@@ -27,7 +27,7 @@ pub(crate) const KAFKA_4_4: Edition = Edition { release: Release::new(4, 4), lev
 
 /// The files of controllers 3001 to 3003 at the end of the day, by relative path.
 pub(crate) fn files(edition: Edition) -> BTreeMap<PathBuf, Vec<u8>> {
-    let mut cluster = Cluster::new(edition);
+    let mut cluster = DemoCluster::new(edition);
     before_the_log(&mut cluster);
     cluster.start_log("09:00:00");
     the_day(&mut cluster);
@@ -44,7 +44,7 @@ pub(crate) fn write(edition: Edition, dir: &Path) {
 }
 
 /// What the first snapshot holds. All nodes have the new software, except controller 3000.
-fn before_the_log(cluster: &mut Cluster) {
+fn before_the_log(cluster: &mut DemoCluster) {
     cluster.set_feature("metadata.version", 25);
     cluster.set_feature("group.version", 1);
     cluster.set_feature("transaction.version", 2);
@@ -106,27 +106,27 @@ fn before_the_log(cluster: &mut Cluster) {
     cluster.allocate_producer_ids(1);
 }
 
-fn the_day(cluster: &mut Cluster) {
-    cluster.at("09:00:02").elect(3001);
+fn the_day(cluster: &mut DemoCluster) {
+    cluster.advance_to("09:00:02").elect(3001);
 
     // A new service goes live.
-    cluster.at("09:14:31").create_topic("returns", 6, &[("retention.ms", "2592000000")]);
-    cluster.at("09:16:05").add_user("returns");
-    cluster.at("09:16:48").allow("returns", WRITE, TOPIC, LITERAL, "returns");
-    cluster.at("09:16:52").allow("returns", READ, TOPIC, LITERAL, "orders");
-    cluster.at("09:47:12").allocate_producer_ids(3);
+    cluster.advance_to("09:14:31").create_topic("returns", 6, &[("retention.ms", "2592000000")]);
+    cluster.advance_to("09:16:05").add_user("returns");
+    cluster.advance_to("09:16:48").allow("returns", WRITE, TOPIC, LITERAL, "returns");
+    cluster.advance_to("09:16:52").allow("returns", READ, TOPIC, LITERAL, "orders");
+    cluster.advance_to("09:47:12").allocate_producer_ids(3);
 
     // Controller 3000 is stuck on Kafka 4.0, so 3003 replaces it.
-    cluster.at("10:21:07").start_controller(3003);
-    cluster.at("10:26:44").set_voters(&[3000, 3001, 3002, 3003]);
-    cluster.at("10:40:15").set_voters(&[3001, 3002, 3003]);
+    cluster.advance_to("10:21:07").start_controller(3003);
+    cluster.advance_to("10:26:44").set_voters(&[3000, 3001, 3002, 3003]);
+    cluster.advance_to("10:40:15").set_voters(&[3001, 3002, 3003]);
     // Its registration still blocks the upgrade. A refused request leaves no record.
-    cluster.at("10:52:40").decommission(3000);
-    cluster.at("11:05:18").upgrade();
+    cluster.advance_to("10:52:40").decommission(3000);
+    cluster.advance_to("11:05:18").upgrade();
 
     // The leader's machine reboots.
-    cluster.at("11:55:12").elect(3002);
-    cluster.at("11:57:49").start_controller(3001);
+    cluster.advance_to("11:55:12").elect(3002);
+    cluster.advance_to("11:57:49").start_controller(3001);
 
     // A rolling restart for more fetcher threads. Broker 3 is given the file of a test machine.
     for broker in 1..=3 {
@@ -138,18 +138,18 @@ fn the_day(cluster: &mut Cluster) {
         (2, "12:45:20", "12:51:30", "12:57:10"),
         (3, "13:04:35", "13:08:56", "13:12:10"),
     ] {
-        cluster.at(stop).shut_down_broker(broker);
-        cluster.at(start).start_broker(broker);
-        cluster.at(rebalance).elect_preferred_leaders();
+        cluster.advance_to(stop).shut_down_broker(broker);
+        cluster.advance_to(start).start_broker(broker);
+        cluster.advance_to(rebalance).elect_preferred_leaders();
     }
 
-    cluster.at("14:10:27").set_topic_config("clickstream", "retention.ms", "259200000");
-    cluster.at("14:42:03").set_quota(Some("analytics"), "consumer_byte_rate", 50 << 20);
-    cluster.at("15:20:44").create_topic("invoices.v2", 6, &[("cleanup.policy", "compact")]);
-    cluster.at("15:21:30").allow("billing", WRITE, TOPIC, LITERAL, "invoices.v2");
-    cluster.at("15:36:19").delete_topic("invoices");
+    cluster.advance_to("14:10:27").set_topic_config("clickstream", "retention.ms", "259200000");
+    cluster.advance_to("14:42:03").set_quota(Some("analytics"), "consumer_byte_rate", 50 << 20);
+    cluster.advance_to("15:20:44").create_topic("invoices.v2", 6, &[("cleanup.policy", "compact")]);
+    cluster.advance_to("15:21:30").allow("billing", WRITE, TOPIC, LITERAL, "invoices.v2");
+    cluster.advance_to("15:36:19").delete_topic("invoices");
 
     // Broker 2 loses power, and is still down when the directories are copied.
-    cluster.at("16:57:02").fence_broker(2);
-    cluster.at("17:45:10");
+    cluster.advance_to("16:57:02").fence_broker(2);
+    cluster.advance_to("17:45:10");
 }

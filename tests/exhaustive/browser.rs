@@ -1,7 +1,7 @@
 //! A million random keys, clicks and sizes of the screen: the browser neither panics nor hangs, draws inside
 //! its screen, and keeps its cursor in sight.
 
-use kraftlens::tui::Stage;
+use kraftlens::tui::ScriptRunner;
 use rayon::prelude::*;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
@@ -17,18 +17,18 @@ const WALKS: u64 = 100;
 const BYTES: usize = 11_500;
 
 #[test]
-fn a_million_keys_do_not_bring_the_browser_down() {
+fn browser_survives_million_random_keys() {
     let paths = SAMPLES.map(|sample| Path::new(env!("CARGO_MANIFEST_DIR")).join(sample));
-    let ends_badly = |walk: &u64| {
+    let panics = |walk: &u64| {
         let mut seed = *walk;
         let random = std::iter::repeat_with(|| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
             seed.to_be_bytes()[0]
         });
         let script: Vec<u8> = random.take(BYTES).collect();
-        let walked = AssertUnwindSafe(|| Stage::open(&paths).unwrap().play(&script, 4));
+        let walked = AssertUnwindSafe(|| ScriptRunner::open(&paths).unwrap().play(&script, 4));
         catch_unwind(walked).is_err()
     };
-    let bad: Vec<u64> = (0..WALKS).into_par_iter().filter(ends_badly).collect();
+    let bad: Vec<u64> = (0..WALKS).into_par_iter().filter(panics).collect();
     assert!(bad.is_empty(), "walks that ended badly, see above: {bad:?}");
 }

@@ -12,8 +12,8 @@ mod hostile;
 
 use kraftlens::ids::Position;
 use kraftlens::image::State;
-use kraftlens::log::{Log, Options};
-use kraftlens::model::Derived;
+use kraftlens::log::{Log, LogOptions};
+use kraftlens::model::DerivedState;
 use kraftlens::problem::Code;
 use kraftlens::tree::{Node, Secrets, Tree};
 use std::ops::Range;
@@ -45,17 +45,17 @@ const FILES: &[(&str, &str)] = &[
 const CRC: Range<u64> = 17..u64::MAX;
 
 struct Damaged {
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
     file: PathBuf,
     bytes: Vec<u8>,
     batches: Vec<Range<u64>>,
 }
 
 impl Damaged {
-    fn new(folder: &str, name: &str) -> Self {
+    fn new(dir: &str, name: &str) -> Self {
         let project = Path::new(env!("CARGO_MANIFEST_DIR"));
         let copy = tempfile::tempdir().unwrap();
-        for entry in std::fs::read_dir(project.join(folder)).unwrap() {
+        for entry in std::fs::read_dir(project.join(dir)).unwrap() {
             let path = entry.unwrap().path();
             if path.is_file() {
                 std::fs::copy(&path, copy.path().join(path.file_name().unwrap())).unwrap();
@@ -63,10 +63,10 @@ impl Damaged {
         }
         let file = copy.path().join(name);
         let bytes = std::fs::read(&file).unwrap();
-        let sound = Log::open(&file, &Options::default()).unwrap();
-        assert!(!mentions(&sound, Code::CrcMismatch, None), "{folder} is sound");
-        let batches = sound.batches().map(|b| b.position().0..b.position().0 + b.bytes().len() as u64).collect();
-        Self { folder: copy, file, bytes, batches }
+        let intact = Log::open(&file, &LogOptions::default()).unwrap();
+        assert!(!mentions(&intact, Code::CrcMismatch, None), "{dir} is sound");
+        let batches = intact.batches().map(|b| b.position().0..b.position().0 + b.bytes().len() as u64).collect();
+        Self { dir: copy, file, bytes, batches }
     }
 
     /// Reads the directory with these bytes in the file, as far as a reader can: state, and if `deep` every
@@ -74,11 +74,11 @@ impl Damaged {
     fn read(&self, bytes: &[u8], deep: bool) -> Option<Arc<Log>> {
         std::fs::write(&self.file, bytes).unwrap();
         // What is no metadata at all any more is an error with words, and that is an answer.
-        let log = Arc::new(Log::open(self.folder.path(), &Options::default()).ok()?);
+        let log = Arc::new(Log::open(self.dir.path(), &LogOptions::default()).ok()?);
         let state = State::read(Arc::clone(&log));
         if deep {
             let tree = Tree::new(&state, Secrets::Masked);
-            let derived = Derived::of(&state);
+            let derived = DerivedState::new(&state);
             let mut nodes = vec![Node::Root];
             while let Some(node) = nodes.pop() {
                 assert!(tree.fields(&node, &derived).lines().len() < 100_000);
@@ -94,14 +94,14 @@ impl Damaged {
 }
 
 fn mentions(log: &Log, code: Code, position: Option<Position>) -> bool {
-    log.defects().kept().iter().any(|f| f.code == code && (position.is_none() || f.place.position == position))
+    log.defects().stored().iter().any(|f| f.code == code && (position.is_none() || f.location.position == position))
 }
 
 #[test]
-fn every_bit_flip_is_read_past_and_reported() {
+fn every_bit_flip_is_reported() {
     let (mut tried, mut covered) = (0u64, 0u64);
-    for (folder, name) in FILES {
-        let damaged = Damaged::new(folder, name);
+    for (dir, name) in FILES {
+        let damaged = Damaged::new(dir, name);
         for byte in 0..damaged.bytes.len() {
             for bit in 0..8 {
                 let mut bytes = damaged.bytes.clone();
@@ -113,9 +113,9 @@ fn every_bit_flip_is_read_past_and_reported() {
                     covered += 1;
                     let reported = log.as_ref().is_none_or(|log| {
                         mentions(log, Code::CrcMismatch, Some(Position(batch.start)))
-                            || log.passed_over().iter().any(|p| p.path.ends_with(name))
+                            || log.ignored_files().iter().any(|p| p.path.ends_with(name))
                     });
-                    assert!(reported, "{folder}/{name}: bit {bit} of byte {byte} is not reported");
+                    assert!(reported, "{dir}/{name}: bit {bit} of byte {byte} is not reported");
                 }
             }
         }
@@ -125,22 +125,22 @@ fn every_bit_flip_is_read_past_and_reported() {
 }
 
 #[test]
-fn every_cut_is_read() {
+fn every_truncation_is_reported() {
     let mut tried = 0u64;
-    for (folder, name) in FILES {
-        let damaged = Damaged::new(folder, name);
+    for (dir, name) in FILES {
+        let damaged = Damaged::new(dir, name);
         for end in 0..damaged.bytes.len() {
             let log = damaged.read(&damaged.bytes[..end], end % 16 == 0);
             tried += 1;
-            let whole = damaged.batches.iter().any(|batch| batch.end == end as u64);
+            let is_batch_boundary = damaged.batches.iter().any(|batch| batch.end == end as u64);
             if let Some(log) = log
                 && name.ends_with(".log")
-                && !whole
+                && !is_batch_boundary
                 && end > 0
             {
                 // The first bytes of an offset may be zeros, which are told as such.
-                let told = mentions(&log, Code::CutBatch, None) || mentions(&log, Code::ZeroTail, None);
-                assert!(told, "{folder}/{name} cut at {end}");
+                let reported = mentions(&log, Code::TruncatedBatch, None) || mentions(&log, Code::ZeroTail, None);
+                assert!(reported, "{dir}/{name} cut at {end}");
             }
         }
     }

@@ -27,7 +27,7 @@ const GZIP: i16 = 1;
 const ZSTD: i16 = 4;
 
 /// Voters have the ids from 3000 on, at most this many.
-const MOST_VOTERS: i32 = 5;
+const MAX_VOTERS: i32 = 5;
 
 /// A history.
 #[derive(Debug, PartialEq)]
@@ -45,25 +45,25 @@ impl History {
     pub(crate) fn new(seed: u64) -> Self {
         let levels = LEVELS.count() as u64;
         let level = LEVELS.start() + (seed % levels) as i16;
-        let mut writing = Writing::begin(Random::new(seed.wrapping_mul(0x2545_f491_4f6c_dd1d)), level);
-        let batches = 5 + writing.random.below(80);
+        let mut writer = HistoryWriter::begin(Random::new(seed.wrapping_mul(0x2545_f491_4f6c_dd1d)), level);
+        let batches = 5 + writer.random.below(80);
         for _ in 0..batches {
-            writing.something();
+            writer.random_event();
         }
-        writing.end(level)
+        writer.end(level)
     }
 
     /// Writes the segments into a directory.
-    pub(crate) fn write(&self, folder: &Path) {
-        fs::create_dir_all(folder).expect("a folder of the test's own");
+    pub(crate) fn write(&self, dir: &Path) {
+        fs::create_dir_all(dir).expect("a folder of the test's own");
         for (base, bytes) in &self.segments {
-            fs::write(folder.join(segment_name(Offset(*base))), bytes).expect("a file of the test's own");
+            fs::write(dir.join(segment_name(Offset(*base))), bytes).expect("a file of the test's own");
         }
     }
 }
 
 /// A transaction that is open.
-struct Open {
+struct OpenTransaction {
     /// What the controller goes back to when it is aborted.
     before: Cluster,
     /// Whether a leader change has doomed it.
@@ -71,11 +71,11 @@ struct Open {
 }
 
 /// The log while it is written.
-struct Writing {
+struct HistoryWriter {
     random: Random,
     cluster: Cluster,
     unpublished: Unpublished,
-    open: Option<Open>,
+    open: Option<OpenTransaction>,
     next: i64,
     epoch: i32,
     clock: i64,
@@ -85,14 +85,14 @@ struct Writing {
     ends: Vec<i64>,
 }
 
-impl Writing {
+impl HistoryWriter {
     /// The first batches: a leader, and the records that formatting asked for.
     fn begin(mut random: Random, level: i16) -> Self {
         let clock = random.within(1_500_000_000_000, 1_900_000_000_000);
         let voters = vec![3000, 3001, 3002];
         let dynamic = level >= 21 && random.percent(60);
         let epoch = random.within(1, 3) as i32;
-        let mut writing = Self {
+        let mut writer = Self {
             random,
             cluster: Cluster { level, ..Cluster::default() },
             unpublished: Unpublished::default(),
@@ -105,27 +105,27 @@ impl Writing {
             segments: vec![(0, Vec::new())],
             ends: Vec::new(),
         };
-        writing.lead();
+        writer.elect_leader();
         let mut records = vec![settings::feature("metadata.version", level)];
         if level >= 13 {
             records.insert(0, record("BeginTransactionRecord", 0).set("Name", "Bootstrap records"));
             records.push(record("EndTransactionRecord", 0));
         }
-        writing.data(records);
+        writer.data(records);
         for _ in 0..3 {
-            writing.requests(Cluster::register_broker);
+            writer.requests(Cluster::register_broker);
         }
-        writing
+        writer
     }
 
     /// One more batch of any kind, or a new segment.
-    fn something(&mut self) {
+    fn random_event(&mut self) {
         self.clock += self.random.within(0, 5000);
         match self.random.below(100) {
             0..4 => self.segments.push((self.next, Vec::new())),
             4..8 => {
                 self.epoch += self.random.within(1, 3) as i32;
-                self.lead();
+                self.elect_leader();
             }
             8..10 if self.dynamic => self.voters(),
             10..18 if self.cluster.level >= 13 => self.transaction(),
@@ -172,7 +172,7 @@ impl Writing {
             records.push(record("BeginTransactionRecord", 0).set("Name", name));
             let after = records.len();
             records.append(&mut self.answers(Cluster::step, after));
-            self.open = Some(Open { before, doomed: false });
+            self.open = Some(OpenTransaction { before, doomed: false });
             if self.random.percent(25) {
                 records.push(record("EndTransactionRecord", 0));
                 self.open = None;
@@ -232,7 +232,7 @@ impl Writing {
     }
 
     /// The batch that a new leader begins with.
-    fn lead(&mut self) {
+    fn elect_leader(&mut self) {
         if let Some(open) = &mut self.open {
             open.doomed = true;
         }
@@ -254,8 +254,8 @@ impl Writing {
 
     /// A voter joins or leaves.
     fn voters(&mut self) {
-        let most = self.voters.len() == MOST_VOTERS as usize;
-        if most || self.voters.len() > 2 && self.random.percent(50) {
+        let max = self.voters.len() == MAX_VOTERS as usize;
+        if max || self.voters.len() > 2 && self.random.percent(50) {
             self.voters.pop();
         } else {
             self.voters.push(3000 + self.voters.len() as i32);

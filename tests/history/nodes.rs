@@ -1,6 +1,6 @@
 //! Brokers and controllers: registrations and what becomes of them.
 
-use super::MOST_VOTERS;
+use super::MAX_VOTERS;
 use super::cluster::{Broker, Cluster, Step, broker_version};
 use kraftlens::ids::Uuid;
 use kraftlens::record::{Fields, RecordBuilder, fields, record};
@@ -18,7 +18,7 @@ const FEATURES: &[&str] = &[
     "test.feature.version",
 ];
 /// A controller with this in its registration is gone for good.
-const MARK: &str = "__decommissioned_controller";
+const DECOMMISSIONED: &str = "__decommissioned_controller";
 
 impl Cluster {
     pub(super) fn register_broker(&mut self, step: &mut Step<'_>) {
@@ -152,13 +152,13 @@ impl Cluster {
         let id = 3000 + step.random.below(7) as i32;
         self.controllers.insert(id);
         // A voter is never gone for good.
-        let mark = id >= 3000 + MOST_VOTERS && step.random.percent(50);
+        let decommission = id >= 3000 + MAX_VOTERS && step.random.percent(50);
         let new = record("RegisterControllerRecord", 0)
             .set("ControllerId", id)
             .set("IncarnationId", step.random.uuid())
             .set("ZkMigrationReady", step.random.percent(20))
             .set("EndPoints", endpoints(step))
-            .set("Features", ranges(step, mark));
+            .set("Features", ranges(step, decommission));
         step.push(new);
     }
 }
@@ -166,7 +166,7 @@ impl Cluster {
 fn endpoints(step: &mut Step<'_>) -> Vec<Fields> {
     let count = 1 + step.random.below(3);
     step.random
-        .some(LISTENERS, count)
+        .sample(LISTENERS, count)
         .into_iter()
         .map(|name| {
             fields()
@@ -178,24 +178,24 @@ fn endpoints(step: &mut Step<'_>) -> Vec<Fields> {
         .collect()
 }
 
-fn ranges(step: &mut Step<'_>, mark: bool) -> Vec<Fields> {
+fn ranges(step: &mut Step<'_>, decommission: bool) -> Vec<Fields> {
     let range = |name: &str, low: i16, high: i16| {
         fields().set("Name", name).set("MinSupportedVersion", low).set("MaxSupportedVersion", high)
     };
-    if mark && step.random.percent(20) {
-        return vec![range(MARK, 1, 1)];
+    if decommission && step.random.percent(20) {
+        return vec![range(DECOMMISSIONED, 1, 1)];
     }
     let open = step.random.percent(10);
     let highest = if open { i16::MAX } else { step.random.within(30, 34) as i16 };
     let mut all = vec![range("metadata.version", 7, highest)];
     let count = step.random.below(FEATURES.len());
-    for name in step.random.some(FEATURES, count) {
+    for name in step.random.sample(FEATURES, count) {
         let low = step.random.below(2) as i16;
         let high = if open { i16::MAX } else { low + step.random.below(3) as i16 };
         all.push(range(name, low, high));
     }
-    if mark {
-        all.push(range(MARK, 1, 1));
+    if decommission {
+        all.push(range(DECOMMISSIONED, 1, 1));
     }
     all
 }
@@ -203,5 +203,5 @@ fn ranges(step: &mut Step<'_>, mark: bool) -> Vec<Fields> {
 /// Some of the directories, perhaps none, which is not the same as not saying.
 fn cordoned(step: &mut Step<'_>, directories: &[Uuid]) -> Vec<Uuid> {
     let count = step.random.below(directories.len() + 1);
-    step.random.some(directories, count)
+    step.random.sample(directories, count)
 }

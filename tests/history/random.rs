@@ -38,12 +38,12 @@ impl Random {
     }
 
     /// A few of the items, in any order, none twice.
-    pub(crate) fn some<T: Clone>(&mut self, from: &[T], count: usize) -> Vec<T> {
+    pub(crate) fn sample<T: Clone>(&mut self, from: &[T], count: usize) -> Vec<T> {
         let mut left = from.to_vec();
         (0..count.min(from.len()))
             .map(|_| {
-                let at = self.below(left.len());
-                left.swap_remove(at)
+                let index = self.below(left.len());
+                left.swap_remove(index)
             })
             .collect()
     }

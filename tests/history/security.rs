@@ -9,8 +9,8 @@ const PRINCIPALS: &[&str] =
 impl Cluster {
     pub(super) fn change_acl(&mut self, step: &mut Step<'_>) {
         if !self.acls.is_empty() && step.random.percent(40) {
-            let at = step.random.below(self.acls.len());
-            let id = self.acls.remove(at);
+            let index = step.random.below(self.acls.len());
+            let id = self.acls.remove(index);
             step.push(record("RemoveAccessControlEntryRecord", 0).set("Id", id));
             return;
         }
@@ -69,15 +69,15 @@ impl Cluster {
             return;
         }
         if !self.tokens.is_empty() && step.random.percent(35) {
-            let at = step.random.below(self.tokens.len());
-            let id = self.tokens.remove(at);
+            let index = step.random.below(self.tokens.len());
+            let id = self.tokens.remove(index);
             step.push(record("RemoveDelegationTokenRecord", 0).set("TokenId", id));
             return;
         }
         let renewed = !self.tokens.is_empty() && step.random.percent(30);
         let id = if renewed { step.random.pick(&self.tokens).clone() } else { step.random.uuid().to_string() };
         let count = step.random.below(4);
-        let renewers = step.random.some(PRINCIPALS, count);
+        let renewers = step.random.sample(PRINCIPALS, count);
         let new = record("DelegationTokenRecord", 0)
             .set("Owner", *step.random.pick(PRINCIPALS))
             .set("Requester", *step.random.pick(PRINCIPALS))

@@ -58,7 +58,7 @@ impl Cluster {
         }
         let (kind, resource, keys): (i8, String, &[&str]) = match step.random.below(12) {
             0..4 => {
-                let Some(name) = self.any_topic(step) else {
+                let Some(name) = self.random_topic(step) else {
                     return;
                 };
                 (TOPIC, name, &["retention.ms", "cleanup.policy", "message.format.version", "min.insync.replicas"])

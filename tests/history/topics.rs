@@ -44,7 +44,7 @@ impl Cluster {
     }
 
     pub(super) fn create_partitions(&mut self, step: &mut Step<'_>) {
-        if let Some(name) = self.any_topic(step)
+        if let Some(name) = self.random_topic(step)
             && !self.brokers.is_empty()
         {
             for _ in 0..1 + step.random.below(3) {
@@ -56,7 +56,7 @@ impl Cluster {
     fn add_partition(&mut self, step: &mut Step<'_>, name: &str) {
         let brokers = self.broker_ids();
         let count = 1 + step.random.below(4);
-        let replicas = step.random.some(&brokers, count);
+        let replicas = step.random.sample(&brokers, count);
         let isr = if step.random.percent(80) { replicas.clone() } else { vec![replicas[0]] };
         let partition = Partition { leader: replicas[0], replicas, isr, ..Partition::default() };
         let topic = self.topics.get(name).expect("the caller found it");
@@ -93,7 +93,7 @@ impl Cluster {
     }
 
     pub(super) fn remove_topic(&mut self, step: &mut Step<'_>) {
-        let Some(name) = self.any_topic(step) else {
+        let Some(name) = self.random_topic(step) else {
             return;
         };
         if step.unpublished.configured.contains(&name) {
@@ -105,13 +105,13 @@ impl Cluster {
         step.unpublished.removed.insert(name);
     }
 
-    pub(super) fn any_topic(&self, step: &mut Step<'_>) -> Option<String> {
+    pub(super) fn random_topic(&self, step: &mut Step<'_>) -> Option<String> {
         let names: Vec<_> = self.topics.keys().collect();
         (!names.is_empty()).then(|| (*step.random.pick(&names)).clone())
     }
 
     pub(super) fn change_partition(&mut self, step: &mut Step<'_>) {
-        let Some(name) = self.any_topic(step) else {
+        let Some(name) = self.random_topic(step) else {
             return;
         };
         let topic = &self.topics[&name];
@@ -121,7 +121,7 @@ impl Cluster {
         let index = step.random.below(topic.partitions.len());
         let mut partition = topic.partitions[index].clone();
         let change = self.begin_change(topic.id, index);
-        if let Some(change) = self.some_change(step, &mut partition, change) {
+        if let Some(change) = self.random_change(step, &mut partition, change) {
             step.push(change);
             let topic = self.topics.get_mut(&name).expect("it was picked from there");
             topic.partitions[index] = partition;
@@ -135,7 +135,7 @@ impl Cluster {
     }
 
     /// A change that fits what the partition is, or none.
-    fn some_change(
+    fn random_change(
         &self,
         step: &mut Step<'_>,
         partition: &mut Partition,
@@ -237,7 +237,7 @@ impl Cluster {
 
     fn reassign(&self, step: &mut Step<'_>, partition: &mut Partition, change: RecordBuilder) -> Option<RecordBuilder> {
         let count = 1 + step.random.below(3);
-        let target = step.random.some(&self.broker_ids(), count);
+        let target = step.random.sample(&self.broker_ids(), count);
         let adding: Vec<i32> = target.iter().filter(|id| !partition.replicas.contains(id)).copied().collect();
         let removing: Vec<i32> = partition.replicas.iter().filter(|id| !target.contains(id)).copied().collect();
         if adding.is_empty() && removing.is_empty() || target.is_empty() {
@@ -316,7 +316,7 @@ impl Cluster {
         if self.level < 23 || !step.unpublished.removed.is_empty() {
             return;
         }
-        let one = self.any_topic(step).filter(|_| step.random.percent(60));
+        let one = self.random_topic(step).filter(|_| step.random.percent(60));
         for (name, topic) in &mut self.topics {
             if one.as_ref().is_none_or(|one| one == name) {
                 topic.partitions.iter_mut().for_each(|partition| partition.eligible.clear());

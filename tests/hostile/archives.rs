@@ -1,6 +1,6 @@
 //! Archives of at most 1 MiB made to cost as much as they can, by name.
 
-use super::files::{Hostile, LARGEST};
+use super::files::{HostileFile, MAX_FILE_SIZE};
 use flate2::Compression;
 use flate2::write::{DeflateEncoder, GzEncoder};
 use kraftlens::ids::{Epoch, Offset, Timestamp};
@@ -10,7 +10,7 @@ use tar::{EntryType, Header};
 
 const TAR: &str = "backup.tar.gz";
 /// More than any archive of this size may have.
-const MEMBERS: u64 = 35_000;
+const MAX_MEMBERS: u64 = 35_000;
 
 /// Two records in a batch.
 fn batch() -> Vec<u8> {
@@ -27,7 +27,7 @@ fn segment(n: u64) -> String {
 }
 
 /// A gzipped tar of so many members, or of as many as fit.
-fn tar_of(members: u64, mut add: impl FnMut(&mut Vec<u8>, u64)) -> Vec<u8> {
+fn gzipped_tar(members: u64, mut add: impl FnMut(&mut Vec<u8>, u64)) -> Vec<u8> {
     let mut gzip = GzEncoder::new(Vec::new(), Compression::default());
     let mut tar = Vec::new();
     for n in 0..members {
@@ -35,7 +35,7 @@ fn tar_of(members: u64, mut add: impl FnMut(&mut Vec<u8>, u64)) -> Vec<u8> {
         add(&mut tar, n);
         gzip.write_all(&tar).unwrap();
         // What is not yet written is less than this.
-        if gzip.get_ref().len() > LARGEST - (64 << 10) {
+        if gzip.get_ref().len() > MAX_FILE_SIZE - (64 << 10) {
             break;
         }
     }
@@ -57,7 +57,7 @@ fn member(tar: &mut Vec<u8>, name: &str, kind: EntryType, link: &str, content: &
 }
 
 /// A zip whose directory gives the same deflated bytes many names.
-fn one_content_of_many(plain: &[u8]) -> Vec<u8> {
+fn zip_with_shared_content(plain: &[u8]) -> Vec<u8> {
     let mut deflate = DeflateEncoder::new(Vec::new(), Compression::best());
     deflate.write_all(plain).unwrap();
     let packed = deflate.finish().unwrap();
@@ -73,7 +73,7 @@ fn one_content_of_many(plain: &[u8]) -> Vec<u8> {
     zip.extend(&packed);
     let directory = zip.len();
     let mut count = 0u64;
-    while zip.len() < LARGEST - 200 {
+    while zip.len() < MAX_FILE_SIZE - 200 {
         let name = segment(count);
         zip.extend(b"PK\x01\x02\x14\0");
         zip.extend(&shared);
@@ -92,29 +92,31 @@ fn one_content_of_many(plain: &[u8]) -> Vec<u8> {
     zip
 }
 
-pub(super) fn all() -> Vec<Hostile> {
-    let tar = |name: &str, make: fn() -> Vec<u8>| Hostile::new(name, TAR, make);
+pub(super) fn all() -> Vec<HostileFile> {
+    let tar = |name: &str, make: fn() -> Vec<u8>| HostileFile::new(name, TAR, make);
     vec![
         tar("tar-of-empty-segments", || {
-            tar_of(MEMBERS, |tar, n| member(tar, &segment(n), EntryType::Regular, "", &[]))
+            gzipped_tar(MAX_MEMBERS, |tar, n| member(tar, &segment(n), EntryType::Regular, "", &[]))
         }),
-        tar("tar-of-segments", || tar_of(MEMBERS, |tar, n| member(tar, &segment(n), EntryType::Regular, "", &batch()))),
+        tar("tar-of-segments", || {
+            gzipped_tar(MAX_MEMBERS, |tar, n| member(tar, &segment(n), EntryType::Regular, "", &batch()))
+        }),
         tar("tar-of-folders", || {
             let name = |n| format!("{n}/{}", segment(0));
-            tar_of(MEMBERS, |tar, n| member(tar, &name(n), EntryType::Regular, "", &batch()))
+            gzipped_tar(MAX_MEMBERS, |tar, n| member(tar, &name(n), EntryType::Regular, "", &batch()))
         }),
         tar("tar-of-links-to-one", || {
-            tar_of(MEMBERS, |tar, n| match n {
+            gzipped_tar(MAX_MEMBERS, |tar, n| match n {
                 0 => member(tar, &segment(0), EntryType::Regular, "", &batch()),
                 n => member(tar, &segment(n), EntryType::Link, &segment(0), &[]),
             })
         }),
         tar("tar-of-links-in-a-row", || {
-            tar_of(MEMBERS, |tar, n| member(tar, &segment(n), EntryType::Link, &segment(n + 1), &[]))
+            gzipped_tar(MAX_MEMBERS, |tar, n| member(tar, &segment(n), EntryType::Link, &segment(n + 1), &[]))
         }),
         tar("tar-of-long-names", || {
             let deep = "a/".repeat(30_000);
-            tar_of(20_000, |tar, n| {
+            gzipped_tar(20_000, |tar, n| {
                 let name = format!("{deep}{n}");
                 member(tar, "././@LongLink", EntryType::GNULongName, "", name.as_bytes());
                 member(tar, "x", EntryType::Regular, "", &[]);
@@ -127,7 +129,7 @@ pub(super) fn all() -> Vec<Hostile> {
             }
             gzip.finish().unwrap()
         }),
-        Hostile::new("zip-of-one-content", "backup.zip", || one_content_of_many(&batch().repeat(200_000))),
-        Hostile::new("zip-of-one-small-content", "backup.zip", || one_content_of_many(&batch())),
+        HostileFile::new("zip-of-one-content", "backup.zip", || zip_with_shared_content(&batch().repeat(200_000))),
+        HostileFile::new("zip-of-one-small-content", "backup.zip", || zip_with_shared_content(&batch())),
     ]
 }

@@ -1,35 +1,35 @@
 //! Files of at most 1 MiB made to cost as much as they can, by name.
 
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::writer::{BatchWriter, control_key, seal};
+use kraftlens::log::writer::{BatchWriter, control_key, update_crc};
 use kraftlens::record::{RecordBuilder, fields, record};
 use std::io::Write as _;
 
 /// The greatest file.
-pub(super) const LARGEST: usize = 1 << 20;
+pub(super) const MAX_FILE_SIZE: usize = 1 << 20;
 
 /// A file, and how it is named on disk.
-pub(super) struct Hostile {
+pub(super) struct HostileFile {
     /// What it is.
     pub(super) name: String,
     pub(super) file: &'static str,
     make: Box<dyn Fn() -> Vec<u8> + Send + Sync>,
 }
 
-impl Hostile {
+impl HostileFile {
     pub(super) fn new(name: &str, file: &'static str, make: fn() -> Vec<u8>) -> Self {
         Self { name: name.into(), file, make: Box::new(make) }
     }
 
     pub(super) fn bytes(&self) -> Vec<u8> {
         let bytes = (self.make)();
-        assert!(bytes.len() <= LARGEST, "{}: {} bytes", self.name, bytes.len());
+        assert!(bytes.len() <= MAX_FILE_SIZE, "{}: {} bytes", self.name, bytes.len());
         bytes
     }
 }
 
 const LOG: &str = "00000000000000000000.log";
-const CHECKPOINT: &str = "00000000000000009000-0000000007.checkpoint";
+const SNAPSHOT: &str = "00000000000000009000-0000000007.checkpoint";
 
 pub(super) fn uuid(n: u64) -> Uuid {
     Uuid((0x5ca1_ab1e_u128 << 64 | u128::from(n)).to_be_bytes())
@@ -43,40 +43,40 @@ fn batch(base: i64) -> BatchWriter {
 /// and in names as eight digits.
 struct Template {
     bytes: Vec<u8>,
-    places: Vec<(usize, usize)>,
+    slots: Vec<(usize, usize)>,
 }
 
 const MARK: u64 = 0x6b6b_7171;
 
 impl Template {
-    fn of(make: impl Fn(u64) -> RecordBuilder) -> Self {
+    fn new(make: impl Fn(u64) -> RecordBuilder) -> Self {
         let bytes = make(MARK).to_bytes().unwrap();
-        let mut places = Vec::new();
-        let mut at = 0;
-        while at < bytes.len() {
-            let rest = &bytes[at..];
+        let mut slots = Vec::new();
+        let mut position = 0;
+        while position < bytes.len() {
+            let rest = &bytes[position..];
             let length = if rest.starts_with(format!("{MARK:08x}").as_bytes()) {
                 8
             } else if rest.starts_with(&(MARK as u32).to_be_bytes()) {
                 4
             } else {
-                at += 1;
+                position += 1;
                 continue;
             };
-            places.push((at, length));
-            at += length;
+            slots.push((position, length));
+            position += length;
         }
-        Self { bytes, places }
+        Self { bytes, slots }
     }
 
     fn value(&self, n: u64) -> Vec<u8> {
         let mut bytes = self.bytes.clone();
-        for &(at, length) in &self.places {
-            let place = &mut bytes[at..at + length];
+        for &(position, length) in &self.slots {
+            let slot = &mut bytes[position..position + length];
             if length == 8 {
-                place.copy_from_slice(format!("{n:08x}").as_bytes());
+                slot.copy_from_slice(format!("{n:08x}").as_bytes());
             } else {
-                place.copy_from_slice(&(n as u32).to_be_bytes());
+                slot.copy_from_slice(&(n as u32).to_be_bytes());
             }
         }
         bytes
@@ -86,15 +86,15 @@ impl Template {
 /// Makes the value of the n-th record.
 type Values = Box<dyn Fn(u64) -> Vec<u8> + Send + Sync>;
 
-fn of(make: impl Fn(u64) -> RecordBuilder) -> Values {
-    let template = Template::of(make);
+fn templated(make: impl Fn(u64) -> RecordBuilder) -> Values {
+    let template = Template::new(make);
     Box::new(move |n| template.value(n))
 }
 
 /// A topic, and after it records of these kinds in turn, each with the number of its turn.
-fn with_topic(makes: Vec<Values>) -> Values {
-    let topic = of(|_| record("TopicRecord", 0).set("Name", "x").set("TopicId", uuid(0)));
-    let turn = turns(makes);
+fn with_topic(generators: Vec<Values>) -> Values {
+    let topic = templated(|_| record("TopicRecord", 0).set("Name", "x").set("TopicId", uuid(0)));
+    let turn = round_robin(generators);
     Box::new(move |n| match n.checked_sub(1) {
         None => topic(0),
         Some(n) => turn(n),
@@ -102,9 +102,9 @@ fn with_topic(makes: Vec<Values>) -> Values {
 }
 
 /// Records of these kinds in turn, each with the number of its turn.
-fn turns(makes: Vec<Values>) -> Values {
-    let kinds = makes.len() as u64;
-    Box::new(move |n| makes[(n % kinds) as usize](n / kinds))
+fn round_robin(generators: Vec<Values>) -> Values {
+    let kinds = generators.len() as u64;
+    Box::new(move |n| generators[(n % kinds) as usize](n / kinds))
 }
 
 /// Kinds of records, each meant to fill one part of the image, the transactions or the problems.
@@ -127,15 +127,15 @@ fn kinds() -> Vec<(&'static str, Values)> {
             .set("Leader", -1)
     };
     vec![
-        ("topics", of(move |n| record("TopicRecord", 0).set("Name", named(n)).set("TopicId", uuid(n)))),
-        ("topics-of-one-name", of(|n| record("TopicRecord", 0).set("Name", "x").set("TopicId", uuid(n)))),
-        ("partitions", with_topic(vec![of(partition)])),
-        ("partitions-without-topic", of(partition)),
+        ("topics", templated(move |n| record("TopicRecord", 0).set("Name", named(n)).set("TopicId", uuid(n)))),
+        ("topics-of-one-name", templated(|n| record("TopicRecord", 0).set("Name", "x").set("TopicId", uuid(n)))),
+        ("partitions", with_topic(vec![templated(partition)])),
+        ("partitions-without-topic", templated(partition)),
         (
             "partition-changes",
             with_topic(vec![
-                of(partition),
-                of(|n| {
+                templated(partition),
+                templated(|n| {
                     record("PartitionChangeRecord", 0)
                         .set("PartitionId", n as i32)
                         .set("TopicId", uuid(0))
@@ -143,25 +143,28 @@ fn kinds() -> Vec<(&'static str, Values)> {
                 }),
             ]),
         ),
-        ("configs-of-one-resource", of(move |n| config(2, "x".into(), named(n)))),
-        ("configs-of-many-resources", of(move |n| config(2, named(n), "x".into()))),
-        ("acls", of(|n| record("AccessControlEntryRecord", 0).set("Id", uuid(n)))),
+        ("configs-of-one-resource", templated(move |n| config(2, "x".into(), named(n)))),
+        ("configs-of-many-resources", templated(move |n| config(2, named(n), "x".into()))),
+        ("acls", templated(|n| record("AccessControlEntryRecord", 0).set("Id", uuid(n)))),
         (
             "quotas",
-            of(move |n| {
+            templated(move |n| {
                 record("ClientQuotaRecord", 0)
                     .set("Entity", vec![fields().set("EntityType", "user").set("EntityName", named(n))])
                     .set("Key", "x")
                     .set("Value", -0.0)
             }),
         ),
-        ("scram-users", of(move |n| record("UserScramCredentialRecord", 0).set("Name", named(n)).set("Mechanism", 1))),
-        ("tokens", of(move |n| record("DelegationTokenRecord", 0).set("TokenId", named(n)))),
-        ("brokers", of(|n| record("RegisterBrokerRecord", 0).set("BrokerId", n as i32))),
-        ("controllers", of(|n| record("RegisterControllerRecord", 0).set("ControllerId", n as i32))),
+        (
+            "scram-users",
+            templated(move |n| record("UserScramCredentialRecord", 0).set("Name", named(n)).set("Mechanism", 1)),
+        ),
+        ("tokens", templated(move |n| record("DelegationTokenRecord", 0).set("TokenId", named(n)))),
+        ("brokers", templated(|n| record("RegisterBrokerRecord", 0).set("BrokerId", n as i32))),
+        ("controllers", templated(|n| record("RegisterControllerRecord", 0).set("ControllerId", n as i32))),
         (
             "marked-controllers",
-            of(|n| {
+            templated(|n| {
                 let mark = fields()
                     .set("Name", "__decommissioned_controller")
                     .set("MinSupportedVersion", 1)
@@ -169,45 +172,51 @@ fn kinds() -> Vec<(&'static str, Values)> {
                 record("RegisterControllerRecord", 0).set("ControllerId", n as i32).set("Features", vec![mark])
             }),
         ),
-        ("features", of(move |n| record("FeatureLevelRecord", 0).set("Name", named(n)).set("FeatureLevel", 1))),
+        ("features", templated(move |n| record("FeatureLevelRecord", 0).set("Name", named(n)).set("FeatureLevel", 1))),
         (
             "transactions",
-            turns(vec![of(|_| record("BeginTransactionRecord", 0)), of(|_| record("EndTransactionRecord", 0))]),
+            round_robin(vec![
+                templated(|_| record("BeginTransactionRecord", 0)),
+                templated(|_| record("EndTransactionRecord", 0)),
+            ]),
         ),
         (
             "aborted-transactions",
-            turns(vec![of(|_| record("BeginTransactionRecord", 0)), of(|_| record("AbortTransactionRecord", 0))]),
+            round_robin(vec![
+                templated(|_| record("BeginTransactionRecord", 0)),
+                templated(|_| record("AbortTransactionRecord", 0)),
+            ]),
         ),
         ("an-open-transaction", {
-            let begin = of(|_| record("BeginTransactionRecord", 0));
-            let no_op = of(|_| record("NoOpRecord", 0));
+            let begin = templated(|_| record("BeginTransactionRecord", 0));
+            let no_op = templated(|_| record("NoOpRecord", 0));
             Box::new(move |n| if n == 0 { begin(0) } else { no_op(n) })
         }),
-        ("no-ops", of(|_| record("NoOpRecord", 0))),
+        ("no-ops", templated(|_| record("NoOpRecord", 0))),
         ("unknown-types", Box::new(|n| vec![1, (n % 20) as u8 + 100, 0])),
         ("unknown-versions", Box::new(|n| vec![1, (n % 28) as u8, 99])),
         ("empty-values", Box::new(|_| Vec::new())),
         ("unknown-tags", Box::new(|_| vec![1, 20, 0, 1, 99, 0])),
         ("leftover-bytes", Box::new(|_| vec![1, 20, 0, 0, 0])),
         ("cut-bodies", Box::new(|n| vec![1, (n % 12) as u8, 0])),
-        ("every-conflict", turns(conflicts(named))),
+        ("every-conflict", round_robin(conflicts(named))),
         (
             "long-names",
-            of(|n| {
+            templated(|n| {
                 let name = format!("{n:08x}{}", "\u{202e}".repeat(10_000));
                 record("TopicRecord", 0).set("Name", name).set("TopicId", uuid(0))
             }),
         ),
         (
             "long-names-of-topics",
-            of(|n| {
+            templated(|n| {
                 let name = format!("{n:08x}{}", "\u{202e}".repeat(10_000));
                 record("TopicRecord", 0).set("Name", name).set("TopicId", uuid(n))
             }),
         ),
         (
             "controllers-of-many-features",
-            of(|n| {
+            templated(|n| {
                 let feature = |n: i32| fields().set("Name", format!("{n:x}"));
                 record("RegisterControllerRecord", 0)
                     .set("ControllerId", n as i32)
@@ -220,24 +229,24 @@ fn kinds() -> Vec<(&'static str, Values)> {
 fn conflicts(named: fn(u64) -> String) -> Vec<Values> {
     let far = |n| uuid(1 << 40 | n);
     vec![
-        of(|n| record("RemoveTopicRecord", 0).set("TopicId", far(n))),
-        of(|n| record("PartitionChangeRecord", 0).set("TopicId", far(n))),
-        of(|n| record("PartitionRecord", 0).set("TopicId", far(n))),
-        of(|n| record("FenceBrokerRecord", 0).set("Id", n as i32)),
-        of(|n| record("UnfenceBrokerRecord", 0).set("Id", n as i32)),
-        of(|n| record("UnregisterBrokerRecord", 0).set("BrokerId", n as i32)),
-        of(|n| record("BrokerRegistrationChangeRecord", 0).set("BrokerId", n as i32)),
-        of(|n| record("RemoveAccessControlEntryRecord", 0).set("Id", far(n))),
-        of(|n| record("RemoveUserScramCredentialRecord", 0).set("Name", named(n))),
-        of(|n| record("RemoveDelegationTokenRecord", 0).set("TokenId", named(n))),
-        of(|_| record("EndTransactionRecord", 0)),
-        of(|_| record("AbortTransactionRecord", 0)),
-        of(|n| record("UnregisterControllerRecord", 0).set("ControllerId", n as i32)),
-        of(|n| record("TopicRecord", 0).set("Name", "x").set("TopicId", far(n))),
-        of(|_| record("ClientQuotaRecord", 0).set("Key", "x")),
-        of(|_| record("ConfigRecord", 0).set("Name", "x")),
-        of(|_| record("FeatureLevelRecord", 0).set("Name", "kraft.version")),
-        of(|_| record("ZkMigrationStateRecord", 0).set("ZkMigrationState", 99)),
+        templated(|n| record("RemoveTopicRecord", 0).set("TopicId", far(n))),
+        templated(|n| record("PartitionChangeRecord", 0).set("TopicId", far(n))),
+        templated(|n| record("PartitionRecord", 0).set("TopicId", far(n))),
+        templated(|n| record("FenceBrokerRecord", 0).set("Id", n as i32)),
+        templated(|n| record("UnfenceBrokerRecord", 0).set("Id", n as i32)),
+        templated(|n| record("UnregisterBrokerRecord", 0).set("BrokerId", n as i32)),
+        templated(|n| record("BrokerRegistrationChangeRecord", 0).set("BrokerId", n as i32)),
+        templated(|n| record("RemoveAccessControlEntryRecord", 0).set("Id", far(n))),
+        templated(|n| record("RemoveUserScramCredentialRecord", 0).set("Name", named(n))),
+        templated(|n| record("RemoveDelegationTokenRecord", 0).set("TokenId", named(n))),
+        templated(|_| record("EndTransactionRecord", 0)),
+        templated(|_| record("AbortTransactionRecord", 0)),
+        templated(|n| record("UnregisterControllerRecord", 0).set("ControllerId", n as i32)),
+        templated(|n| record("TopicRecord", 0).set("Name", "x").set("TopicId", far(n))),
+        templated(|_| record("ClientQuotaRecord", 0).set("Key", "x")),
+        templated(|_| record("ConfigRecord", 0).set("Name", "x")),
+        templated(|_| record("FeatureLevelRecord", 0).set("Name", "kraft.version")),
+        templated(|_| record("ZkMigrationStateRecord", 0).set("ZkMigrationState", 99)),
         Box::new(|_| vec![1, 99, 0]),
         Box::new(|_| vec![1, 2, 9]),
         Box::new(|_| vec![2, 2, 0]),
@@ -253,7 +262,7 @@ fn controller_of_many_features() -> Vec<u8> {
     let feature = |n: i32| fields().set("Name", format!("{n:x}"));
     let features: Vec<_> = (0..80_000).map(feature).collect();
     let value = record("RegisterControllerRecord", 0).set("ControllerId", 1).set("Features", features);
-    one(&value.to_bytes().unwrap())
+    single_record_batch(&value.to_bytes().unwrap())
 }
 
 fn partition_of_many_replicas() -> Vec<u8> {
@@ -280,7 +289,7 @@ fn voters() -> Vec<u8> {
 }
 
 /// A set of more voters than there is room for in a file that is not compressed: a thousand again and again.
-fn voters_pressed() -> Vec<u8> {
+fn compressed_voters() -> Vec<u8> {
     const VOTERS: u32 = 600_000;
     // Version 0, and the count as an unsigned varint of four bytes.
     let mut value = vec![0, 0];
@@ -299,20 +308,20 @@ fn voters_pressed() -> Vec<u8> {
     out
 }
 
-fn one(value: &[u8]) -> Vec<u8> {
+fn single_record_batch(value: &[u8]) -> Vec<u8> {
     let mut out = Vec::new();
     batch(0).record(None, Some(value)).write(&mut out);
     out
 }
 
 /// As many records as fit, `each` in a batch.
-fn plain(values: &Values, each: i32) -> Vec<u8> {
+fn plain(values: &Values, batch_size: i32) -> Vec<u8> {
     let mut out = Vec::new();
     let mut n = 0;
     loop {
         let mut next = batch(n as i64);
-        let left = LARGEST - out.len();
-        while next.size().1 < each {
+        let left = MAX_FILE_SIZE - out.len();
+        while next.size().1 < batch_size {
             let value = values(n);
             if next.size().0 + value.len() + 100 > left {
                 break;
@@ -348,13 +357,14 @@ pub(super) fn snappy(bytes: &[u8]) -> Vec<u8> {
     snap::raw::Encoder::new().compress_vec(bytes).unwrap()
 }
 
-type Press = fn(&[u8]) -> Vec<u8>;
+type Compressor = fn(&[u8]) -> Vec<u8>;
 
-const CODECS: [(&str, i16, Press); 4] = [("gzip", 1, gzip), ("snappy", 2, snappy), ("lz4", 3, lz4), ("zstd", 4, zstd)];
+const CODECS: [(&str, i16, Compressor); 4] =
+    [("gzip", 1, gzip), ("snappy", 2, snappy), ("lz4", 3, lz4), ("zstd", 4, zstd)];
 
 /// Compressed batches of these records, of `expanded` bytes each, until the file is full or holds more
 /// than any reader may keep.
-fn pressed(values: &Values, expanded: usize, records: u64) -> Vec<u8> {
+fn compressed_batches(values: &Values, expanded: usize, records: u64) -> Vec<u8> {
     let mut out = Vec::new();
     let mut n = 0;
     while n < records {
@@ -364,7 +374,7 @@ fn pressed(values: &Values, expanded: usize, records: u64) -> Vec<u8> {
             n += 1;
         }
         let next = next.compressed(4, zstd);
-        if out.len() + next.size().0 + 61 > LARGEST {
+        if out.len() + next.size().0 + 61 > MAX_FILE_SIZE {
             break;
         }
         next.write(&mut out);
@@ -373,13 +383,13 @@ fn pressed(values: &Values, expanded: usize, records: u64) -> Vec<u8> {
 }
 
 /// Batches of one codec that expand to zeros.
-fn bombs(codec: i16, press: Press, expanded: usize) -> Vec<u8> {
-    let squeezed = press(&vec![0; expanded]);
+fn bombs(codec: i16, compress: Compressor, expanded: usize) -> Vec<u8> {
+    let compressed = compress(&vec![0; expanded]);
     let mut out = Vec::new();
     let mut n = 0;
     loop {
-        let next = batch(n).record(None, None).compressed(codec, |_| squeezed.clone());
-        if out.len() + next.size().0 + 61 > LARGEST {
+        let next = batch(n).record(None, None).compressed(codec, |_| compressed.clone());
+        if out.len() + next.size().0 + 61 > MAX_FILE_SIZE {
             return out;
         }
         next.write(&mut out);
@@ -390,17 +400,17 @@ fn bombs(codec: i16, press: Press, expanded: usize) -> Vec<u8> {
 /// Batches with nothing in them.
 fn empty_batches() -> Vec<u8> {
     let mut out = Vec::new();
-    for n in 0..(LARGEST / 61) as i64 {
+    for n in 0..(MAX_FILE_SIZE / 61) as i64 {
         batch(n).write(&mut out);
     }
     out
 }
 
 /// Bytes of a header, and what they become.
-type Change = (&'static str, std::ops::Range<usize>, &'static [u8]);
+type HeaderEdit = (&'static str, std::ops::Range<usize>, &'static [u8]);
 
 /// Headers whose numbers are at their ends, with right CRCs.
-const EXTREMES: [Change; 13] = [
+const EXTREMES: [HeaderEdit; 13] = [
     ("base-offset-greatest", 0..8, &[0x7f, 255, 255, 255, 255, 255, 255, 255]),
     ("base-offset-least", 0..8, &[0x80, 0, 0, 0, 0, 0, 0, 0]),
     ("size-greatest", 8..12, &[0x7f, 255, 255, 255]),
@@ -416,11 +426,11 @@ const EXTREMES: [Change; 13] = [
     ("count-least", 57..61, &[0x80, 0, 0, 0]),
 ];
 
-fn extreme((_, place, bytes): &Change) -> Vec<u8> {
+fn extreme((_, slot, bytes): &HeaderEdit) -> Vec<u8> {
     let value = record("TopicRecord", 0).set("Name", "x").set("TopicId", uuid(0));
-    let mut first = one(&value.to_bytes().unwrap());
-    first[place.clone()].copy_from_slice(bytes);
-    seal(&mut first);
+    let mut first = single_record_batch(&value.to_bytes().unwrap());
+    first[slot.clone()].copy_from_slice(bytes);
+    update_crc(&mut first);
     let mut out = first.clone();
     batch(i64::MAX).record(None, Some(&[1, 20, 0, 0])).write(&mut out);
     out.extend(first);
@@ -484,7 +494,7 @@ fn terminal_names() -> Vec<u8> {
 /// A file of random bytes, some of them the magic of a batch.
 fn noise() -> Vec<u8> {
     let mut state = 1u64;
-    let bytes = (0..LARGEST).map(|n| {
+    let bytes = (0..MAX_FILE_SIZE).map(|n| {
         state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
         if n % 3 == 0 { 2 } else { (state >> 56) as u8 }
     });
@@ -494,28 +504,28 @@ fn noise() -> Vec<u8> {
 type Make = fn() -> Vec<u8>;
 
 /// All of them, the compressed ones with up to this many records.
-pub(super) fn all(records: u64) -> Vec<Hostile> {
+pub(super) fn all(records: u64) -> Vec<HostileFile> {
     let mut all = Vec::new();
     let mut add = |name: String, file, make: Box<dyn Fn() -> Vec<u8> + Send + Sync>| {
-        all.push(Hostile { name, file, make });
+        all.push(HostileFile { name, file, make });
     };
     for (name, values) in kinds() {
         let values: &'static Values = Box::leak(Box::new(values));
         let named = |way: &str| format!("{name}-{way}");
         add(named("plain"), LOG, Box::new(|| plain(values, 1 << 16)));
         add(named("a-batch-each"), LOG, Box::new(|| plain(values, 1)));
-        add(named("checkpoint"), CHECKPOINT, Box::new(move || pressed(values, 1 << 20, records)));
-        add(named("zstd"), LOG, Box::new(move || pressed(values, 8 << 20, records)));
+        add(named("checkpoint"), SNAPSHOT, Box::new(move || compressed_batches(values, 1 << 20, records)));
+        add(named("zstd"), LOG, Box::new(move || compressed_batches(values, 8 << 20, records)));
     }
-    for (name, codec, press) in CODECS {
-        for (size, words) in [
+    for (name, codec, compress) in CODECS {
+        for (size, label) in [
             (33 << 20, "bombs-of-33-mib"),
             (31 << 20, "bombs-of-31-mib"),
             (1 << 20, "bombs-of-1-mib"),
             (20, "small-batches"),
         ] {
-            let make = move || bombs(codec, press, size);
-            add(format!("{words}-{name}"), LOG, Box::new(make));
+            let make = move || bombs(codec, compress, size);
+            add(format!("{label}-{name}"), LOG, Box::new(make));
         }
     }
     for change in &EXTREMES {
@@ -525,13 +535,13 @@ pub(super) fn all(records: u64) -> Vec<Hostile> {
         ("features-of-one-controller", controller_of_many_features),
         ("replicas-of-one-partition", partition_of_many_replicas),
         ("voters", voters),
-        ("voters-zstd", voters_pressed),
+        ("voters-zstd", compressed_voters),
         ("empty-batches", empty_batches),
         ("odd-frames", odd_frames),
         ("terminal-names", terminal_names),
         ("noise", noise),
         ("nothing", Vec::new),
-        ("zeros", || vec![0; LARGEST]),
+        ("zeros", || vec![0; MAX_FILE_SIZE]),
     ];
     for (name, make) in single {
         add(name.into(), LOG, Box::new(make));

@@ -51,19 +51,19 @@ const COMMANDS: &[&[&str]] = &[
 ];
 
 /// How a run ended.
-struct Ran {
+struct RunResult {
     status: Option<i32>,
     /// KiB; none where the system does not tell.
     peak: Option<u64>,
     /// What the processors worked on it, where the system tells: what it waited says nothing of the file.
     time: Option<Duration>,
-    said: String,
+    stderr_text: String,
 }
 
 /// KiB that a process takes, or took at most. Without optimisation the text of the program alone is
 /// resident with some 18 MiB, which say nothing of what a file does to it, so there only what the program
 /// made itself is counted.
-fn taken_by(id: u32) -> Option<u64> {
+fn memory_kib(id: u32) -> Option<u64> {
     static OURS: LazyLock<PathBuf> = LazyLock::new(|| std::fs::canonicalize(env!("CARGO_BIN_EXE_kraftlens")).unwrap());
     // For a moment after it was started a process still has the memory of this one.
     let program = std::fs::read_link(format!("/proc/{id}/exe")).ok()?;
@@ -77,17 +77,17 @@ fn taken_by(id: u32) -> Option<u64> {
 }
 
 /// How long the first thread of a process worked.
-fn worked(id: u32) -> Option<Duration> {
+fn cpu_time(id: u32) -> Option<Duration> {
     let stat = std::fs::read_to_string(format!("/proc/{id}/schedstat")).ok()?;
     let nanoseconds = stat.split_whitespace().next()?.parse().ok()?;
     Some(Duration::from_nanos(nanoseconds))
 }
 
 /// Runs the program to its end, and kills it when it hangs. What it prints is thrown away.
-fn run(path: &Path, args: &[&str]) -> Ran {
+fn run(path: &Path, args: &[&str]) -> RunResult {
     // The path stands behind the kind of a list.
     let (command, flags) = args.split_at(if args[0] == "list" { 2 } else { 1 });
-    let begun = Instant::now();
+    let started = Instant::now();
     let mut child = Command::new(env!("CARGO_BIN_EXE_kraftlens"))
         .env_clear()
         .args(command)
@@ -99,35 +99,35 @@ fn run(path: &Path, args: &[&str]) -> Ran {
         .spawn()
         .unwrap();
     let mut stderr = child.stderr.take().unwrap();
-    let said = std::thread::spawn(move || std::io::read_to_string(&mut stderr).unwrap());
+    let stderr_text = std::thread::spawn(move || std::io::read_to_string(&mut stderr).unwrap());
     let (mut peak, mut time) = (None, None);
     let status = loop {
-        peak = peak.max(taken_by(child.id()));
-        time = time.max(worked(child.id()));
+        peak = peak.max(memory_kib(child.id()));
+        time = time.max(cpu_time(child.id()));
         if let Some(status) = child.try_wait().unwrap() {
             break status;
         }
-        if begun.elapsed() > HANGS {
+        if started.elapsed() > TIMEOUT {
             child.kill().unwrap();
         }
         std::thread::sleep(Duration::from_millis(1));
     };
-    Ran { status: status.code(), peak, time, said: said.join().unwrap() }
+    RunResult { status: status.code(), peak, time, stderr_text: stderr_text.join().unwrap() }
 }
 
 /// Longer than any run takes, also without optimisation on a busy machine.
-const HANGS: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// KiB that the program may have at any time.
-const PEAK: u64 = 64 << 10;
+const MAX_MEMORY_KIB: u64 = 64 << 10;
 
 /// What the processors may work on a file where the program is optimised. The promise is two seconds,
 /// which benches/hostile.rs measures: a busy machine works some times as long on the same, so that here
 /// only what grows without bounds is told.
-const WORK: Duration = Duration::from_secs(20);
+const MAX_CPU_TIME: Duration = Duration::from_secs(20);
 
 /// Every file, those with compressed records with up to this many.
-fn all(records: u64) -> Vec<files::Hostile> {
+fn all(records: u64) -> Vec<files::HostileFile> {
     let mut all = files::all(records);
     all.extend(archives::all());
     all
@@ -135,55 +135,55 @@ fn all(records: u64) -> Vec<files::Hostile> {
 
 /// Reads a file with commands. Tells what does not hold, the most memory that any of them took, and the
 /// longest work.
-fn read(hostile: &files::Hostile, folder: &Path, commands: &[&[&str]]) -> (Vec<String>, u64, (Duration, String)) {
-    let path = folder.join(&hostile.name).join(hostile.file);
+fn read(hostile: &files::HostileFile, dir: &Path, commands: &[&[&str]]) -> (Vec<String>, u64, (Duration, String)) {
+    let path = dir.join(&hostile.name).join(hostile.file);
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     let bytes = hostile.bytes();
     std::fs::write(&path, &bytes).unwrap();
     // The file is mapped, and a part of the other count already.
     let mapped = if cfg!(debug_assertions) { bytes.len() as u64 >> 10 } else { 0 };
-    let mut wrong = Vec::new();
-    let (mut most, mut longest) = (0, (Duration::ZERO, String::new()));
+    let mut failures = Vec::new();
+    let (mut max_memory, mut longest) = (0, (Duration::ZERO, String::new()));
     for args in commands {
-        let ran = run(&path, args);
+        let result = run(&path, args);
         let what = format!("{} of {}", args.join(" "), hostile.name);
-        let words = ran.said.lines().next().unwrap_or_default();
-        if !matches!(ran.status, Some(0..=2)) || ran.said.contains("panicked") {
-            wrong.push(format!("{what} ended with {:?}: {words}", ran.status));
+        let first_line = result.stderr_text.lines().next().unwrap_or_default();
+        if !matches!(result.status, Some(0..=2)) || result.stderr_text.contains("panicked") {
+            failures.push(format!("{what} ended with {:?}: {first_line}", result.status));
         }
         // Or the file was never read.
-        if ran.said.contains("--help") {
-            wrong.push(format!("{what} is wrong usage: {words}"));
+        if result.stderr_text.contains("--help") {
+            failures.push(format!("{what} is wrong usage: {first_line}"));
         }
-        let peak = ran.peak.unwrap_or(0).saturating_add(mapped);
-        if peak > PEAK {
-            wrong.push(format!("{what} took {} MiB", peak >> 10));
+        let peak = result.peak.unwrap_or(0).saturating_add(mapped);
+        if peak > MAX_MEMORY_KIB {
+            failures.push(format!("{what} took {} MiB", peak >> 10));
         }
-        let time = ran.time.unwrap_or_default();
-        if time > WORK && !cfg!(debug_assertions) {
-            wrong.push(format!("{what} took {time:.1?}"));
+        let time = result.time.unwrap_or_default();
+        if time > MAX_CPU_TIME && !cfg!(debug_assertions) {
+            failures.push(format!("{what} took {time:.1?}"));
         }
-        most = most.max(peak);
+        max_memory = max_memory.max(peak);
         if time > longest.0 {
             longest = (time, args.join(" "));
         }
     }
     std::fs::remove_file(&path).unwrap();
-    (wrong, most, longest)
+    (failures, max_memory, longest)
 }
 
 /// Reads files with commands and tells what does not hold.
-fn check(files: &[files::Hostile], commands: &[&[&str]]) -> Vec<String> {
-    let folder = tempfile::tempdir().unwrap();
-    let read = |hostile: &files::Hostile| {
-        let (wrong, peak, (time, command)) = read(hostile, folder.path(), commands);
+fn check(files: &[files::HostileFile], commands: &[&[&str]]) -> Vec<String> {
+    let dir = tempfile::tempdir().unwrap();
+    let read = |hostile: &files::HostileFile| {
+        let (failures, peak, (time, command)) = read(hostile, dir.path(), commands);
         let seconds = time.as_secs_f64();
         println!("{:3} MiB {seconds:5.2} s {} ({command})", peak >> 10, hostile.name);
-        wrong
+        failures
     };
-    let wrong: Vec<_> = files.par_iter().flat_map_iter(read).collect();
+    let failures: Vec<_> = files.par_iter().flat_map_iter(read).collect();
     println!("{} files with {} commands each", files.len(), commands.len());
-    wrong
+    failures
 }
 
 /// Every file with every command: what does not hold.
@@ -195,16 +195,16 @@ pub(crate) fn check_all() -> Vec<String> {
 
 #[cfg(feature = "exhaustive")]
 #[test]
-fn no_file_of_a_mebibyte_takes_64_mebibytes() {
-    let wrong = check_all();
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+fn no_1_mib_file_takes_64_mib() {
+    let failures = check_all();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 /// The worst files only, with the commands that read all: the whole takes minutes.
 #[cfg(not(feature = "exhaustive"))]
 #[test]
 fn the_worst_files_of_a_mebibyte_do_not_take_64_mebibytes() {
-    let worst = |file: &files::Hostile| WORST.contains(&file.name.as_str());
+    let worst = |file: &files::HostileFile| WORST.contains(&file.name.as_str());
     let files: Vec<_> = all(65_000).into_iter().filter(worst).collect();
     assert_eq!(files.len(), WORST.len());
     let wrong = check(&files, &[&["info"]]);

@@ -1,46 +1,49 @@
 //! Growth: the cases on idle and flapping clusters, and logs whose pace is known because it was made.
 
 use crate::support::{project, samples};
-use kraftlens::activity::{Growth, Kind, Role};
+use kraftlens::activity::{LogActivity, NodeRole, RecordType};
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use kraftlens::record::{Fields, RecordBuilder, record};
 use std::path::Path;
 
-fn growth(path: &Path) -> Growth {
-    Growth::of(&Log::open(path, &Options::default()).unwrap())
+fn growth(path: &Path) -> LogActivity {
+    LogActivity::from_log(&Log::open(path, &LogOptions::default()).unwrap())
 }
 
-fn case(name: &str) -> Growth {
+fn case(name: &str) -> LogActivity {
     growth(&project().join("tests/cases").join(name))
 }
 
 #[test]
-fn the_pace_of_an_idle_cluster_is_that_of_a_day() {
+fn idle_cluster_growth_per_day() {
     let growth = case("BR-50-idle-cluster-growth");
-    assert_eq!((growth.records(), growth.batches), (603, 603));
+    assert_eq!((growth.record_count(), growth.batch_count), (603, 603));
     let idle = growth.no_ops();
     assert_eq!((idle.records, idle.bytes), (600, 600 * 72));
     assert_eq!(growth.bytes(), 43_487);
     // What a day of it takes: 172,800 NoOp records of 72 bytes.
-    let day = growth.bytes_a_day().unwrap() as f64;
+    let day = growth.bytes_per_day().unwrap() as f64;
     assert!((day / 12_441_600.0 - 1.0).abs() < 0.05, "{day}");
-    assert_eq!(growth.flapping().count() + growth.silences.len(), 0);
+    assert_eq!(growth.flapping_nodes().count() + growth.silences.len(), 0);
 }
 
 #[test]
-fn a_flapping_broker_is_told_with_its_processes() {
+fn flapping_broker_lists_its_processes() {
     let growth = case("BR-30-flapping-registration");
-    let found: Vec<_> = growth.flapping().collect();
+    let found: Vec<_> = growth.flapping_nodes().collect();
     let [(node, flapping)] = found.as_slice() else {
         panic!("{found:?}");
     };
-    assert_eq!((node.role, node.id, flapping.again), (Role::Broker, 1, 200));
-    assert_eq!(flapping.per_minute(), Some(10.0));
+    assert_eq!((node.role, node.id, flapping.restarts), (NodeRole::Broker, 1, 200));
+    assert_eq!(flapping.restarts_per_minute(), Some(10.0));
     assert_eq!((flapping.first.offset, flapping.last.offset), (Offset(7), Offset(207)));
-    let processes: Vec<_> =
-        node.processes.iter().map(|p| (p.incarnation.to_string(), p.host.clone().unwrap(), p.times)).collect();
+    let processes: Vec<_> = node
+        .processes
+        .iter()
+        .map(|p| (p.incarnation.to_string(), p.host.clone().unwrap(), p.registration_count))
+        .collect();
     let is = |id: &str, host: &str, times| (id.to_owned(), host.to_owned(), times);
     let wanted = [
         is("MibSLyPhS_CR6QT1OnBhCw", "broker-1a.example", 101),
@@ -52,8 +55,8 @@ fn a_flapping_broker_is_told_with_its_processes() {
 const START: i64 = 1_767_225_600_000;
 
 /// A log with one record a batch, each at so many seconds after the start.
-fn written(records: &[(i64, RecordBuilder)]) -> Growth {
-    let folder = tempfile::tempdir().unwrap();
+fn activity_of_records(records: &[(i64, RecordBuilder)]) -> LogActivity {
+    let dir = tempfile::tempdir().unwrap();
     let mut bytes = Vec::new();
     for ((seconds, record), offset) in records.iter().zip(0..) {
         let time = Timestamp(START + seconds * 1000);
@@ -61,8 +64,8 @@ fn written(records: &[(i64, RecordBuilder)]) -> Growth {
             .record(None, Some(&record.to_bytes().unwrap()))
             .write(&mut bytes);
     }
-    std::fs::write(folder.path().join(segment_name(Offset(0))), bytes).unwrap();
-    growth(folder.path())
+    std::fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
+    growth(dir.path())
 }
 
 fn idle() -> RecordBuilder {
@@ -81,28 +84,28 @@ fn registration(process: u8) -> RecordBuilder {
 }
 
 #[test]
-fn a_night_without_a_controller_does_not_slow_the_pace() {
+fn silence_does_not_lower_growth_rate() {
     let busy = (0..600).chain(50_000..50_600);
-    let growth = written(&busy.map(|second| (second, idle())).collect::<Vec<_>>());
+    let growth = activity_of_records(&busy.map(|second| (second, idle())).collect::<Vec<_>>());
     let [silence] = growth.silences.as_slice() else {
         panic!("{:?}", growth.silences);
     };
     assert_eq!(silence.after, Offset(599));
-    let at = |second: i64| Timestamp(START + second * 1000);
-    assert_eq!((silence.from, silence.to), (at(599), at(50_000)));
-    let day = growth.bytes_a_day().unwrap() as f64;
+    let time = |second: i64| Timestamp(START + second * 1000);
+    assert_eq!((silence.from, silence.to), (time(599), time(50_000)));
+    let day = growth.bytes_per_day().unwrap() as f64;
     assert!((day / (86_400.0 * 72.0) - 1.0).abs() < 0.01, "{day}");
     // One that is told to write every five minutes is not silent between them.
     let slow: Vec<_> = (0..50).map(|n| (n * 300, idle())).collect();
-    assert_eq!(written(&slow).silences, []);
+    assert_eq!(activity_of_records(&slow).silences, []);
 }
 
 #[test]
-fn a_node_that_is_restarted_now_and_then_does_not_flap() {
+fn occasional_restarts_are_not_flapping() {
     let flapping = |all: &[(i64, u8)]| {
-        let records: Vec<_> = all.iter().map(|(at, of)| (*at, registration(*of))).collect();
-        let growth = written(&records);
-        growth.flapping().next().map(|(_, f)| (f.again, f.returns))
+        let records: Vec<_> = all.iter().map(|(time, value)| (*time, registration(*value))).collect();
+        let growth = activity_of_records(&records);
+        growth.flapping_nodes().next().map(|(_, f)| (f.restarts, f.reappearances))
     };
     assert_eq!(flapping(&[(0, 1)]), None);
     assert_eq!(flapping(&[(0, 1), (60, 2), (120, 3), (180, 4), (240, 5)]), None);
@@ -116,20 +119,21 @@ fn a_node_that_is_restarted_now_and_then_does_not_flap() {
 
 /// Whatever a log holds: the parts are those of the whole, and the bytes those of its files.
 #[test]
-fn steps_and_types_make_up_the_log() {
+fn buckets_and_types_add_up_to_log_size() {
     for sample in ["kafka-4.4.0-dynamic/controller-3001", "kafka-3.9.2-static/broker-1", "every-record", "codecs/gzip"]
     {
-        let log = Log::open(&samples().join(sample), &Options::default()).unwrap();
-        let growth = Growth::of(&log);
+        let log = Log::open(&samples().join(sample), &LogOptions::default()).unwrap();
+        let growth = LogActivity::from_log(&log);
         let files = log.segments().iter().map(|file| file.size());
         assert_eq!(growth.bytes(), files.sum::<u64>(), "{sample}");
-        let of_steps = |of: fn(&kraftlens::activity::Step) -> u64| growth.steps.iter().map(of).sum::<u64>();
-        assert_eq!(of_steps(|step| step.bytes()), growth.bytes(), "{sample}");
-        assert_eq!(of_steps(|step| step.records()), growth.records(), "{sample}");
-        assert_eq!(of_steps(|step| step.batches), growth.batches, "{sample}");
-        assert!((1..=21).contains(&growth.steps.len()), "{sample}");
-        assert!(!growth.types.contains_key(&Kind::Unknown) || sample == "every-record");
-        let elections = growth.types.get(&Kind::Control(2)).map_or(0, |t| t.records);
+        let sum_buckets =
+            |value: fn(&kraftlens::activity::TimeBucket) -> u64| growth.buckets.iter().map(value).sum::<u64>();
+        assert_eq!(sum_buckets(|step| step.bytes()), growth.bytes(), "{sample}");
+        assert_eq!(sum_buckets(|step| step.record_count()), growth.record_count(), "{sample}");
+        assert_eq!(sum_buckets(|step| step.batch_count), growth.batch_count, "{sample}");
+        assert!((1..=21).contains(&growth.buckets.len()), "{sample}");
+        assert!(!growth.types.contains_key(&RecordType::Unknown) || sample == "every-record");
+        let elections = growth.types.get(&RecordType::Control(2)).map_or(0, |t| t.records);
         assert_eq!(growth.elections.len() as u64, elections, "{sample}");
     }
 }

@@ -1,10 +1,10 @@
 //! Runs the whole pipeline on paths, and picks out of its answer what tests compare.
 
-use crate::started::copy_folder;
+use crate::started::copy_dir;
 use crate::support::project;
 use kraftlens::diagnosis::DiagnoseOptions;
 use kraftlens::evidence::{Cluster, Evidence, NodeRef, collect};
-use kraftlens::log::{Log, Options, ServerProperties};
+use kraftlens::log::{Log, LogOptions, ServerProperties};
 use kraftlens::plan::{Action, Assessment, FileEdit, assess};
 use kraftlens::problem::{Problem, Severity};
 use std::path::{Path, PathBuf};
@@ -17,7 +17,7 @@ pub(crate) fn case(name: &str) -> PathBuf {
 
 /// All nodes in these paths, each of which must be readable.
 pub(crate) fn evidence(paths: &[PathBuf], configs: &[ServerProperties]) -> Evidence {
-    let evidence = collect(paths, configs, &Options::default());
+    let evidence = collect(paths, configs, &LogOptions::default());
     assert!(evidence.unreadable.is_empty(), "{paths:?}: {:?}", evidence.unreadable);
     evidence
 }
@@ -55,7 +55,7 @@ pub(crate) fn assess_log(log: Arc<Log>) -> Assessment {
 pub(crate) fn assess_changed(from: &Path, change: impl FnOnce(&Path)) -> Assessment {
     let temp = tempfile::tempdir().unwrap();
     let copy = temp.path().join("copy");
-    copy_folder(from, &copy);
+    copy_dir(from, &copy);
     change(&copy);
     assess_path(&copy)
 }

@@ -1,9 +1,9 @@
 //! What differs between brokers, one key's chain, and the lives of controllers. The expected values are those of the
 //! samples' READMEs and of the demo's script.
 
-use crate::cli::{arg, json_of, kraftlens};
+use crate::cli::{arg, kraftlens, run_json};
 use crate::made::{self, broker, config, controller, feature, voters};
-use kraftlens::analysis::{ControllerLife, ControllerState, LifeEvent, NodeHistory};
+use kraftlens::analysis::{ControllerEvent, ControllerLifecycle, ControllerState, NodeHistory};
 use kraftlens::record::record;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -12,7 +12,7 @@ const DEMO: &str = "sample-snapshots/demo";
 
 /// The given columns of each row of `list`.
 fn rows(args: &[&str], columns: &str) -> Value {
-    let answer = json_of(&[&["list"], args, &["--columns", columns]].concat());
+    let answer = run_json(&[&["list"], args, &["--columns", columns]].concat());
     let row = |row: &Value| columns.split(',').map(|column| row[column].clone()).collect::<Value>();
     answer["rows"].as_array().unwrap().iter().map(row).collect()
 }
@@ -23,7 +23,7 @@ fn write_file(dir: &Path, name: &str, text: &str) -> String {
 }
 
 #[test]
-fn the_demo_shows_which_config_differs_and_since_when() {
+fn demo_lists_differing_config_with_its_time() {
     assert_eq!(
         rows(&["config-differences", DEMO], "name,differs,brokers,since"),
         json!([["num.io.threads", true, [3], "2026-12-07T13:08:56Z"], ["min.insync.replicas", false, [2], null]])
@@ -36,7 +36,7 @@ fn the_demo_shows_which_config_differs_and_since_when() {
 }
 
 #[test]
-fn differences_are_those_made_on_purpose() {
+fn static_config_sample_lists_planted_differences() {
     assert_eq!(
         rows(&["config-differences", "sample-snapshots/static-configs"], "name,differs,brokers"),
         json!([
@@ -51,14 +51,14 @@ fn differences_are_those_made_on_purpose() {
 }
 
 #[test]
-fn the_chain_has_every_source() {
+fn effective_config_shows_every_source() {
     let key = ["effective-config:3/num.io.threads", "sample-snapshots/static-configs"];
     let chain = rows(&key, "value,source,dynamic,clusterDefault,static,default");
     assert_eq!(chain, json!([["16", "broker", "16", null, "4", "8"]]));
 }
 
 #[test]
-fn files_supply_what_released_kafka_does_not_report() {
+fn server_properties_supply_unreported_static_configs() {
     let dir = tempfile::tempdir().unwrap();
     let log = dir.path().join("log");
     let released = |id| record("RegisterBrokerRecord", 3).set("BrokerId", id);
@@ -89,7 +89,7 @@ fn files_supply_what_released_kafka_does_not_report() {
 }
 
 #[test]
-fn a_dynamic_config_that_brokers_ignore_overrides_nothing() {
+fn ignored_dynamic_config_overrides_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let threads = |id, value| broker(id, 0, 33, "a", &[("num.io.threads", Some(value))]);
     made::write(dir.path(), &[threads(1, "8"), threads(2, "4"), config(4, "", "num.io.threads", Some("many"))]);
@@ -97,7 +97,7 @@ fn a_dynamic_config_that_brokers_ignore_overrides_nothing() {
 }
 
 #[test]
-fn the_demo_shows_when_its_controller_was_decommissioned() {
+fn demo_lists_decommission_time() {
     // The newest snapshot is from 17:00, so these times must come from the log.
     assert_eq!(
         rows(&["controllers", DEMO], "id,state,since,decommissionedBy"),
@@ -114,7 +114,7 @@ fn the_demo_shows_when_its_controller_was_decommissioned() {
 }
 
 #[test]
-fn a_life_has_every_step_in_order() {
+fn controller_lifecycle_lists_events_in_order() {
     let state = made::state(&[
         feature("metadata.version", 33),
         voters(&[(1, 1, "a")]),
@@ -128,11 +128,11 @@ fn a_life_has_every_step_in_order() {
         record("UnregisterControllerRecord", 0).set("ControllerId", 2),
         record("UnregisterControllerRecord", 0).set("ControllerId", 9),
     ]);
-    let all = ControllerLife::all(state.image(), &NodeHistory::read(state.image()));
-    let states: Vec<_> = all.iter().map(|life| (life.id, life.state)).collect();
+    let all = ControllerLifecycle::all(state.image(), &NodeHistory::read(state.image()));
+    let states: Vec<_> = all.iter().map(|lifecycle| (lifecycle.id, lifecycle.state)).collect();
     assert_eq!(states, [(1, ControllerState::Voter), (2, ControllerState::Removed)]);
     let events: Vec<_> = all[1].events.iter().map(|(event, since)| (*event, since.offset.0)).collect();
-    use LifeEvent as E;
+    use ControllerEvent as E;
     assert_eq!(
         events,
         [

@@ -1,14 +1,14 @@
 //! The events and intervals of a cluster. Offsets of samples are those that kafka-dump-log prints.
 
 use crate::cli::{arg, kraftlens};
-use crate::made::{T, U, broker, change, config, controller, feature, partition, topic};
+use crate::made::{T, U, broker, config, controller, feature, partition, partition_change, topic};
 use crate::random_history::{History, LEVELS};
 use crate::support::samples;
 use kraftlens::history::{ClusterHistory, HistoryOptions, IntervalKind};
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::image::State;
 use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::log::{Base, Log, Moment, Options};
+use kraftlens::log::{BaseSnapshot, Log, LogOptions, Moment};
 use kraftlens::record::{RecordBuilder, fields, record};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -17,22 +17,22 @@ use tempfile::TempDir;
 
 /// A log that is written batch by batch. It begins with brokers 1 to 3 up, `t-0` on all of them and `t-1` on broker 3
 /// alone, in offsets 0 to 6.
-struct Script {
+struct LogScript {
     bytes: Vec<u8>,
     offset: i64,
     epoch: i32,
 }
 
-impl Script {
+impl LogScript {
     fn new() -> Self {
         let mut start = vec![feature("metadata.version", 25)];
         start.extend([1, 2, 3].map(|id| registration(id, 1, &[]).set("Fenced", false)));
         start.extend([topic("t", T), partition(T, 0, &[1, 2, 3]), partition(T, 1, &[3])]);
-        Self { bytes: Vec::new(), offset: 0, epoch: 1 }.at(0, &start)
+        Self { bytes: Vec::new(), offset: 0, epoch: 1 }.batch_at(0, &start)
     }
 
     /// Appends a batch so many seconds into the log.
-    fn at(mut self, seconds: i64, records: &[RecordBuilder]) -> Self {
+    fn batch_at(mut self, seconds: i64, records: &[RecordBuilder]) -> Self {
         let time = Timestamp(1_767_225_600_000 + seconds * 1000);
         let mut batch = BatchWriter::new(Offset(self.offset), Epoch(self.epoch), time);
         for record in records {
@@ -48,15 +48,15 @@ impl Script {
     fn elect(mut self, seconds: i64, leader: i32, voters: &[i32]) -> Self {
         self.epoch += 1;
         let voters: Vec<_> = voters.iter().map(|id| fields().set("VoterId", *id)).collect();
-        self.at(seconds, &[record("LeaderChangeMessage", 0).set("LeaderId", leader).set("Voters", voters)])
+        self.batch_at(seconds, &[record("LeaderChangeMessage", 0).set("LeaderId", leader).set("Voters", voters)])
     }
 
     /// A controlled restart that takes a minute.
     fn restart(self, seconds: i64, id: i32, effects: &[RecordBuilder], recovery: &[RecordBuilder]) -> Self {
-        self.at(seconds, &[&[flag(id, "InControlledShutdown", 1)], effects].concat())
-            .at(seconds + 5, &[flag(id, "Fenced", 1)])
-            .at(seconds + 55, &[registration(id, 2, &[])])
-            .at(seconds + 60, &[recovery, &[flag(id, "Fenced", -1)]].concat())
+        self.batch_at(seconds, &[&[flag(id, "InControlledShutdown", 1)], effects].concat())
+            .batch_at(seconds + 5, &[flag(id, "Fenced", 1)])
+            .batch_at(seconds + 55, &[registration(id, 2, &[])])
+            .batch_at(seconds + 60, &[recovery, &[flag(id, "Fenced", -1)]].concat())
     }
 
     fn write(self) -> TempDir {
@@ -77,7 +77,7 @@ fn flag(id: i32, name: &str, value: i8) -> RecordBuilder {
 }
 
 fn leader(partition: i32, leader: i32) -> RecordBuilder {
-    change(partition).set("Leader", leader)
+    partition_change(partition).set("Leader", leader)
 }
 
 fn no_op() -> RecordBuilder {
@@ -85,18 +85,18 @@ fn no_op() -> RecordBuilder {
 }
 
 fn open(path: &Path) -> Arc<Log> {
-    Arc::new(Log::open(path, &Options { base: Base::History, ..Options::default() }).unwrap())
+    Arc::new(Log::open(path, &LogOptions { base: BaseSnapshot::History, ..LogOptions::default() }).unwrap())
 }
 
 fn read(path: &Path) -> ClusterHistory {
-    ClusterHistory::read(&open(path), &HistoryOptions::default(), &()).unwrap()
+    ClusterHistory::replay(&open(path), &HistoryOptions::default(), &()).unwrap()
 }
 
-/// `event object` of each line after the start of a [`Script`].
-fn lines(script: Script) -> Vec<String> {
+/// `event object` of each line after the start of a [`LogScript`].
+fn lines(script: LogScript) -> Vec<String> {
     let history = read(script.write().path());
     let events = history.events.iter().filter(|event| event.start.offset.0 > 6);
-    events.map(|event| format!("{} {}", event.name(), event.object().unwrap_or_default()).trim().to_owned()).collect()
+    events.map(|event| format!("{} {}", event.name(), event.notation().unwrap_or_default()).trim().to_owned()).collect()
 }
 
 /// The `columns` of each row of `history -o jsonl`.
@@ -107,12 +107,12 @@ fn rows(path: &Path, args: &[&str], columns: &[&str]) -> Value {
     rows.map(|row| columns.iter().map(|column| row[column].clone()).collect::<Value>()).collect()
 }
 
-fn last_healthy(script: Script) -> Option<i64> {
-    kraftlens::history::last_healthy(&open(script.write().path()), &()).map(|offset| offset.0)
+fn last_healthy(script: LogScript) -> Option<i64> {
+    kraftlens::history::find_last_healthy(&open(script.write().path()), &()).map(|offset| offset.0)
 }
 
 #[test]
-fn a_real_shutdown_has_its_events_and_effects() {
+fn real_shutdown_has_events_and_effects() {
     let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
     assert_eq!(
         rows(&path, &["--from", "159"], &["offset", "event", "object", "moved", "offline"]),
@@ -127,18 +127,18 @@ fn a_real_shutdown_has_its_events_and_effects() {
             [232, "broker-stopped", "broker:2", 0, 0],
         ])
     );
-    assert_eq!(kraftlens::history::last_healthy(&open(&path), &()), Some(Offset(158)));
+    assert_eq!(kraftlens::history::find_last_healthy(&open(&path), &()), Some(Offset(158)));
 }
 
 #[test]
-fn effects_belong_to_their_own_broker_even_within_one_second() {
+fn effects_within_one_second_go_to_right_broker() {
     // Kafka writes the effects first, and large ones in batches of their own.
-    let script = Script::new()
-        .at(10, &[leader(0, 2), flag(1, "Fenced", 1)])
-        .at(10, &[leader(1, -1)])
-        .at(10, &[flag(3, "Fenced", 1)])
-        .at(70, &[leader(1, 3), flag(3, "Fenced", -1)])
-        .at(100, &[no_op()]);
+    let script = LogScript::new()
+        .batch_at(10, &[leader(0, 2), flag(1, "Fenced", 1)])
+        .batch_at(10, &[leader(1, -1)])
+        .batch_at(10, &[flag(3, "Fenced", 1)])
+        .batch_at(70, &[leader(1, 3), flag(3, "Fenced", -1)])
+        .batch_at(100, &[no_op()]);
     let columns = ["offset", "object", "moved", "offline", "online", "offlineMs", "durationMs", "ongoing"];
     assert_eq!(
         rows(script.write().path(), &["--from", "7"], &columns),
@@ -151,17 +151,17 @@ fn effects_belong_to_their_own_broker_even_within_one_second() {
 }
 
 #[test]
-fn an_election_that_a_broker_did_not_cause_is_its_own_event() {
-    let unrelated = Script::new().at(10, &[leader(0, 2)]).at(10, &[flag(3, "Fenced", 1)]);
+fn unexplained_election_is_separate_event() {
+    let unrelated = LogScript::new().batch_at(10, &[leader(0, 2)]).batch_at(10, &[flag(3, "Fenced", 1)]);
     assert_eq!(lines(unrelated), ["partitions-changed", "broker-down broker:3"]);
-    let too_early = Script::new().at(10, &[leader(0, 2)]).at(20, &[flag(1, "Fenced", 1)]);
+    let too_early = LogScript::new().batch_at(10, &[leader(0, 2)]).batch_at(20, &[flag(1, "Fenced", 1)]);
     assert_eq!(lines(too_early), ["partitions-changed", "broker-down broker:1"]);
 }
 
 #[test]
-fn a_rolling_restart_is_one_event_that_unfolds() {
+fn rolling_restart_folds_into_one_event() {
     let script = || {
-        Script::new().restart(100, 1, &[leader(0, 2)], &[]).at(400, &[leader(0, 1)]).restart(
+        LogScript::new().restart(100, 1, &[leader(0, 2)], &[]).batch_at(400, &[leader(0, 1)]).restart(
             500,
             3,
             &[leader(1, -1)],
@@ -171,23 +171,25 @@ fn a_rolling_restart_is_one_event_that_unfolds() {
     assert_eq!(lines(script()), ["rolling-restart"]);
     let history = read(script().write().path());
     let rolling = history.events.last().unwrap();
-    assert_eq!(rolling.lasted.unwrap().ms, 460_000);
+    assert_eq!(rolling.duration.unwrap().ms, 460_000);
     assert_eq!(rolling.effects.offline_names, ["t-1"]);
-    assert_eq!(rolling.effects.offline_for.unwrap().ms, 60_000);
+    assert_eq!(rolling.effects.offline_duration.unwrap().ms, 60_000);
     assert_eq!(Vec::from_iter(rolling.children.iter().map(|child| child.children.len())), [4, 0, 4]);
 
-    let crash = script().at(600, &[flag(2, "Fenced", 1)]).at(610, &[registration(2, 2, &[]), flag(2, "Fenced", -1)]);
+    let crash = script()
+        .batch_at(600, &[flag(2, "Fenced", 1)])
+        .batch_at(610, &[registration(2, 2, &[]), flag(2, "Fenced", -1)]);
     assert_eq!(lines(crash)[..2], ["rolling-restart", "broker-down broker:2"]);
-    let hours_apart = Script::new().restart(100, 1, &[], &[]).restart(10_000, 2, &[], &[]);
+    let hours_apart = LogScript::new().restart(100, 1, &[], &[]).restart(10_000, 2, &[], &[]);
     assert_eq!(lines(hours_apart), ["restart broker:1", "restart broker:2"]);
 }
 
 #[test]
-fn the_events_of_one_node_keep_their_order_within_a_second() {
+fn node_events_keep_order_within_one_second() {
     let (down, up) = (|id| flag(id, "Fenced", 1), |id| flag(id, "Fenced", -1));
-    let flapping = Script::new().at(10, &[down(2), up(2), down(2)]);
+    let flapping = LogScript::new().batch_at(10, &[down(2), up(2), down(2)]);
     assert_eq!(lines(flapping), ["broker-down broker:2", "broker-up-again broker:2", "broker-down broker:2"]);
-    assert_eq!(lines(Script::new().at(10, &[down(1), down(2), up(1), up(2)])), ["group", "group"]);
+    assert_eq!(lines(LogScript::new().batch_at(10, &[down(1), down(2), up(1), up(2)])), ["group", "group"]);
     let history = read(&samples().join("marked-controllers/static-quorum-log"));
     let last: Vec<_> = history.events.iter().rev().take(3).map(|event| event.name()).collect();
     assert_eq!(last, ["controller-decommissioned", "controller-returned", "controller-decommissioned"]);
@@ -195,21 +197,21 @@ fn the_events_of_one_node_keep_their_order_within_a_second() {
 
 /// A broker that leads nothing stops with a single record, like one that crashes.
 #[test]
-fn the_files_of_a_node_tell_its_clean_stop_from_a_crash() {
+fn clean_shutdown_file_distinguishes_stop_from_crash() {
     let case = crate::support::project().join("tests/cases/RF-22-shutdown-that-did-not-finish/clean-without-topics");
     assert_eq!(read(&case).events.last().unwrap().name(), "broker-stopped");
 }
 
 #[test]
-fn a_controller_has_a_whole_life() {
+fn controller_lifecycle_has_every_event() {
     let unregister = |id: i32| record("UnregisterControllerRecord", 0).set("ControllerId", id);
-    let script = Script::new()
+    let script = LogScript::new()
         .elect(1, 7, &[7])
-        .at(10, &[controller(8, 0, false)])
+        .batch_at(10, &[controller(8, 0, false)])
         .elect(100, 7, &[7, 8])
         .elect(200, 7, &[7])
-        .at(300, &[controller(8, 0, true), controller(8, 0, true), controller(8, 0, false), unregister(8)])
-        .at(400, &[unregister(8), controller(8, 0, true)]);
+        .batch_at(300, &[controller(8, 0, true), controller(8, 0, true), controller(8, 0, false), unregister(8)])
+        .batch_at(400, &[unregister(8), controller(8, 0, true)]);
     let mut life = lines(script);
     life.retain(|line| line.ends_with(":8"));
     let expected = [
@@ -226,12 +228,12 @@ fn a_controller_has_a_whole_life() {
 }
 
 #[test]
-fn a_restart_shows_the_static_configs_that_it_changed() {
+fn restart_shows_changed_static_configs() {
     let configs = |threads, password| [("num.io.threads", Some(threads)), ("ssl.key.password", Some(password))];
-    let script = Script::new()
-        .at(10, &[registration(1, 2, &configs("8", "hush-1"))])
-        .at(20, &[registration(1, 3, &configs("8", "hush-1"))])
-        .at(30, &[registration(1, 4, &configs("2", "hush-2"))]);
+    let script = LogScript::new()
+        .batch_at(10, &[registration(1, 2, &configs("8", "hush-1"))])
+        .batch_at(20, &[registration(1, 3, &configs("8", "hush-1"))])
+        .batch_at(30, &[registration(1, 4, &configs("2", "hush-2"))]);
     assert_eq!(
         rows(
             script.write().path(),
@@ -250,12 +252,12 @@ fn a_restart_shows_the_static_configs_that_it_changed() {
 }
 
 #[test]
-fn a_selection_keeps_the_causes_of_what_it_selects() {
-    let script = Script::new()
-        .at(5, &[topic("u", U), config(2, "u", "retention.ms", Some("1")), partition(U, 0, &[2])])
-        .at(10, &[leader(1, -1), flag(3, "Fenced", 1)])
-        .at(20, &[leader(0, -1).set("TopicId", U), flag(2, "Fenced", 1)])
-        .at(30, &[record("RemoveTopicRecord", 0).set("TopicId", U)])
+fn selection_keeps_causes_of_selected_objects() {
+    let script = LogScript::new()
+        .batch_at(5, &[topic("u", U), config(2, "u", "retention.ms", Some("1")), partition(U, 0, &[2])])
+        .batch_at(10, &[leader(1, -1), flag(3, "Fenced", 1)])
+        .batch_at(20, &[leader(0, -1).set("TopicId", U), flag(2, "Fenced", 1)])
+        .batch_at(30, &[record("RemoveTopicRecord", 0).set("TopicId", U)])
         .write();
     let select = |args: &[&str]| rows(script.path(), &[&["--from", "7"], args].concat(), &["event", "offline"]);
     let of_u = json!([
@@ -272,7 +274,7 @@ fn a_selection_keeps_the_causes_of_what_it_selects() {
 }
 
 #[test]
-fn csv_has_the_rows_of_json() {
+fn csv_matches_json_rows() {
     let demo = samples().join("demo/controller-3001");
     for (args, first) in [(&[][..], "time"), (&["--intervals"], "start"), (&["topic:invoices"], "time")] {
         let csv = kraftlens([&["history", arg(&demo), "-o", "csv"], args].concat()).out;
@@ -286,11 +288,12 @@ fn csv_has_the_rows_of_json() {
 }
 
 #[test]
-fn silence_and_missing_records_are_not_health() {
-    let mut script = Script::new().elect(1, 7, &[7]).at(2, &[no_op()]).elect(5, 8, &[7]).at(6, &[no_op()]);
+fn silence_and_missing_records_are_unknown_intervals() {
+    let mut script =
+        LogScript::new().elect(1, 7, &[7]).batch_at(2, &[no_op()]).elect(5, 8, &[7]).batch_at(6, &[no_op()]);
     script = script.elect(1006, 7, &[7]);
     script.offset += 10;
-    let directory = script.at(1100, &[no_op()]).write();
+    let directory = script.batch_at(1100, &[no_op()]).write();
     assert_eq!(
         rows(directory.path(), &["--intervals", "--from", "8", "--only", "epoch-leaders"], &["interval", "durationMs"]),
         json!([
@@ -306,22 +309,25 @@ fn silence_and_missing_records_are_not_health() {
 }
 
 #[test]
-fn last_healthy_is_just_before_the_problems_of_the_end() {
+fn last_healthy_precedes_final_problems() {
     let (down, up) = (|id| flag(id, "Fenced", 1), |id| flag(id, "Fenced", -1));
-    assert_eq!(last_healthy(Script::new().at(10, &[down(1), up(1)])), Some(8));
-    let later_outage = Script::new().at(10, &[down(1), up(1), no_op()]).at(20, &[leader(1, -1), down(3)]);
+    assert_eq!(last_healthy(LogScript::new().batch_at(10, &[down(1), up(1)])), Some(8));
+    let later_outage =
+        LogScript::new().batch_at(10, &[down(1), up(1), no_op()]).batch_at(20, &[leader(1, -1), down(3)]);
     assert_eq!(last_healthy(later_outage), Some(9));
-    let overlapping = Script::new().at(10, &[down(1)]).at(20, &[down(2)]).at(30, &[up(1)]);
+    let overlapping = LogScript::new().batch_at(10, &[down(1)]).batch_at(20, &[down(2)]).batch_at(30, &[up(1)]);
     assert_eq!(last_healthy(overlapping), Some(6));
-    let slow_follower = || Script::new().at(5, &[no_op()]).at(10, &[change(0).set("Isr", vec![1, 3])]);
+    let slow_follower =
+        || LogScript::new().batch_at(5, &[no_op()]).batch_at(10, &[partition_change(0).set("Isr", vec![1, 3])]);
     assert_eq!(last_healthy(slow_follower()), Some(7));
-    assert_eq!(last_healthy(slow_follower().at(9000, &[leader(1, -1), down(3)])), Some(8));
-    let never_up = Script { bytes: Vec::new(), offset: 0, epoch: 1 }.at(0, &[no_op(), registration(1, 1, &[])]);
+    assert_eq!(last_healthy(slow_follower().batch_at(9000, &[leader(1, -1), down(3)])), Some(8));
+    let never_up =
+        LogScript { bytes: Vec::new(), offset: 0, epoch: 1 }.batch_at(0, &[no_op(), registration(1, 1, &[])]);
     assert_eq!(last_healthy(never_up), None);
 }
 
 #[test]
-fn the_intervals_agree_with_the_state_at_each_point() {
+fn ongoing_intervals_match_final_state() {
     let (directory, mut checked) = (tempfile::tempdir().unwrap(), 0);
     for seed in 0..LEVELS.count() as u64 {
         let path = directory.path().join(seed.to_string());
@@ -329,13 +335,17 @@ fn the_intervals_agree_with_the_state_at_each_point() {
         let (log, history) = (open(&path), read(&path));
         let image = State::read(Arc::clone(&log)).image().clone();
         assert_eq!(
-            history.offline.last().map_or(0, |(_, count)| *count),
-            image.topics().sums().offline as u64,
+            history.offline_counts.last().map_or(0, |(_, count)| *count),
+            image.topics().partition_counts().offline as u64,
             "{seed}"
         );
         let open = || history.intervals.iter().filter(|interval| interval.ongoing);
-        assert_eq!(open().any(|one| one.name() == "offline"), image.topics().sums().offline > 0, "{seed}");
-        assert_eq!(open().any(|one| one.name() == "out-of-sync"), image.topics().sums().under_replicated > 0, "{seed}");
+        assert_eq!(open().any(|one| one.name() == "offline"), image.topics().partition_counts().offline > 0, "{seed}");
+        assert_eq!(
+            open().any(|one| one.name() == "out-of-sync"),
+            image.topics().partition_counts().under_replicated > 0,
+            "{seed}"
+        );
         for (id, broker) in image.cluster().brokers() {
             let own = open().filter(|one| matches!(one.kind, IntervalKind::Broker { id: its, .. } if its == *id));
             let is_up = !broker.fenced && !broker.in_controlled_shutdown;
@@ -375,12 +385,12 @@ fn deleted_files_are_used_where_they_connect() {
     let snapshot = all.path().join("00000000000000002278-0000000001.checkpoint.deleted");
     let ran = kraftlens(["diff", arg(&snapshot), arg(all.path()), "--to", "2277"]);
     assert_eq!(ran.status, 0, "{}{}", ran.out, ran.err);
-    let at = |offset| Options { at: Some(Moment::Offset(Offset(offset))), ..Options::default() };
+    let at = |offset| LogOptions { at: Some(Moment::Offset(Offset(offset))), ..LogOptions::default() };
     assert!(Log::open(all.path(), &at(7000)).unwrap().deleted_files_note().is_none());
     assert!(Log::open(none.path(), &at(2277)).is_err());
 
     // Broker 3 was down before the live files begin, which does not hide the shutdown of the others.
-    let healthy = |copy: &TempDir| kraftlens::history::last_healthy(&open(copy.path()), &()).unwrap().0;
+    let healthy = |copy: &TempDir| kraftlens::history::find_last_healthy(&open(copy.path()), &()).unwrap().0;
     assert!(healthy(&all) < 6489 && healthy(&none) > 6489);
 
     let damaged = all.path().join("00000000000000001224.log.deleted");
@@ -388,5 +398,5 @@ fn deleted_files_are_used_where_they_connect() {
     bytes[50_000] ^= 1;
     std::fs::write(damaged, bytes).unwrap();
     assert_eq!(begins(&all), 2928);
-    assert!(open(all.path()).defects().kept().is_empty());
+    assert!(open(all.path()).defects().stored().is_empty());
 }

@@ -7,30 +7,30 @@ use crate::support::{has_facts, project, samples, walk};
 use kraftlens::diagnosis::DiagnoseOptions;
 use kraftlens::evidence::{Cluster, CommitProof, Evidence, ForkKind, Relation, compare_snapshots, overlap};
 use kraftlens::ids::{Epoch, NodeId, Offset, Timestamp};
-use kraftlens::log::writer::{BatchWriter, CheckpointWriter, checkpoint_name, control_key, segment_name};
+use kraftlens::log::writer::{BatchWriter, SnapshotWriter, control_key, segment_name, snapshot_name};
 use kraftlens::plan::{Action, Assessment, FileEdit, Safety};
 use kraftlens::predict::Election;
 use kraftlens::problem::Severity;
 use std::path::{Path, PathBuf};
 
-fn below(root: &Path, folders: &[&str]) -> Vec<PathBuf> {
-    folders.iter().map(|folder| root.join(folder)).collect()
+fn paths_below(root: &Path, dirs: &[&str]) -> Vec<PathBuf> {
+    dirs.iter().map(|dir| root.join(dir)).collect()
 }
 
-fn collect_case(name: &str, folders: &[&str]) -> Evidence {
-    evidence(&below(&case(name), folders), &[])
+fn collect_case(name: &str, dirs: &[&str]) -> Evidence {
+    evidence(&paths_below(&case(name), dirs), &[])
 }
 
 #[track_caller]
-fn assess_case(name: &str, folders: &[&str]) -> Assessment {
-    assess_paths(&below(&case(name), folders))
+fn assess_case(name: &str, dirs: &[&str]) -> Assessment {
+    assess_paths(&paths_below(&case(name), dirs))
 }
 
 /// The answer for nodes that were built here. They are so small that their files may go afterwards.
 #[track_caller]
-fn assess(nodes: impl IntoIterator<Item = Node>) -> Assessment {
-    let nodes: Vec<Node> = nodes.into_iter().collect();
-    assess_paths(&nodes.iter().map(Node::write).collect::<Vec<_>>())
+fn assess(nodes: impl IntoIterator<Item = NodeBuilder>) -> Assessment {
+    let nodes: Vec<NodeBuilder> = nodes.into_iter().collect();
+    assess_paths(&nodes.iter().map(NodeBuilder::write).collect::<Vec<_>>())
 }
 
 fn forks(cluster: &Cluster) -> Vec<ForkKind> {
@@ -60,13 +60,13 @@ fn last_common(cluster: &Cluster) -> Vec<(i64, i32)> {
 }
 
 /// The first and last offset that a careless start could lose.
-fn at_risk(answer: &Assessment) -> Option<(i64, i64)> {
+fn offsets_at_risk(answer: &Assessment) -> Option<(i64, i64)> {
     let (first, last) = find(answer, "records-at-risk")?.lost.as_ref()?.offsets?;
     Some((first.0, last.0))
 }
 
 /// The voters whose files the plan asks for before it starts a node.
-fn asked_for(answer: &Assessment) -> Option<Vec<i32>> {
+fn requested_voters(answer: &Assessment) -> Option<Vec<i32>> {
     let mut steps = answer.plan.steps.iter().take_while(|step| !matches!(step.action, Action::Start { .. }));
     steps.find_map(|step| match &step.action {
         Action::Inspect { voters } => Some(voters.iter().map(|id| id.0).collect()),
@@ -75,19 +75,19 @@ fn asked_for(answer: &Assessment) -> Option<Vec<i32>> {
 }
 
 /// A node's directory in the making: a log of batches, meta.properties, snapshots.
-struct Node {
-    folder: tempfile::TempDir,
+struct NodeBuilder {
+    dir: tempfile::TempDir,
     log: Vec<u8>,
     next: Offset,
 }
 
-impl Node {
+impl NodeBuilder {
     fn new(id: i32) -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let text = format!("version=1\nnode.id={id}\ncluster.id=oOvQ5XjpT86iArlF57tUuw\n");
-        std::fs::write(folder.path().join("meta.properties"), text).unwrap();
-        std::fs::create_dir(folder.path().join("__cluster_metadata-0")).unwrap();
-        Self { folder, log: Vec::new(), next: Offset(0) }
+        std::fs::write(dir.path().join("meta.properties"), text).unwrap();
+        std::fs::create_dir(dir.path().join("__cluster_metadata-0")).unwrap();
+        Self { dir, log: Vec::new(), next: Offset(0) }
     }
 
     fn batch(&self, epoch: i32) -> BatchWriter {
@@ -136,11 +136,11 @@ impl Node {
         self
     }
 
-    fn checkpoint(self, end: i64, epoch: i32) -> Self {
+    fn snapshot(self, end: i64, epoch: i32) -> Self {
         let time = Timestamp(1_767_225_600_000);
-        let writer = CheckpointWriter::new(Epoch(epoch), time, time, &[]);
-        let path = self.folder.path().join("__cluster_metadata-0");
-        let name = checkpoint_name(Offset(end), Epoch(epoch));
+        let writer = SnapshotWriter::new(Epoch(epoch), time, time, &[]);
+        let path = self.dir.path().join("__cluster_metadata-0");
+        let name = snapshot_name(Offset(end), Epoch(epoch));
         std::fs::write(path.join(name), writer.finish()).unwrap();
         self
     }
@@ -154,9 +154,9 @@ impl Node {
 
     /// Writes the log, and returns the log directory.
     fn write(&self) -> PathBuf {
-        let path = self.folder.path().join("__cluster_metadata-0");
+        let path = self.dir.path().join("__cluster_metadata-0");
         std::fs::write(path.join(segment_name(Offset(0))), &self.log).unwrap();
-        self.folder.path().to_owned()
+        self.dir.path().to_owned()
     }
 }
 
@@ -168,24 +168,24 @@ const NODES: [&str; 3] = ["n1", "n2", "n3"];
 const CONTROLLERS: [&str; 3] = ["controller-1", "controller-2", "controller-3"];
 
 /// Offsets 0 to 3 of epoch 1, which node 1 leads with the vote of node 2.
-fn shared(id: i32) -> Node {
-    Node::new(id).leader(1, 1, &VOTERS, &[1, 2]).noops(1, 3)
+fn shared(id: i32) -> NodeBuilder {
+    NodeBuilder::new(id).leader(1, 1, &VOTERS, &[1, 2]).noops(1, 3)
 }
 
 /// Only the election of node 1, at offset 0.
-fn short(id: i32, voters: &[i32]) -> Node {
-    Node::new(id).leader(1, 1, voters, voters)
+fn short(id: i32, voters: &[i32]) -> NodeBuilder {
+    NodeBuilder::new(id).leader(1, 1, voters, voters)
 }
 
 /// The same, and a change at offset 1.
-fn long(id: i32, voters: &[i32]) -> Node {
+fn long(id: i32, voters: &[i32]) -> NodeBuilder {
     short(id, voters).level(1, 21)
 }
 
 // Kafka's records of the four logs end at 232, 235, 233 and 186; the voters record of the newest says
 // that 3001 and 3002 are the voters.
 #[test]
-fn the_dynamic_sample_is_one_history_with_tails() {
+fn dynamic_sample_is_one_history_with_tails() {
     let cluster = assess_paths(&[samples().join("kafka-4.4.0-dynamic")]).cluster;
     assert_eq!(histories(&cluster), [[3001, 3002, 1, 3003]]);
     assert_eq!(last_common(&cluster), [(233, 1), (232, 1), (186, 1)]);
@@ -194,17 +194,17 @@ fn the_dynamic_sample_is_one_history_with_tails() {
 
 // Kafka's records end at 164 (before the upgrade), 278, 279 and 278; the last epochs are 1, 2, 3 and 2.
 #[test]
-fn the_static_sample_is_one_history_and_one_disk_twice() {
+fn static_sample_is_one_history_with_duplicate_disk() {
     let cluster = assess_paths(&[samples().join("kafka-3.9.2-static")]).cluster;
     assert_eq!(histories(&cluster), [[3001, 1, 3002, 3001]]);
     assert_eq!(last_common(&cluster), [(278, 2), (278, 2), (164, 1)]);
-    assert!(!cluster.current().contains(&cluster.histories[0].nodes[3]));
+    assert!(!cluster.current_nodes().contains(&cluster.histories[0].nodes[3]));
     // 279 is the only record of epoch 3, and one of two voters has it; both have all before it.
     assert_eq!(committed(&cluster).0, 279);
 }
 
 #[test]
-fn two_quorums_are_told_by_who_voted() {
+fn disjoint_votes_prove_split_brain() {
     let answer = assess_case("BR-17-two-histories", &CONTROLLERS[..2]);
     let [fork] = answer.cluster.forks.as_slice() else { panic!("{}", describe(&answer)) };
     assert_eq!((fork.kind, codes(&answer)[0]), (ForkKind::SplitBrain, "split-brain"));
@@ -215,7 +215,7 @@ fn two_quorums_are_told_by_who_voted() {
 }
 
 #[test]
-fn a_tail_that_a_new_leader_overrules_is_no_split() {
+fn uncommitted_tail_is_no_split_brain() {
     let new = |id, count| shared(id).leader(2, 2, &VOTERS, &[2, 3]).noops(2, count);
     let answer = assess([shared(1).level(1, 20).noops(1, 1), new(2, 5), new(3, 4)]);
     let cluster = &answer.cluster;
@@ -227,28 +227,28 @@ fn a_tail_that_a_new_leader_overrules_is_no_split() {
 }
 
 #[test]
-fn one_epoch_with_two_records_at_one_offset_is_a_split() {
+fn different_records_in_one_epoch_are_split_brain() {
     assert_eq!(forks(&assess([shared(1).level(1, 20), shared(2).level(1, 21)]).cluster), [ForkKind::SplitBrain]);
 }
 
 // Three controllers of 4.4.0 were started on such copies: the furthest cut its log to the length of the others, and
 // kept the records that they do not have.
 #[test]
-fn of_two_histories_of_one_epoch_that_of_the_majority_is_kept() {
+fn majority_history_wins_within_one_epoch() {
     let answer = assess([shared(1).level(1, 20).noops(1, 5), shared(2).level(1, 21), shared(3).level(1, 21)]);
     assert_eq!(best(&answer.cluster), 2);
     assert!(matches!(edits(&answer)[..], [(1, FileEdit::MoveAway { .. })]), "{}", describe(&answer));
 }
 
 #[test]
-fn a_snapshot_behind_the_fork_makes_its_side_committed() {
+fn snapshot_after_fork_proves_commit() {
     let old = || shared(1).level(1, 20).noops(1, 2);
     let new = || shared(2).leader(2, 2, &VOTERS, &[2, 3]).noops(2, 5);
     for (nodes, kind) in [
         // The records before the fork are in it, and no more.
-        ([old().checkpoint(4, 1), new()], ForkKind::UncommittedTail),
-        ([old().checkpoint(6, 1), new()], ForkKind::SplitBrain),
-        ([old(), new().checkpoint(7, 2)], ForkKind::UncommittedTail),
+        ([old().snapshot(4, 1), new()], ForkKind::UncommittedTail),
+        ([old().snapshot(6, 1), new()], ForkKind::SplitBrain),
+        ([old(), new().snapshot(7, 2)], ForkKind::UncommittedTail),
     ] {
         assert_eq!(forks(&assess(nodes).cluster), [kind]);
     }
@@ -256,17 +256,17 @@ fn a_snapshot_behind_the_fork_makes_its_side_committed() {
 
 // Kafka never compares them.
 #[test]
-fn snapshots_of_one_id_must_hold_the_same() {
+fn snapshots_with_same_id_must_match() {
     let node = |id, level: u8, epoch| {
-        let node = Node::new(id).leader(1, 1, &[1, 2], &[1, 2]).noops(1, 5);
+        let node = NodeBuilder::new(id).leader(1, 1, &[1, 2], &[1, 2]).noops(1, 5);
         let time = Timestamp(1_767_225_600_000);
-        let mut writer = CheckpointWriter::new(Epoch(epoch), time, time, &[]);
+        let mut writer = SnapshotWriter::new(Epoch(epoch), time, time, &[]);
         writer.push(&[&[1, 12, 0, 17][..], b"metadata.version", &[0, level, 0]].concat());
-        let path = node.folder.path().join("__cluster_metadata-0").join(checkpoint_name(Offset(4), Epoch(epoch)));
+        let path = node.dir.path().join("__cluster_metadata-0").join(snapshot_name(Offset(4), Epoch(epoch)));
         std::fs::write(path, writer.finish()).unwrap();
         node
     };
-    let differing = |one: Node, other: Node| {
+    let differing = |one: NodeBuilder, other: NodeBuilder| {
         let answer = assess_paths(&[one.write(), other.write()]);
         let found = compare_snapshots(&answer.cluster);
         assert_eq!(find(&answer, "snapshots-disagree").is_some(), !found.is_empty());
@@ -279,16 +279,16 @@ fn snapshots_of_one_id_must_hold_the_same() {
 }
 
 #[test]
-fn damage_is_no_difference() {
-    let node = |id| Node::new(id).leader(1, 1, &[1], &[1]).noops(1, 6);
+fn damage_is_no_fork() {
+    let node = |id| NodeBuilder::new(id).leader(1, 1, &[1], &[1]).noops(1, 6);
     // In the third batch from the end.
     let cluster = assess([node(1).damaged(160), node(2)]).cluster;
     assert_eq!((cluster.histories.len(), best(&cluster)), (1, 2));
-    assert_eq!(overlap(&cluster.nodes[0].log, &cluster.nodes[1].log).same, 6);
+    assert_eq!(overlap(&cluster.nodes[0].log, &cluster.nodes[1].log).common_records, 6);
 }
 
 #[test]
-fn a_copy_that_ends_before_the_fork_belongs_to_the_furthest() {
+fn copy_ending_before_fork_joins_newest_history() {
     let cluster = assess([shared(3), shared(1).level(1, 20), shared(2).leader(2, 2, &VOTERS, &[2, 3])]).cluster;
     assert_eq!(histories(&cluster), [vec![2, 3], vec![1]]);
     // Node 1 holds offsets 0 to 3 of the furthest history too: all three voters do.
@@ -296,44 +296,44 @@ fn a_copy_that_ends_before_the_fork_belongs_to_the_furthest() {
 }
 
 #[test]
-fn copies_of_two_clusters_are_kept_apart() {
-    let nodes = [4, 1].map(|id| Node::new(id).leader(1, id, &[id], &[id]).noops(1, 3));
+fn copies_of_two_clusters_are_separated() {
+    let nodes = [4, 1].map(|id| NodeBuilder::new(id).leader(1, id, &[id], &[id]).noops(1, 3));
     let identity = "version=1\nnode.id=1\ncluster.id=kWFjDzksQ8Ww1lUMWb1n0A\n";
-    std::fs::write(nodes[1].folder.path().join("meta.properties"), identity).unwrap();
-    let found = evidence(&nodes.each_ref().map(Node::write), &[]);
+    std::fs::write(nodes[1].dir.path().join("meta.properties"), identity).unwrap();
+    let found = evidence(&nodes.each_ref().map(NodeBuilder::write), &[]);
     let ids: Vec<_> = found.clusters.iter().map(Cluster::id).collect();
     assert_eq!(ids, [Some("kWFjDzksQ8Ww1lUMWb1n0A"), Some("oOvQ5XjpT86iArlF57tUuw")]);
 }
 
 #[test]
-fn the_only_voter_needs_no_other() {
-    let node = |count| Node::new(1).leader(1, 1, &[1], &[1]).noops(1, count);
+fn single_voter_needs_no_other() {
+    let node = |count| NodeBuilder::new(1).leader(1, 1, &[1], &[1]).noops(1, count);
     assert_eq!(committed(&assess([node(4), node(2)]).cluster), (5, Some(CommitProof::Majority)));
 }
 
 // KAFKA-14205: node 1 has a new disk; with node 2 it could elect a leader that lacks what 1 and 3 had.
 #[test]
-fn a_voter_that_came_back_empty_must_not_start_first() {
-    let answer = assess([Node::new(1), short(2, &VOTERS), long(3, &VOTERS)]);
-    assert_eq!((at_risk(&answer), starts(&answer)), (Some((1, 1)), vec![vec![2, 3], vec![1]]));
+fn empty_voter_must_not_start_first() {
+    let answer = assess([NodeBuilder::new(1), short(2, &VOTERS), long(3, &VOTERS)]);
+    assert_eq!((offsets_at_risk(&answer), starts(&answer)), (Some((1, 1)), vec![vec![2, 3], vec![1]]));
     // The other one goes as far.
-    assert_eq!(at_risk(&assess([Node::new(1), long(2, &VOTERS), long(3, &VOTERS)])), None);
+    assert_eq!(offsets_at_risk(&assess([NodeBuilder::new(1), long(2, &VOTERS), long(3, &VOTERS)])), None);
 }
 
 /// Nodes 2 and 3 committed offsets 3 and 4 in epoch 2, while node 1 wrote on alone in epoch 1.
 #[test]
-fn a_long_tail_of_an_older_epoch_does_not_hold_the_newer_records() {
+fn long_tail_of_older_epoch_lacks_newer_records() {
     let old = |id| short(id, &VOTERS).noops(1, 2);
     let new = |id| old(id).leader(2, 2, &VOTERS, &[2, 3]).level(2, 21);
-    let with = |third: Node| at_risk(&assess([old(1).noops(1, 9), new(2), third]));
-    assert_eq!([with(Node::new(3)), with(new(3))], [Some((3, 4)), None]);
+    let with = |third: NodeBuilder| offsets_at_risk(&assess([old(1).noops(1, 9), new(2), third]));
+    assert_eq!([with(NodeBuilder::new(3)), with(new(3))], [Some((3, 4)), None]);
 }
 
 #[test]
-fn records_on_a_node_without_a_vote_are_still_at_risk() {
+fn records_only_on_observer_are_at_risk() {
     let from = |other| {
         let nodes = [long(1, &VOTERS).noops(1, 1), short(2, &VOTERS), short(3, &VOTERS), long(other, &VOTERS)];
-        at_risk(&assess(nodes)).map(|(first, _)| first)
+        offsets_at_risk(&assess(nodes)).map(|(first, _)| first)
     };
     assert_eq!([7, 2].map(from), [Some(1), None]);
 }
@@ -341,23 +341,23 @@ fn records_on_a_node_without_a_vote_are_still_at_risk() {
 /// Those of three voters were tried with Kafka 4.4.0: nodes 1 and 3 elect nobody in the first, and nodes 1 and 2 lose a
 /// record in the second.
 #[test]
-fn the_first_to_start_can_elect_and_have_the_records() {
-    let five = |third: Node| {
+fn first_started_voters_are_majority_with_records() {
+    let five = |third: NodeBuilder| {
         let [long, short] = [long, short].map(|node| move |id| node(id, &FIVE_VOTERS));
         vec![long(1).noops(1, 1), long(2), third, short(4), short(5)]
     };
     let [long3, short3] = [long, short].map(|node| move |id| node(id, &VOTERS));
     for (nodes, first) in [
-        (vec![Node::new(1), Node::new(2), long3(3)], Some(vec![1, 2, 3])),
+        (vec![NodeBuilder::new(1), NodeBuilder::new(2), long3(3)], Some(vec![1, 2, 3])),
         (vec![short3(1), short3(2), long3(3), long3(4).noops(1, 1)], Some(vec![1, 3])),
         (vec![short3(1), long3(2), long3(3), long3(4).noops(1, 1)], None),
         (five(short(3, &FIVE_VOTERS)), Some(vec![1, 2, 3])),
         // Any three of these four include a node that has the record.
-        (five(Node::new(3)), Some(vec![1, 2, 4, 5])),
+        (five(NodeBuilder::new(3)), Some(vec![1, 2, 4, 5])),
         (five(long(3, &FIVE_VOTERS)), None),
     ] {
         let answer = assess(nodes);
-        assert_eq!(at_risk(&answer).map(|_| starts(&answer).remove(0)), first, "{}", describe(&answer));
+        assert_eq!(offsets_at_risk(&answer).map(|_| starts(&answer).remove(0)), first, "{}", describe(&answer));
         // An empty voter is among the first only with a copy of the log.
         let is_empty = |id: &i32| !answer.cluster.nodes[usize::try_from(*id).unwrap() - 1].has_records();
         let gets_copy =
@@ -368,15 +368,15 @@ fn the_first_to_start_can_elect_and_have_the_records() {
 
 // A snapshot that was given the name of another end promises records that its copy does not have.
 #[test]
-fn a_renamed_snapshot_does_not_make_a_copy_the_best() {
-    let node = |id| Node::new(id).leader(1, 1, &[1, 2], &[1]).noops(1, 5);
-    assert_eq!(best(&assess([node(1).checkpoint(300, 1), node(2)]).cluster), 2);
+fn renamed_snapshot_does_not_make_copy_best() {
+    let node = |id| NodeBuilder::new(id).leader(1, 1, &[1, 2], &[1]).noops(1, 5);
+    assert_eq!(best(&assess([node(1).snapshot(300, 1), node(2)]).cluster), 2);
     assert_eq!(best(&assess([node(1).noops(1, 1), node(2)]).cluster), 1);
 }
 
 #[test]
-fn a_damaged_history_is_not_kept_for_going_further() {
-    let led_by = |id| Node::new(id).leader(1, id, &[1, 2], &[id]).noops(1, 5);
+fn longer_damaged_history_is_not_best() {
+    let led_by = |id| NodeBuilder::new(id).leader(1, id, &[1, 2], &[id]).noops(1, 5);
     assert_eq!(best(&assess([led_by(1).noops(1, 5), led_by(2)]).cluster), 1);
     assert_eq!(best(&assess([led_by(1).noops(1, 5).damaged(380), led_by(2)]).cluster), 2);
 }
@@ -384,33 +384,33 @@ fn a_damaged_history_is_not_kept_for_going_further() {
 /// A node that was started alone with other voters in its configuration: it elected itself, and has the later
 /// epoch. The voters that all had before tell that no majority chose it.
 #[test]
-fn a_leader_that_no_majority_chose_does_not_make_the_copy_to_keep() {
-    let went_on = |id| shared(id).level(1, 7).noops(1, 9);
+fn minority_leader_history_is_not_best() {
+    let continued = |id| shared(id).level(1, 7).noops(1, 9);
     let rejected = |cluster: &Cluster| ids(cluster, cluster.forks[0].rejected.as_slice());
     for others in [&[1, 2][..], &[1]] {
         let alone = shared(3).leader(2, 3, &[3], &[3]).noops(2, 1);
-        let cluster = assess(others.iter().copied().map(went_on).chain([alone])).cluster;
+        let cluster = assess(others.iter().copied().map(continued).chain([alone])).cluster;
         assert_eq!((forks(&cluster), rejected(&cluster), best(&cluster)), (vec![ForkKind::SplitBrain], vec![3], 1));
     }
     // One that two of three chose overrules a tail of one.
-    let cluster = assess([went_on(1), shared(3).leader(2, 3, &VOTERS, &[2, 3]).noops(2, 1)]).cluster;
+    let cluster = assess([continued(1), shared(3).leader(2, 3, &VOTERS, &[2, 3]).noops(2, 1)]).cluster;
     assert_eq!((rejected(&cluster), best(&cluster)), (vec![], 3));
 }
 
 /// RF-12, RF-13, RF-14: one cluster.id is no proof of one cluster.
 #[test]
-fn clusters_are_told_apart_by_their_records() {
-    for (name, folders, relation) in [
+fn records_distinguish_clusters() {
+    for (name, dirs, relation) in [
         ("RF-12-old-copy-beside-its-successors", &["old", "n1", "n2", "n3"][..], Relation::Replaced),
         ("RF-13-strangers-with-one-cluster-id", &["shop", "office"], Relation::Strangers),
         ("RF-14-node-formatted-anew", &["january", "february", "march"], Relation::FormattedAgain),
     ] {
-        let found = collect_case(name, folders);
+        let found = collect_case(name, dirs);
         let [collision] = found.collisions.as_slice() else { panic!("{name}: {:?}", found.collisions) };
         assert_eq!(collision.relation, relation, "{name}");
         let newer = &found.clusters[collision.newer];
         let paths: Vec<_> = newer.nodes.iter().map(|node| node.path().to_owned()).collect();
-        assert_eq!((paths, forks(newer)), (below(&case(name), &folders[1..]), vec![]), "{name}");
+        assert_eq!((paths, forks(newer)), (paths_below(&case(name), &dirs[1..]), vec![]), "{name}");
     }
     let torn = assess_case("RF-13-strangers-with-one-cluster-id/one-quorum-torn", &NODES[..2]).cluster;
     // Nothing on the disks says which side is right.
@@ -419,8 +419,8 @@ fn clusters_are_told_apart_by_their_records() {
 
 /// RF-02, RF-03, RF-18, KF-03, KF-04, BR-32: node 1 goes on in both, with the same disk. No quorum was split there.
 #[test]
-fn a_node_that_goes_on_twice_was_cloned() {
-    for (name, folders) in [
+fn node_in_two_histories_is_a_clone() {
+    for (name, dirs) in [
         ("RF-02-only-broker-is-stopped-not-gone", ["gone-for-days", "stopped"]),
         ("RF-03-pause-without-a-snapshot", ["off-for-three-hours", "five-hours-on"]),
         ("RF-18-brokers-at-one-address", ["one-address", "one-host-three-ports"]),
@@ -428,7 +428,7 @@ fn a_node_that_goes_on_twice_was_cloned() {
         ("KF-04-level-too-old-for-the-software", ["level-6", "level-7"]),
         ("BR-32-static-or-dynamic-quorum", ["dynamic/data", "static/data"]),
     ] {
-        let found = collect_case(name, &folders);
+        let found = collect_case(name, &dirs);
         let relations: Vec<_> = found.collisions.iter().map(|pair| pair.relation).collect();
         assert_eq!((found.clusters.len(), relations), (2, vec![Relation::Cloned]), "{name}");
     }
@@ -436,27 +436,27 @@ fn a_node_that_goes_on_twice_was_cloned() {
 
 /// All copies below each case, as they are found and in reverse: the same clusters, problems and plans.
 #[test]
-fn no_answer_depends_on_the_order_of_copies() {
+fn answer_is_independent_of_path_order() {
     let mut compared = 0;
     let cases = std::fs::read_dir(project().join("tests/cases")).unwrap().map(|entry| entry.unwrap().path());
     for case in cases.filter(|path| path.is_dir()) {
         let logs =
             walk(&case).into_iter().filter(|path| path.extension().is_some_and(|e| e == "log" || e == "checkpoint"));
-        let mut folders: Vec<_> = logs.filter_map(|path| Some(path.parent()?.to_owned())).collect();
-        folders.dedup();
-        folders.retain(|folder| folder.ends_with("__cluster_metadata-0"));
-        folders.truncate(8);
-        if folders.len() < 2 {
+        let mut dirs: Vec<_> = logs.filter_map(|path| Some(path.parent()?.to_owned())).collect();
+        dirs.dedup();
+        dirs.retain(|dir| dir.ends_with("__cluster_metadata-0"));
+        dirs.truncate(8);
+        if dirs.len() < 2 {
             continue;
         }
-        let answers = |folders: &[PathBuf]| -> Vec<_> {
-            let found = kraftlens::evidence::collect(folders, &[], &Default::default());
+        let answers = |dirs: &[PathBuf]| -> Vec<_> {
+            let found = kraftlens::evidence::collect(dirs, &[], &Default::default());
             let answers = assess_all(found, &DiagnoseOptions::default()).into_iter();
             answers.map(|answer| (answer.cluster.best_node().path().to_owned(), alarms(&answer), answer.plan)).collect()
         };
-        let wanted = answers(&folders);
-        folders.reverse();
-        assert_eq!(answers(&folders), wanted, "{}", case.display());
+        let wanted = answers(&dirs);
+        dirs.reverse();
+        assert_eq!(answers(&dirs), wanted, "{}", case.display());
         compared += 1;
     }
     assert!(compared > 30, "only {compared} cases");
@@ -474,18 +474,18 @@ fn one_cluster_may_have_two_ids() {
 #[test]
 fn records_that_all_voters_hold_are_safe() {
     let in_turn = assess_case(STOPPED_IN_TURN, &NODES);
-    assert_eq!((committed(&in_turn.cluster), at_risk(&in_turn)), ((400, Some(CommitProof::AllVoters)), None));
+    assert_eq!((committed(&in_turn.cluster), offsets_at_risk(&in_turn)), ((400, Some(CommitProof::AllVoters)), None));
     let more = assess_case("RF-11-last-election-on-one-node/one-has-more", &NODES);
-    assert!(committed(&more.cluster).0 == 400 && at_risk(&more).is_some(), "{}", describe(&more));
+    assert!(committed(&more.cluster).0 == 400 && offsets_at_risk(&more).is_some(), "{}", describe(&more));
     let lagging = assess_case(EMPTY_AND_LAGGING, &CONTROLLERS);
-    assert_eq!((best(&lagging.cluster), at_risk(&lagging)), (1, Some((640, 899))));
+    assert_eq!((best(&lagging.cluster), offsets_at_risk(&lagging)), (1, Some((640, 899))));
     // In a static quorum a new disk has the vote of its node.
     assert_eq!(committed(&lagging.cluster).1, Some(CommitProof::Majority));
 }
 
 /// Kafka cuts a log at its first damage, and a node votes with what is left.
 #[test]
-fn a_damaged_log_counts_up_to_its_damage() {
+fn damaged_log_counts_up_to_damage() {
     let damaged = |nodes: &[&str]| {
         assess_changed(&case(STOPPED_IN_TURN), |all| {
             for node in nodes {
@@ -496,24 +496,24 @@ fn a_damaged_log_counts_up_to_its_damage() {
             }
         })
     };
-    assert_eq!(at_risk(&damaged(&["n1", "n2"])).map(|(_, last)| last), Some(399));
+    assert_eq!(offsets_at_risk(&damaged(&["n1", "n2"])).map(|(_, last)| last), Some(399));
     // One damaged log of three is copied again from the others.
-    assert_eq!(at_risk(&damaged(&["n1"])), None);
+    assert_eq!(offsets_at_risk(&damaged(&["n1"])), None);
 }
 
 /// A wiped voter may have been part of the majority that committed a record, together with the absent ones.
 #[test]
-fn absent_voters_are_asked_for_before_a_wiped_one_votes() {
+fn absent_voters_are_inspected_before_wiped_voter_starts() {
     let [long, short] = [long, short].map(|node| move |id| node(id, &FIVE_VOTERS));
     for (answer, voters) in [
         // Voter 1 has what the others lack.
         (assess_case(EMPTY_AND_LAGGING, &CONTROLLERS[1..]), Some(vec![1])),
         (assess_case(STOPPED_IN_TURN, &NODES[..2]), None),
-        (assess([long(1), Node::new(2), Node::new(3), Node::new(4)]), Some(vec![5])),
-        (assess([long(1), Node::new(2)]), Some(vec![3, 4, 5])),
+        (assess([long(1), NodeBuilder::new(2), NodeBuilder::new(3), NodeBuilder::new(4)]), Some(vec![5])),
+        (assess([long(1), NodeBuilder::new(2)]), Some(vec![3, 4, 5])),
         (assess([long(1), short(2), short(3), short(4)]), None),
     ] {
-        assert_eq!(asked_for(&answer), voters, "{}", describe(&answer));
+        assert_eq!(requested_voters(&answer), voters, "{}", describe(&answer));
     }
     assert_eq!(codes(&assess([long(1), short(2)])), [""; 0]);
 }
@@ -525,7 +525,7 @@ fn votes_are_counted_by_disks() {
     let replaced = assess_case("NB-04-two-of-three-run-and-none-leads", &["node-0", "node-2"]);
     for (answer, voter) in [(&burnt, 1), (&replaced, 2)] {
         let election = Election::new(&answer.cluster);
-        assert_eq!((ids(&answer.cluster, &election.voting()), election.voters.majority()), (vec![voter], 2));
+        assert_eq!((ids(&answer.cluster, &election.voting_nodes()), election.voters.majority()), (vec![voter], 2));
         assert_eq!(find(answer, "too-few-voters").map(|problem| problem.severity), Some(Severity::Error));
     }
     assert_eq!(committed(&replaced.cluster).1, None);
@@ -533,7 +533,7 @@ fn votes_are_counted_by_disks() {
 
 /// NB-05: node 0 knows three voters and node 3 five. All voters of RF-11 know the same.
 #[test]
-fn nodes_of_a_static_quorum_may_know_other_voters() {
+fn static_voter_lists_may_differ() {
     let scaled = assess_case("NB-05-a-static-quorum-that-was-scaled-out", &["node-0", "node-3"]);
     assert_eq!(codes(&scaled)[0], "voter-lists-differ");
     assert_eq!(scaled.cluster.nodes[0].voter_ids(), [0, 1, 2].map(NodeId));
@@ -542,7 +542,7 @@ fn nodes_of_a_static_quorum_may_know_other_voters() {
 
 /// Whose disks these are is not known without meta.properties, and so not whether they elect a leader.
 #[test]
-fn copies_without_an_identity_may_be_of_any_voter() {
+fn copy_without_identity_may_be_any_voter() {
     let copies = ["n1", "n2"].map(|node| {
         let (bare, segment) = (tempfile::tempdir().unwrap(), segment_name(Offset(0)));
         let from = case(STOPPED_IN_TURN).join(node).join("__cluster_metadata-0").join(&segment);
@@ -555,7 +555,7 @@ fn copies_without_an_identity_may_be_of_any_voter() {
 
 /// KF-02: its next fetch begins inside a batch of the leader.
 #[test]
-fn a_copy_that_ends_inside_a_batch_cannot_follow() {
+fn copy_ending_inside_batch_cannot_follow() {
     let answer = assess_case("KF-02-follower-that-ends-inside-a-batch", &NODES);
     assert_eq!(codes(&answer), ["log-ends-inside-batch"], "{}", describe(&answer));
     assert!(matches!(edits(&answer)[..], [(3, FileEdit::MoveAway { .. })]), "{}", describe(&answer));
@@ -563,7 +563,7 @@ fn a_copy_that_ends_inside_a_batch_cannot_follow() {
 
 /// NB-11: two directories of one node are no quorum, and nothing is lost by starting it.
 #[test]
-fn of_two_directories_of_one_node_the_furthest_is_kept() {
+fn newest_of_two_metadata_dirs_is_best() {
     let answer = assess_case("NB-11-two-metadata-folders-in-one-node/node-1", &["disk-a", "disk-b"]);
     assert!(answer.cluster.best_node().path().ends_with("disk-b"));
     assert_eq!(
@@ -576,7 +576,7 @@ fn of_two_directories_of_one_node_the_furthest_is_kept() {
 
 /// Without the damaged one of two voters there is no leader to copy from. It keeps what it has, or gets the other's log.
 #[test]
-fn a_damaged_voter_that_is_needed_is_not_emptied() {
+fn needed_damaged_voter_is_not_emptied() {
     let node = |id| long(id, &[1, 2]).level(1, 22).noops(1, 2);
     let answer = assess([node(1), node(2).damaged(160)]);
     assert_eq!((answer.plan.safety, starts(&answer)), (Safety::Safe, vec![vec![1, 2]]), "{}", describe(&answer));
@@ -585,7 +585,7 @@ fn a_damaged_voter_that_is_needed_is_not_emptied() {
 
 /// Three logs that are damaged at three places: Kafka keeps the longest beginning, and the copies have more.
 #[test]
-fn copies_of_which_none_is_whole_are_saved_before_a_start() {
+fn all_damaged_copies_are_backed_up_before_start() {
     let node = |id| long(id, &VOTERS).level(1, 22).level(1, 23).level(1, 24);
     let all = assess([node(1).damaged(20), node(2).damaged(110), node(3).damaged(200)]);
     assert_eq!((all.plan.safety, &all.plan.loss.offsets[..]), (Safety::DoNotStart, &[(Offset(4), Offset(4))][..]));

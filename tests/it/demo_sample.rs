@@ -1,6 +1,6 @@
 //! `sample-snapshots/demo` is what its script writes, and kraftlens finds the story in it and nothing else.
 
-use crate::cli::{codes, items, json_of, kraftlens};
+use crate::cli::{codes, items, kraftlens, run_json};
 use crate::demo;
 use crate::support::{samples, walk};
 use serde_json::Value;
@@ -11,7 +11,7 @@ use std::path::PathBuf;
 const DEMO: &str = "sample-snapshots/demo";
 
 #[test]
-fn the_sample_is_what_the_script_writes() {
+fn demo_sample_matches_its_script() {
     let dir = samples().join("demo");
     let on_disk = || walk(&dir).into_iter().filter(|path| !path.ends_with("README.md"));
     let files = demo::files(demo::SAMPLE);
@@ -34,18 +34,18 @@ fn alarms(answer: &Value) -> BTreeSet<&str> {
 }
 
 #[test]
-fn audit_finds_only_the_problems_of_the_story() {
-    let evening = json_of(&["audit", DEMO]);
+fn demo_audit_finds_only_scripted_problems() {
+    let evening = run_json(&["audit", DEMO]);
     assert_eq!(alarms(&evening), ["broker-down", "removable-controller", "static-config-drift"].into());
     let leader = format!("{DEMO}/controller-3002");
     for (time, expected) in [("09:30", None), ("10:45", Some("gone-controller")), ("11:00", None)] {
-        let answer = json_of(&["audit", &leader, "--at", time]);
+        let answer = run_json(&["audit", &leader, "--at", time]);
         assert_eq!(alarms(&answer), expected.into_iter().collect(), "at {time}");
     }
 }
 
 #[test]
-fn the_old_controller_blocks_the_upgrade_until_it_is_decommissioned() {
+fn old_controller_blocks_upgrade_until_decommissioned() {
     let status =
         |time| kraftlens(["preflight", DEMO, "metadata.version=34", "--reading", "patched", "--at", time]).status;
     assert_eq!((status("10:45"), status("11:00")), (1, 0));

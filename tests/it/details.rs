@@ -5,7 +5,7 @@ use crate::cluster_history::copy_of_retained_log;
 use crate::made::{ALLOW, DENY, T, U, acl, cluster, state};
 use crate::support::samples;
 use kraftlens::ids::Uuid;
-use kraftlens::model::{Derived, Id};
+use kraftlens::model::{DerivedState, Id};
 use kraftlens::page::details;
 use kraftlens::tree::{Secrets, Tree};
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ fn fields(path: &Path, object: &str) -> Value {
 }
 
 #[test]
-fn a_topic_leads_to_its_configs_partitions_and_acls() {
+fn topic_links_to_configs_partitions_and_acls() {
     let (everything, other) = (Uuid([0x43; 16]), Uuid([0x44; 16]));
     let acls = [
         acl(U, ("t", 4), ("User:carol", "*"), 3, 3),
@@ -25,16 +25,16 @@ fn a_topic_leads_to_its_configs_partitions_and_acls() {
         acl(other, ("tt", 4), ("User:erin", "*"), 3, 3),
     ];
     let state = state(&[cluster(), acls.to_vec()].concat());
-    let (tree, derived) = (Tree::new(&state, Secrets::Masked), Derived::of(&state));
+    let (tree, derived) = (Tree::new(&state, Secrets::Masked), DerivedState::new(&state));
     let lines = |id: Id, all| details(&tree, &tree.node(id), &derived, all).lines(None);
-    let leads_to = |id: Id| {
+    let links_to = |id: Id| {
         let path = Some(tree.path(&tree.node(id)));
-        lines(Id::Topic(T), false).iter().any(|line| line.leads_to == path)
+        lines(Id::Topic(T), false).iter().any(|line| line.link == path)
     };
-    assert_eq!([ALLOW, U, everything, DENY, other].map(|id| leads_to(Id::Acl(id))), [true, true, true, false, false]);
-    assert!(leads_to(Id::Partition(T, 0)) && leads_to(Id::Partition(T, 1)));
+    assert_eq!([ALLOW, U, everything, DENY, other].map(|id| links_to(Id::Acl(id))), [true, true, true, false, false]);
+    assert!(links_to(Id::Partition(T, 0)) && links_to(Id::Partition(T, 1)));
     let text =
-        |id, all| lines(id, all).into_iter().flat_map(|line| line.pieces).map(|(_, text)| text).collect::<String>();
+        |id, all| lines(id, all).into_iter().flat_map(|line| line.spans).map(|(_, text)| text).collect::<String>();
     assert!(text(Id::Topic(T), false).contains("86400000"));
     assert_eq!([false, true].map(|all| text(Id::Topic(T), all).contains("mirrorName")), [false, true]);
     let broker = text(Id::Broker(1), false);
@@ -43,7 +43,7 @@ fn a_topic_leads_to_its_configs_partitions_and_acls() {
 
 /// kafka-dump-log has the leader of orders-0 set at 06:04:49; the snapshot that covers it is from 06:04:57.
 #[test]
-fn the_time_of_a_change_comes_from_the_log_behind_the_snapshot() {
+fn change_time_comes_from_log_before_snapshot() {
     let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let list = ["list", "partitions", arg(&path), "--at", "158", "--where", "topic = orders", "-o", "jsonl"];
     let ran = kraftlens(list);
@@ -54,7 +54,7 @@ fn the_time_of_a_change_comes_from_the_log_behind_the_snapshot() {
 
 /// `__transaction_state-1` lost its leader at 06:39:48, which only the `*.deleted` files show.
 #[test]
-fn a_snapshot_gives_no_time_of_a_change() {
+fn snapshot_alone_gives_only_upper_bound_on_time() {
     let partition = "partition:__transaction_state-1";
     let all = copy_of_retained_log(|_| true);
     assert!(fields(all.path(), partition)["leaderSince"].as_str().unwrap().starts_with("2026-11-30T06:39:48"));
@@ -69,7 +69,7 @@ fn a_snapshot_gives_no_time_of_a_change() {
 }
 
 #[test]
-fn tables_of_a_stopped_cluster_point_to_the_state_before() {
+fn stopped_cluster_tables_suggest_last_healthy() {
     let points = |path: &str, at: &str| {
         kraftlens(["list", "topics", arg(&samples().join(path)), "--at", at]).err.contains("--at last-healthy")
     };

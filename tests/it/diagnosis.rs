@@ -6,7 +6,7 @@ use crate::support::samples;
 use kraftlens::activity::Stop;
 use kraftlens::diagnosis::{DiagnoseOptions, Situation};
 use kraftlens::ids::Offset;
-use kraftlens::log::{Log, Options, ServerProperties};
+use kraftlens::log::{Log, LogOptions, ServerProperties};
 use kraftlens::plan::{Action, Assessment, Condition, FileEdit, Safety};
 use kraftlens::problem::Severity::{self, Error, Warning};
 use kraftlens::problem::{ConsequenceKind, Fix};
@@ -19,7 +19,7 @@ fn assess(name: &str) -> Assessment {
 }
 
 /// Errors and warnings that an expert would name, the first of them first.
-const RIGHT: &[(&str, &[(Severity, &str)])] = &[
+const EXPECTED: &[(&str, &[(Severity, &str)])] = &[
     ("RF-01-cluster-that-was-stopped/one-node-stopped", &[]),
     ("RF-01-cluster-that-was-stopped/three-nodes-stopped", &[]),
     ("RF-01-cluster-that-was-stopped/one-broker-down", &[(Error, "broker-down")]),
@@ -136,9 +136,9 @@ const RIGHT: &[(&str, &[(Severity, &str)])] = &[
 ];
 
 #[test]
-fn what_an_expert_would_name_and_nothing_else() {
+fn cases_report_exactly_expected_alarms() {
     let mut wrong = String::new();
-    for (case, right) in RIGHT {
+    for (case, right) in EXPECTED {
         let answer = assess(case);
         if alarms(&answer) != *right {
             wrong += &format!("{case}: right is {right:?}{}\n", describe(&answer));
@@ -149,7 +149,7 @@ fn what_an_expert_would_name_and_nothing_else() {
 
 /// One log directory of two, one of a release that tells no directories, and controllers in and out of the voters.
 #[test]
-fn disks_of_real_nodes_are_judged_by_what_is_here() {
+fn partial_copies_of_real_nodes_raise_no_alarm() {
     let codes = |path: &str| codes(&assess_path(&samples().join(path)));
     for right in
         ["kafka-4.4.0-dynamic/broker-1/d1", "kafka-3.3.2-static/broker-1/d1", "kafka-4.4.0-dynamic/controller-3001"]
@@ -161,14 +161,14 @@ fn disks_of_real_nodes_are_judged_by_what_is_here() {
 
 /// BR-42: 0, 1 and 2 have no leader. 0 waits for broker 2; 3 led 1 last, and 5 is in the ELR of 2, whose ISR is 4.
 #[test]
-fn a_partition_without_a_leader_gets_the_step_that_helps_it() {
+fn offline_partition_gets_matching_fix() {
     let answer = assess("BR-42-leaderless-partitions");
     let problem = |code: &str| find(&answer, code).unwrap();
     let offline = problem("broker-down").consequences.iter().find(|all| all.kind == ConsequenceKind::Offline).unwrap();
     assert_eq!((offline.partitions, offline.first.as_deref()), (1, Some("orders-0")));
-    assert_eq!(answer.diagnosis.offline(), 3);
+    assert_eq!(answer.diagnosis.offline_count(), 3);
     let stuck = problem("offline-partition");
-    let named: Vec<_> = stuck.evidence.as_ref().unwrap().objects.iter().map(|object| &*object.object).collect();
+    let named: Vec<_> = stuck.affected.as_ref().unwrap().objects.iter().map(|object| &*object.name).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);
     assert_eq!(stuck.fixes.len(), 2, "{:?}", stuck.fixes);
     // What loses nothing comes first.
@@ -181,23 +181,23 @@ fn a_partition_without_a_leader_gets_the_step_that_helps_it() {
 
 /// BR-41: a-0 and b-0 have one of three replicas in sync, and b-0 wants two.
 #[test]
-fn what_follows_from_a_problem_is_counted_there() {
+fn symptoms_are_counted_under_cause() {
     let answer = assess("BR-41-elr-and-min-isr/after-both");
     let cause = &answer.diagnosis.causes[0].problem;
     let out_of_sync = cause.consequences.iter().find(|all| all.kind == ConsequenceKind::OutOfSync).unwrap();
     assert_eq!((cause.code.as_str(), out_of_sync.partitions), ("under-min-isr", 2));
     let effect = find(&answer, "under-replicated-partition").unwrap();
     assert_eq!(effect.severity, Severity::Info);
-    assert_eq!(effect.because.as_ref().unwrap().0, cause.place);
+    assert_eq!(effect.because.as_ref().unwrap().0, cause.location);
 }
 
 /// KF-06: Kafka loads the newer one, which has 5 of the 16 topics in one case and all of them in the other.
 #[test]
-fn of_two_unfinished_snapshots_the_fuller_one_is_kept() {
+fn fuller_of_two_unfinished_snapshots_is_used() {
     for (case, loads_fewer) in [("older-is-better", true), ("newer-is-better", false)] {
         let answer = assess(&format!("KF-06-two-unfinished-checkpoints/{case}"));
         let message = format!("{case}{}", describe(&answer));
-        assert_eq!(answer.diagnosis.judged.image().topics().len(), 16, "{message}");
+        assert_eq!(answer.diagnosis.audited_state.image().topics().len(), 16, "{message}");
         let kafka = answer.diagnosis.causes[0].problem.kafka.as_deref().unwrap();
         assert_eq!(crate::support::has_facts(kafka, &["5", "16", "topics"]), loads_fewer, "{kafka}");
         let moves = |offset: &str| {
@@ -244,7 +244,7 @@ fn configuration_files_fit_their_quorum() {
 
 /// RF-01, RF-08, RF-19 and near misses.
 #[test]
-fn how_the_cluster_was_when_its_log_ended() {
+fn situation_matches_end_of_log() {
     let stopped = |case: &str| match assess(case).diagnosis.situation {
         Situation::Stopped { since, how: Stop::Clean, .. } => since.offset,
         other => panic!("{case}: {other:?}"),
@@ -269,7 +269,7 @@ fn how_the_cluster_was_when_its_log_ended() {
 /// Real clusters, each with what `history` tells of its last minutes: the offset at which the last broker left, and what
 /// was wrong before.
 #[test]
-fn real_clusters_are_judged_by_how_they_were_before_their_stop() {
+fn stopped_clusters_are_audited_before_shutdown() {
     type Case = (&'static str, i64, &'static [(Severity, &'static str)]);
     let cases: [Case; 4] = [
         ("kafka-3.3.2-static/controller-3001", 110, &[]),
@@ -281,11 +281,11 @@ fn real_clusters_are_judged_by_how_they_were_before_their_stop() {
         ("kafka-4.4.0-dynamic/controller-3001", 213, &[]),
     ];
     for (sample, last, right) in cases {
-        let log = Arc::new(Log::open(&samples().join(sample), &Options::default()).unwrap());
+        let log = Arc::new(Log::open(&samples().join(sample), &LogOptions::default()).unwrap());
         // From the newest snapshot, and from as early as the log goes.
         let audit = kraftlens::audit::audit(&log, &Default::default());
         let answer = assess_log(log);
-        for situation in [&Situation::of(&audit), &answer.diagnosis.situation] {
+        for situation in [&Situation::from_audit(&audit), &answer.diagnosis.situation] {
             match situation {
                 Situation::Stopped { since, how: Stop::Clean, .. } => assert_eq!(since.offset.0, last, "{sample}"),
                 other => panic!("{sample}: {other:?}"),
@@ -297,10 +297,10 @@ fn real_clusters_are_judged_by_how_they_were_before_their_stop() {
 
 /// RF-01: that it was stopped comes first, unless something is up.
 #[test]
-fn a_stop_is_told_before_what_was_wrong_until_then() {
+fn headline_puts_shutdown_before_earlier_problems() {
     let begins_with_situation = |case: &str| {
         let answer = assess(case);
-        answer.headline().starts_with(&answer.diagnosis.situation.words())
+        answer.headline().starts_with(&answer.diagnosis.situation.describe())
     };
     assert!(begins_with_situation("RF-01-cluster-that-was-stopped/stopped-while-one-was-down"));
     assert!(!begins_with_situation("RF-01-cluster-that-was-stopped/one-broker-down"));
@@ -308,19 +308,19 @@ fn a_stop_is_told_before_what_was_wrong_until_then() {
 
 /// The partitions of a broker that is down are its consequences, and no problems of their own.
 #[test]
-fn a_cause_has_its_consequences_counted() {
+fn cause_counts_its_consequences() {
     let first = |case: &str| assess(case).diagnosis.causes.remove(0).problem;
     let down = first("RF-01-cluster-that-was-stopped/one-broker-down");
     let counted: Vec<_> = down.consequences.iter().map(|all| (all.kind, all.partitions)).collect();
     assert_eq!(counted, [(ConsequenceKind::Offline, 1)]);
-    assert_eq!(down.evidence.unwrap().objects[0].place.offset, Some(Offset(42)));
+    assert_eq!(down.affected.unwrap().objects[0].location.offset, Some(Offset(42)));
     let shared = &first("RF-18-brokers-at-one-address/one-address").consequences[0];
     assert_eq!((shared.kind, shared.partitions), (ConsequenceKind::OutOfSync, 3));
 }
 
 #[test]
-fn a_log_under_another_name_gets_its_name_back() {
-    const RIGHT: &str = "00000000000000000000.log";
+fn misnamed_log_is_renamed_back() {
+    const EXPECTED: &str = "00000000000000000000.log";
     for (log, code, is_there) in [
         (Some("00000000000000000000.log.deleted"), "missing-end", true),
         (Some("0.log"), "missing-end", true),
@@ -328,14 +328,14 @@ fn a_log_under_another_name_gets_its_name_back() {
         (None, "missing-end", false),
     ] {
         let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
-            let segment = node.join("__cluster_metadata-0").join(RIGHT);
+            let segment = node.join("__cluster_metadata-0").join(EXPECTED);
             match log {
                 Some(name) => fs::rename(&segment, segment.with_file_name(name)).unwrap(),
                 None => fs::remove_file(segment).unwrap(),
             }
         });
         assert_eq!(alarms(&answer)[0], (Error, code), "{log:?}{}", describe(&answer));
-        let renames = matches!(edits(&answer)[..], [(3001, FileEdit::Rename { to, .. })] if to.ends_with(RIGHT));
+        let renames = matches!(edits(&answer)[..], [(3001, FileEdit::Rename { to, .. })] if to.ends_with(EXPECTED));
         assert_eq!(renames, is_there, "{log:?}{}", describe(&answer));
         // The other voter cannot elect a leader without this one.
         assert_eq!(relies_on_others(&answer), !is_there, "{log:?}{}", describe(&answer));
@@ -344,10 +344,10 @@ fn a_log_under_another_name_gets_its_name_back() {
 
 /// A snapshot under any name has the state of a cluster that ran.
 #[test]
-fn a_snapshot_without_its_name_is_no_node_that_never_started() {
-    let folder = tempfile::tempdir().unwrap();
+fn renamed_snapshot_is_not_never_started() {
+    let dir = tempfile::tempdir().unwrap();
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
-    let copied = folder.path().join("monday.checkpoint");
+    let copied = dir.path().join("monday.checkpoint");
     fs::copy(sample.join("00000000000000000158-0000000001.checkpoint"), &copied).unwrap();
     let diagnosis = assess_path(&copied).diagnosis;
     assert!(matches!(diagnosis.situation, Situation::PartOfIt { .. }), "{:?}", diagnosis.situation);
@@ -355,7 +355,7 @@ fn a_snapshot_without_its_name_is_no_node_that_never_started() {
 
 /// KF-06, BR-12, BR-16: quorum-state or the log name one voter.
 #[test]
-fn the_only_controller_is_not_told_what_others_may_do() {
+fn single_controller_advice_does_not_rely_on_others() {
     for case in [
         "KF-06-two-unfinished-checkpoints/older-is-better",
         "RF-08-metadata-log-left-out/without-its-log",
@@ -377,7 +377,7 @@ fn the_only_controller_is_not_told_what_others_may_do() {
 fn relies_on_others(answer: &Assessment) -> bool {
     answer.plan.steps.iter().any(|step| match &step.action {
         Action::Inspect { .. } => true,
-        Action::Fix { fix, .. } => matches!(fix.when, Some(Fix::LED | Fix::LEADERLESS)),
+        Action::Fix { fix, .. } => matches!(fix.when, Some(Fix::WHEN_QUORUM_HAS_LEADER | Fix::WHEN_NO_LEADER)),
         _ => step.only_if.as_ref().is_some_and(|condition| *condition != Condition::LossAccepted),
     })
 }

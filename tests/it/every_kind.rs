@@ -3,7 +3,7 @@
 use crate::made::{feature, state};
 use kraftlens::diff::{Selection, diff};
 use kraftlens::model::{Kind, ids};
-use kraftlens::record::{Fields, Owned, RecordBuilder, fields, record};
+use kraftlens::record::{Fields, OwnedValue, RecordBuilder, fields, record};
 use kraftlens::schema::{Schemas, Struct, Type};
 use kraftlens::tree::{Secrets, Tree};
 use std::collections::BTreeSet;
@@ -11,7 +11,7 @@ use std::convert::Infallible;
 
 /// All fields with the same values, so that records are about the same topic and the same broker.
 fn filled(layout: &Struct, version: i16) -> Fields {
-    fn value(kind: &Type, version: i16) -> Owned {
+    fn value(kind: &Type, version: i16) -> OwnedValue {
         match kind {
             Type::Bool => false.into(),
             Type::Int8 | Type::Int16 | Type::Uint16 | Type::Int32 | Type::Uint32 | Type::Int64 => 1.into(),
@@ -32,8 +32,8 @@ fn filled(layout: &Struct, version: i16) -> Fields {
 fn records() -> Vec<RecordBuilder> {
     let schemas = Schemas::builtin();
     let all = schemas.all_metadata().iter().chain(schemas.all_control());
-    let takes_away = ["Remove", "Unregister", "Clear", "Begin", "End", "Abort", "Snapshot"];
-    let sets = all.filter(|schema| !takes_away.iter().any(|verb| schema.name().starts_with(verb)));
+    let removing_verbs = ["Remove", "Unregister", "Clear", "Begin", "End", "Abort", "Snapshot"];
+    let sets = all.filter(|schema| !removing_verbs.iter().any(|verb| schema.name().starts_with(verb)));
     let filled = sets.map(|schema| {
         let version = schema.versions.highest();
         let fields = filled(&schema.layout, version);
@@ -43,7 +43,7 @@ fn records() -> Vec<RecordBuilder> {
 }
 
 #[test]
-fn each_kind_has_its_place_in_the_tree_and_in_comparisons() {
+fn every_kind_appears_in_tree_and_diff() {
     let (before, after) = (state(&[feature("metadata.version", 34)]), state(&records()));
     let tree = Tree::new(&after, Secrets::Revealed);
     let compared: BTreeSet<Kind> = Kind::ALL.iter().copied().filter(|kind| kind.is_compared()).collect();
@@ -55,13 +55,13 @@ fn each_kind_has_its_place_in_the_tree_and_in_comparisons() {
             let node = tree.node(id.clone());
             assert_eq!(tree.path(&node), path, "the tree and `Id::path` differ");
             assert_eq!(tree.find(&path), std::slice::from_ref(&node), "{path} does not lead to its node");
-            if id.is_in_kafkas_tree() && !node.is_directory() {
+            if id.is_in_kafka_tree() && !node.is_directory() {
                 assert!(tree.kafka_text(&node).is_some(), "{path} has no text in `tree/kafka.rs`");
             }
         }
     }
     let mut found = BTreeSet::new();
-    let everything = Selection { volatile: true, ..Selection::default() };
+    let everything = Selection { include_volatile: true, ..Selection::default() };
     let Ok(()) = diff(&before, &after, &everything, &mut |difference| {
         found.insert(difference.kind());
         Ok::<_, Infallible>(())

@@ -2,9 +2,9 @@
 
 use crate::support::samples;
 use kraftlens::ids::Offset;
-use kraftlens::image::{Change, Followed, News, Observer, State};
+use kraftlens::image::{Change, LiveState, LiveUpdate, Observer, State};
 use kraftlens::log::writer::segment_name;
-use kraftlens::log::{Diverged, Log, Options};
+use kraftlens::log::{Divergence, Log, LogOptions};
 use kraftlens::problem::Code;
 use kraftlens::source::RecordRef;
 use kraftlens::tree::{Secrets, Tree};
@@ -27,10 +27,10 @@ fn lines(state: &State) -> Vec<String> {
 }
 
 /// What is known of a state besides its image.
-fn around(state: &State) -> String {
+fn summary(state: &State) -> String {
     let log = state.image().log();
     let file = |file: &kraftlens::log::LogFile| {
-        let origins = log.batches_of(file).map(|batch| batch.place().to_string());
+        let origins = log.file_batches(file).map(|batch| batch.location().to_string());
         (file.kind(), file.size(), origins.collect::<Vec<_>>())
     };
     let files: Vec<_> = log.segments().iter().map(file).collect();
@@ -40,12 +40,12 @@ fn around(state: &State) -> String {
     format!("{files:?} {:?} {codes:?} {records} {leaders}", log.log_end())
 }
 
-fn is_as_read_anew(followed: &Followed, folder: &Path) {
-    let options = Options { follow: true, ..Options::default() };
-    let anew = State::read(Arc::new(Log::open(folder, &options).unwrap()));
+fn assert_equals_fresh_read(followed: &LiveState, dir: &Path) {
+    let options = LogOptions { follow: true, ..LogOptions::default() };
+    let fresh = State::read(Arc::new(Log::open(dir, &options).unwrap()));
     let state = followed.state();
-    assert_eq!(lines(&state), lines(&anew));
-    assert_eq!(around(&state), around(&anew));
+    assert_eq!(lines(&state), lines(&fresh));
+    assert_eq!(summary(&state), summary(&fresh));
 }
 
 fn append(path: &Path, bytes: &[u8]) {
@@ -54,32 +54,32 @@ fn append(path: &Path, bytes: &[u8]) {
 }
 
 /// A directory with the beginning of a real log, and the rest of it.
-fn begun(first: usize) -> (tempfile::TempDir, PathBuf, Vec<u8>) {
+fn partial_log(first: usize) -> (tempfile::TempDir, PathBuf, Vec<u8>) {
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let bytes = std::fs::read(sample.join(segment_name(Offset(0)))).unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join(segment_name(Offset(0)));
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join(segment_name(Offset(0)));
     append(&path, &bytes[..first]);
-    (folder, path, bytes[first..].to_vec())
+    (dir, path, bytes[first..].to_vec())
 }
 
 #[test]
-fn pieces_of_any_length_become_the_log() {
+fn appends_of_any_length_give_same_state() {
     for length in [61, 1000, 4099] {
-        let (folder, path, rest) = begun(2000);
-        let mut followed = Followed::open(folder.path(), Options::default()).unwrap();
+        let (dir, path, rest) = partial_log(2000);
+        let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
         let mut grown = 0;
-        for piece in rest.chunks(length) {
-            append(&path, piece);
-            let news = followed.advance().unwrap();
-            grown += u32::from(news.is_some());
-            assert!(!matches!(news, Some(News::Other(_))), "{news:?}");
+        for chunk in rest.chunks(length) {
+            append(&path, chunk);
+            let update = followed.advance().unwrap();
+            grown += u32::from(update.is_some());
+            assert!(!matches!(update, Some(LiveUpdate::Diverged(_))), "{update:?}");
             // A batch that is not whole yet is no damage.
-            assert_eq!(followed.state().defects().kept(), []);
+            assert_eq!(followed.state().defects().stored(), []);
         }
         assert!(grown > 3, "{grown} steps of {length} bytes");
         assert_eq!(followed.advance().unwrap(), None);
-        is_as_read_anew(&followed, folder.path());
+        assert_equals_fresh_read(&followed, dir.path());
     }
 }
 
@@ -89,9 +89,9 @@ fn batches(bytes: &[u8]) -> Vec<&[u8]> {
     let mut found = Vec::new();
     while let Some(size) = rest.get(8..12) {
         let length = 12 + i32::from_be_bytes(size.try_into().unwrap()) as usize;
-        let (batch, behind) = rest.split_at(length);
+        let (batch, remainder) = rest.split_at(length);
         found.push(batch);
-        rest = behind;
+        rest = remainder;
     }
     found
 }
@@ -101,15 +101,15 @@ fn base(batch: &[u8]) -> Offset {
 }
 
 #[test]
-fn the_log_goes_on_in_new_segments_and_snapshots_are_told() {
-    let (folder, path, rest) = begun(0);
+fn new_segments_and_snapshots_are_reported() {
+    let (dir, path, rest) = partial_log(0);
     let all = batches(&rest);
     append(&path, all[0]);
-    let mut followed = Followed::open(folder.path(), Options::default()).unwrap();
+    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
     let mut path = path;
     for (n, batch) in all.iter().enumerate().skip(1) {
         if n % 7 == 0 {
-            path = folder.path().join(segment_name(base(batch)));
+            path = dir.path().join(segment_name(base(batch)));
             // A new segment is there before it holds anything.
             append(&path, b"");
             if n % 2 == 0 {
@@ -119,110 +119,111 @@ fn the_log_goes_on_in_new_segments_and_snapshots_are_told() {
         append(&path, batch);
         // Now and then several batches, and a segment with all of its own, come at once.
         if n % 11 < 8 {
-            let news = followed.advance().unwrap();
-            assert!(matches!(news, Some(News::More { .. })), "{n}: {news:?}");
+            let update = followed.advance().unwrap();
+            assert!(matches!(update, Some(LiveUpdate::Appended { .. })), "{n}: {update:?}");
         }
     }
     followed.advance().unwrap();
-    is_as_read_anew(&followed, folder.path());
+    assert_equals_fresh_read(&followed, dir.path());
     assert_eq!(followed.log().segments().len(), all.len().div_ceil(7));
 
     let name = "00000000000000000080-0000000001.checkpoint";
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
-    std::fs::copy(sample.join(name), folder.path().join(name)).unwrap();
-    let Some(News::More { batches, snapshots }) = followed.advance().unwrap() else {
+    std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
+    let Some(LiveUpdate::Appended { batches, snapshots }) = followed.advance().unwrap() else {
         panic!("the snapshot is not told");
     };
     assert!(batches.is_empty());
-    let told = &followed.log().passed_over()[snapshots];
-    assert_eq!((told.len(), told[0].path.file_name().unwrap()), (1, name.as_ref()));
+    let reported = &followed.log().ignored_files()[snapshots];
+    assert_eq!((reported.len(), reported[0].path.file_name().unwrap()), (1, name.as_ref()));
     assert_eq!(followed.advance().unwrap(), None);
 
     // Kafka deletes segments that a snapshot covers.
-    std::fs::remove_file(folder.path().join(segment_name(Offset(0)))).unwrap();
+    std::fs::remove_file(dir.path().join(segment_name(Offset(0)))).unwrap();
     assert_eq!(followed.advance().unwrap(), None);
 }
 
 #[test]
-fn a_log_that_was_cut_is_read_again() {
-    let (folder, path, rest) = begun(0);
+fn truncated_log_is_reopened() {
+    let (dir, path, rest) = partial_log(0);
     let all = batches(&rest);
-    let whole: usize = all.iter().map(|batch| batch.len()).sum();
-    append(&path, &rest[..whole]);
-    let mut followed = Followed::open(folder.path(), Options::default()).unwrap();
-    let (cut, kept) = all.split_last().unwrap();
-    let at = base(cut);
-    let end = whole - cut.len();
-    let cut_there = News::Other(Diverged { ended: Offset(at.0 + 1), at, begins: None });
+    let total: usize = all.iter().map(|batch| batch.len()).sum();
+    append(&path, &rest[..total]);
+    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+    let (last, retained) = all.split_last().unwrap();
+    let offset = base(last);
+    let end = total - last.len();
+    let divergence = LiveUpdate::Diverged(Divergence { previous_end: Offset(offset.0 + 1), offset, new_start: None });
 
     // To the same length, as when a record of another leader takes the place of one: the epoch differs.
-    let mut bytes = rest[..whole].to_vec();
+    let mut bytes = rest[..total].to_vec();
     bytes[end + 12..end + 16].copy_from_slice(&99i32.to_be_bytes());
     std::fs::write(&path, &bytes).unwrap();
-    assert_eq!(followed.advance().unwrap(), Some(cut_there.clone()));
-    is_as_read_anew(&followed, folder.path());
+    assert_eq!(followed.advance().unwrap(), Some(divergence.clone()));
+    assert_equals_fresh_read(&followed, dir.path());
 
     // Shorter.
     std::fs::write(&path, &bytes[..end]).unwrap();
-    assert_eq!(followed.advance().unwrap(), Some(cut_there));
-    is_as_read_anew(&followed, folder.path());
-    assert_eq!(followed.log().batch_count(), kept.len());
+    assert_eq!(followed.advance().unwrap(), Some(divergence));
+    assert_equals_fresh_read(&followed, dir.path());
+    assert_eq!(followed.log().batch_count(), retained.len());
     assert_eq!(followed.advance().unwrap(), None);
 
     // Another log in its place, which a snapshot covers that was fetched.
     std::fs::remove_file(&path).unwrap();
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let name = "00000000000000000158-0000000001.checkpoint";
-    std::fs::copy(sample.join(name), folder.path().join(name)).unwrap();
-    append(&folder.path().join(segment_name(Offset(158))), b"");
-    let parted = |ended, at, begins| Some(News::Other(Diverged { ended, at, begins }));
+    std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
+    append(&dir.path().join(segment_name(Offset(158))), b"");
+    let diverged =
+        |previous_end, offset, new_start| Some(LiveUpdate::Diverged(Divergence { previous_end, offset, new_start }));
     let fetched = Offset(158);
-    assert_eq!(followed.advance().unwrap(), parted(at, fetched, None));
-    is_as_read_anew(&followed, folder.path());
+    assert_eq!(followed.advance().unwrap(), diverged(offset, fetched, None));
+    assert_equals_fresh_read(&followed, dir.path());
 
     // And one that begins later than all that was known.
-    std::fs::remove_file(folder.path().join(segment_name(Offset(158)))).unwrap();
-    append(&folder.path().join(segment_name(Offset(500))), b"");
-    let news = followed.advance().unwrap();
-    assert_eq!(news, parted(fetched, fetched, Some(Offset(500))));
+    std::fs::remove_file(dir.path().join(segment_name(Offset(158)))).unwrap();
+    append(&dir.path().join(segment_name(Offset(500))), b"");
+    let update = followed.advance().unwrap();
+    assert_eq!(update, diverged(fetched, fetched, Some(Offset(500))));
 }
 
 /// What `format` wrote is state until the first leader writes, and then nothing of it is.
 #[test]
-fn a_cluster_is_followed_from_its_first_record_on() {
+fn new_cluster_is_followed_from_first_record() {
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let bytes = std::fs::read(sample.join(segment_name(Offset(0)))).unwrap();
     let name = "00000000000000000000-0000000000.checkpoint";
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::copy(sample.join(name), folder.path().join(name)).unwrap();
-    let path = folder.path().join(segment_name(Offset(0)));
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
+    let path = dir.path().join(segment_name(Offset(0)));
     append(&path, b"");
-    let mut followed = Followed::open(folder.path(), Options::default()).unwrap();
+    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
     for batch in batches(&bytes) {
         append(&path, batch);
         match followed.advance().unwrap() {
-            Some(News::Other(parted)) => assert!(!parted.is_loss(), "{parted:?}"),
-            news => assert!(news.is_some()),
+            Some(LiveUpdate::Diverged(diverged)) => assert!(!diverged.is_loss(), "{diverged:?}"),
+            update => assert!(update.is_some()),
         }
-        is_as_read_anew(&followed, folder.path());
+        assert_equals_fresh_read(&followed, dir.path());
     }
-    assert_eq!(followed.log().checkpoint().map(|file| file.kind()), None);
+    assert_eq!(followed.log().snapshot().map(|file| file.kind()), None);
 }
 
 #[test]
-fn damage_is_told_when_waiting_will_not_mend_it() {
-    let (folder, path, rest) = begun(0);
+fn damage_is_reported_once_it_persists() {
+    let (dir, path, rest) = partial_log(0);
     let all = batches(&rest);
     append(&path, all[0]);
-    let mut followed = Followed::open(folder.path(), Options::default()).unwrap();
+    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
     let mut bad = all[1].to_vec();
     *bad.last_mut().unwrap() ^= 1;
     append(&path, &bad);
     // Its last bytes may be on their way.
     assert_eq!(followed.advance().unwrap(), None);
     assert!(followed.advance().unwrap().is_some());
-    let codes = |followed: &Followed| -> Vec<Code> {
-        let found = followed.log().defects().kept();
+    let codes = |followed: &LiveState| -> Vec<Code> {
+        let found = followed.log().defects().stored();
         found.iter().map(|problem| problem.code).collect()
     };
     assert_eq!(codes(&followed), [Code::CrcMismatch]);
@@ -230,48 +231,48 @@ fn damage_is_told_when_waiting_will_not_mend_it() {
     // Half a batch is waited for until the log goes on elsewhere.
     append(&path, &all[2][..all[2].len() / 2]);
     assert_eq!(followed.advance().unwrap(), None);
-    let next = folder.path().join(segment_name(base(all[3])));
+    let next = dir.path().join(segment_name(base(all[3])));
     append(&next, all[3]);
     assert!(followed.advance().unwrap().is_some());
-    assert_eq!(codes(&followed), [Code::CrcMismatch, Code::CutBatch]);
+    assert_eq!(codes(&followed), [Code::CrcMismatch, Code::TruncatedBatch]);
     assert_eq!(followed.log().log_end(), Some(base(all[4])));
 }
 
 #[test]
-fn changes_are_told_once_and_transactions_when_they_end() {
+fn changes_are_reported_once_and_after_commit() {
     #[derive(Default)]
     struct Counter(Vec<RecordRef>);
     impl Observer for Counter {
-        fn change(&mut self, at: RecordRef, _: &Change) {
-            self.0.push(at);
+        fn change(&mut self, reference: RecordRef, _: &Change) {
+            self.0.push(reference);
         }
     }
     let sample = samples().join("transactions").join(segment_name(Offset(0)));
     let bytes = std::fs::read(sample).unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join(segment_name(Offset(0)));
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join(segment_name(Offset(0)));
     append(&path, b"");
-    let mut followed = Followed::new(folder.path(), Options::default()).unwrap();
-    let mut told = followed.read(Counter::default());
+    let mut followed = LiveState::new(dir.path(), LogOptions::default()).unwrap();
+    let mut reported = followed.read(Counter::default());
     for batch in batches(&bytes) {
         append(&path, batch);
-        assert!(followed.look().unwrap().is_some());
-        told = followed.read(told);
+        assert!(followed.poll().unwrap().is_some());
+        reported = followed.read(reported);
     }
-    let log = Arc::new(Log::open(folder.path(), &Options::default()).unwrap());
-    let mut wanted = Vec::new();
-    State::read_watched(log, &mut |at, _| wanted.push(at.position()));
-    let told: Vec<_> = told.0.iter().map(|at| at.position()).collect();
-    assert_eq!(told, wanted);
+    let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
+    let mut expected = Vec::new();
+    State::read_with_changes(log, &mut |reference, _| expected.push(reference.position()));
+    let reported: Vec<_> = reported.0.iter().map(|reference| reference.position()).collect();
+    assert_eq!(reported, expected);
 }
 
 #[test]
-fn what_cannot_grow_is_refused() {
-    let refused = |path: &str| {
-        let error = Followed::open(&samples().join(path), Options::default()).unwrap_err();
+fn snapshot_cannot_be_followed() {
+    let rejection = |path: &str| {
+        let error = LiveState::open(&samples().join(path), LogOptions::default()).unwrap_err();
         error.to_string()
     };
     let node = "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0";
-    let checkpoint = format!("{node}/00000000000000000158-0000000001.checkpoint");
-    assert!(refused(&checkpoint).contains("a snapshot"));
+    let snapshot = format!("{node}/00000000000000000158-0000000001.checkpoint");
+    assert!(rejection(&snapshot).contains("a snapshot"));
 }

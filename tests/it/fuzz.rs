@@ -26,23 +26,23 @@ impl Random {
     }
 
     /// A few small changes.
-    fn change(&mut self, seed: &[u8]) -> Vec<u8> {
+    fn mutate(&mut self, seed: &[u8]) -> Vec<u8> {
         let mut bytes = seed.to_vec();
         for _ in 0..=self.below(3) {
-            let at = self.below(bytes.len());
+            let position = self.below(bytes.len());
             match self.below(6) {
-                0 if at < bytes.len() => bytes[at] ^= 1 << self.below(8),
-                1 if at < bytes.len() => bytes[at] = [0, 1, 0x7f, 0x80, 0xff][self.below(5)],
-                2 => bytes.truncate(at),
-                3 => bytes.insert(at, self.below(256) as u8),
+                0 if position < bytes.len() => bytes[position] ^= 1 << self.below(8),
+                1 if position < bytes.len() => bytes[position] = [0, 1, 0x7f, 0x80, 0xff][self.below(5)],
+                2 => bytes.truncate(position),
+                3 => bytes.insert(position, self.below(256) as u8),
                 4 => {
-                    let end = (at + self.below(16)).min(bytes.len());
-                    bytes.drain(at..end);
+                    let end = (position + self.below(16)).min(bytes.len());
+                    bytes.drain(position..end);
                 }
                 _ => {
-                    let end = (at + self.below(16)).min(bytes.len());
-                    let again = bytes[at..end].to_vec();
-                    bytes.splice(at..at, again);
+                    let end = (position + self.below(16)).min(bytes.len());
+                    let repeated = bytes[position..end].to_vec();
+                    bytes.splice(position..position, repeated);
                 }
             }
         }
@@ -51,29 +51,29 @@ impl Random {
 }
 
 #[test]
-fn every_target_holds_on_its_seeds_and_on_small_changes_of_them() {
-    let seeds = corpus::Seeds::of(&samples()).unwrap();
+fn every_target_passes_on_seeds_and_mutations() {
+    let seeds = corpus::Seeds::from_samples(&samples()).unwrap();
     let mut random = Random(0x9e37_79b9_7f4a_7c15);
     for (name, target) in targets::ALL {
-        let seeds = seeds.of_target(name);
+        let seeds = seeds.for_target(name);
         assert!(!seeds.is_empty(), "{name} has no seeds");
         // Those that read files take a hundred times as long.
-        let changes = match *name {
+        let mutation_count = match *name {
             "audit" | "browser" => 30,
             "archive" | "folder" | "image" => 100,
             "batches" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
             _ => 5000,
         };
-        let changed: Vec<_> = (0..changes).map(|n| random.change(&seeds[n % seeds.len()])).collect();
+        let mutated: Vec<_> = (0..mutation_count).map(|n| random.mutate(&seeds[n % seeds.len()])).collect();
         // Copies of one log give the same seeds.
-        for input in BTreeSet::from_iter(seeds.iter().chain(&changed)) {
+        for input in BTreeSet::from_iter(seeds.iter().chain(&mutated)) {
             target(input);
         }
     }
 }
 
 #[test]
-fn every_target_has_a_program() {
+fn every_target_has_fuzz_binary() {
     let programs = crate::support::project().join("fuzz/fuzz_targets");
     let manifest = crate::support::project().join("fuzz/Cargo.toml");
     let manifest = std::fs::read_to_string(manifest).unwrap();

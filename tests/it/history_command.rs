@@ -1,6 +1,6 @@
 //! `history`: facts read from the samples by `records`, and from Kafka's own dump of them.
 
-use crate::cli::{arg, kraftlens, segment};
+use crate::cli::{arg, kraftlens, write_segment};
 use crate::support::{has_facts, samples};
 use kraftlens::record::record;
 use serde_json::Value;
@@ -16,7 +16,7 @@ fn events_of(path: &Path, args: &[&str]) -> Vec<Value> {
 }
 
 /// `offset event object field=before>after ...` of each event that is about the object.
-fn told(events: &[Value]) -> Vec<String> {
+fn event_lines(events: &[Value]) -> Vec<String> {
     let of_object = events.iter().filter(|e| e.get("object").is_some());
     of_object
         .map(|e| {
@@ -38,10 +38,10 @@ fn dynamic() -> std::path::PathBuf {
 
 /// Offsets and values as kafka-dump-log prints them for this segment.
 #[test]
-fn a_partition_changes_field_by_field() {
+fn partition_changes_are_listed_by_field() {
     let events = events_of(&dynamic(), &["partition:orders-0", "--from", "161"]);
     assert_eq!(
-        told(&events),
+        event_lines(&events),
         [
             "161 changed partition:orders-0 leader=3>2 isr=[3,2,1]>[2,1] leaderEpoch=0>1 \
              partitionEpoch=3>4",
@@ -57,9 +57,9 @@ fn a_partition_changes_field_by_field() {
 }
 
 #[test]
-fn a_topic_is_followed_across_its_deletion() {
+fn topic_is_followed_across_deletion() {
     let events = events_of(&dynamic(), &["topic:doomed"]);
-    let all = told(&events);
+    let all = event_lines(&events);
     let topics: Vec<_> = all.iter().filter(|line| line.contains(" topic:")).collect();
     assert_eq!(
         topics,
@@ -71,15 +71,15 @@ fn a_topic_is_followed_across_its_deletion() {
     );
     assert!(all.contains(&"48 created config:TOPIC:doomed/retention.bytes value=>\"1048576\"".into()));
     // What went with the topic is told when it is asked for.
-    let gone = |object: &str, with: &str| {
-        let all = told(&events_of(&dynamic(), &[object]));
+    let is_removed = |object: &str, with: &str| {
+        let all = event_lines(&events_of(&dynamic(), &[object]));
         all.iter().any(|line| line.starts_with(&format!("104 removed {with}")))
     };
-    assert!(!gone("topic:doomed", "config:") && !gone("topic:doomed", "partition:"));
-    assert!(gone("config:TOPIC:doomed", "config:TOPIC:doomed/retention.bytes value=\"1048576\">"));
-    assert!(gone("/image/topics/byName/doomed/1", "partition:doomed-1"));
+    assert!(!is_removed("topic:doomed", "config:") && !is_removed("topic:doomed", "partition:"));
+    assert!(is_removed("config:TOPIC:doomed", "config:TOPIC:doomed/retention.bytes value=\"1048576\">"));
+    assert!(is_removed("/image/topics/byName/doomed/1", "partition:doomed-1"));
     // By id it is the one topic alone.
-    let by_id = told(&events_of(&dynamic(), &["h0c3gPOFT_u_beeZgf7pJw"]));
+    let by_id = event_lines(&events_of(&dynamic(), &["h0c3gPOFT_u_beeZgf7pJw"]));
     assert!(by_id.last().unwrap().starts_with("104 removed topic:"), "{by_id:?}");
 }
 
@@ -95,9 +95,9 @@ fn snapshots_are_noted_where_they_were_taken() {
 
 #[test]
 fn controllers_are_decommissioned_and_come_back() {
-    let folder = samples().join("marked-controllers/static-quorum-log");
-    let events = events_of(&folder, &["/decommissioned/3003"]);
-    let all = told(&events);
+    let dir = samples().join("marked-controllers/static-quorum-log");
+    let events = events_of(&dir, &["/decommissioned/3003"]);
+    let all = event_lines(&events);
     let changes: Vec<_> = all.iter().filter(|line| line.contains(" changed ")).collect();
     let starts = ["10 changed controller:3003 ", "11 changed controller:3003 ", "12 changed controller:3003 "];
     assert!(changes.iter().zip(starts).all(|(line, start)| line.starts_with(start)), "{all:?}");
@@ -109,20 +109,20 @@ fn controllers_are_decommissioned_and_come_back() {
 }
 
 #[test]
-fn what_a_checkpoint_holds_was_set_before() {
-    let folder = samples().join("marked-controllers/marked-live-voter");
-    let events = events_of(&folder, &["/image/cluster/controllers/3003"]);
-    assert!(told(&events)[0].starts_with("4999 held controller:3003 decommissioned=>true "));
+fn snapshot_objects_have_no_time() {
+    let dir = samples().join("marked-controllers/marked-live-voter");
+    let events = events_of(&dir, &["/image/cluster/controllers/3003"]);
+    assert!(event_lines(&events)[0].starts_with("4999 held controller:3003 decommissioned=>true "));
     assert_eq!(events[0]["time"], Value::Null);
     assert_eq!(events[0]["originLeader"], Value::Null);
 }
 
 /// The log begins at 4635 and the oldest snapshot ends at 6489: what lies between is told as well.
 #[test]
-fn records_older_than_the_base_are_told_of() {
+fn records_before_snapshot_are_reported() {
     let copy = crate::cluster_history::copy_of_retained_log(|name| !name.ends_with(".deleted"));
-    let folder = copy.path().to_owned();
-    let ran = kraftlens(["records", arg(&folder), "--type", "partition", "--format", "jsonl"]);
+    let dir = copy.path().to_owned();
+    let ran = kraftlens(["records", arg(&dir), "--type", "partition", "--format", "jsonl"]);
     let old = ran
         .out
         .lines()
@@ -130,7 +130,7 @@ fn records_older_than_the_base_are_told_of() {
         .find(|r| r["kind"] == "record" && r["inSnapshot"] == false);
     let old = old.expect("a partition was created in the log");
     assert!(old["offset"].as_i64().unwrap() < 6489);
-    let events = events_of(&folder, &[old["object"].as_str().unwrap()]);
+    let events = events_of(&dir, &[old["object"].as_str().unwrap()]);
     assert_eq!(events[0]["event"], "earlier");
     assert_eq!(events[0]["offset"], old["offset"]);
     let earlier = events.iter().take_while(|e| e["event"] == "earlier");
@@ -140,10 +140,10 @@ fn records_older_than_the_base_are_told_of() {
 }
 
 #[test]
-fn aborted_and_open_transactions_are_told_of() {
-    let folder = samples().join("transactions");
-    let aborted = events_of(&folder, &["partition:dropped-00.topic-000000-1"]);
-    assert_eq!(told(&aborted), ["20 aborted partition:dropped-00.topic-000000-1"]);
+fn aborted_and_open_transactions_are_reported() {
+    let dir = samples().join("transactions");
+    let aborted = events_of(&dir, &["partition:dropped-00.topic-000000-1"]);
+    assert_eq!(event_lines(&aborted), ["20 aborted partition:dropped-00.topic-000000-1"]);
     assert_eq!(aborted[0]["note"], "its transaction \"aborted\" was aborted");
     let open =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases/BR-23-open-and-broken-transactions/c-open-at-end");
@@ -160,11 +160,11 @@ fn aborted_and_open_transactions_are_told_of() {
 }
 
 #[test]
-fn what_did_not_apply_is_told_of() {
-    let folder = tempfile::tempdir().unwrap();
+fn refused_records_are_reported() {
+    let dir = tempfile::tempdir().unwrap();
     let fence = |id: i32| record("FenceBrokerRecord", 0).set("Id", id).set("Epoch", 7i64);
-    segment(folder.path(), &[fence(5)]);
-    let ran = kraftlens(["history", arg(folder.path()), "broker:5", "--format", "jsonl"]);
+    write_segment(dir.path(), &[fence(5)]);
+    let ran = kraftlens(["history", arg(dir.path()), "broker:5", "--format", "jsonl"]);
     assert_eq!(ran.status, 0, "{}", ran.err);
     let event: Value = serde_json::from_str(ran.out.trim()).unwrap();
     assert_eq!(event["event"], "refused");
@@ -173,21 +173,21 @@ fn what_did_not_apply_is_told_of() {
 }
 
 #[test]
-fn what_nothing_is_about_is_status_2_with_a_hint() {
+fn unknown_object_exits_2_with_hint() {
     let ran = kraftlens(["history", arg(&dynamic()), "orderz"]);
     assert_eq!(ran.status, 2);
     assert!(ran.err.contains("no record"), "{}", ran.err);
     assert!(has_facts(&ran.err, &["hint:", "topic:orders"]), "{}", ran.err);
-    for (word, meant) in [("orders-0", "partition:orders-0"), ("1", "broker:1")] {
-        let ran = kraftlens(["history", arg(&dynamic()), word]);
+    for (name, intended) in [("orders-0", "partition:orders-0"), ("1", "broker:1")] {
+        let ran = kraftlens(["history", arg(&dynamic()), name]);
         assert_eq!(ran.status, 0, "{}", ran.err);
-        assert_eq!(ran.out, kraftlens(["history", arg(&dynamic()), meant]).out);
+        assert_eq!(ran.out, kraftlens(["history", arg(&dynamic()), intended]).out);
     }
 }
 
 #[test]
-fn secrets_are_masked_and_their_change_is_seen() {
-    let folder = tempfile::tempdir().unwrap();
+fn changed_secrets_are_masked_but_reported() {
+    let dir = tempfile::tempdir().unwrap();
     let config = |value: &str| {
         record("ConfigRecord", 0)
             .set("ResourceType", 4)
@@ -195,28 +195,28 @@ fn secrets_are_masked_and_their_change_is_seen() {
             .set("Name", "ssl.keystore.password")
             .set("Value", value)
     };
-    segment(folder.path(), &[config("hush-one"), config("hush-two")]);
+    write_segment(dir.path(), &[config("hush-one"), config("hush-two")]);
     for format in ["text", "json", "jsonl"] {
-        let path = arg(folder.path());
+        let path = arg(dir.path());
         let ran = kraftlens(["history", path, "config:ssl.keystore.password", "--format", format]);
         assert!(!ran.out.contains("hush"), "{}", ran.out);
         assert!(ran.out.contains("[redacted]"), "{}", ran.out);
         let ran = kraftlens(["history", path, "broker:1", "--format", format, "--reveal"]);
         assert!(ran.out.contains("hush-two"), "{}", ran.out);
     }
-    let path = arg(folder.path());
+    let path = arg(dir.path());
     let ran = kraftlens(["history", path, "broker:1"]);
     assert!(ran.out.contains("[redacted] (changed)"), "{}", ran.out);
 }
 
 /// A state that lacks records says so before anything else.
 #[test]
-fn what_a_history_lacks_is_said_first() {
-    let folder = tempfile::tempdir().unwrap();
+fn incomplete_history_warns_first() {
+    let dir = tempfile::tempdir().unwrap();
     let mut unknown = record("TopicRecord", 0).set("Name", "t").to_bytes().unwrap();
     unknown[2] = 99;
-    crate::cli::segment_of(
-        folder.path(),
+    crate::cli::write_raw_segment(
+        dir.path(),
         &[
             record("FeatureLevelRecord", 0)
                 .set("Name", "metadata.version")
@@ -227,7 +227,7 @@ fn what_a_history_lacks_is_said_first() {
         ],
     );
     for object in [&[][..], &["feature:metadata.version"]] {
-        let mut args = vec!["history", arg(folder.path())];
+        let mut args = vec!["history", arg(dir.path())];
         args.extend(object);
         let out = kraftlens(&args).out;
         assert!(has_facts(out.lines().next().unwrap(), &["1 unknown"]), "{out}");

@@ -3,12 +3,12 @@
 use crate::assessed::{assess_all, assess_changed, assess_log, assess_only, assess_path, case, codes, describe};
 use crate::assessed::{edits, evidence, find, starts};
 use crate::cli::{arg, kraftlens};
-use crate::started::copy_folder;
+use crate::started::copy_dir;
 use crate::support::{samples, walk};
-use kraftlens::diagnosis::{Backup, DiagnoseOptions, Situation};
+use kraftlens::diagnosis::{BackupStatus, DiagnoseOptions, Situation};
 use kraftlens::ids::Offset;
 use kraftlens::image::State;
-use kraftlens::log::{Base, Log, Options, ServerProperties};
+use kraftlens::log::{BaseSnapshot, Log, LogOptions, ServerProperties};
 use kraftlens::plan::{Action, Assessment, Condition, FileEdit, Safety};
 use kraftlens::problem::Code;
 use std::fs;
@@ -43,11 +43,11 @@ fn starts_unconditionally(answer: &Assessment) -> bool {
 }
 
 fn open(path: &Path) -> Arc<Log> {
-    Arc::new(Log::open(path, &Options::default()).unwrap())
+    Arc::new(Log::open(path, &LogOptions::default()).unwrap())
 }
 
 #[test]
-fn commands_that_check_a_part_point_to_the_rest() {
+fn partial_checks_point_to_audit() {
     for (command, broken, sound) in [
         ("verify", "KF-04-level-too-old-for-the-software/level-6", "RF-10-checkpoint-ahead-of-its-log/one-of-three"),
         ("compare", "NB-13-sound-disks-after-a-cold-start", "restarts/kafka-4.4.0"),
@@ -59,7 +59,7 @@ fn commands_that_check_a_part_point_to_the_rest() {
 }
 
 #[test]
-fn no_step_needs_a_leader_where_there_is_none() {
+fn no_step_needs_leader_without_quorum() {
     let needs_leader = |answer: &Assessment| {
         answer.plan.steps.iter().any(|step| match &step.action {
             Action::Fix { fix, .. } if step.only_if.is_none() && fix.when.is_none() => {
@@ -80,22 +80,22 @@ fn no_step_needs_a_leader_where_there_is_none() {
 
 /// Three combined nodes were stopped together, killed, suspended and stopped in turn. A copy can be taken at any time.
 #[test]
-fn restarts_of_a_healthy_cluster_raise_no_alarm() {
+fn healthy_restarts_raise_no_alarm() {
     for node in ["restarts/kafka-4.4.0/k3", "restarts/kafka-3.7.2/k3", "restarts/kafka-3.5.2/k3"] {
-        let log = open(&case(node)).again(None, Base::Earliest).unwrap();
+        let log = open(&case(node)).reopen(None, BaseSnapshot::Earliest).unwrap();
         // An idle batch has 72 bytes.
         for batch in log.batches().filter(|batch| {
-            !batch.in_checkpoint() && batch.header().base_offset >= log.apply_from() && batch.bytes().len() > 72
+            !batch.in_snapshot() && batch.header().base_offset >= log.apply_from() && batch.bytes().len() > 72
         }) {
-            let at = batch.header().last_offset();
-            let then = Arc::new(log.again(Some(at), Base::Newest).unwrap());
-            assert_eq!(codes(&assess_log(then)), [""; 0], "{node} at {at}");
+            let offset = batch.header().last_offset();
+            let then = Arc::new(log.reopen(Some(offset), BaseSnapshot::Newest).unwrap());
+            assert_eq!(codes(&assess_log(then)), [""; 0], "{node} at {offset}");
         }
     }
 }
 
 #[test]
-fn a_partial_copy_has_one_problem() {
+fn partial_copy_has_one_problem() {
     let node = case("restarts/kafka-4.4.0/k1");
     let log = |node: &Path| node.join(METADATA).join("00000000000000000000.log");
     for answer in [
@@ -109,7 +109,7 @@ fn a_partial_copy_has_one_problem() {
 
 /// Deleting partition.metadata repairs the metadata directory, but turns a topic partition into a stray.
 #[test]
-fn advice_for_the_metadata_is_not_applied_to_partitions() {
+fn metadata_advice_is_not_applied_to_partitions() {
     let append = |text: &'static str| {
         assess_changed(&case("restarts/kafka-4.4.0/k1"), |node| {
             for file in walk(node).iter().filter(|file| file.ends_with("partition.metadata")) {
@@ -125,7 +125,7 @@ fn advice_for_the_metadata_is_not_applied_to_partitions() {
 }
 
 #[test]
-fn only_brokers_mind_other_directories() {
+fn only_brokers_reject_foreign_dirs() {
     let with_notes =
         |node: &str| codes(&assess_changed(&samples().join(node), |node| fs::create_dir(node.join("notes")).unwrap()));
     assert_eq!(with_notes("kafka-4.4.0-dynamic/broker-1/d1"), ["unexpected-directory"]);
@@ -133,9 +133,9 @@ fn only_brokers_mind_other_directories() {
 }
 
 #[test]
-fn roles_and_directories_of_a_configuration_are_checked() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("server.properties");
+fn configured_roles_and_dirs_are_checked() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("server.properties");
     let node = samples().join("kafka-4.4.0-dynamic/broker-1");
     let right = "node.id=1\nprocess.roles=broker\nlog.dirs=/a/d1,/a/d2\ncontroller.quorum.bootstrap.servers=lb:9093\n";
     for (line, is_wrong) in [
@@ -160,27 +160,28 @@ fn roles_and_directories_of_a_configuration_are_checked() {
 }
 
 #[test]
-fn a_backup_says_how_far_it_goes_and_what_it_holds() {
-    let backup = |name| Backup::of(&State::read(open(&case(name))));
+fn backup_reports_its_end_and_contents() {
+    let backup = |name| BackupStatus::from_state(&State::read(open(&case(name))));
     let secrets = backup("BR-49-tokens-and-secrets");
     assert_eq!((secrets.secret_configs, secrets.scram_credentials, secrets.missing[0]), (3, 1, "meta.properties"));
     assert_eq!(backup("BR-09-checksum-fault").complete_up_to, Some(Offset(5)));
     assert_eq!(backup("BR-08-log-starts-above-zero/a").complete_up_to, None);
-    let whole = backup("NB-03-one-voter-left-of-three/controller-1");
-    assert_eq!((whole.complete_up_to, whole.missing.len()), (Some(Offset(149)), 0));
+    let complete = backup("NB-03-one-voter-left-of-three/controller-1");
+    assert_eq!((complete.complete_up_to, complete.missing.len()), (Some(Offset(149)), 0));
 }
 
 /// BR-54: the migration is finished, and broker 2 was left in ZooKeeper mode. KF-10: it is still going on.
 #[test]
-fn preflight_and_audit_agree_on_a_migration() {
-    use kraftlens::preflight::{Cluster, Given};
-    let left = |name| Cluster::of(State::read(open(&case(name))).image(), &Given::default()).left_behind;
+fn preflight_and_audit_agree_on_migration() {
+    use kraftlens::preflight::{FeatureState, Overrides};
+    let left =
+        |name| FeatureState::from_image(State::read(open(&case(name))).image(), &Overrides::default()).left_behind;
     assert_eq!(left("BR-54-migration-left-a-broker"), [2]);
     assert_eq!(left("KF-10-migration-state-that-skipped-its-steps/in-order"), [0; 0]);
 }
 
 #[test]
-fn a_snapshot_must_not_lose_an_acl() {
+fn snapshot_missing_acl_is_reported() {
     let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
         let file = node.join(METADATA).join("00000000000000000158-0000000001.checkpoint");
         let mut bytes = fs::read(&file).unwrap();
@@ -192,7 +193,7 @@ fn a_snapshot_must_not_lose_an_acl() {
         let mut start = 0;
         while start < bytes.len() {
             let end = start + 12 + u32::from_be_bytes(bytes[start + 8..start + 12].try_into().unwrap()) as usize;
-            kraftlens::log::writer::seal(&mut bytes[start..end]);
+            kraftlens::log::writer::update_crc(&mut bytes[start..end]);
             start = end;
         }
         fs::write(file, bytes).unwrap();
@@ -202,7 +203,7 @@ fn a_snapshot_must_not_lose_an_acl() {
 
 /// Before 3.7 only the broker's own files show that a replica was on this disk.
 #[test]
-fn a_replica_is_missed_where_the_broker_last_had_it() {
+fn missing_replica_is_reported_in_its_last_dir() {
     let without = |listed: &'static str| {
         assess_changed(&samples().join("kafka-3.3.2-static/broker-1"), |node| {
             let replica =
@@ -215,12 +216,12 @@ fn a_replica_is_missed_where_the_broker_last_had_it() {
     };
     assert_eq!(codes(&without("0\n1\norders 0 5\n")), ["missing-replica"]);
     let unknown = without("0\n0\n");
-    assert!(codes(&unknown).is_empty() && unknown.diagnosis.has(Code::AbsentDirectory), "{}", describe(&unknown));
+    assert!(codes(&unknown).is_empty() && unknown.diagnosis.has_code(Code::AbsentDirectory), "{}", describe(&unknown));
 }
 
 /// NB-08: SCRAM users come with level 11.
 #[test]
-fn an_upgrade_says_what_it_brings() {
+fn upgrade_lists_new_features() {
     let brings_scram = |name| {
         kraftlens(["preflight", arg(&case("NB-08-scram-below-its-level").join(name)), "3.7"]).out.contains("SCRAM")
     };
@@ -229,17 +230,17 @@ fn an_upgrade_says_what_it_brings() {
 
 /// Brokers 1 and 2 announce their shutdown in one batch, at offsets 197 and 213.
 #[test]
-fn a_shutdown_is_not_seen_before_it_happens() {
+fn shutdown_is_not_reported_at_earlier_offset() {
     let log = open(&samples().join("kafka-4.4.0-dynamic/controller-3001"));
-    let is_stopped = |at| {
-        let then = Arc::new(log.again(Some(Offset(at)), Base::Newest).unwrap());
+    let is_stopped = |offset| {
+        let then = Arc::new(log.reopen(Some(Offset(offset)), BaseSnapshot::Newest).unwrap());
         matches!(assess_log(then).diagnosis.situation, Situation::Stopped { .. })
     };
     assert!(!is_stopped(200) && is_stopped(213));
 }
 
 #[test]
-fn a_controller_without_meta_properties_is_not_called_ready() {
+fn controller_without_meta_properties_is_not_ready() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let is_missed = |answer: Assessment| answer.diagnosis.not_seen.contains(&"meta.properties".to_owned());
     assert!(is_missed(assess_changed(&node, |node| fs::remove_file(node.join("meta.properties")).unwrap())));
@@ -248,19 +249,19 @@ fn a_controller_without_meta_properties_is_not_called_ready() {
 
 /// BR-42: orders-3 had an unclean election, and only broker 5 can be elected for orders-2.
 #[test]
-fn one_piece_of_advice_does_not_undo_another() {
-    use kraftlens::{analysis::EffectiveConfigs, impact::Without};
+fn advice_is_not_contradictory() {
+    use kraftlens::{analysis::EffectiveConfigs, impact::Outage};
     let log = open(&case("BR-42-leaderless-partitions"));
     let fix = &assess_log(Arc::clone(&log)).diagnosis.causes[0].problem.fixes[0];
     assert!(fix.action.contains("orders-3"), "{fix:?}");
     let state = State::read(log);
-    let without = Without::each_broker(EffectiveConfigs::of(state.image(), None));
+    let without = Outage::simulate_each_broker(EffectiveConfigs::new(state.image(), None));
     assert!(without[&5].is_harmful() && !without[&6].is_harmful());
 }
 
 /// NB-12 with a bad byte on the only node that has offsets 640 to 899. Started as it is, Kafka lost two topics.
 #[test]
-fn records_behind_damage_prevent_a_start() {
+fn records_after_damage_prevent_start() {
     let damaged = |node: &str| assess_changed(&case(EMPTY_AND_LAGGING), |all| damage(&all.join(node), 2000));
     let (only, lagging) = (damaged("controller-1"), damaged("controller-2"));
     assert!(only.plan.safety == Safety::DoNotStart && !starts_unconditionally(&only), "{}", describe(&only));
@@ -280,7 +281,7 @@ fn restored_wiped_and_reformatted_voters_are_not_started() {
         assess_changed(&sample, |all| {
             for id in ids {
                 fs::remove_dir_all(log(all, *id)).unwrap();
-                copy_folder(&log(all, 3003), &log(all, *id));
+                copy_dir(&log(all, 3003), &log(all, *id));
             }
         })
     };
@@ -298,7 +299,7 @@ fn restored_wiped_and_reformatted_voters_are_not_started() {
     // BR-01 has a disk that was formatted with node 1 as the only voter.
     let standalone = assess_changed(&case(THREE_VOTERS), |all| {
         fs::remove_dir_all(all.join("n1").join(METADATA)).unwrap();
-        copy_folder(&case("BR-01-healthy-control-records/formatted"), &all.join("n1"));
+        copy_dir(&case("BR-01-healthy-control-records/formatted"), &all.join("n1"));
     });
     assert_eq!(codes(&standalone), ["standalone-voter"], "{}", describe(&standalone));
     assert_eq!(starts(&standalone), [vec![2, 3], vec![1]]);
@@ -306,7 +307,7 @@ fn restored_wiped_and_reformatted_voters_are_not_started() {
 }
 
 #[test]
-fn a_zeroed_offset_file_stops_a_broker() {
+fn zeroed_offset_checkpoint_stops_broker() {
     let with = |text: &'static str| {
         codes(&assess_changed(&case("restarts/kafka-4.4.0/k1"), |node| {
             fs::write(node.join("replication-offset-checkpoint"), text).unwrap()
@@ -318,10 +319,10 @@ fn a_zeroed_offset_file_stops_a_broker() {
 
 /// BR-19: metadata.version was raised to 3.8-IV0.
 #[test]
-fn the_level_is_checked_against_the_release() {
+fn level_is_checked_against_release() {
     let with = |release: &str| {
         let mut options = DiagnoseOptions::default();
-        options.rules.given.release = release.parse().ok();
+        options.rules.overrides.release = release.parse().ok();
         codes(&assess_only(evidence(&[case("BR-19-level-raised-then-downgraded/a-as-reported")], &[]), &options))
     };
     assert_eq!(with("3.7"), ["unsupported-feature"]);
@@ -329,7 +330,7 @@ fn the_level_is_checked_against_the_release() {
 }
 
 #[test]
-fn a_missing_meta_properties_counts_unless_only_metadata_directories_were_copied() {
+fn missing_meta_properties_is_reported_unless_only_metadata_dirs_were_copied() {
     let remove = |node: &Path| fs::remove_file(node.join("meta.properties")).unwrap();
     let without = |nodes: &[&str]| {
         codes(&assess_changed(&case(THREE_VOTERS), |all| nodes.iter().for_each(|node| remove(&all.join(node)))))
@@ -339,9 +340,9 @@ fn a_missing_meta_properties_counts_unless_only_metadata_directories_were_copied
     // This one has a bootstrap.checkpoint.
     assert_eq!(codes(&assess_changed(&samples().join("kafka-3.3.2-static/controller-3001"), remove)), ["no-identity"]);
 
-    let folder = tempfile::tempdir().unwrap();
-    let (node, file) = (folder.path().join("node"), folder.path().join("server.properties"));
-    copy_folder(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &node);
+    let dir = tempfile::tempdir().unwrap();
+    let (node, file) = (dir.path().join("node"), dir.path().join("server.properties"));
+    copy_dir(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &node);
     remove(&node);
     for (configured, status) in [(arg(&node), 1), ("/var/lib/kafka", 0)] {
         fs::write(&file, format!("node.id=3001\nlog.dirs={}\n", configured.replace('\\', "/"))).unwrap();
@@ -350,10 +351,10 @@ fn a_missing_meta_properties_counts_unless_only_metadata_directories_were_copied
 }
 
 #[test]
-fn a_disk_formatted_with_the_wrong_cluster_id_is_a_problem_of_the_cluster_that_expects_it() {
+fn wrong_cluster_id_is_reported_for_expecting_cluster() {
     let formatted = |node: i32| {
         let all = tempfile::tempdir().unwrap();
-        copy_folder(&case(THREE_VOTERS), all.path());
+        copy_dir(&case(THREE_VOTERS), all.path());
         fs::remove_dir_all(all.path().join("n3").join(METADATA)).unwrap();
         let identity = format!("version=1\nnode.id={node}\ncluster.id=kWFjDzksQ8Ww1lUMWb1n0A\n");
         fs::write(all.path().join("n3/meta.properties"), identity).unwrap();
@@ -369,7 +370,7 @@ fn a_disk_formatted_with_the_wrong_cluster_id_is_a_problem_of_the_cluster_that_e
 }
 
 #[test]
-fn a_cause_that_several_copies_share_is_reported_once() {
+fn shared_cause_is_reported_once() {
     let emptied = |second: &str| {
         codes(&assess_changed(&case(THREE_VOTERS), |all| {
             fs::write(all.join("n1").join(METADATA).join("quorum-state"), "").unwrap();
@@ -382,7 +383,7 @@ fn a_cause_that_several_copies_share_is_reported_once() {
 
 /// Broker 3 was down before the shutdown. Snapshot 7785 was taken during it, and 9012 when broker 1 had left too.
 #[test]
-fn a_broker_that_was_already_down_is_found_in_a_snapshot_of_the_shutdown() {
+fn broker_down_before_shutdown_is_found_in_snapshot() {
     let without = |files: &[&str]| {
         assess_changed(&samples().join("kafka-4.3.1-dynamic/controller-3001"), |node| {
             files.iter().for_each(|file| fs::remove_file(node.join(METADATA).join(file)).unwrap());
@@ -390,14 +391,14 @@ fn a_broker_that_was_already_down_is_found_in_a_snapshot_of_the_shutdown() {
     };
     let files = ["00000000000000004635.log", "00000000000000007785-0000000002.checkpoint"];
     let found = without(&files[..1]);
-    assert_eq!((codes(&found), found.diagnosis.offline()), (vec!["broker-down"], 1));
+    assert_eq!((codes(&found), found.diagnosis.offline_count()), (vec!["broker-down"], 1));
     let unknown = without(&files);
     assert!(unknown.diagnosis.caveat().is_some() && codes(&unknown).is_empty());
 }
 
 /// KF-09: broker 21 has the disk of another broker. RF-01: a broker is down, which does not stop this node.
 #[test]
-fn verify_fails_for_intact_files_on_which_the_node_does_not_start() {
+fn verify_fails_for_intact_files_that_do_not_start() {
     let status = |name| kraftlens(["verify", arg(&case(name))]).status;
     assert_eq!(status("KF-09-disks-in-the-wrong-machines/broker-21"), 1);
     assert_eq!(status("RF-01-cluster-that-was-stopped/one-broker-down"), 0);
@@ -411,19 +412,19 @@ fn copies_that_cannot_be_compared_are_audited_one_by_one() {
 }
 
 #[test]
-fn a_large_cluster_is_diagnosed_too() {
-    let folder = tempfile::tempdir().unwrap();
+fn large_cluster_is_diagnosed() {
+    let dir = tempfile::tempdir().unwrap();
     let padding = crate::made::config(2, "t", "padding", Some(&"x".repeat(32_000)));
     let mut records = crate::made::cluster();
     // More than the size up to which every record is decoded.
     records.extend(vec![padding; (32 << 20) / 32_000 + 1]);
     records.push(crate::made::partition(crate::made::T, 7, &[1, 1]));
-    crate::made::write(folder.path(), &records);
-    assert!(find(&assess_path(folder.path()), "broken-partition").is_some());
+    crate::made::write(dir.path(), &records);
+    assert!(find(&assess_path(dir.path()), "broken-partition").is_some());
 }
 
 #[test]
-fn a_zeroed_page_is_one_problem_that_loses_everything_from_its_first_batch() {
+fn zeroed_page_is_one_problem_with_loss_from_first_batch() {
     let answer = assess_changed(&case("restarts/kafka-4.4.0/k2"), |node| {
         let file = node.join(METADATA).join("00000000000000000000.log");
         let mut bytes = fs::read(&file).unwrap();
@@ -432,18 +433,18 @@ fn a_zeroed_page_is_one_problem_that_loses_everything_from_its_first_batch() {
     });
     assert_eq!(codes(&answer), ["crc-mismatch"]);
     let problem = &answer.diagnosis.causes[0].problem;
-    assert_eq!(problem.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first), problem.place.offset);
+    assert_eq!(problem.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first), problem.location.offset);
 }
 
 #[test]
-fn a_missing_identity_does_not_change_how_the_cluster_is_judged() {
+fn missing_identity_does_not_change_cluster_diagnosis() {
     let remove = |node: &Path| fs::remove_file(node.join("meta.properties")).unwrap();
     assert_eq!(codes(&assess_changed(&case("restarts/kafka-3.5.2/k3"), remove)), ["no-identity"]);
 }
 
 /// Two of three that are started with truncated logs elect one of them.
 #[test]
-fn damaged_voters_are_not_started_as_a_majority() {
+fn damaged_voters_are_not_started_as_majority() {
     let damaged = |nodes: &[&str]| {
         assess_changed(&case(THREE_VOTERS), |all| nodes.iter().for_each(|node| damage(&all.join(node), 700)))
     };
@@ -455,10 +456,10 @@ fn damaged_voters_are_not_started_as_a_majority() {
 }
 
 #[test]
-fn a_problem_between_copies_is_selected_like_any_other() {
-    let folder = tempfile::tempdir().unwrap();
-    let (nodes, baseline) = (folder.path().join("nodes"), folder.path().join("accepted.json"));
-    copy_folder(&case(EMPTY_AND_LAGGING), &nodes);
+fn problem_between_copies_can_be_selected() {
+    let dir = tempfile::tempdir().unwrap();
+    let (nodes, baseline) = (dir.path().join("nodes"), dir.path().join("accepted.json"));
+    copy_dir(&case(EMPTY_AND_LAGGING), &nodes);
     let assert_reported = |more: &[&str], expected: bool| {
         for (format, mark) in [
             ("sarif", r#""ruleId": "records-at-risk""#),

@@ -2,19 +2,19 @@
 
 use crate::support;
 use kraftlens::image::State;
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use kraftlens::tree::{Secrets, Tree};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::sync::Arc;
 
 #[test]
-fn every_sample_has_kafkas_tree() {
+fn tree_matches_kafka_for_every_sample() {
     let goldens = support::trees();
     assert!(goldens.len() >= 25, "only {} trees", goldens.len());
     let mut failed = Vec::new();
     for golden in goldens {
-        let log = Log::open(&golden.sample, &Options::default()).unwrap();
+        let log = Log::open(&golden.sample, &LogOptions::default()).unwrap();
         let state = State::read(Arc::new(log));
         let mut ours = BTreeSet::new();
         Tree::new(&state, Secrets::Revealed)
@@ -23,11 +23,11 @@ fn every_sample_has_kafkas_tree() {
                 Ok::<_, Infallible>(())
             })
             .unwrap();
-        let kafkas: BTreeSet<String> = golden.text().lines().map(str::to_owned).collect();
-        for line in kafkas.difference(&ours).take(3) {
+        let expected: BTreeSet<String> = golden.text().lines().map(str::to_owned).collect();
+        for line in expected.difference(&ours).take(3) {
             failed.push(format!("{}: missing {line}", golden.name()));
         }
-        for line in ours.difference(&kafkas).take(3) {
+        for line in ours.difference(&expected).take(3) {
             failed.push(format!("{}: invented {line}", golden.name()));
         }
     }

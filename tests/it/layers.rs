@@ -71,7 +71,7 @@ fn only_kafka_tools_builds_admin_command_lines() {
 }
 
 #[test]
-fn only_the_planner_orders_steps_and_edits() {
+fn only_plan_builds_steps_and_edits() {
     let src = project().join("src");
     let files = walk(&src).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
     let orders = |path: &std::path::PathBuf| {
@@ -104,15 +104,15 @@ fn module(relative: &Path) -> (String, usize) {
 /// The first path segments that `crate::` and enough `super::` lead to, with their lines.
 fn imports(text: &str, depth: usize) -> Vec<(usize, String)> {
     let tokens = tokens(text);
-    let word = |at: usize| tokens.get(at).map(|(_, word)| word.as_str());
+    let word = |index: usize| tokens.get(index).map(|(_, word)| word.as_str());
     let mut found = Vec::new();
     // Inline modules, as the brace depths at which they began: inside them one more `super` is needed.
     let (mut braces, mut inline) = (0usize, Vec::new());
-    let mut at = 0;
-    while let Some(token) = word(at) {
+    let mut index = 0;
+    while let Some(token) = word(index) {
         match token {
             "{" => {
-                if at >= 2 && word(at - 2) == Some("mod") {
+                if index >= 2 && word(index - 2) == Some("mod") {
                     inline.push(braces);
                 }
                 braces += 1;
@@ -126,18 +126,18 @@ fn imports(text: &str, depth: usize) -> Vec<(usize, String)> {
             // `$crate` in a macro is a path like any other; `pub(crate)` has no `::` behind it.
             "crate" | "super" => {
                 let mut supers = usize::from(token == "super");
-                while word(at + 1) == Some("::") && word(at + 2) == Some("super") {
+                while word(index + 1) == Some("::") && word(index + 2) == Some("super") {
                     supers += 1;
-                    at += 2;
+                    index += 2;
                 }
                 let root = token == "crate" || supers >= depth + inline.len();
-                if root && word(at + 1) == Some("::") {
-                    segments(&tokens, at + 2, &mut found);
+                if root && word(index + 1) == Some("::") {
+                    segments(&tokens, index + 2, &mut found);
                 }
             }
             _ => {}
         }
-        at += 1;
+        index += 1;
     }
     found
 }
@@ -168,18 +168,18 @@ fn segments(tokens: &[(usize, String)], from: usize, found: &mut Vec<(usize, Str
 /// left out.
 fn tokens(text: &str) -> Vec<(usize, String)> {
     let chars: Vec<char> = text.chars().collect();
-    let at = |i: usize| chars.get(i).copied().unwrap_or('\0');
+    let index = |i: usize| chars.get(i).copied().unwrap_or('\0');
     let mut out = Vec::new();
     let (mut i, mut line) = (0, 1);
     // The end of a quoted run that begins at `i`, counting the lines it spans.
     let quoted = |mut i: usize, hashes: usize, raw: bool, line: &mut usize| {
         while i < chars.len() {
-            match at(i) {
+            match index(i) {
                 '\\' if !raw => {
-                    *line += usize::from(at(i + 1) == '\n');
+                    *line += usize::from(index(i + 1) == '\n');
                     i += 2;
                 }
-                '"' if (1..=hashes).all(|n| at(i + n) == '#') => return i + 1 + hashes,
+                '"' if (1..=hashes).all(|n| index(i + n) == '#') => return i + 1 + hashes,
                 c => {
                     *line += usize::from(c == '\n');
                     i += 1;
@@ -189,20 +189,20 @@ fn tokens(text: &str) -> Vec<(usize, String)> {
         i
     };
     while i < chars.len() {
-        match at(i) {
+        match index(i) {
             '\n' => {
                 line += 1;
                 i += 1;
             }
-            '/' if at(i + 1) == '/' => {
-                while i < chars.len() && at(i) != '\n' {
+            '/' if index(i + 1) == '/' => {
+                while i < chars.len() && index(i) != '\n' {
                     i += 1;
                 }
             }
-            '/' if at(i + 1) == '*' => {
+            '/' if index(i + 1) == '*' => {
                 let mut open = 0;
                 loop {
-                    match (at(i), at(i + 1)) {
+                    match (index(i), index(i + 1)) {
                         ('/', '*') => {
                             open += 1;
                             i += 2;
@@ -223,27 +223,27 @@ fn tokens(text: &str) -> Vec<(usize, String)> {
             }
             '"' => i = quoted(i + 1, 0, false, &mut line),
             // A character, unless it is a lifetime.
-            '\'' if at(i + 1) == '\\' => {
+            '\'' if index(i + 1) == '\\' => {
                 i += 3;
-                while i < chars.len() && at(i) != '\'' {
+                while i < chars.len() && index(i) != '\'' {
                     i += 1;
                 }
                 i += 1;
             }
-            '\'' if at(i + 2) == '\'' => i += 3,
-            ':' if at(i + 1) == ':' => {
+            '\'' if index(i + 2) == '\'' => i += 3,
+            ':' if index(i + 1) == ':' => {
                 out.push((line, "::".to_owned()));
                 i += 2;
             }
             c if c.is_alphanumeric() || c == '_' => {
                 let from = i;
-                while at(i).is_alphanumeric() || at(i) == '_' {
+                while index(i).is_alphanumeric() || index(i) == '_' {
                     i += 1;
                 }
                 let word: String = chars[from..i].iter().collect();
-                let hashes = (0..).take_while(|n| at(i + n) == '#').count();
+                let hashes = (0..).take_while(|n| index(i + n) == '#').count();
                 if matches!(word.as_str(), "r" | "br" | "b" | "c" | "cr")
-                    && at(i + hashes) == '"'
+                    && index(i + hashes) == '"'
                     && (hashes == 0 || word.contains('r'))
                 {
                     i = quoted(i + hashes + 1, hashes, word.contains('r'), &mut line);

@@ -2,29 +2,29 @@
 //! at start was seen by starting Kafka 4.4.0 on disks that were spoilt so.
 
 use crate::assessed::{assess_changed, assess_only, assess_path, assess_paths, case, describe, evidence, find};
-use crate::made::{D1, D2, T, U, broker, change, config, feature, partition, topic, write};
-use crate::started::copy_folder;
+use crate::made::{D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write};
+use crate::started::copy_dir;
 use crate::support::{has_facts, samples};
 use kraftlens::diagnosis::{DiagnoseOptions, Scope};
 use kraftlens::ids::Uuid;
 use kraftlens::log::ServerProperties;
-use kraftlens::log_dirs::{Cause, Judgement, Refill};
+use kraftlens::log_dirs::{Classification, ElectionRisk, ReplicaRecovery};
 use kraftlens::plan::Assessment;
 use kraftlens::problem::{Problem, Severity, StartupEffect};
 use kraftlens::record::{RecordBuilder, record};
 use std::fs;
 
 /// The name and the judgement of each partition directory.
-fn judgements(answer: &Assessment) -> Vec<(&str, Judgement)> {
+fn classifications(answer: &Assessment) -> Vec<(&str, Classification)> {
     let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.disks);
-    let dirs = nodes.flat_map(|(node, disks)| node.log_dirs.iter().zip(&disks.judgements));
-    let found = dirs.flat_map(|(dir, judgements)| dir.folders.iter().zip(judgements));
+    let dirs = nodes.flat_map(|(node, disks)| node.log_dirs.iter().zip(&disks.classifications));
+    let found = dirs.flat_map(|(dir, classifications)| dir.partitions.iter().zip(classifications));
     found.map(|(found, judgement)| (&*found.name, *judgement)).collect()
 }
 
 /// The name and class of each partition directory, and what Kafka does with it.
-fn folders(answer: &Assessment) -> Vec<[&str; 3]> {
-    judgements(answer).into_iter().map(|(name, own)| [name, own.class.name(), own.at_start.name()]).collect()
+fn dirs(answer: &Assessment) -> Vec<[&str; 3]> {
+    classifications(answer).into_iter().map(|(name, own)| [name, own.class.name(), own.fate.name()]).collect()
 }
 
 /// The problems of the log directories, with those that they explain.
@@ -41,27 +41,27 @@ fn codes(answer: &Assessment) -> Vec<String> {
     all
 }
 
-fn starts(answer: &Assessment) -> bool {
+fn can_start(answer: &Assessment) -> bool {
     let mut all = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
     all.all(|problem| problem.effect != Some(StartupEffect::Refuses))
 }
 
 #[test]
-fn a_folder_without_a_topic_id_is_the_one_problem() {
+fn dir_without_topic_id_is_only_problem() {
     let answer = assess_path(&case("BR-35-partition-without-topic-id/data"));
     assert_eq!(codes(&answer), ["warning no-topic-id"]);
-    assert_eq!(folders(&answer), [["orders-0", "right", "opens"], ["orders-1", "no-topic-id", "puts-aside"]]);
+    assert_eq!(dirs(&answer), [["orders-0", "right", "opens"], ["orders-1", "no-topic-id", "puts-aside"]]);
     // The id by its name is a guess, and told as one.
-    assert_eq!(judgements(&answer)[1].1.wanted.unwrap().to_string(), "SLv6ZqGcT4a0qgAT-nhGQQ");
+    assert_eq!(classifications(&answer)[1].1.expected_id.unwrap().to_string(), "SLv6ZqGcT4a0qgAT-nhGQQ");
     let summary = &find(&answer, "no-topic-id").unwrap().summary;
     assert!(summary.contains("probably"), "{summary}");
 }
 
 #[test]
-fn seven_folders_are_each_of_a_class_of_their_own() {
+fn seven_dirs_get_seven_classes() {
     let answer = assess_path(&case("BR-36-disk-against-metadata/data"));
     assert_eq!(
-        folders(&answer),
+        dirs(&answer),
         [
             ["billing-0", "not-a-replica", "puts-aside"],
             ["gone-0", "unknown-topic", "puts-aside"],
@@ -75,17 +75,17 @@ fn seven_folders_are_each_of_a_class_of_their_own() {
     let missing = answer.diagnosis.disks[0].missing.iter();
     let missing: Vec<String> = missing.map(|replica| format!("{}-{}", replica.topic, replica.partition)).collect();
     assert_eq!(missing.join(" "), "orders-0 orders-1 orders-2 test-topic-0 test-topic-1 test-topic-2 test-topic-3");
-    let words = &find(&answer, "recreated-topic").unwrap().summary;
+    let message = &find(&answer, "recreated-topic").unwrap().summary;
     assert!(
-        has_facts(words, &["deleted", "20", "2026-01-01T00:00:01.250Z"])
-            && has_facts(words, &["created", "21", "2026-01-01T00:00:01.500Z"]),
-        "{words}"
+        has_facts(message, &["deleted", "20", "2026-01-01T00:00:01.250Z"])
+            && has_facts(message, &["created", "21", "2026-01-01T00:00:01.500Z"]),
+        "{message}"
     );
 }
 
 /// Node 1001 has a disk of another cluster, node 1003 one directory.id twice, and 1389 is not registered.
 #[test]
-fn odd_identities_are_found_on_their_nodes() {
+fn wrong_identities_are_reported_per_node() {
     let answer = assess_path(&case("BR-38-identity-mismatch"));
     let nodes_with = |code: &str| -> Vec<i32> {
         let causes = answer.diagnosis.causes.iter().filter(|cause| cause.problem.code.as_str() == code);
@@ -98,12 +98,12 @@ fn odd_identities_are_found_on_their_nodes() {
     let two = assess_changed(&case("BR-38-identity-mismatch/node-1001"), |node| {
         fs::remove_dir_all(node.join("disk-c")).unwrap();
     });
-    assert!(codes(&two).is_empty() && starts(&two), "{}", describe(&two));
+    assert!(codes(&two).is_empty() && can_start(&two), "{}", describe(&two));
 }
 
 /// Reserved ids stand for no directory that could be the wrong one.
 #[test]
-fn replicas_without_a_directory_are_missing_with_their_reserved_id() {
+fn missing_replicas_keep_reserved_directory_id() {
     // The directory of node 1 is registered, and is none of these.
     for (node, directory) in [(1, None), (2, Some(Uuid::UNASSIGNED)), (3, Some(Uuid::LOST))] {
         let answer = assess_changed(&case("BR-39-reserved-directory-ids/b-level-19"), |dir| {
@@ -116,22 +116,22 @@ fn replicas_without_a_directory_are_missing_with_their_reserved_id() {
 
 /// Also those of 3.3, which gave log dirs no ids.
 #[test]
-fn disks_of_a_healthy_broker_are_right() {
+fn healthy_broker_has_no_problem() {
     for (sample, right, delete) in
         [("kafka-4.4.0-dynamic/broker-1", 15, 0), ("kafka-3.9.2-static/broker-1", 17, 1), ("kafka-3.3.2-static", 16, 1)]
     {
         let answer = assess_path(&samples().join(sample));
         assert!(problems(&answer).all(|problem| problem.severity == Severity::Info), "{}", describe(&answer));
-        let all = folders(&answer);
+        let all = dirs(&answer);
         let count = |class: &str| all.iter().filter(|[_, of, _]| *of == class).count();
         assert_eq!((count("right"), count("delete"), all.len()), (right, delete, right + delete), "{sample}");
     }
 }
 
 /// A broker with two disks: `t` has partition 0 and 1 on the first, and a partition on broker 2.
-struct Disks(tempfile::TempDir);
+struct TestBroker(tempfile::TempDir);
 
-impl Disks {
+impl TestBroker {
     fn new(more: &[RecordBuilder]) -> Self {
         let disks = Self(tempfile::tempdir().unwrap());
         let mut records = vec![
@@ -163,10 +163,10 @@ impl Disks {
         fs::write(self.path(dir).join("meta.properties"), text).unwrap();
     }
 
-    fn partition(&self, folder: &str, id: Uuid) {
-        fs::create_dir_all(self.path(folder)).unwrap();
+    fn partition(&self, dir: &str, id: Uuid) {
+        fs::create_dir_all(self.path(dir)).unwrap();
         let text = format!("version: 0\ntopic_id: {id}\n");
-        fs::write(self.path(folder).join("partition.metadata"), text).unwrap();
+        fs::write(self.path(dir).join("partition.metadata"), text).unwrap();
     }
 
     #[track_caller]
@@ -176,81 +176,82 @@ impl Disks {
 
     /// Codes, class of the directory of a name, what Kafka does with it, and whether it starts.
     #[track_caller]
-    fn told(&self, name: &str) -> (Vec<String>, String, bool) {
+    fn outcome(&self, name: &str) -> (Vec<String>, String, bool) {
         let answer = self.assess();
-        let of_name = folders(&answer).into_iter().find(|[own, ..]| *own == name);
-        let folder = of_name.map_or_else(String::new, |[_, class, does]| format!("{class} {does}"));
-        (codes(&answer), folder, starts(&answer))
+        let of_name = dirs(&answer).into_iter().find(|[own, ..]| *own == name);
+        let dir = of_name.map_or_else(String::new, |[_, class, does]| format!("{class} {does}"));
+        (codes(&answer), dir, can_start(&answer))
     }
 }
 
-fn told(codes: &[&str], folder: &str, starts: bool) -> (Vec<String>, String, bool) {
+fn expected_outcome(codes: &[&str], dir: &str, can_start: bool) -> (Vec<String>, String, bool) {
     let codes = codes.iter().map(|code| (*code).to_owned()).collect();
-    (codes, folder.to_owned(), starts)
+    (codes, dir.to_owned(), can_start)
 }
 
 #[test]
-fn folders_are_held_against_replicas_and_directories() {
-    let disks = Disks::new(&[]);
-    assert_eq!(disks.told("t-0"), told(&[], "right opens", true));
+fn dirs_are_checked_against_assignments() {
+    let disks = TestBroker::new(&[]);
+    assert_eq!(disks.outcome("t-0"), expected_outcome(&[], "right opens", true));
 
     // On the other disk of the broker.
     fs::rename(disks.path("d1/t-0"), disks.path("d2/t-0")).unwrap();
     let wrong = "wrong-directory opens";
-    assert_eq!(disks.told("t-0"), told(&["info wrong-directory"], wrong, true));
+    assert_eq!(disks.outcome("t-0"), expected_outcome(&["info wrong-directory"], wrong, true));
 
     // On both.
     disks.partition("d1/t-0", T);
     let twice = ["error duplicate-directory", "error duplicate-directory"];
-    assert_eq!(disks.told("t-0"), told(&twice, "duplicate refuses", false));
+    assert_eq!(disks.outcome("t-0"), expected_outcome(&twice, "duplicate refuses", false));
     fs::remove_dir_all(disks.path("d2/t-0")).unwrap();
 
     // Of a partition that another broker has, and of one that nobody has.
     disks.partition("d1/t-2", T);
     let code = ["warning not-a-replica"];
-    assert_eq!(disks.told("t-2"), told(&code, "not-a-replica puts-aside", true));
+    assert_eq!(disks.outcome("t-2"), expected_outcome(&code, "not-a-replica puts-aside", true));
     fs::rename(disks.path("d1/t-2"), disks.path("d1/t-9")).unwrap();
     let code = ["warning orphan-directory"];
-    assert_eq!(disks.told("t-9"), told(&code, "unknown-partition puts-aside", true));
+    assert_eq!(disks.outcome("t-9"), expected_outcome(&code, "unknown-partition puts-aside", true));
     // Put aside by a broker it is left as it is.
     fs::rename(disks.path("d1/t-9"), disks.path("d1/t-9.ab-stray")).unwrap();
-    assert_eq!(disks.told("t-9.ab-stray"), told(&["info stray-directory"], "stray leaves", true));
+    assert_eq!(disks.outcome("t-9.ab-stray"), expected_outcome(&["info stray-directory"], "stray leaves", true));
     fs::remove_dir_all(disks.path("d1/t-9.ab-stray")).unwrap();
 
     // A copy for a move to the other disk, before the controller knows of it.
     disks.partition("d2/t-1.ab-future", T);
-    assert_eq!(disks.told("t-1.ab-future"), told(&[], "future goes-on-copying", true));
+    assert_eq!(disks.outcome("t-1.ab-future"), expected_outcome(&[], "future goes-on-copying", true));
 }
 
 #[test]
-fn a_folder_of_another_name_is_not_the_replica() {
-    let disks = Disks::new(&[topic("u", U)]);
+fn misnamed_dir_is_not_the_replica() {
+    let disks = TestBroker::new(&[topic("u", U)]);
     fs::rename(disks.path("d1/t-1"), disks.path("d1/u-1")).unwrap();
     let codes = ["warning misnamed-directory", "warning missing-replica"];
-    assert_eq!(disks.told("u-1"), told(&codes, "misnamed opens", true));
+    assert_eq!(disks.outcome("u-1"), expected_outcome(&codes, "misnamed opens", true));
 }
 
 #[test]
-fn a_missing_replica_is_worse_when_no_other_is_in_sync() {
-    let disks = Disks::new(&[]);
+fn missing_last_in_sync_replica_is_error() {
+    let disks = TestBroker::new(&[]);
     fs::remove_dir_all(disks.path("d1/t-1")).unwrap();
-    assert_eq!(disks.told(""), told(&["warning missing-replica"], "", true));
+    assert_eq!(disks.outcome(""), expected_outcome(&["warning missing-replica"], "", true));
     disks.partition("d1/t-1", T);
     fs::remove_dir_all(disks.path("d1/t-0")).unwrap();
-    assert_eq!(disks.told(""), told(&["error missing-replica"], "", true));
+    assert_eq!(disks.outcome(""), expected_outcome(&["error missing-replica"], "", true));
 }
 
 /// Where nobody leads, it depends on the last shutdown whether the controller elects the empty replica. Kafka's
 /// own controller said so of each of these (`tests/oracle/run elections`).
 #[test]
-fn an_empty_replica_may_be_elected_before_those_that_have_the_data() {
+fn empty_replica_may_win_election() {
     const ENABLE: &str = "unclean.leader.election.enable";
-    let nobody =
-        |isr: Vec<i32>, elr: Vec<i32>| change(1).set("Leader", -1).set("Isr", isr).set("EligibleLeaderReplicas", elr);
+    let nobody = |isr: Vec<i32>, elr: Vec<i32>| {
+        partition_change(1).set("Leader", -1).set("Isr", isr).set("EligibleLeaderReplicas", elr)
+    };
     let elr = feature("eligible.leader.replicas.version", 1);
     let both = [elr.clone(), nobody(vec![], vec![1, 2])];
-    let told = |records: &[RecordBuilder], epoch: Option<i64>| {
-        let disks = Disks::new(records);
+    let expected_outcome = |records: &[RecordBuilder], epoch: Option<i64>| {
+        let disks = TestBroker::new(records);
         fs::remove_dir_all(disks.path("d1/t-1")).unwrap();
         for dir in ["d1", "d2"] {
             if let Some(epoch) = epoch {
@@ -262,85 +263,85 @@ fn an_empty_replica_may_be_elected_before_those_that_have_the_data() {
         (codes(&answer).join(", "), answer.diagnosis.disks[0].missing[0].refill.clone())
     };
     let [error, warning] = ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
-    let raced = |cause| (error.clone(), Refill::Raced(vec![2], cause));
-    let later = (warning.clone(), Refill::Later(vec![2]));
-    let last = (error.clone(), Refill::Lost);
-    assert_eq!(told(&both, Some(10)), raced(Cause::CleanShutdown));
+    let raced = |cause| (error.clone(), ReplicaRecovery::Raced(vec![2], cause));
+    let later = (warning.clone(), ReplicaRecovery::Later(vec![2]));
+    let last = (error.clone(), ReplicaRecovery::Lost);
+    assert_eq!(expected_outcome(&both, Some(10)), raced(ElectionRisk::CleanShutdown));
     // Killed, or shut down in an earlier life: it leaves the ELR when it registers.
-    assert_eq!(told(&both, None), later);
-    assert_eq!(told(&both, Some(9)), later);
+    assert_eq!(expected_outcome(&both, None), later);
+    assert_eq!(expected_outcome(&both, Some(9)), later);
     let alone = [elr, nobody(vec![], vec![1])];
-    assert_eq!(told(&alone, Some(10)), last);
-    assert_eq!(told(&alone, None), last);
+    assert_eq!(expected_outcome(&alone, Some(10)), last);
+    assert_eq!(expected_outcome(&alone, None), last);
     // Without the ELR the last one in sync is it.
-    assert_eq!(told(&[nobody(vec![1], vec![])], Some(10)), last);
-    assert_eq!(told(&[nobody(vec![2], vec![])], Some(10)), later);
+    assert_eq!(expected_outcome(&[nobody(vec![1], vec![])], Some(10)), last);
+    assert_eq!(expected_outcome(&[nobody(vec![2], vec![])], Some(10)), later);
     let unclean = config(2, "t", ENABLE, Some("true"));
-    assert_eq!(told(&[nobody(vec![2], vec![]), unclean], None), raced(Cause::UncleanElection));
+    assert_eq!(expected_outcome(&[nobody(vec![2], vec![]), unclean], None), raced(ElectionRisk::UncleanElection));
     // Somebody leads.
-    let led = change(1).set("Leader", 2).set("Isr", vec![2]);
-    assert_eq!(told(&[led], Some(10)), (warning, Refill::Copied));
+    let led = partition_change(1).set("Leader", 2).set("Isr", vec![2]);
+    assert_eq!(expected_outcome(&[led], Some(10)), (warning, ReplicaRecovery::Copied));
 }
 
 /// With the log dirs of two nodes in hand nobody can tell whether they are those of one, but by the metadata.
 #[test]
-fn a_directory_of_another_broker_is_told() {
-    let disks = Disks::new(&[broker(2, 3, 25, "a", &[]).set("LogDirs", vec![U])]);
+fn other_brokers_directory_is_reported() {
+    let disks = TestBroker::new(&[broker(2, 3, 25, "a", &[]).set("LogDirs", vec![U])]);
     disks.identity("d2", 2, D2);
     let codes = codes(&disks.assess()).join(", ");
     assert!(codes.contains("error foreign-log-directory") && !codes.contains("unregistered-directory"), "{codes}");
 }
 
 #[test]
-fn what_keeps_a_broker_from_starting_is_told() {
-    let disks = Disks::new(&[]);
+fn broker_startup_blockers_are_reported() {
+    let disks = TestBroker::new(&[]);
     fs::create_dir(disks.path("d2/remote-log-index-cache")).unwrap();
     fs::write(disks.path("d2/notes"), "a file is no folder").unwrap();
-    assert_eq!(disks.told(""), told(&[], "", true));
+    assert_eq!(disks.outcome(""), expected_outcome(&[], "", true));
     fs::create_dir(disks.path("d2/lost+found")).unwrap();
-    assert_eq!(disks.told(""), told(&["error unexpected-directory"], "", false));
+    assert_eq!(disks.outcome(""), expected_outcome(&["error unexpected-directory"], "", false));
     fs::remove_dir(disks.path("d2/lost+found")).unwrap();
 
     // NumberFormatException in a thread of LogManager, which ends the broker.
     fs::write(disks.path("d1/t-1/backup.log"), "").unwrap();
-    assert_eq!(disks.told(""), told(&["error misnamed-file"], "", false));
+    assert_eq!(disks.outcome(""), expected_outcome(&["error misnamed-file"], "", false));
     fs::remove_file(disks.path("d1/t-1/backup.log")).unwrap();
     // NullPointerException there.
     let id = fs::read(disks.path("d1/t-1/partition.metadata")).unwrap();
     fs::write(disks.path("d1/t-1/partition.metadata"), "").unwrap();
-    let (told_of, _, starts) = disks.told("");
-    assert!(told_of == ["error bad-side-file"] && !starts, "{told_of:?}");
+    let (outcome_of, _, can_start) = disks.outcome("");
+    assert!(outcome_of == ["error bad-side-file"] && !can_start, "{outcome_of:?}");
     fs::write(disks.path("d1/t-1/partition.metadata"), id).unwrap();
 
     // A second metadata log.
     fs::create_dir(disks.path("d2/__cluster_metadata-0")).unwrap();
     let mismatch = ["error identity-mismatch"];
     let answer = disks.assess();
-    assert!(find(&answer, "two-metadata-logs").is_some() && !self::starts(&answer), "{}", describe(&answer));
+    assert!(find(&answer, "two-metadata-logs").is_some() && !self::can_start(&answer), "{}", describe(&answer));
     fs::remove_dir(disks.path("d2/__cluster_metadata-0")).unwrap();
 
     // A reserved directory id, then one that the broker has not registered.
     disks.identity("d2", 1, Uuid::LOST);
-    let (codes, _, starts) = disks.told("");
-    assert!(codes.contains(&mismatch[0].to_owned()) && !starts, "{codes:?}");
+    let (codes, _, can_start) = disks.outcome("");
+    assert!(codes.contains(&mismatch[0].to_owned()) && !can_start, "{codes:?}");
     disks.identity("d2", 1, U);
     let new = ["warning absent-directory", "warning unregistered-directory"];
-    assert_eq!(disks.told(""), told(&new, "", true));
+    assert_eq!(disks.outcome(""), expected_outcome(&new, "", true));
 
     fs::remove_file(disks.path("d2/meta.properties")).unwrap();
     let answer = assess_paths(&["d1", "d2"].map(|dir| disks.path(dir)));
     let unmounted = ["error no-identity", "warning absent-directory"];
-    assert!(self::codes(&answer) == unmounted && !self::starts(&answer), "{}", describe(&answer));
+    assert!(self::codes(&answer) == unmounted && !self::can_start(&answer), "{}", describe(&answer));
 }
 
 /// A file that is damaged takes the whole disk with it; a link is told and not followed.
 #[test]
-fn topic_ids_that_cannot_be_read() {
-    let disks = Disks::new(&[]);
+fn unreadable_topic_ids_are_reported() {
+    let disks = TestBroker::new(&[]);
     fs::write(disks.path("d1/t-0/partition.metadata"), "garbage\n").unwrap();
     let code = ["error bad-side-file"];
-    assert_eq!(disks.told("t-0"), told(&code, "bad-topic-id fails-directory", true));
-    assert_eq!(disks.told("t-1"), told(&code, "right fails-directory", true));
+    assert_eq!(disks.outcome("t-0"), expected_outcome(&code, "bad-topic-id fails-directory", true));
+    assert_eq!(disks.outcome("t-1"), expected_outcome(&code, "right fails-directory", true));
     #[cfg(unix)]
     {
         disks.partition("elsewhere/t-0", U);
@@ -348,12 +349,12 @@ fn topic_ids_that_cannot_be_read() {
         std::os::unix::fs::symlink(disks.path("elsewhere/t-0"), disks.path("d1/t-0")).unwrap();
         let linked = assess_paths(&["d1", "d2"].map(|dir| disks.path(dir)));
         assert_eq!(codes(&linked), ["info unread-directory"]);
-        assert_eq!(folders(&linked)[0], ["t-0", "unread", "unknown"]);
+        assert_eq!(dirs(&linked)[0], ["t-0", "unread", "unknown"]);
     }
 }
 
 #[test]
-fn a_voter_with_another_directory_is_no_voter() {
+fn voter_with_other_directory_id_cannot_vote() {
     const OWN: &str = "directory.id=JEXGHDFPRpeXXXnFhSEUpA";
     // Without one, Kafka would make one up, and that is no voter's.
     for (line, is_voter) in [(OWN.to_owned(), true), (format!("directory.id={U}"), false), (String::new(), false)] {
@@ -368,29 +369,29 @@ fn a_voter_with_another_directory_is_no_voter() {
 
 /// Data of several topics under metadata that never had one of them: one alarm, and not one for each directory.
 #[test]
-fn metadata_of_another_cluster_is_told_once() {
-    let disks = Disks::new(&[]);
+fn foreign_metadata_is_reported_once() {
+    let disks = TestBroker::new(&[]);
     let other = |byte| Uuid([byte; 16]);
-    for folder in ["d1/t-0", "d1/t-1"] {
-        fs::remove_dir_all(disks.path(folder)).unwrap();
+    for dir in ["d1/t-0", "d1/t-1"] {
+        fs::remove_dir_all(disks.path(dir)).unwrap();
     }
     disks.partition("d1/a-0", other(0x51));
     disks.partition("d2/b-0", other(0x52));
     let alarm = "error foreign-metadata".to_owned();
-    let (codes, ..) = disks.told("a-0");
+    let (codes, ..) = disks.outcome("a-0");
     assert!(codes.contains(&alarm), "{codes:?}");
     assert!(!codes.contains(&"warning orphan-directory".to_owned()), "{codes:?}");
     // With one directory that belongs here the others are leftovers.
     disks.partition("d1/t-0", T);
-    let (codes, ..) = disks.told("a-0");
+    let (codes, ..) = disks.outcome("a-0");
     assert!(!codes.contains(&alarm), "{codes:?}");
     assert!(codes.contains(&"warning orphan-directory".to_owned()), "{codes:?}");
 }
 
 /// The node of a configuration file is that of all disks.
 #[test]
-fn a_configuration_names_the_node() {
-    let (disks, elsewhere) = (Disks::new(&[]), tempfile::tempdir().unwrap());
+fn config_supplies_node_id() {
+    let (disks, elsewhere) = (TestBroker::new(&[]), tempfile::tempdir().unwrap());
     let with = |id: i32| {
         let file = elsewhere.path().join("server.properties");
         fs::write(&file, format!("node.id={id}\n")).unwrap();
@@ -402,14 +403,14 @@ fn a_configuration_names_the_node() {
 
 /// Brokers that are gone hold nothing here.
 #[test]
-fn an_unregistered_broker_lacks_no_replica() {
+fn unregistered_broker_lacks_no_replica() {
     let gone = record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64);
-    let disks = Disks::new(&[gone]);
+    let disks = TestBroker::new(&[gone]);
     assert_eq!(disks.assess().diagnosis.disks[0].missing, []);
 }
 
 #[test]
-fn the_last_copy_may_still_be_there_under_another_name() {
+fn last_copy_is_found_in_renamed_dir() {
     // Others have payments-0 as well.
     for (disk, name, is_last) in [("d1", "doomed-0", true), ("d2", "payments-0", false)] {
         for suffix in ["delete", "stray"] {
@@ -419,7 +420,7 @@ fn the_last_copy_may_still_be_there_under_another_name() {
             });
             let missing = problems(&answer).filter(|problem| problem.code.as_str() == "missing-replica");
             let there =
-                missing.filter(|problem| problem.place.file.as_ref().is_some_and(|file| file.ends_with(&aside)));
+                missing.filter(|problem| problem.location.file.as_ref().is_some_and(|file| file.ends_with(&aside)));
             let there: Vec<_> = there.map(|problem| problem.severity).collect();
             assert_eq!(
                 there,
@@ -432,15 +433,15 @@ fn the_last_copy_may_still_be_there_under_another_name() {
 }
 
 #[test]
-fn a_replaced_disk_costs_what_only_it_had() {
+fn replaced_disk_loses_only_last_copies() {
     for (disk, severity) in [("d1", Severity::Error), ("d2", Severity::Warning)] {
         let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic"), |all| {
             let dir = all.join("broker-1").join(disk);
             let identity = fs::read_to_string(dir.join("meta.properties")).unwrap();
-            let kept: Vec<&str> = identity.lines().filter(|line| !line.starts_with("directory.id")).collect();
+            let retained: Vec<&str> = identity.lines().filter(|line| !line.starts_with("directory.id")).collect();
             fs::remove_dir_all(&dir).unwrap();
             fs::create_dir(&dir).unwrap();
-            fs::write(dir.join("meta.properties"), format!("{}\ndirectory.id={U}\n", kept.join("\n"))).unwrap();
+            fs::write(dir.join("meta.properties"), format!("{}\ndirectory.id={U}\n", retained.join("\n"))).unwrap();
         });
         let absent = problems(&answer).filter(|problem| problem.code.as_str() == "absent-directory");
         assert_eq!(absent.map(|problem| problem.severity).max(), Some(severity), "{disk}{}", describe(&answer));
@@ -449,12 +450,12 @@ fn a_replaced_disk_costs_what_only_it_had() {
 
 /// Kafka 4.4.0 does not start as a broker with such a directory, and as a controller begins an empty log.
 #[test]
-fn a_renamed_metadata_directory_is_not_sound() {
+fn renamed_metadata_dir_is_reported() {
     let node = case("RF-16-nothing-uncommitted-on-a-single-voter/one-voter");
     let names =
         |node: &std::path::Path| ["__cluster_metadata-0", "__cluster_metadata-0.bak"].map(|name| node.join(name));
     let renamed = assess_changed(&node, |node| fs::rename(&names(node)[0], &names(node)[1]).unwrap());
     assert!(find(&renamed, "misnamed-file").is_some(), "{}", describe(&renamed));
-    let copied = assess_changed(&node, |node| copy_folder(&names(node)[0], &names(node)[1]));
+    let copied = assess_changed(&node, |node| copy_dir(&names(node)[0], &names(node)[1]));
     assert!(find(&copied, "misnamed-file").is_none(), "{}", describe(&copied));
 }

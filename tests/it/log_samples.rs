@@ -3,16 +3,16 @@
 use crate::support::{files, samples, trees};
 use kraftlens::error::ErrorKind;
 use kraftlens::ids::{Epoch, NodeId, Offset};
-use kraftlens::log::{FileKind, Log, Options};
+use kraftlens::log::{FileKind, Log, LogOptions};
 use kraftlens::problem::Severity;
 use serde_json::Value;
 use std::path::Path;
 
 #[test]
-fn every_batch_and_record_offset_is_kafkas() {
+fn batches_and_record_offsets_match_kafka() {
     let mut batches = 0;
     for file in files("records.jsonl") {
-        let log = Log::open(&file.sample, &Options::default()).unwrap();
+        let log = Log::open(&file.sample, &LogOptions::default()).unwrap();
         let mut found = Vec::new();
         for batch in log.batches() {
             assert!(batch.is_trusted());
@@ -32,14 +32,14 @@ fn every_batch_and_record_offset_is_kafkas() {
             for record in batch.records() {
                 let record = record.unwrap();
                 found.push(format!("record {} at {}", record.offset(), record.timestamp()));
-                let again = log.record(record.reference()).unwrap();
-                assert_eq!(again.value(), record.value());
-                assert_eq!(again.offset(), record.offset());
-                assert_eq!(log.batch_of(record.reference()).unwrap().index(), batch.index());
+                let reread = log.record(record.reference()).unwrap();
+                assert_eq!(reread.value(), record.value());
+                assert_eq!(reread.offset(), record.offset());
+                assert_eq!(log.record_batch(record.reference()).unwrap().index(), batch.index());
             }
         }
-        let wanted: Vec<_> = file.text().lines().map(line).collect();
-        assert_eq!(found, wanted, "{}", file.name());
+        let expected: Vec<_> = file.text().lines().map(line).collect();
+        assert_eq!(found, expected, "{}", file.name());
         assert!(log.check_records().is_empty(), "{}", file.name());
         batches += log.batch_count();
     }
@@ -68,37 +68,37 @@ fn line(line: &str) -> String {
 }
 
 #[test]
-fn every_sample_folder_is_sound() {
+fn sample_dirs_have_no_damage() {
     for tree in trees() {
-        let log = Log::open(&tree.sample, &Options::default()).unwrap();
-        let worst = log.defects().worst();
-        assert!(worst <= Some(Severity::Info), "{}: {:?}", tree.name(), log.defects().kept());
+        let log = Log::open(&tree.sample, &LogOptions::default()).unwrap();
+        let worst = log.defects().max_severity();
+        assert!(worst <= Some(Severity::Info), "{}: {:?}", tree.name(), log.defects().stored());
     }
 }
 
 #[test]
-fn a_folder_of_nodes_names_its_metadata_folders() {
+fn dir_of_nodes_lists_its_metadata_dirs() {
     let nodes = samples().join("kafka-4.4.0-dynamic");
     let found = crate::assessed::evidence(std::slice::from_ref(&nodes), &[]).clusters.remove(0).nodes;
-    let names: Vec<_> = found.iter().map(|node| node.log.folder().unwrap().strip_prefix(&nodes).unwrap()).collect();
-    let wanted = [
+    let names: Vec<_> = found.iter().map(|node| node.log.dir().unwrap().strip_prefix(&nodes).unwrap()).collect();
+    let expected = [
         "broker-1/d1/__cluster_metadata-0",
         "controller-3001/__cluster_metadata-0",
         "controller-3002/__cluster_metadata-0",
         "controller-3003/__cluster_metadata-0",
     ];
-    assert_eq!(names, wanted.map(Path::new));
-    let error = Log::open(&nodes, &Options::default()).unwrap_err();
-    assert!(matches!(error.kind(), ErrorKind::SeveralMetadata { folders, .. } if folders.len() == 4));
+    assert_eq!(names, expected.map(Path::new));
+    let error = Log::open(&nodes, &LogOptions::default()).unwrap_err();
+    assert!(matches!(error.kind(), ErrorKind::SeveralMetadata { dirs, .. } if dirs.len() == 4));
 }
 
 #[test]
-fn a_node_folder_gives_its_state_and_identity() {
+fn node_dir_gives_state_and_identity() {
     let node = samples().join("kafka-4.3.1-dynamic/controller-3001");
-    let log = Log::open(&node, &Options::default()).unwrap();
-    let checkpoint = log.checkpoint().unwrap();
-    let kind = FileKind::Checkpoint { end: Offset(9012), epoch: Epoch(2) };
-    assert_eq!(checkpoint.kind(), kind);
+    let log = Log::open(&node, &LogOptions::default()).unwrap();
+    let snapshot = log.snapshot().unwrap();
+    let kind = FileKind::Snapshot { end: Offset(9012), epoch: Epoch(2) };
+    assert_eq!(snapshot.kind(), kind);
     assert_eq!(log.apply_from(), Offset(9012));
     assert_eq!(log.end(), Some(Offset(9017)));
     let bases: Vec<_> = log.segments().iter().map(|s| s.kind()).collect();
@@ -107,15 +107,15 @@ fn a_node_folder_gives_its_state_and_identity() {
     let side = log.side_files();
     assert_eq!(side.meta_properties.as_ref().unwrap().node_id, Some(NodeId(3001)));
     assert_eq!(side.quorum_state.as_ref().unwrap().leader_epoch, Epoch(2));
-    let deleted = log.passed_over().iter().filter(|p| p.why == "to be deleted").count();
+    let deleted = log.ignored_files().iter().filter(|p| p.reason == "to be deleted").count();
     assert_eq!(deleted, 13);
 }
 
 #[test]
-fn a_topics_log_is_refused() {
-    let folder = samples().join("kafka-3.3.2-static/broker-1/d1/orders-1");
-    for path in [folder.clone(), folder.join("00000000000000000000.log")] {
-        let error = Log::open(&path, &Options::default()).unwrap_err();
+fn data_topic_log_is_rejected() {
+    let dir = samples().join("kafka-3.3.2-static/broker-1/d1/orders-1");
+    for path in [dir.clone(), dir.join("00000000000000000000.log")] {
+        let error = Log::open(&path, &LogOptions::default()).unwrap_err();
         assert!(matches!(error.kind(), ErrorKind::NotMetadata { .. }), "{error}");
     }
 }

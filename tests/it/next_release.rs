@@ -1,10 +1,10 @@
 //! The release in the making: what its records do, by kafka-4.5's own description of them.
 
-use crate::cli::segment_of;
-use crate::made::{T, acl, change, config, feature, partition, topic};
+use crate::cli::write_raw_segment;
+use crate::made::{T, acl, config, feature, partition, partition_change, topic};
 use kraftlens::ids::Uuid;
 use kraftlens::image::State;
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use kraftlens::problem::{Code, Severity};
 use kraftlens::record::{RecordBuilder, record};
 use kraftlens::tree::{Secrets, Tree};
@@ -12,9 +12,9 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 fn state(values: &[Vec<u8>]) -> State {
-    let folder = tempfile::tempdir().unwrap();
-    segment_of(folder.path(), values);
-    State::read(Arc::new(Log::open(folder.path(), &Options::default()).unwrap()))
+    let dir = tempfile::tempdir().unwrap();
+    write_raw_segment(dir.path(), values);
+    State::read(Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap()))
 }
 
 fn bytes(records: &[RecordBuilder]) -> Vec<Vec<u8>> {
@@ -22,7 +22,7 @@ fn bytes(records: &[RecordBuilder]) -> Vec<Vec<u8>> {
 }
 
 fn hex(text: &str) -> Vec<u8> {
-    (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
+    (0..text.len()).step_by(2).map(|index| u8::from_str_radix(&text[index..index + 2], 16).unwrap()).collect()
 }
 
 /// Kafka's tree, the lines that hold a word.
@@ -48,7 +48,7 @@ const INTO_MIRROR: &str = "011e000261026d0300";
 const OUT_OF_MIRROR: &str = "011e00026100ff00";
 
 #[test]
-fn the_records_of_4_5_are_read_and_applied() {
+fn records_of_4_5_are_applied() {
     let mut one = [0; 16];
     one[15] = 1;
     let one = Uuid(one);
@@ -66,20 +66,20 @@ fn the_records_of_4_5_are_read_and_applied() {
     values.push(hex(OUT_OF_MIRROR));
     let alone = state(&values);
     assert_eq!(lines(&alone, "irror"), [""; 0]);
-    let found: Vec<_> = alone.defects().kept().iter().map(|problem| (problem.code, problem.severity)).collect();
+    let found: Vec<_> = alone.defects().stored().iter().map(|problem| (problem.code, problem.severity)).collect();
     assert_eq!(found, [(Code::DraftVersion, Severity::Info)]);
 }
 
 #[test]
-fn a_mirror_needs_its_topic_and_ends_with_it() {
+fn mirror_requires_topic_and_is_removed_with_it() {
     let mirror = |name: Option<&str>, state: i8| {
         let record = record("MirrorTopicStateChangeRecord", 0).set("TopicName", "t");
         record.set("MirrorName", name).set("DesiredState", state)
     };
     let codes = |records: &[RecordBuilder]| {
         let state = state(&bytes(records));
-        let kept = state.defects().kept().iter();
-        kept.map(|problem| problem.code).filter(|code| *code != Code::DraftVersion).collect::<Vec<_>>()
+        let problems = state.defects().stored().iter();
+        problems.map(|problem| problem.code).filter(|code| *code != Code::DraftVersion).collect::<Vec<_>>()
     };
     let level = feature("metadata.version", 35);
     assert_eq!(codes(&[level.clone(), mirror(Some("m"), 3)]), [Code::UnknownTopic]);
@@ -98,14 +98,14 @@ fn a_mirror_needs_its_topic_and_ends_with_it() {
 }
 
 #[test]
-fn epochs_count_by_themselves_until_the_records_give_them() {
+fn leader_epochs_increment_until_records_carry_them() {
     let new = || record("PartitionChangeRecord", 3).set("PartitionId", 0).set("TopicId", T);
     let mut records = vec![
         feature("metadata.version", 33),
         topic("t", T),
         partition(T, 0, &[1, 2]),
-        change(0).set("Leader", 2),
-        change(0).set("Leader", 2),
+        partition_change(0).set("Leader", 2),
+        partition_change(0).set("Leader", 2),
         feature("metadata.version", 35),
     ];
     assert_eq!(leader(&state(&bytes(&records)), T), (2, 2, 2));
@@ -115,12 +115,12 @@ fn epochs_count_by_themselves_until_the_records_give_them() {
         (new().set("Leader", -1).set("LeaderEpoch", 101), (-1, 101, 5)),
         (new().set("Isr", vec![1i32]), (-1, 101, 6)),
         // An older log may stand behind a newer one.
-        (change(0).set("Leader", 2), (2, 102, 7)),
+        (partition_change(0).set("Leader", 2), (2, 102, 7)),
     ] {
         records.push(record);
         assert_eq!(leader(&state(&bytes(&records)), T), after);
     }
-    assert_eq!(state(&bytes(&records)).defects().kept(), []);
+    assert_eq!(state(&bytes(&records)).defects().stored(), []);
 }
 
 #[test]
@@ -140,5 +140,5 @@ fn mirrors_have_configs_and_acls_and_keep_their_secrets() {
     assert_eq!(configs.iter().filter(|line| line.contains("[redacted]")).count(), 2, "{configs:?}");
     assert!(configs.iter().any(|line| line.contains("source:9092")));
     assert_eq!(lines(&state, "resourceType=CLUSTER_MIRROR").len(), 1);
-    assert_eq!(state.defects().kept(), []);
+    assert_eq!(state.defects().stored(), []);
 }

@@ -1,10 +1,10 @@
 //! What an image keeps so that it can answer fast for millions of partitions is what their records say.
 
-use crate::made::{T, change, partition, state, topic};
+use crate::made::{T, partition, partition_change, state, topic};
 use crate::random_history::History;
 use kraftlens::ids::{Offset, Uuid};
-use kraftlens::image::{BrokerList, Image, PartitionSums, Stride, Timeline};
-use kraftlens::log::Options;
+use kraftlens::image::{BrokerList, Image, PartitionCounts, Stride, Timeline};
+use kraftlens::log::LogOptions;
 
 const LISTS: [BrokerList; 6] = [
     BrokerList::Replicas,
@@ -17,7 +17,7 @@ const LISTS: [BrokerList; 6] = [
 
 /// Asks for more ids than there are, also for those that share their bits.
 fn check(image: &Image) {
-    let mut sums = PartitionSums::default();
+    let mut counts = PartitionCounts::default();
     let mut names = Vec::new();
     for topic in image.topics().iter() {
         names.push((topic.name().encode_utf16().collect::<Vec<_>>(), topic.id()));
@@ -32,39 +32,39 @@ fn check(image: &Image) {
                     partition.id()
                 );
             }
-            sums.all += 1;
-            sums.offline += usize::from(partition.leader().0 == -1);
+            counts.total += 1;
+            counts.offline += usize::from(partition.leader().0 == -1);
             let settled = view.replicas.len().saturating_sub(view.adding.len());
-            sums.under_replicated += usize::from(view.isr.len() < settled);
-            sums.reassigning += usize::from(view.adding.len() + view.removing.len() > 0);
+            counts.under_replicated += usize::from(view.isr.len() < settled);
+            counts.reassigning += usize::from(view.adding.len() + view.removing.len() > 0);
         }
     }
-    assert_eq!(image.topics().sums(), sums);
+    assert_eq!(image.topics().partition_counts(), counts);
     names.sort_by(|a, b| a.0.cmp(&b.0).then_with(|| a.1.java_cmp(&b.1)));
-    let ordered = image.topics().by_order();
+    let ordered = image.topics().sorted_by_name();
     let ordered = ordered.map(|topic| (topic.name().encode_utf16().collect(), topic.id()));
     assert_eq!(ordered.collect::<Vec<(Vec<u16>, Uuid)>>(), names);
 }
 
 /// Images of one timeline share what they keep.
 #[test]
-fn it_holds_at_all_moments_of_random_histories() {
-    let folder = tempfile::tempdir().unwrap();
+fn partition_summaries_match_records_in_random_histories() {
+    let dir = tempfile::tempdir().unwrap();
     for seed in 0..27 {
-        let path = folder.path().join(seed.to_string());
+        let path = dir.path().join(seed.to_string());
         History::new(seed).write(&path);
-        let (mut timeline, end) = Timeline::open(&path, Options::default(), &()).unwrap();
+        let (mut timeline, end) = Timeline::open(&path, LogOptions::default(), &()).unwrap();
         check(end.state.image());
         for step in 0..12 {
             let offset = (step * 37) % (end.offset.0 + 1);
-            let stop = timeline.visit(Offset(offset), Stride::Record, &());
+            let stop = timeline.state_at(Offset(offset), Stride::Record, &());
             check(stop.unwrap().unwrap().state.image());
         }
     }
 }
 
 #[test]
-fn it_holds_for_lists_that_no_controller_writes() {
+fn partition_summaries_match_records_for_invalid_lists() {
     let lists = [
         vec![1, 2, 3],
         // Far apart, and so that a few bits are the same.
@@ -79,10 +79,10 @@ fn it_holds_for_lists_that_no_controller_writes() {
     }
     check(state(&records).image());
     for isr in &lists {
-        let of = |name: &str| change(1).set(name, isr.clone());
+        let with_list = |name: &str| partition_change(1).set(name, isr.clone());
         for name in ["Isr", "Replicas", "AddingReplicas", "RemovingReplicas", "EligibleLeaderReplicas", "LastKnownElr"]
         {
-            records.push(of(name).set("Directories", Vec::<Uuid>::new()));
+            records.push(with_list(name).set("Directories", Vec::<Uuid>::new()));
             check(state(&records).image());
         }
         // A partition that begins with others in sync than its replicas.

@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 /// What the command answers in JSON, which has to agree with its exit status.
-fn answer(path: &Path, words: &[&str]) -> Value {
+fn answer(path: &Path, request: &[&str]) -> Value {
     let mut args = vec!["preflight", arg(path), "--format", "json"];
-    args.extend(words);
+    args.extend(request);
     let ran = kraftlens(&args);
     let answer: Value =
         serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{args:?}: {e}: {}{}", ran.out, ran.err));
@@ -20,19 +20,19 @@ fn answer(path: &Path, words: &[&str]) -> Value {
 }
 
 /// Whether stock and patched Kafka accept.
-fn readings(answer: &Value) -> (bool, bool) {
-    let of = |n: usize, name: &str| {
+fn accepted_by_variant(answer: &Value) -> (bool, bool) {
+    let extract = |n: usize, name: &str| {
         let reading = &answer["readings"][n];
         assert_eq!(reading["reading"], name);
         reading["accepted"].as_bool().unwrap()
     };
-    (of(0, "stock"), of(1, "patched"))
+    (extract(0, "stock"), extract(1, "patched"))
 }
 
 /// Who is in the way of the first change for one reader: role, id and maximum.
 fn blockers(answer: &Value, reading: usize) -> Vec<(String, i64, i64)> {
     let refusals = &answer["readings"][reading]["changes"][0]["refusals"];
-    let of = |refusal: &Value| {
+    let extract = |refusal: &Value| {
         let node = &refusal["node"];
         // A voter without a registration is named by its id alone.
         let (role, id) =
@@ -40,20 +40,20 @@ fn blockers(answer: &Value, reading: usize) -> Vec<(String, i64, i64)> {
         let max = refusal["range"][1].as_i64().unwrap_or(-1);
         (role.to_owned(), id.as_i64().unwrap(), max)
     };
-    refusals.as_array().unwrap().iter().map(of).collect()
+    refusals.as_array().unwrap().iter().map(extract).collect()
 }
 
 /// The commands that help, without the words that say how the cluster is reached.
 fn commands(answer: &Value, reading: usize) -> Vec<String> {
     let fixes = answer["readings"][reading]["fixes"].as_array().unwrap();
-    fixes.iter().filter_map(|fix| bare(&fix["command"])).collect()
+    fixes.iter().filter_map(|fix| without_bootstrap(&fix["command"])).collect()
 }
 
-fn bare(command: &Value) -> Option<String> {
-    let mut words: Vec<_> = command["argv"].as_array()?.iter().map(|word| word.as_str().unwrap()).collect();
-    let at = words.iter().position(|word| word.starts_with("--bootstrap-")).unwrap();
-    words.drain(at..at + 2);
-    Some(words.join(" "))
+fn without_bootstrap(command: &Value) -> Option<String> {
+    let mut args: Vec<_> = command["argv"].as_array()?.iter().map(|arg_text| arg_text.as_str().unwrap()).collect();
+    let index = args.iter().position(|arg_text| arg_text.starts_with("--bootstrap-")).unwrap();
+    args.drain(index..index + 2);
+    Some(args.join(" "))
 }
 
 fn case(name: &str) -> PathBuf {
@@ -61,7 +61,7 @@ fn case(name: &str) -> PathBuf {
 }
 
 #[test]
-fn the_two_readers_agree_with_the_readme_of_the_marked_samples() {
+fn stock_and_patched_match_sample_readme() {
     let marked = samples().join("marked-controllers");
     for (sample, stock, patched) in [
         ("stale-unmarked", false, false),
@@ -73,8 +73,8 @@ fn the_two_readers_agree_with_the_readme_of_the_marked_samples() {
         ("marked-live-voter", false, true),
     ] {
         let answer = answer(&marked.join(sample), &["metadata.version=26"]);
-        assert_eq!(readings(&answer), (stock, patched), "{sample}");
-        let remarks: Vec<&str> =
+        assert_eq!(accepted_by_variant(&answer), (stock, patched), "{sample}");
+        let notes: Vec<&str> =
             answer["notes"].as_array().unwrap().iter().map(|r| r["name"].as_str().unwrap()).collect();
         let expected: &[&str] = match sample {
             "option-g" => &["open-ranges"],
@@ -82,7 +82,7 @@ fn the_two_readers_agree_with_the_readme_of_the_marked_samples() {
             "marked-live-voter" => &["decommissioned-voter"],
             _ => &[],
         };
-        assert_eq!(remarks, expected, "{sample}");
+        assert_eq!(notes, expected, "{sample}");
     }
     let stale = answer(&marked.join("stale-unmarked"), &["metadata.version=26"]);
     let blocker = ("controller".to_owned(), 3000, 25);
@@ -92,17 +92,17 @@ fn the_two_readers_agree_with_the_readme_of_the_marked_samples() {
     let option_a = answer(&marked.join("option-a"), &["metadata.version=26"]);
     let skipped = &option_a["readings"][1]["skipped"];
     assert_eq!(*skipped, json!([3000]));
-    let bare = answer(&marked.join("bare-mark"), &["metadata.version=26"]);
-    let blocker = &bare["readings"][0]["blockers"][0];
+    let without_bootstrap = answer(&marked.join("bare-mark"), &["metadata.version=26"]);
+    let blocker = &without_bootstrap["readings"][0]["blockers"][0];
     assert_eq!((&blocker["node"]["id"], &blocker["range"]), (&json!(3000), &Value::Null));
 }
 
 #[test]
-fn a_marked_static_voter_blocks_the_rule_even_where_stock_passes() {
+fn decommissioned_static_voter_blocks_only_patched() {
     let marked = samples().join("marked-controllers");
     // Static voters by the LeaderChange records: 3001, 3002, 3003.
     let log = answer(&marked.join("static-quorum-log"), &["metadata.version=22"]);
-    assert_eq!(readings(&log), (true, false));
+    assert_eq!(accepted_by_variant(&log), (true, false));
     assert_eq!(log["cluster"]["staticVoters"]["ids"], json!([3001, 3002, 3003]));
     assert_eq!(log["cluster"]["staticVoters"]["source"], "leader-change");
     assert_eq!(log["cluster"]["activeController"]["leader"]["id"], 3002);
@@ -116,23 +116,23 @@ fn a_marked_static_voter_blocks_the_rule_even_where_stock_passes() {
     let both = marked.join("option-a-and-g");
     for flags in [["--voters", "3000,3001"], ["--voters", "3000@a:9093,3001@b:9093"]] {
         let answer = answer(&both, &[&["metadata.version=26"][..], &flags[..]].concat());
-        assert_eq!(readings(&answer), (true, false));
+        assert_eq!(accepted_by_variant(&answer), (true, false));
         assert_eq!(answer["cluster"]["staticVoters"]["source"], "named");
     }
     let temp = tempfile::tempdir().unwrap();
     let config = temp.path().join("server.properties");
     std::fs::write(&config, "controller.quorum.voters=3000@a:9093,77@b:9093\n").unwrap();
-    let told = answer(&both, &["metadata.version=26", "--server-properties", arg(&config)]);
-    assert_eq!(readings(&told), (false, false));
-    assert_eq!(blockers(&told, 0), [("controller".to_owned(), 77, -1)]);
-    assert_eq!(blockers(&told, 1).len(), 2);
+    let configured = answer(&both, &["metadata.version=26", "--server-properties", arg(&config)]);
+    assert_eq!(accepted_by_variant(&configured), (false, false));
+    assert_eq!(blockers(&configured, 0), [("controller".to_owned(), 77, -1)]);
+    assert_eq!(blockers(&configured, 1).len(), 2);
     let none = answer(&marked.join("static-quorum-log"), &["metadata.version=22", "--voters", "none"]);
-    assert_eq!(readings(&none), (true, true));
+    assert_eq!(accepted_by_variant(&none), (true, true));
 }
 
 // BR-25: blocked by controllers 3, 4, 5 and nothing else; brokers 0-2 and controllers 90-92 allow 21.
 #[test]
-fn controllers_that_left_block_and_nothing_else_does() {
+fn only_former_controllers_block() {
     let case = case("BR-25-controllers-that-block-an-upgrade");
     for level in ["21", "3.9-IV0", "3.9", "20"] {
         let answer = answer(&case, &[&format!("metadata.version={level}")]);
@@ -150,13 +150,13 @@ fn controllers_that_left_block_and_nothing_else_does() {
         assert_eq!(actions[0]["action"], "run-release");
     }
     let same = answer(&case, &["metadata.version=19"]);
-    assert_eq!(readings(&same), (true, true));
+    assert_eq!(accepted_by_variant(&same), (true, true));
 }
 
 // BR-27: blocked by brokers 1002 and 1003, whatever their fencing; 1002 is safe to unregister, 1003 holds
 // two replicas.
 #[test]
-fn brokers_that_are_gone_block() {
+fn fenced_old_brokers_block() {
     let case = case("BR-27-brokers-that-are-gone");
     let answer = answer(&case, &["3.7"]);
     let expected: Vec<_> = [1002, 1003].map(|id| ("broker".to_owned(), id, 14)).into();
@@ -166,17 +166,17 @@ fn brokers_that_are_gone_block() {
         commands(&answer, 0),
         ["kafka-cluster.sh unregister --id 1002", "kafka-cluster.sh unregister --id 1003"]
     );
-    let words = |n: usize| answer["readings"][0]["fixes"][n]["action"].as_str().unwrap();
-    assert!(words(0).contains("no replica"), "{}", words(0));
-    assert!(words(1).contains("2 replicas"), "{}", words(1));
+    let action = |n: usize| answer["readings"][0]["fixes"][n]["action"].as_str().unwrap();
+    assert!(action(0).contains("no replica"), "{}", action(0));
+    assert!(action(1).contains("2 replicas"), "{}", action(1));
 }
 
 /// All brokers of a cluster that was stopped are fenced, and are to come back.
 #[test]
-fn brokers_of_a_stopped_cluster_are_not_to_be_unregistered() {
+fn stopped_cluster_gets_no_unregister_advice() {
     let sample = samples().join("kafka-4.3.1-dynamic/controller-3001");
     let answer = answer(&sample, &["4.4"]);
-    assert_eq!(readings(&answer), (false, false));
+    assert_eq!(accepted_by_variant(&answer), (false, false));
     let actions = answer["readings"][0]["remedy"]["actions"].as_array().unwrap();
     let actions: Vec<_> = actions.iter().map(|a| a["action"].as_str().unwrap()).collect();
     assert_eq!(actions, ["run-release"; 6]);
@@ -184,11 +184,11 @@ fn brokers_of_a_stopped_cluster_are_not_to_be_unregistered() {
 
 // BR-19: raised from 19 to 20, which changed no record: the way back is open, for a downgrade.
 #[test]
-fn a_level_that_was_raised_too_early_can_be_lowered() {
+fn level_without_metadata_change_can_be_downgraded() {
     for input in ["a-as-reported", "b-newer-record"] {
         let case = case("BR-19-level-raised-then-downgraded").join(input);
         let upgrade = answer(&case, &["metadata.version=19"]);
-        assert_eq!(readings(&upgrade), (false, false));
+        assert_eq!(accepted_by_variant(&upgrade), (false, false));
         let refusal = &upgrade["readings"][0]["changes"][0]["refusals"][0];
         assert_eq!(refusal["reason"], "lowers");
         assert_eq!(upgrade["readings"][0]["remedy"]["actions"][0]["action"], "ask-as");
@@ -196,7 +196,7 @@ fn a_level_that_was_raised_too_early_can_be_lowered() {
         assert_eq!(upgrade["readings"][0]["commands"], json!([]));
         assert!(upgrade["readings"][0]["fixes"][0]["action"].as_str().unwrap().contains("--downgrade"));
         let downgrade = answer(&case, &["metadata.version=19", "--downgrade"]);
-        assert_eq!(readings(&downgrade), (true, true));
+        assert_eq!(accepted_by_variant(&downgrade), (true, true));
         // Level 20 brought nothing.
         let loss = &downgrade["losses"][0];
         assert_eq!(loss["feature"], "metadata.version");
@@ -211,18 +211,18 @@ fn a_level_that_was_raised_too_early_can_be_lowered() {
 
 // BR-52 and BR-54: ZooKeeper migration decides nothing since 4.0; registrations do.
 #[test]
-fn a_migration_does_not_decide() {
+fn migration_state_does_not_block_3x_levels() {
     let waits = answer(&case("BR-52-migration-that-waits"), &["metadata.version=19"]);
-    assert_eq!(readings(&waits), (true, true));
+    assert_eq!(accepted_by_variant(&waits), (true, true));
     assert_eq!(waits["notes"], json!([]));
     let left = answer(&case("BR-54-migration-left-a-broker"), &["metadata.version=14"]);
-    assert_eq!(readings(&left), (true, true));
+    assert_eq!(accepted_by_variant(&left), (true, true));
     assert_eq!(left["notes"][0]["name"], "controllers-not-checked");
 }
 
 /// BR-52 waits for its migration to begin, and Kafka 4 cannot finish one. The sample never had one.
 #[test]
-fn a_migration_is_finished_before_kafka_4() {
+fn migration_must_finish_before_kafka_4() {
     let first = |path: &Path| {
         let answer = answer(path, &["4.0"]);
         answer["readings"][0]["remedy"]["actions"][0]["action"].clone()
@@ -233,7 +233,7 @@ fn a_migration_is_finished_before_kafka_4() {
 
 /// Kafka 3.9 says that it raised kraft.version, and does not.
 #[test]
-fn what_has_no_effect_is_no_yes() {
+fn ineffective_kraft_upgrade_is_not_accepted() {
     let conditions = |sample: &str| {
         let answer = answer(&samples().join(sample), &["kraft.version=1"]);
         (answer["accepted"].clone(), answer["readings"][0]["changes"][0]["conditions"][0].clone())
@@ -243,7 +243,7 @@ fn what_has_no_effect_is_no_yes() {
 }
 
 #[test]
-fn the_answer_says_whose_software_decides() {
+fn answer_names_source_of_active_controller_release() {
     let four = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let registered = answer(&four, &["4.4"]);
     assert_eq!(registered["cluster"]["activeController"]["source"], "registration");
@@ -263,7 +263,7 @@ fn the_answer_says_whose_software_decides() {
 
 // KF-04: 4.0 and later read levels from 7 on. NB-08: the only node registered levels 1 to 19, which is 3.7.
 #[test]
-fn an_old_cluster_goes_up_in_steps_and_by_its_own_software() {
+fn old_cluster_upgrades_in_steps() {
     let actions = |answer: &Value| {
         let actions = answer["readings"][0]["remedy"]["actions"].as_array().unwrap().iter();
         actions.map(|action| action["action"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
@@ -276,13 +276,16 @@ fn an_old_cluster_goes_up_in_steps_and_by_its_own_software() {
     let scram = answer(&case("NB-08-scram-below-its-level").join("too-old"), &["3.7"]);
     assert_eq!((&scram["accepted"], &scram["cluster"]["activeController"]["release"]), (&true.into(), &"3.7".into()));
     assert_eq!(scram["cluster"]["activeController"]["source"], "brokers");
-    assert_eq!(bare(&scram["readings"][0]["commands"][0]).unwrap(), "kafka-features.sh upgrade --metadata 3.7");
+    assert_eq!(
+        without_bootstrap(&scram["readings"][0]["commands"][0]).unwrap(),
+        "kafka-features.sh upgrade --metadata 3.7"
+    );
 }
 
 #[test]
-fn words_that_are_no_request_are_refused() {
+fn invalid_arguments_are_refused() {
     let sample = samples().join("marked-controllers/option-a");
-    for words in [
+    for request in [
         &["4.4", "--release", "9.9"][..],
         &["nine"],
         &["4.4", "group.version=1"],
@@ -293,22 +296,22 @@ fn words_that_are_no_request_are_refused() {
         &[],
     ] {
         let mut args = vec!["preflight", arg(&sample)];
-        args.extend(words);
+        args.extend(request);
         let ran = kraftlens(&args);
-        assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{words:?}");
+        assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{request:?}");
         assert!(!ran.err.is_empty());
     }
 }
 
 #[test]
-fn the_answer_fits_a_screen() {
+fn answer_fits_one_screen() {
     let marked = samples().join("marked-controllers");
-    let text = |sample: &str, words: &[&str]| {
+    let text = |sample: &str, request: &[&str]| {
         let path = marked.join(sample);
         let mut args = vec!["preflight", arg(&path)];
-        args.extend(words);
+        args.extend(request);
         let out = kraftlens(&args).out;
-        assert!(words.contains(&"-v") || out.lines().count() <= 15, "{out}");
+        assert!(request.contains(&"-v") || out.lines().count() <= 15, "{out}");
         out
     };
     insta::assert_snapshot!("stale", text("stale-unmarked", &["metadata.version=26"]));
@@ -318,7 +321,7 @@ fn the_answer_fits_a_screen() {
 }
 
 #[test]
-fn a_thousand_old_brokers_are_one_paragraph() {
+fn thousand_old_brokers_are_summarized() {
     let temp = tempfile::tempdir().unwrap();
     let mut records = vec![made::feature("metadata.version", 25)];
     records.extend((1..=1000).map(|id| made::broker(id, 3, 25, "a", &[])));
@@ -332,10 +335,10 @@ fn a_thousand_old_brokers_are_one_paragraph() {
 
 /// Brokers of 4.1 and later do not start with what 3.9 allowed.
 #[test]
-fn an_upgrade_to_4_is_told_of_values_that_stop_brokers() {
+fn upgrade_to_4_notes_refused_topic_configs() {
     use made::{T, broker, config, feature, partition, topic, write};
-    let remarks = |bytes: &str, level: &str| {
-        let folder = tempfile::tempdir().unwrap();
+    let notes = |bytes: &str, level: &str| {
+        let dir = tempfile::tempdir().unwrap();
         let records = [
             feature("metadata.version", 20),
             broker(1, 3, 27, "a", &[]),
@@ -343,25 +346,25 @@ fn an_upgrade_to_4_is_told_of_values_that_stop_brokers() {
             partition(T, 0, &[1]),
             config(2, "t", "segment.bytes", Some(bytes)),
         ];
-        write(folder.path(), &records);
-        let answer = answer(folder.path(), &[level]);
-        let remarks = answer["notes"].as_array().unwrap();
-        let names = remarks.iter().map(|remark| remark["name"].to_string());
+        write(dir.path(), &records);
+        let answer = answer(dir.path(), &[level]);
+        let notes = answer["notes"].as_array().unwrap();
+        let names = notes.iter().map(|remark| remark["name"].to_string());
         names.collect::<Vec<_>>().join(" ")
     };
-    let told = |names: String| names.contains("refused-topic-config");
-    assert!(told(remarks("16384", "metadata.version=27")));
-    assert!(!told(remarks("1048576", "metadata.version=27")));
-    assert!(!told(remarks("16384", "metadata.version=21")));
+    let has_note = |names: String| names.contains("refused-topic-config");
+    assert!(has_note(notes("16384", "metadata.version=27")));
+    assert!(!has_note(notes("1048576", "metadata.version=27")));
+    assert!(!has_note(notes("16384", "metadata.version=21")));
 }
 
 #[test]
-fn the_level_of_a_release_in_the_making_is_open() {
+fn unreleased_version_notes_other_levels() {
     let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let open = |words: &[&str]| {
-        let answer = answer(&path, words);
-        let remarks = answer["notes"].as_array().unwrap().clone();
-        let open = remarks.into_iter().find(|remark| remark["name"] == "level-open");
+    let open = |args: &[&str]| {
+        let answer = answer(&path, args);
+        let notes = answer["notes"].as_array().unwrap().clone();
+        let open = notes.into_iter().find(|remark| remark["name"] == "level-open");
         (
             answer["readings"][0]["changes"][0]["level"].clone(),
             open.map(|remark| remark["message"].as_str().unwrap().to_owned()),
@@ -396,19 +399,19 @@ fn static_quorum(level: i16, brokers: Vec<RecordBuilder>) -> tempfile::TempDir {
 
 /// Kafka 4.0.1 accepts `upgrade --release-version 4.0` on a static quorum, and reaches 4.0-IV3.
 #[test]
-fn a_release_is_accepted_although_kraft_version_stays() {
+fn release_is_accepted_although_kraft_version_stays() {
     let dir = static_quorum(25, vec![old_node("Broker", 2, 25)]);
     let release = answer(dir.path(), &["4.0"]);
     assert_eq!(release["accepted"], true);
     assert_eq!(
-        bare(&release["readings"][0]["commands"][0]).unwrap(),
+        without_bootstrap(&release["readings"][0]["commands"][0]).unwrap(),
         "kafka-features.sh upgrade --release-version 4.0"
     );
     assert_eq!(answer(dir.path(), &["kraft.version=1"])["accepted"], false);
 }
 
 #[test]
-fn an_unknown_leader_runs_what_the_voters_registered() {
+fn unknown_leader_gets_release_of_voters() {
     let sample = samples().join("marked-controllers/option-a-and-g");
     let answer = answer(&sample, &["mirror.version=1"]);
     assert_eq!(answer["cluster"]["activeController"]["release"], "4.3");
@@ -417,7 +420,7 @@ fn an_unknown_leader_runs_what_the_voters_registered() {
 
 // KF-25
 #[test]
-fn every_voter_needs_4_1_for_a_dynamic_quorum() {
+fn dynamic_quorum_needs_4_1_on_every_voter() {
     let case = case("KF-25-the-whole-way-to-a-dynamic-quorum");
     for input in ["one-runs-3.7", "one-runs-3.9"] {
         let actions = &answer(&case.join(input), &["kraft.version=1"])["readings"][0]["remedy"]["actions"];
@@ -435,7 +438,7 @@ fn config_problems(answer: &Value, kind: &str) -> Value {
 }
 
 #[test]
-fn reported_configs_are_checked_against_the_target_release() {
+fn reported_configs_are_checked_against_target_release() {
     let broker = |id, segment: &str, max_id: &str| {
         let config = |(name, value): (&str, &str)| fields().set("Name", name).set("Value", value);
         let configs = [("log.segment.bytes", segment), ("reserved.broker.max.id", max_id)].map(config);
@@ -462,18 +465,18 @@ fn files_are_checked_where_brokers_report_nothing() {
         std::fs::write(files.path().join(name), text).unwrap();
         files.path().join(name)
     });
-    let words = ["4.0", "--server-properties", arg(&two), "--server-properties", arg(&three)];
-    let answer = answer(dir.path(), &words);
+    let args = ["4.0", "--server-properties", arg(&two), "--server-properties", arg(&three)];
+    let answer = answer(dir.path(), &args);
     assert_eq!(config_problems(&answer, "refused"), json!([[2, "log.segment.bytes", "1000"]]));
     assert_eq!(answer["configs"]["refused"][0]["file"], arg(&two));
     assert_eq!(config_problems(&answer, "removed"), json!([[2, "password.encoder.secret", "[redacted]"]]));
     assert_eq!(answer["configs"]["uncheckedBrokers"], json!([4]));
-    let text = kraftlens([&["preflight", arg(dir.path())], &words[..]].concat()).out;
+    let text = kraftlens([&["preflight", arg(dir.path())], &args[..]].concat()).out;
     assert!(text.lines().next().unwrap().contains("broker 2") && text.contains(arg(&two)), "{text}");
 }
 
 #[test]
-fn controllers_are_retired_by_the_rules_of_patched_and_stock_kafka() {
+fn retirement_follows_stock_and_patched_rules() {
     let marked = samples().join("marked-controllers");
     let (demo, static_log) = (samples().join("demo"), marked.join("static-quorum-log"));
     let before_registration = case("BR-27-brokers-that-are-gone");
@@ -505,7 +508,7 @@ fn controllers_are_retired_by_the_rules_of_patched_and_stock_kafka() {
 }
 
 #[test]
-fn a_target_is_checked_after_the_decommissioning() {
+fn target_is_checked_after_decommissioning() {
     let stale = samples().join("marked-controllers/stale-unmarked");
     assert_eq!(answer(&stale, &["4.2", "--reading", "patched"])["accepted"], false);
     let after = answer(&stale, &["4.2", "--decommission", "3000"]);

@@ -3,13 +3,13 @@
 use crate::codegen::rust_name;
 use crate::support::{Golden, files, project, samples, walk};
 use kraftlens::ids::Uuid;
-use kraftlens::log::{Log, Options};
-use kraftlens::record::dynamic::{self, Struct, Undecoded, Value};
+use kraftlens::log::{Log, LogOptions};
+use kraftlens::record::dynamic::{self, DecodeError, Struct, Value};
 use kraftlens::record::json::{record_json, struct_json};
-use kraftlens::record::pieces::pieces;
+use kraftlens::record::pieces::label_bytes;
 use kraftlens::record::{
-    ControlRecord, Field, Fields, MetadataRecord, Owned, Spans, Unread, control_type, decode_as_kafka, encode, fields,
-    put_frame, read_control_with, read_with,
+    ControlRecord, Field, Fields, MetadataRecord, OwnedValue, ParseError, SpanSink, control_type, decode_as_kafka,
+    encode, fields, put_frame, read_control_with, read_with,
 };
 use kraftlens::schema::{Record, Schemas, Type};
 use regex::Regex;
@@ -18,7 +18,7 @@ use std::sync::LazyLock;
 
 /// Key and value of every record of a file.
 fn records(path: &std::path::Path) -> Vec<(bool, Vec<u8>, Option<Vec<u8>>)> {
-    let log = Log::open(path, &Options::default()).unwrap();
+    let log = Log::open(path, &LogOptions::default()).unwrap();
     log.batches()
         .flat_map(|batch| {
             let control = batch.header().is_control();
@@ -54,7 +54,7 @@ fn dump_text(offset: &str, control: bool, key: &[u8], value: &[u8]) -> String {
 }
 
 #[test]
-fn every_record_of_the_samples_has_kafkas_text() {
+fn sample_records_match_dump_log() {
     let (mut same, mut newer) = (0, 0);
     for Golden { sample, golden } in files("dump.txt") {
         let text = std::fs::read_to_string(&golden).unwrap();
@@ -88,9 +88,9 @@ fn values() -> Vec<Vec<u8>> {
 }
 
 #[derive(Default, PartialEq, Debug)]
-struct Found(BTreeSet<(String, usize, usize)>);
+struct RecordedSpans(BTreeSet<(String, usize, usize)>);
 
-impl Spans for Found {
+impl SpanSink for RecordedSpans {
     fn field(&mut self, name: &'static str, start: usize, end: usize) {
         self.0.insert((name.to_owned(), start, end));
     }
@@ -100,8 +100,8 @@ impl Spans for Found {
     }
 }
 
-fn spans(record: &Struct<'_>, found: &mut Found) {
-    fn nested(value: Value<'_>, found: &mut Found) {
+fn spans(record: &Struct<'_>, found: &mut RecordedSpans) {
+    fn nested(value: Value<'_>, found: &mut RecordedSpans) {
         match value {
             Value::Struct(inner) => spans(&inner, found),
             Value::Array(list) => list.iter().for_each(|(item, _)| nested(item, found)),
@@ -147,10 +147,10 @@ fn dynamic_text(record: &Struct<'_>) -> String {
             Value::Array(list) => {
                 format!("{:?}", list.iter().map(|(item, _)| Raw(text(item))).collect::<Vec<_>>())
             }
-            Value::Struct(inner) => whole(&inner),
+            Value::Struct(inner) => struct_text(&inner),
         }
     }
-    fn whole(record: &Struct<'_>) -> String {
+    fn struct_text(record: &Struct<'_>) -> String {
         let fields = record.fields().map(|view| {
             let value = match view.value {
                 Field::Present(present) => text(present),
@@ -163,29 +163,29 @@ fn dynamic_text(record: &Struct<'_>) -> String {
         record.unknown_tags(&mut |tag, span| tags.push(format!("{tag}: {:?}", record.bytes(span))));
         format!("{{ {}unknown_tags: {{{}}} }}", fields.collect::<String>(), tags.join(", "))
     }
-    typed_text(&Raw(whole(record)))
+    typed_text(&Raw(struct_text(record)))
 }
 
 /// Reads a value by both decoders, which must agree in everything; gives the fields when it is whole.
-fn both(value: &[u8]) -> Option<Fields> {
-    let mut found = Found::default();
+fn decode_with_both(value: &[u8]) -> Option<Fields> {
+    let mut found = RecordedSpans::default();
     let typed = read_with(value, &mut found);
     let dynamic = dynamic::decode(Schemas::builtin(), value);
     let (record, rest): (MetadataRecord<'_>, &[u8]) = match (typed, &dynamic) {
         (Ok(reading), Ok(_)) => (reading.record, &[]),
-        (Err(Unread::Leftover(_, record, rest)), Ok(_)) => (*record, rest),
-        (Err(Unread::Frame(a)), Err(Undecoded::Frame(b))) if a == *b => return None,
-        (Err(Unread::UnknownType(a)), Err(Undecoded::UnknownType(b))) if a == *b => return None,
-        (Err(Unread::UnknownVersion(a)), Err(Undecoded::UnknownVersion(b))) if a == *b => {
+        (Err(ParseError::Leftover(_, record, rest)), Ok(_)) => (*record, rest),
+        (Err(ParseError::Frame(a)), Err(DecodeError::Frame(b))) if a == *b => return None,
+        (Err(ParseError::UnknownType(a)), Err(DecodeError::UnknownType(b))) if a == *b => return None,
+        (Err(ParseError::UnknownVersion(a)), Err(DecodeError::UnknownVersion(b))) if a == *b => {
             return None;
         }
-        (Err(Unread::Body(_, a)), Err(Undecoded::Body(_, b))) if a == *b => return None,
+        (Err(ParseError::Body(_, a)), Err(DecodeError::Body(_, b))) if a == *b => return None,
         (typed, dynamic) => panic!("{typed:?}\n{dynamic:?}\n{value:x?}"),
     };
     let dynamic = dynamic.unwrap();
     assert_eq!(dynamic.leftover, rest, "{value:x?}");
     assert_eq!(typed_text(&record), dynamic_text(&dynamic.data), "{value:x?}");
-    let mut wanted = Found::default();
+    let mut wanted = RecordedSpans::default();
     spans(&dynamic.data, &mut wanted);
     // A tagged field that comes twice is told twice while it is decoded, and the last one counts.
     assert!(found.0.is_superset(&wanted.0), "{found:?}\n{wanted:?}\n{value:x?}");
@@ -197,11 +197,11 @@ fn both(value: &[u8]) -> Option<Fields> {
 }
 
 #[test]
-fn both_decoders_agree_on_the_samples_and_their_bytes_come_out_again() {
+fn decoders_agree_and_samples_round_trip() {
     let values = values();
     assert!(values.len() > 1_000, "{} values", values.len());
     for value in values {
-        let fields = both(&value).unwrap();
+        let fields = decode_with_both(&value).unwrap();
         let (api_key, version) = (i16::from(value[1]), i16::from(value[2]));
         let mut bytes = Vec::new();
         put_frame(&mut bytes, api_key, version);
@@ -211,9 +211,9 @@ fn both_decoders_agree_on_the_samples_and_their_bytes_come_out_again() {
 }
 
 /// Numbers that look random and are the same each time.
-struct Numbers(u64);
+struct Rng(u64);
 
-impl Numbers {
+impl Rng {
     /// One below `limit`.
     fn below(&mut self, limit: usize) -> usize {
         self.0 ^= self.0 << 13;
@@ -226,86 +226,86 @@ impl Numbers {
 #[test]
 fn both_decoders_agree_on_damaged_records() {
     let values: Vec<_> = values().into_iter().filter(|v| v.len() < 2_000).collect();
-    let mut numbers = Numbers(0x5eed);
-    let mut whole = 0;
+    let mut rng = Rng(0x5eed);
+    let mut intact = 0;
     for _ in 0..15_000 {
-        let mut value = values[numbers.below(values.len())].clone();
-        for _ in 0..=numbers.below(3) {
-            let at = numbers.below(value.len());
-            let byte = [0, 1, 2, 0x7f, 0x80, 0xff, numbers.below(256) as u8][numbers.below(7)];
-            match numbers.below(5) {
-                0 => value.truncate(at),
-                1 => value.insert(at, byte),
-                2 if !value.is_empty() => drop(value.remove(at)),
-                3 => value.splice(at..at, [0xff, 0xff, 0xff, 0xff, 0x0f]).for_each(drop),
-                _ => value.iter_mut().skip(at).take(1).for_each(|b| *b = byte),
+        let mut value = values[rng.below(values.len())].clone();
+        for _ in 0..=rng.below(3) {
+            let position = rng.below(value.len());
+            let byte = [0, 1, 2, 0x7f, 0x80, 0xff, rng.below(256) as u8][rng.below(7)];
+            match rng.below(5) {
+                0 => value.truncate(position),
+                1 => value.insert(position, byte),
+                2 if !value.is_empty() => drop(value.remove(position)),
+                3 => value.splice(position..position, [0xff, 0xff, 0xff, 0xff, 0x0f]).for_each(drop),
+                _ => value.iter_mut().skip(position).take(1).for_each(|b| *b = byte),
             }
         }
-        whole += usize::from(both(&value).is_some());
+        intact += usize::from(decode_with_both(&value).is_some());
         // Kafka's own reading must end too.
         let _ = decode_as_kafka(Schemas::builtin(), &value);
     }
-    assert!(whole > 500, "{whole} of the records stayed readable");
+    assert!(intact > 500, "{intact} of the records stayed readable");
 }
 
-fn some_value(numbers: &mut Numbers, kind: &Type, version: i16) -> Owned {
-    let mut bytes = |most: usize| -> Vec<u8> { (0..numbers.below(most)).map(|_| numbers.below(256) as u8).collect() };
-    let int = |numbers: &mut Numbers, bits: u32| {
-        let n = numbers.below(usize::MAX) as i64;
-        Owned::Int(n.wrapping_shl(64 - bits) >> (64 - bits))
+fn random_value(rng: &mut Rng, kind: &Type, version: i16) -> OwnedValue {
+    let mut bytes = |most: usize| -> Vec<u8> { (0..rng.below(most)).map(|_| rng.below(256) as u8).collect() };
+    let int = |rng: &mut Rng, bits: u32| {
+        let n = rng.below(usize::MAX) as i64;
+        OwnedValue::Int(n.wrapping_shl(64 - bits) >> (64 - bits))
     };
     match kind {
-        Type::Bool => Owned::Bool(numbers.below(2) == 1),
-        Type::Int8 => int(numbers, 8),
-        Type::Int16 => int(numbers, 16),
-        Type::Uint16 => Owned::Int(numbers.below(65536) as i64),
-        Type::Int32 => int(numbers, 32),
-        Type::Uint32 => Owned::Int(numbers.below(1 << 32) as i64),
-        Type::Int64 => int(numbers, 53),
-        Type::Float64 => Owned::Float(numbers.below(1 << 40) as f64 / 1024.0),
-        Type::Uuid => Owned::Uuid(Uuid([numbers.below(256) as u8; 16])),
-        Type::String => Owned::Text(bytes(300)),
-        Type::Bytes => Owned::Bytes(bytes(40)),
+        Type::Bool => OwnedValue::Bool(rng.below(2) == 1),
+        Type::Int8 => int(rng, 8),
+        Type::Int16 => int(rng, 16),
+        Type::Uint16 => OwnedValue::Int(rng.below(65536) as i64),
+        Type::Int32 => int(rng, 32),
+        Type::Uint32 => OwnedValue::Int(rng.below(1 << 32) as i64),
+        Type::Int64 => int(rng, 53),
+        Type::Float64 => OwnedValue::Float(rng.below(1 << 40) as f64 / 1024.0),
+        Type::Uuid => OwnedValue::Uuid(Uuid([rng.below(256) as u8; 16])),
+        Type::String => OwnedValue::Text(bytes(300)),
+        Type::Bytes => OwnedValue::Bytes(bytes(40)),
         Type::Array(item) => {
-            let len = numbers.below(4);
-            Owned::List((0..len).map(|_| some_value(numbers, item, version)).collect())
+            let len = rng.below(4);
+            OwnedValue::List((0..len).map(|_| random_value(rng, item, version)).collect())
         }
-        Type::Struct(layout) => Owned::Struct(some_fields(numbers, layout, version)),
+        Type::Struct(layout) => OwnedValue::Struct(random_fields(rng, layout, version)),
     }
 }
 
-fn some_fields(numbers: &mut Numbers, layout: &kraftlens::schema::Struct, version: i16) -> Fields {
+fn random_fields(rng: &mut Rng, layout: &kraftlens::schema::Struct, version: i16) -> Fields {
     let mut all = fields();
     for field in layout.fields.iter().filter(|f| f.versions.contains(version)) {
-        let null = field.nullable.contains(version) && numbers.below(4) == 0;
-        let value = if null { Owned::Null } else { some_value(numbers, &field.kind, version) };
+        let null = field.nullable.contains(version) && rng.below(4) == 0;
+        let value = if null { OwnedValue::Null } else { random_value(rng, &field.kind, version) };
         all.put(&field.name, value);
     }
-    if numbers.below(3) == 0 {
-        all = all.tag(40 + numbers.below(1000) as u32, vec![7; numbers.below(5)]);
+    if rng.below(3) == 0 {
+        all = all.tag(40 + rng.below(1000) as u32, vec![7; rng.below(5)]);
     }
     all
 }
 
 /// What stays of fields when those tagged ones are left out that equal their default.
-fn kept(record: &Record, version: i16, all: &Fields) -> Fields {
+fn retained_fields(record: &Record, version: i16, all: &Fields) -> Fields {
     let value = encode(record, version, all).unwrap();
     let mut framed = Vec::new();
     put_frame(&mut framed, record.key, version);
     framed.extend(value);
-    both(&framed).unwrap()
+    decode_with_both(&framed).unwrap()
 }
 
 #[test]
-fn what_is_encoded_is_decoded() {
+fn random_records_round_trip() {
     let schemas = Schemas::builtin();
-    let mut numbers = Numbers(42);
+    let mut rng = Rng(42);
     let mut states = BTreeSet::new();
     for record in schemas.all_metadata() {
         for version in record.versions.lowest()..=record.versions.highest() {
             for _ in 0..50 {
-                let all = some_fields(&mut numbers, &record.layout, version);
-                let again = kept(record, version, &all);
+                let all = random_fields(&mut rng, &record.layout, version);
+                let again = retained_fields(record, version, &all);
                 for field in &record.layout.fields {
                     match (all.get(&field.name), again.get(&field.name)) {
                         (Some(a), Some(b)) if a == b => states.insert("kept"),
@@ -321,18 +321,18 @@ fn what_is_encoded_is_decoded() {
 }
 
 #[test]
-fn control_records_are_the_same_by_both_decoders() {
+fn decoders_agree_on_control_records() {
     let schemas = Schemas::builtin();
-    let mut numbers = Numbers(7);
+    let mut rng = Rng(7);
     for record in schemas.all_control() {
         for version in record.versions.lowest()..=record.versions.highest() {
             for _ in 0..50 {
-                let all = some_fields(&mut numbers, &record.layout, version);
+                let all = random_fields(&mut rng, &record.layout, version);
                 let mut all = all;
                 all.put("Version", version.into());
                 let value = encode(record, version, &all).unwrap();
                 let key = kraftlens::record::control_key(record.key);
-                let mut found = Found::default();
+                let mut found = RecordedSpans::default();
                 let typed = read_control_with(&key, &value, &mut found).unwrap();
                 let dynamic = dynamic::decode_control(schemas, &key, &value).unwrap().unwrap();
                 assert_eq!((typed.schema_version, typed.leftover), (version, dynamic.leftover));
@@ -345,13 +345,13 @@ fn control_records_are_the_same_by_both_decoders() {
                     other => panic!("{other:?} has no schema"),
                 };
                 assert_eq!(typed, dynamic_text(&dynamic.data));
-                let mut wanted = Found::default();
+                let mut wanted = RecordedSpans::default();
                 spans(&dynamic.data, &mut wanted);
                 assert_eq!(found, wanted);
                 let states = dynamic.data.fields().map(|f| (f.field.name.clone(), f.value));
                 for (name, value) in states {
                     let Field::Present(value) = value else { panic!("{name} is in every version") };
-                    assert_eq!(all.get(&name), Some(&Owned::from(value)), "{name}");
+                    assert_eq!(all.get(&name), Some(&OwnedValue::from(value)), "{name}");
                 }
             }
         }
@@ -361,25 +361,25 @@ fn control_records_are_the_same_by_both_decoders() {
 /// Each byte of each record of the samples, healthy or not, is in one piece without parts, and the
 /// pieces are where the file has them.
 #[test]
-fn pieces_are_all_of_a_record_in_order() {
+fn labeled_spans_cover_record_in_order() {
     let schemas = kraftlens::schema::Schemas::builtin();
     let mut seen = 0;
-    for folder in [samples(), project().join("tests/dump-log"), project().join("tests/cases")] {
-        for file in walk(&folder) {
-            let Ok(log) = Log::open(&file, &Options::default()) else {
+    for dir in [samples(), project().join("tests/dump-log"), project().join("tests/cases")] {
+        for file in walk(&dir) {
+            let Ok(log) = Log::open(&file, &LogOptions::default()) else {
                 continue;
             };
             for batch in log.batches() {
                 let buffer = log.source().bytes(batch.record_buffer());
                 for record in batch.records().filter_map(Result::ok) {
-                    let bytes = batch.bytes_of(&record);
-                    let at = record.reference().position().0 as usize;
-                    assert_eq!(buffer.get(at..at + bytes.len()), Some(bytes));
+                    let bytes = batch.record_bytes(&record);
+                    let position = record.reference().position().0 as usize;
+                    assert_eq!(buffer.get(position..position + bytes.len()), Some(bytes));
                     let control = batch.header().is_control();
                     let mut end = 0;
-                    for piece in pieces(bytes, control, schemas) {
+                    for piece in label_bytes(bytes, control, schemas) {
                         assert!(piece.span.start <= piece.span.end, "{piece:?}");
-                        if piece.has_parts {
+                        if piece.has_children {
                             assert_eq!(piece.span.start, end, "{}: {piece:?}", file.display());
                             continue;
                         }

@@ -2,7 +2,7 @@
 
 use crate::support::{Golden, files, has_facts, project, samples};
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::writer::{BatchWriter, CheckpointWriter, segment_name};
+use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name};
 use kraftlens::record::record;
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,10 +10,10 @@ use std::path::Path;
 use std::process::Command;
 
 /// Runs `records` in a folder: standard output, standard error, exit status.
-fn records(folder: &Path, args: &[&str]) -> (String, String, i32) {
+fn records(dir: &Path, args: &[&str]) -> (String, String, i32) {
     let output = Command::new(env!("CARGO_BIN_EXE_kraftlens"))
         .env_clear()
-        .current_dir(folder)
+        .current_dir(dir)
         .arg("records")
         .args(args)
         .output()
@@ -27,9 +27,9 @@ fn records(folder: &Path, args: &[&str]) -> (String, String, i32) {
 
 fn dump(golden: &Golden) -> String {
     let name = golden.sample.file_name().unwrap().to_str().unwrap();
-    let folder = golden.sample.parent().unwrap();
+    let dir = golden.sample.parent().unwrap();
     let file = format!("./{name}");
-    let (out, err, status) = records(folder, &[&file, "--format", "dump-log", "--reveal"]);
+    let (out, err, status) = records(dir, &[&file, "--format", "dump-log", "--reveal"]);
     assert_eq!((err.as_str(), status), ("", 0), "{}", golden.sample.display());
     out
 }
@@ -41,7 +41,7 @@ fn is_exempt(kafka: &str, ours: &str) -> bool {
 }
 
 #[test]
-fn dump_log_is_kafkas() {
+fn dump_log_matches_kafka() {
     let (mut compared, mut exempt) = (0, 0);
     for golden in files("dump.txt") {
         let (ours, kafka) = (dump(&golden), golden.text());
@@ -63,7 +63,7 @@ fn dump_log_is_kafkas() {
 }
 
 #[test]
-fn a_folder_is_its_segments_and_a_checkpoint_that_the_log_does_not_reach() {
+fn dir_prints_segments_and_uncovered_snapshot() {
     let files_of = |out: &str| -> Vec<String> {
         out.lines()
             .filter_map(|line| line.strip_prefix("Dumping "))
@@ -71,20 +71,20 @@ fn a_folder_is_its_segments_and_a_checkpoint_that_the_log_does_not_reach() {
             .collect()
     };
     // The log reaches back to 0.
-    let folder = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let (out, err, status) = records(&folder, &["__cluster_metadata-0", "--format", "dump-log"]);
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let (out, err, status) = records(&dir, &["__cluster_metadata-0", "--format", "dump-log"]);
     assert_eq!(files_of(&out), ["00000000000000000000.log"]);
     assert!(err.contains("ignored: 00000000000000000158-0000000001.checkpoint"), "{err}");
     assert_eq!(status, 0, "{err}");
     // It does not.
-    let folder = samples().join("codecs/zstd");
-    let (out, err, _) = records(&folder, &[".", "--format", "dump-log"]);
+    let dir = samples().join("codecs/zstd");
+    let (out, err, _) = records(&dir, &[".", "--format", "dump-log"]);
     assert_eq!(files_of(&out), ["00000000000000000900-0000000002.checkpoint", "00000000000000000900.log"]);
     assert!(!err.contains("ignored"), "{err}");
 }
 
 /// Logs at which kafka-dump-log dies with a stack trace.
-const DEADLY: [&str; 14] = [
+const FATAL_TO_KAFKA: [&str; 14] = [
     "18-zeros",
     "bad-gzip",
     "bad-record-length",
@@ -102,33 +102,33 @@ const DEADLY: [&str; 14] = [
 ];
 
 #[test]
-fn dump_log_is_kafkas_on_odd_logs_and_goes_on_where_kafka_dies() {
+fn dump_log_matches_kafka_on_odd_logs_and_continues_after_its_crash() {
     let mut seen = BTreeSet::new();
     for entry in fs::read_dir(project().join("tests/dump-log")).unwrap() {
-        let folder = entry.unwrap().path();
-        if !folder.is_dir() {
+        let dir = entry.unwrap().path();
+        if !dir.is_dir() {
             continue;
         }
-        let name = folder.file_name().unwrap().to_str().unwrap().to_owned();
-        let kafka = fs::read_to_string(folder.join("dump.txt")).unwrap();
+        let name = dir.file_name().unwrap().to_str().unwrap().to_owned();
+        let kafka = fs::read_to_string(dir.join("dump.txt")).unwrap();
         let file = "./00000000000000000000.log";
-        let (ours, ..) = records(&folder, &[file, "--format", "dump-log", "--reveal"]);
+        let (ours, ..) = records(&dir, &[file, "--format", "dump-log", "--reveal"]);
         if name == "magic-0-and-1" {
             // Their headers are shown, but not their records.
             let headers = kafka.lines().filter(|line| !line.starts_with("| "));
             assert!(ours.lines().filter(|line| !line.starts_with("kraftlens: records of magic")).eq(headers), "{ours}");
-        } else if !DEADLY.contains(&name.as_str()) {
+        } else if !FATAL_TO_KAFKA.contains(&name.as_str()) {
             assert_eq!(ours, kafka, "{name}");
             assert!(!ours.contains("kraftlens: "), "{name}");
         } else {
             let more = ours.strip_prefix(&kafka);
             let more = more.unwrap_or_else(|| panic!("{name}:\n{ours}\nkafka:\n{kafka}"));
             // Only this one reads well all the same.
-            let said = more.matches("; kafka-dump-log ends here\n").count();
+            let count = more.matches("; kafka-dump-log ends here\n").count();
             match name.as_str() {
                 "leader-change-1" => assert!(more.starts_with(" LeaderChange: {\"version\":1,")),
                 "bad-gzip" => assert!(more.starts_with("kraftlens: records could not be")),
-                _ => assert_eq!(said, 1, "{name}: {more}"),
+                _ => assert_eq!(count, 1, "{name}: {more}"),
             }
         }
         seen.insert(name);
@@ -137,8 +137,8 @@ fn dump_log_is_kafkas_on_odd_logs_and_goes_on_where_kafka_dies() {
 }
 
 /// The offsets of the records shown, by their JSON.
-fn offsets(folder: &Path, args: &[&str]) -> Vec<i64> {
-    let (out, ..) = records(folder, &[args, &["--format", "jsonl"]].concat());
+fn offsets(dir: &Path, args: &[&str]) -> Vec<i64> {
+    let (out, ..) = records(dir, &[args, &["--format", "jsonl"]].concat());
     out.lines()
         .map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap())
         .filter(|line| line["kind"] == "record")
@@ -148,8 +148,8 @@ fn offsets(folder: &Path, args: &[&str]) -> Vec<i64> {
 
 #[test]
 fn records_are_chosen_by_type_object_offset_and_time() {
-    let folder = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let chosen = |args: &[&str]| offsets(&folder, &[&["__cluster_metadata-0"], args].concat());
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let chosen = |args: &[&str]| offsets(&dir, &[&["__cluster_metadata-0"], args].concat());
     assert_eq!(chosen(&["--type", "LEADER_CHANGE"]), [0]);
     assert_eq!(chosen(&["--type", "voters,kraft_version", "--to", "2"]), [1, 2]);
     // It is created at 47 with two partitions, and again at 140 under another id.
@@ -167,30 +167,30 @@ fn records_are_chosen_by_type_object_offset_and_time() {
     let times = ["--from", "2026-11-30T06:04:46.613Z", "--to", "2026-11-30T06:04:46.65Z"];
     assert_eq!(chosen(&times), [12, 13, 14, 15]);
     // All records of a snapshot count as its last offset.
-    let folder = samples().join("codecs/none");
-    assert!(offsets(&folder, &[".", "--to", "898"]).is_empty());
-    let last = offsets(&folder, &[".", "--from", "899", "--to", "899"]);
+    let dir = samples().join("codecs/none");
+    assert!(offsets(&dir, &[".", "--to", "898"]).is_empty());
+    let last = offsets(&dir, &[".", "--from", "899", "--to", "899"]);
     assert!(last.len() > 10 && last.iter().all(|offset| *offset == 899));
 }
 
 #[test]
-fn a_wrong_type_or_object_is_told_with_what_may_be_meant() {
-    let folder = samples().join("transactions");
-    for (args, words) in [
+fn unknown_type_or_object_gets_suggestion() {
+    let dir = samples().join("transactions");
+    for (args, expected) in [
         (["--type", "PARTITON_RECORD"], "PARTITION_RECORD"),
         (["--object", "broker:x"], "broker:3"),
         (["--from", "last week"], "2026-01-01"),
     ] {
-        let (out, err, status) = records(&folder, &[&["."], &args[..]].concat());
+        let (out, err, status) = records(&dir, &[&["."], &args[..]].concat());
         assert_eq!((out.as_str(), status), ("", 2));
-        assert!(err.contains(words), "{err}");
+        assert!(err.contains(expected), "{err}");
     }
 }
 
 #[test]
-fn text_tells_transactions_names_and_folds_noops() {
-    let folder = samples().join("transactions");
-    let (out, ..) = records(&folder, &["."]);
+fn text_shows_transactions_and_names_and_folds_noops() {
+    let dir = samples().join("transactions");
+    let (out, ..) = records(&dir, &["."]);
     let line = |offset: &str| {
         out.lines().find(|line| line.trim_start().starts_with(offset)).unwrap_or_else(|| panic!("{offset}: {out}"))
     };
@@ -199,18 +199,18 @@ fn text_tells_transactions_names_and_folds_noops() {
     assert!(line("27  ").ends_with("(open transaction \"unfinished\")"));
     assert!(!line("7  ").contains("transaction"));
     assert!(out.contains("\nNoOp x 1, offset 25, 2026-01-01T00:00:02Z\n"), "{out}");
-    let (out, ..) = records(&folder, &[".", "--noops"]);
+    let (out, ..) = records(&dir, &[".", "--noops"]);
     assert!(out.contains("\n  25  NoOp\n"), "{out}");
 
-    let folder = samples().join("marked-controllers/option-a");
-    let (out, ..) = records(&folder, &[".", "--object", "controller:3000"]);
+    let dir = samples().join("marked-controllers/option-a");
+    let (out, ..) = records(&dir, &[".", "--object", "controller:3000"]);
     assert!(out.contains("register controller 3000 decommissioned  "), "{out}");
 }
 
 #[test]
-fn text_says_what_is_wrong() {
-    let folder = project().join("tests/dump-log");
-    let text = |name: &str| records(&folder.join(name), &["00000000000000000000.log"]);
+fn text_marks_damage() {
+    let dir = project().join("tests/dump-log");
+    let text = |name: &str| records(&dir.join(name), &["00000000000000000000.log"]);
     let (out, err, status) = text("bad-crc");
     assert!(out.contains("CRC wrong! stored 788759856, computed 788759857"));
     assert!(out.contains("\n? 3  config  [redacted]\n"), "{out}");
@@ -233,10 +233,10 @@ fn text_says_what_is_wrong() {
 
 #[test]
 fn secrets_are_shown_only_on_request() {
-    let folder = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let golden = files("dump.txt")
         .into_iter()
-        .find(|golden| golden.sample == folder.join("00000000000000000000.log"))
+        .find(|golden| golden.sample == dir.join("00000000000000000000.log"))
         .unwrap()
         .text();
     let mut secrets = Vec::new();
@@ -253,8 +253,8 @@ fn secrets_are_shown_only_on_request() {
     assert_eq!(secrets.len(), 7);
     for format in ["text", "jsonl", "dump-log"] {
         let args = [".", "--format", format];
-        let (masked, ..) = records(&folder, &args);
-        let (revealed, ..) = records(&folder, &[&args[..], &["--reveal"]].concat());
+        let (masked, ..) = records(&dir, &args);
+        let (revealed, ..) = records(&dir, &[&args[..], &["--reveal"]].concat());
         assert!(masked.matches("[redacted]").count() >= secrets.len(), "{format}");
         for secret in &secrets {
             assert!(!masked.contains(secret), "{format}: {secret}");
@@ -265,24 +265,24 @@ fn secrets_are_shown_only_on_request() {
 
 /// The record that removes a topic has its id only. An older snapshot knows its name, the newest does not.
 #[test]
-fn a_topic_that_is_gone_is_found_by_its_name() {
-    let folder = tempfile::tempdir().unwrap();
+fn deleted_topic_is_found_by_name() {
+    let dir = tempfile::tempdir().unwrap();
     let (id, time) = (Uuid([7; 16]), Timestamp(1_700_000_000_000));
     let topic = record("TopicRecord", 0).set("Name", "orders").set("TopicId", id);
     for (end, topic) in [(100, Some(topic)), (101, None)] {
-        let mut writer = CheckpointWriter::new(Epoch(1), time, time, &[]);
+        let mut writer = SnapshotWriter::new(Epoch(1), time, time, &[]);
         if let Some(topic) = topic {
             writer.push(&topic.to_bytes().unwrap());
         }
         let name = format!("{end:020}-0000000001.checkpoint");
-        fs::write(folder.path().join(name), writer.finish()).unwrap();
+        fs::write(dir.path().join(name), writer.finish()).unwrap();
     }
     let removal = record("RemoveTopicRecord", 0).set("TopicId", id);
     let mut log = Vec::new();
     BatchWriter::new(Offset(100), Epoch(1), time).record(None, Some(&removal.to_bytes().unwrap())).write(&mut log);
-    fs::write(folder.path().join(segment_name(Offset(100))), log).unwrap();
+    fs::write(dir.path().join(segment_name(Offset(100))), log).unwrap();
 
-    let (out, err, status) = records(folder.path(), &[".", "--object", "topic:orders"]);
+    let (out, err, status) = records(dir.path(), &[".", "--object", "topic:orders"]);
     assert_eq!(status, 0, "{err}");
     assert!(out.contains("remove topic orders"), "{out}");
 }
@@ -297,9 +297,9 @@ fn partitions_in_one_batch_are_named_after_their_own_topic() {
     }
     let mut bytes = Vec::new();
     batch.write(&mut bytes);
-    let folder = tempfile::tempdir().unwrap();
-    fs::write(folder.path().join(segment_name(Offset(0))), bytes).unwrap();
-    let (out, ..) = records(folder.path(), &[".", "-o", "jsonl"]);
+    let dir = tempfile::tempdir().unwrap();
+    fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
+    let (out, ..) = records(dir.path(), &[".", "-o", "jsonl"]);
     let lines = out.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
     let named: Vec<_> = lines.filter(|line| line["apiKey"] == 3).map(|line| line["object"].clone()).collect();
     assert_eq!(named, ["a-1--1", "a-1-10", "a-1-2", "\"b--3", "a-1-4"].map(|name| format!("partition:{name}")));

@@ -10,16 +10,16 @@ fn written_by_kafka() -> impl Iterator<Item = PathBuf> {
 
 fn is_metadata(path: &Path) -> bool {
     let name = path.file_name().unwrap().to_str().unwrap();
-    let folder = path.parent().unwrap();
-    let partition = folder.join("partition.metadata");
+    let dir = path.parent().unwrap();
+    let partition = dir.join("partition.metadata");
     // Only the metadata partition and hand-made directories count: `orders-0` and its like hold user data.
-    let user_data = partition.exists() && !folder.ends_with("__cluster_metadata-0");
-    let second_bootstrap = name == "bootstrap.checkpoint" && folder.join(".kafka_cleanshutdown").exists();
+    let user_data = partition.exists() && !dir.ends_with("__cluster_metadata-0");
+    let second_bootstrap = name == "bootstrap.checkpoint" && dir.join(".kafka_cleanshutdown").exists();
     (name.ends_with(".log") || name.ends_with(".checkpoint")) && !user_data && !second_bootstrap
 }
 
 #[test]
-fn every_metadata_file_has_kafkas_reading_and_every_reading_its_file() {
+fn metadata_files_and_goldens_correspond() {
     let metadata: Vec<_> = written_by_kafka().filter(|path| is_metadata(path)).collect();
     assert_eq!(metadata.len(), 58);
     for kind in ["records.jsonl", "dump.txt"] {
@@ -35,7 +35,7 @@ fn every_metadata_file_has_kafkas_reading_and_every_reading_its_file() {
 }
 
 #[test]
-fn dumps_name_the_file_relative_to_its_own_folder() {
+fn dumps_use_relative_file_names() {
     for dump in files("dump.txt") {
         let name = dump.sample.file_name().unwrap().to_str().unwrap().to_owned();
         assert_eq!(dump.text().lines().next(), Some(format!("Dumping ./{name}").as_str()));
@@ -44,7 +44,7 @@ fn dumps_name_the_file_relative_to_its_own_folder() {
 
 /// A checkout that translates line ends or drops a file makes every other comparison meaningless.
 #[test]
-fn sizes_add_up_to_what_the_clusters_wrote() {
+fn sample_sizes_are_unchanged() {
     let bytes: u64 =
         written_by_kafka().filter(|path| !path.ends_with("README.md")).map(|path| path.metadata().unwrap().len()).sum();
     assert_eq!(bytes, 2_245_938);

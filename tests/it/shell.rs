@@ -2,7 +2,7 @@
 
 use crate::support::{files, project, samples};
 use kraftlens::image::State;
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use kraftlens::tree::{Node, Secrets, TopicsBy, Tree};
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
 use std::io::{Read as _, Write};
@@ -27,7 +27,7 @@ struct Recorded {
 /// Kafka's shell stops with an exception and status 1 at a name that it lists and cannot look up; ours
 /// goes on, so what it printed until there must be how ours begins.
 #[test]
-fn batch_commands_print_what_kafkas_shell_prints() {
+fn batch_commands_match_kafka() {
     let mut runs = 0;
     for golden in files("shell.jsonl") {
         for line in golden.text().lines() {
@@ -57,11 +57,11 @@ fn batch_commands_print_what_kafkas_shell_prints() {
 }
 
 /// A snapshot with topics, quotas and configs.
-fn checkpoint() -> PathBuf {
+fn snapshot() -> PathBuf {
     samples().join("kafka-3.9.2-static/controller-3001/__cluster_metadata-0/00000000000000000152-0000000001.checkpoint")
 }
 
-fn ran(args: &[&str]) -> (String, String, i32) {
+fn run_shell(args: &[&str]) -> (String, String, i32) {
     answer(kraftlens().args(args).output().unwrap())
 }
 
@@ -73,8 +73,8 @@ fn answer(output: Output) -> (String, String, i32) {
 
 /// Read from runs of the real shell, as recorded ones are.
 #[test]
-fn compat_refuses_as_kafkas_shell_does() {
-    let file = checkpoint();
+fn compat_errors_match_kafka() {
+    let file = snapshot();
     for (args, stdout, status) in [
         (&["ca", "/x"][..], "invalid choice: 'ca': did you mean 'cat'?\n", 2),
         (&["c"], "too few arguments\n", 2),
@@ -107,8 +107,8 @@ fn compat_refuses_as_kafkas_shell_does() {
 }
 
 #[test]
-fn path_may_stand_in_three_places() {
-    let file = checkpoint();
+fn path_is_accepted_in_three_positions() {
+    let file = snapshot();
     let file = file.to_str().unwrap();
     let wanted = "offset 56, epoch 1, time 2026-11-30T06:40:51.51Z[UTC]\n";
     for args in [
@@ -119,18 +119,18 @@ fn path_may_stand_in_three_places() {
         &["shell", "--compat", "--", file, "cat", "/image/provenance"],
         &["cat", "--compat", file, "/image/provenance"],
     ] {
-        assert_eq!(ran(args), (wanted.to_owned(), String::new(), 0), "{args:?}");
+        assert_eq!(run_shell(args), (wanted.to_owned(), String::new(), 0), "{args:?}");
     }
-    let (out, _, status) = ran(&["shell", file, "ls", "/image/topics", "--format", "jsonl"]);
+    let (out, _, status) = run_shell(&["shell", file, "ls", "/image/topics", "--format", "jsonl"]);
     assert!(out.starts_with('{') && status == 0, "{out}");
 }
 
 /// The same lines as the real prompt was given, as it answered them; its own prompts left out.
 #[test]
-fn lines_of_a_pipe_are_answered_as_at_kafkas_prompt() {
+fn piped_lines_match_kafka_prompt() {
     let mut child = kraftlens()
         .args(["shell", "--compat"])
-        .arg(checkpoint())
+        .arg(snapshot())
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()
@@ -184,7 +184,7 @@ impl Terminal {
         command.cwd(project());
         command.arg("shell");
         command.args(args);
-        command.arg(checkpoint());
+        command.arg(snapshot());
         let child = pair.slave.spawn_command(command).unwrap();
         drop(pair.slave);
         let mut reader = pair.master.try_clone_reader().unwrap();
@@ -210,7 +210,7 @@ impl Terminal {
         self.screen.screen().contents()
     }
 
-    fn until(&mut self, what: &str, done: impl Fn(&str) -> bool) {
+    fn wait_until(&mut self, what: &str, done: impl Fn(&str) -> bool) {
         let end = Instant::now() + DEADLINE;
         while !done(self.text().trim_end()) {
             let left = end.saturating_duration_since(Instant::now());
@@ -221,8 +221,8 @@ impl Terminal {
     }
 
     /// Waits until the screen ends so.
-    fn ends(&mut self, end: &str) {
-        self.until(end, |text| text.ends_with(end));
+    fn wait_for_suffix(&mut self, end: &str) {
+        self.wait_until(end, |text| text.ends_with(end));
     }
 
     fn type_in(&mut self, keys: &str) {
@@ -231,9 +231,9 @@ impl Terminal {
     }
 
     /// Clears the screen and waits for the empty prompt.
-    fn fresh(&mut self) {
+    fn clear(&mut self) {
         self.type_in("\x0c");
-        self.until("an empty prompt", |text| text == ">>");
+        self.wait_until("an empty prompt", |text| text == ">>");
     }
 
     fn resize(&mut self, cols: u16) {
@@ -249,103 +249,103 @@ impl Terminal {
 }
 
 #[test]
-fn the_prompt_completes_edits_remembers_and_ends() {
+fn prompt_completes_edits_remembers_and_exits() {
     let state = tempfile::tempdir().unwrap();
     let mut prompt = Terminal::open(state.path(), &[]);
-    prompt.ends(">>");
+    prompt.wait_for_suffix(">>");
     assert!(!state.path().join("kraftlens").exists(), "nothing was typed yet");
 
     // Complete: the command, directories with their slash, a leaf with a blank.
     prompt.type_in("pw\t");
-    prompt.ends(">> pwd");
+    prompt.wait_for_suffix(">> pwd");
     prompt.type_in("\r");
-    prompt.ends("/\n>>");
+    prompt.wait_for_suffix("/\n>>");
     prompt.type_in("cd /im\tto\tbyN\tor\t\r");
-    prompt.ends("/image/topics/byName/orders/\n>>");
+    prompt.wait_for_suffix("/image/topics/byName/orders/\n>>");
     prompt.type_in("cat na\t\r");
-    prompt.until("the name", |text| text.contains("orders\n") && text.ends_with("\n>>"));
+    prompt.wait_until("the name", |text| text.contains("orders\n") && text.ends_with("\n>>"));
 
     // Several names: what they have in common, then all of them.
-    prompt.fresh();
+    prompt.clear();
     prompt.type_in("ls /image/topics/by\t\t");
-    prompt.until("both", |text| text.contains("byId/") && text.contains("byName/"));
+    prompt.wait_until("both", |text| text.contains("byId/") && text.contains("byName/"));
     // Ctrl-C drops the line.
     prompt.type_in("\x03");
-    prompt.ends("\n>>");
+    prompt.wait_for_suffix("\n>>");
 
     // Edit: to the head of the line and back, and one letter away.
-    prompt.fresh();
+    prompt.clear();
     prompt.type_in("wdd\x01p\x05\x7f\r");
-    prompt.ends(">> pwd\n/image/topics/byName/orders\n>>");
+    prompt.wait_for_suffix(">> pwd\n/image/topics/byName/orders\n>>");
 
     // A wrong command.
-    prompt.fresh();
+    prompt.clear();
     prompt.type_in("lss\r");
-    prompt.until("the complaint", |text| text.contains("kraftlens: no command lss"));
-    prompt.ends(">>");
+    prompt.wait_until("the complaint", |text| text.contains("kraftlens: no command lss"));
+    prompt.wait_for_suffix(">>");
 
     // History: three lines back.
-    prompt.fresh();
+    prompt.clear();
     prompt.type_in("\x1b[A\x1b[A");
-    prompt.ends(">> pwd");
+    prompt.wait_for_suffix(">> pwd");
     prompt.type_in("\r");
-    prompt.ends(">> pwd\n/image/topics/byName/orders\n>>");
+    prompt.wait_for_suffix(">> pwd\n/image/topics/byName/orders\n>>");
 
     // Columns follow the width.
     prompt.type_in("cd\r");
-    prompt.ends(">> cd\n>>");
-    prompt.fresh();
+    prompt.wait_for_suffix(">> cd\n>>");
+    prompt.clear();
     prompt.type_in("ls image\r");
-    prompt.ends(
+    prompt.wait_for_suffix(
         "acls          cluster  delegationToken  producerIds  scram\n\
                  clientQuotas  configs  features         provenance   topics\n>>",
     );
     prompt.resize(30);
-    prompt.fresh();
+    prompt.clear();
     prompt.type_in("ls image\r");
-    prompt.until("two columns", |text| text.contains("acls             features\n") && text.ends_with("\n>>"));
+    prompt.wait_until("two columns", |text| text.contains("acls             features\n") && text.ends_with("\n>>"));
 
     prompt.type_in("\x04");
     assert_eq!(prompt.status(), 0);
 
     // Another run knows the lines of this one.
     let mut again = Terminal::open(state.path(), &[]);
-    again.ends(">>");
+    again.wait_for_suffix(">>");
     again.type_in("\x1b[A");
-    again.ends(">> ls image");
+    again.wait_for_suffix(">> ls image");
     again.type_in("\x03");
-    again.ends("\n>>");
+    again.wait_for_suffix("\n>>");
     again.type_in("exit\r");
     assert_eq!(again.status(), 0);
 }
 
 #[test]
-fn kafkas_prompt_is_there_with_compat() {
+fn compat_opens_kafka_prompt() {
     let state = tempfile::tempdir().unwrap();
     let mut prompt = Terminal::open(state.path(), &["--compat"]);
-    prompt.ends("[ Kafka Metadata Shell ]\n>>");
+    prompt.wait_for_suffix("[ Kafka Metadata Shell ]\n>>");
     prompt.type_in("ca\t/im\tprov\t\r");
-    prompt.ends("offset 56, epoch 1, time 2026-11-30T06:40:51.51Z[UTC]\n>>");
+    prompt.wait_for_suffix("offset 56, epoch 1, time 2026-11-30T06:40:51.51Z[UTC]\n>>");
     prompt.type_in("\x04");
     assert_eq!(prompt.status(), 0);
 }
 
 #[test]
-fn a_state_folder_that_cannot_be_made_changes_nothing() {
+fn prompt_works_without_state_dir() {
     let state = tempfile::NamedTempFile::new().unwrap();
     let mut prompt = Terminal::open(state.path(), &[]);
-    prompt.ends(">>");
+    prompt.wait_for_suffix(">>");
     prompt.type_in("pwd\r");
-    prompt.ends("/\n>>");
+    prompt.wait_for_suffix("/\n>>");
     prompt.type_in("\x04");
     assert_eq!(prompt.status(), 0);
 }
 
 #[test]
 fn names_are_completed_among_a_hundred_thousand() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = crate::large::checkpoint(folder.path(), 100_000, 1);
-    let state = State::read(Arc::new(Log::open(&file, &Options::default()).unwrap()));
+    let dir = tempfile::tempdir().unwrap();
+    let file = crate::large::write_snapshot(dir.path(), 100_000, 1);
+    let state = State::read(Arc::new(Log::open(&file, &LogOptions::default()).unwrap()));
     let tree = Tree::new(&state, Secrets::Masked);
     for (by, prefix, total, common) in [
         (TopicsBy::Name, "", 100_000, "team-"),
@@ -353,10 +353,10 @@ fn names_are_completed_among_a_hundred_thousand() {
         (TopicsBy::Name, "team-07.topic-012357", 1, "team-07.topic-012357"),
         (TopicsBy::Id, "", 100_000, "AAAAAFyhq"),
     ] {
-        let found = tree.matching(&Node::TopicsBy(by), prefix, 1000);
+        let found = tree.complete(&Node::TopicsBy(by), prefix, 1000);
         assert_eq!(found.total, total, "{prefix}");
-        assert!(found.common.starts_with(common), "{prefix}: {}", found.common);
-        assert_eq!(found.first.len(), total.min(1000));
-        assert!(found.first.is_sorted_by(|a, b| a.0 < b.0));
+        assert!(found.common_prefix.starts_with(common), "{prefix}: {}", found.common_prefix);
+        assert_eq!(found.matches.len(), total.min(1000));
+        assert!(found.matches.is_sorted_by(|a, b| a.0 < b.0));
     }
 }

@@ -2,10 +2,10 @@
 //! `tests/cases/damaged.jsonl` what came of samples that were damaged at random.
 
 use crate::assessed::{assess_only, describe};
-use crate::started::{Start, starts};
+use crate::started::{RecordedStart, starts};
 use kraftlens::diagnosis::{Cause, DiagnoseOptions};
 use kraftlens::evidence::collect;
-use kraftlens::log::{Log, Options, recover};
+use kraftlens::log::{Log, LogOptions, recover};
 use kraftlens::plan::{Action, Assessment, FileEdit, Step};
 use kraftlens::predict::StartupEvent;
 use kraftlens::problem::{Code, StartupEffect};
@@ -22,21 +22,21 @@ fn metadata(path: &Path) -> PathBuf {
     let mut dirs: Vec<_> = std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()).collect();
     dirs.sort();
     dirs.insert(0, path.into());
-    dirs.into_iter().map(|dir| dir.join(METADATA)).find(|folder| folder.is_dir()).unwrap_or_else(|| path.join(METADATA))
+    dirs.into_iter().map(|dir| dir.join(METADATA)).find(|dir| dir.is_dir()).unwrap_or_else(|| path.join(METADATA))
 }
 
 #[test]
-fn logs_are_opened_as_by_kafka() {
+fn log_recovery_matches_kafka() {
     let mut wrong = Vec::new();
     for start in starts() {
-        let folder = metadata(&start.path);
-        let recovery = match Log::open(&folder, &Options::default()) {
+        let dir = metadata(&start.path);
+        let recovery = match Log::open(&dir, &LogOptions::default()) {
             Ok(log) => log.recovery().unwrap(),
-            Err(_) => recover(&folder, &Options::default()).unwrap(),
+            Err(_) => recover(&dir, &LogOptions::default()).unwrap(),
         };
         let found = recovery.as_ref().ok().map(|log| {
             let mut found = serde_json::json!({"start": log.start.0, "end": log.end.0, "epoch": log.epoch.0});
-            if let Some((end, epoch)) = log.checkpoint {
+            if let Some((end, epoch)) = log.snapshot {
                 found["snapshot"] = format!("{end}-{epoch}").into();
             }
             found
@@ -53,7 +53,7 @@ fn logs_are_opened_as_by_kafka() {
 
 /// What keeps these from coming up is not in the metadata: other directories and identities of the log directories,
 /// which the diagnosis reports, and a registration that the controllers refuse.
-const ELSEWHERE: &[&str] = &[
+const OUTSIDE_METADATA: &[&str] = &[
     "cases/BR-02-wrong-file-given",
     "cases/BR-38-identity-mismatch/node-1001",
     "cases/KF-09-disks-in-the-wrong-machines/broker-21",
@@ -64,12 +64,12 @@ const ELSEWHERE: &[&str] = &[
 ];
 
 /// Lines of `damaged.jsonl` that are judged by role: without a metadata.version only controllers stop.
-const OF_BROKERS: &[&str] = &["damaged.jsonl:124:"];
+const BROKER_ONLY: &[&str] = &["damaged.jsonl:124:"];
 
 /// Each directory with its answer. Shared between tests, because reading all of them takes seconds.
-static ASSESSED: LazyLock<Vec<(Start, Assessment)>> = LazyLock::new(|| {
-    let assess = |start: Start| {
-        let evidence = collect(std::slice::from_ref(&start.path), &[], &Options::default());
+static ASSESSED: LazyLock<Vec<(RecordedStart, Assessment)>> = LazyLock::new(|| {
+    let assess = |start: RecordedStart| {
+        let evidence = collect(std::slice::from_ref(&start.path), &[], &LogOptions::default());
         // Kafka was started on one node, so the answer for several says nothing about that start.
         let is_one = matches!(evidence.clusters.as_slice(), [cluster] if cluster.nodes.len() == 1);
         is_one.then(|| (start, assess_only(evidence, &DiagnoseOptions::default())))
@@ -88,7 +88,8 @@ fn nodes_come_up_as_predicted() {
     for (start, answer) in ASSESSED.iter() {
         // Kafka was given an identity where a directory has none.
         let is_given = |event: &StartupEvent| {
-            start.path.ends_with(METADATA) && event.place.file.as_ref().is_some_and(|f| f.ends_with("meta.properties"))
+            start.path.ends_with(METADATA)
+                && event.location.file.as_ref().is_some_and(|f| f.ends_with("meta.properties"))
         };
         let events = answer.diagnosis.startups[0].events.iter().filter(|event| !is_given(event));
         let effects: Vec<StartupEffect> = events.map(|event| event.effect).collect();
@@ -99,8 +100,8 @@ fn nodes_come_up_as_predicted() {
             Some(_) => "failed",
         };
         if found != start.kafka["start"]
-            && !ELSEWHERE.contains(&start.name.as_str())
-            && !OF_BROKERS.iter().any(|line| start.name.starts_with(line))
+            && !OUTSIDE_METADATA.contains(&start.name.as_str())
+            && !BROKER_ONLY.iter().any(|line| start.name.starts_with(line))
         {
             wrong.push(format!(
                 "{}: {found}, Kafka {} {}; {effects:?}",
@@ -112,7 +113,7 @@ fn nodes_come_up_as_predicted() {
 }
 
 #[test]
-fn the_diagnosis_agrees_with_kafka() {
+fn diagnosis_agrees_with_kafka() {
     let mut wrong = Vec::new();
     for (start, answer) in ASSESSED.iter() {
         let (diagnosis, is_up) = (&answer.diagnosis, start.kafka["start"] == "up");
@@ -120,15 +121,15 @@ fn the_diagnosis_agrees_with_kafka() {
         let refuses = |cause: &Cause| {
             cause.problem.effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoIdentity
         };
-        let fault = if diagnosis.worst().is_none()
+        let fault = if diagnosis.worst_severity().is_none()
             && diagnosis.caveat().is_none()
             && !is_up
-            && !diagnosis.has(Code::CONFLUENT_SERVER)
+            && !diagnosis.has_code(Code::CONFLUENT_SERVER)
         {
             "healthy, but Kafka does not come up"
         } else if is_up && diagnosis.problems().any(refuses) {
             "refused, but Kafka comes up"
-        } else if diagnosis.worst().is_some() && answer.plan.steps.is_empty() {
+        } else if diagnosis.worst_severity().is_some() && answer.plan.steps.is_empty() {
             "a problem without a step"
         } else {
             continue;
@@ -140,7 +141,7 @@ fn the_diagnosis_agrees_with_kafka() {
 
 /// One node's files never show that another node has its records.
 #[test]
-fn a_lone_node_drops_its_log_only_under_a_condition() {
+fn lone_node_drops_log_only_conditionally() {
     for (start, answer) in ASSESSED.iter() {
         let drops_log = |step: &&Step| {
             matches!(&step.action, Action::Edit { edit: FileEdit::MoveAway { paths }, .. }

@@ -44,7 +44,7 @@ pub(crate) fn trees() -> Vec<Golden> {
     golden_files()
         .into_iter()
         .filter(|golden| golden.ends_with("tree.jsonl"))
-        .map(|golden| Golden { sample: mirrored(golden.parent().unwrap()), golden })
+        .map(|golden| Golden { sample: sample_for_golden(golden.parent().unwrap()), golden })
         .collect()
 }
 
@@ -64,20 +64,20 @@ pub(crate) fn files(kind: &str) -> Vec<Golden> {
     golden_files()
         .into_iter()
         .filter_map(|golden| {
-            let sample = mirrored(Path::new(golden.to_str()?.strip_suffix(&suffix)?));
+            let sample = sample_for_golden(Path::new(golden.to_str()?.strip_suffix(&suffix)?));
             Some(Golden { sample, golden })
         })
         .collect()
 }
 
 /// Every file below a directory, sorted.
-pub(crate) fn walk(folder: &Path) -> Vec<PathBuf> {
+pub(crate) fn walk(dir: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
-    let mut open = vec![folder.to_path_buf()];
-    while let Some(folder) = open.pop() {
-        for entry in fs::read_dir(&folder).unwrap() {
+    let mut pending = vec![dir.to_path_buf()];
+    while let Some(dir) = pending.pop() {
+        for entry in fs::read_dir(&dir).unwrap() {
             let path = entry.unwrap().path();
-            if path.is_dir() { open.push(path) } else { found.push(path) }
+            if path.is_dir() { pending.push(path) } else { found.push(path) }
         }
     }
     found.sort();
@@ -89,7 +89,8 @@ pub(crate) fn has_facts(text: &str, facts: &[&str]) -> bool {
     fn after<'t>(text: &'t str, fact: &str) -> Option<&'t str> {
         let joins =
             |left: &str, right: &str| left.ends_with(char::is_alphanumeric) && right.starts_with(char::is_alphanumeric);
-        let mut around = text.match_indices(fact).map(|(at, _)| (&text[..at], &text[at + fact.len()..]));
+        let mut around =
+            text.match_indices(fact).map(|(position, _)| (&text[..position], &text[position + fact.len()..]));
         around.find(|(left, right)| !joins(left, fact) && !joins(fact, right)).map(|(_, right)| right)
     }
     text.lines().any(|line| facts.iter().try_fold(line, |rest, fact| after(rest, fact)).is_some())
@@ -104,6 +105,6 @@ fn golden_files() -> Vec<PathBuf> {
     walk(&goldens())
 }
 
-fn mirrored(golden: &Path) -> PathBuf {
+fn sample_for_golden(golden: &Path) -> PathBuf {
     samples().join(golden.strip_prefix(goldens()).unwrap())
 }

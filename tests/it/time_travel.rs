@@ -1,10 +1,10 @@
-//! State at a moment: `Options::at` against copies of the log that end there.
+//! State at a moment: `LogOptions::at` against copies of the log that end there.
 
 use crate::support::samples;
 use kraftlens::error::ErrorKind;
 use kraftlens::ids::{Offset, Timestamp};
 use kraftlens::image::{Change, State};
-use kraftlens::log::{Base, Log, Moment, Options};
+use kraftlens::log::{BaseSnapshot, Log, LogOptions, Moment};
 use kraftlens::problem::Severity;
 use kraftlens::tree::{Secrets, Tree};
 use std::collections::BTreeSet;
@@ -12,8 +12,8 @@ use std::convert::Infallible;
 use std::path::Path;
 use std::sync::Arc;
 
-fn open(path: &Path, at: Option<Moment>) -> kraftlens::error::Result<Log> {
-    let options = Options { at, ..Options::default() };
+fn open(path: &Path, offset: Option<Moment>) -> kraftlens::error::Result<Log> {
+    let options = LogOptions { at: offset, ..LogOptions::default() };
     Log::open(path, &options)
 }
 
@@ -33,20 +33,20 @@ fn lines(log: Log) -> BTreeSet<String> {
 /// the copies have none and are replayed from 0. Kafka's own trees at 79, 186 and 235 were
 /// compared by hand as well.
 #[test]
-fn every_batch_end_is_the_state_of_a_log_that_ends_there() {
-    let folder = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+fn state_at_batch_end_matches_truncated_log() {
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let segment = "00000000000000000000.log";
-    let bytes = std::fs::read(folder.join(segment)).unwrap();
-    let whole = open(&folder.join(segment), None).unwrap();
+    let bytes = std::fs::read(dir.join(segment)).unwrap();
+    let full = open(&dir.join(segment), None).unwrap();
     let copy = tempfile::tempdir().unwrap();
     let mut seen = 0;
-    for batch in whole.batches() {
+    for batch in full.batches() {
         let end = batch.position().0 as usize + batch.bytes().len();
         std::fs::write(copy.path().join(segment), &bytes[..end]).unwrap();
         let ended = lines(open(copy.path(), None).unwrap());
         let last = batch.header().last_offset();
-        let at = lines(open(&folder, Some(Moment::Offset(last))).unwrap());
-        assert_eq!(at, ended, "at offset {last}");
+        let actual = lines(open(&dir, Some(Moment::Offset(last))).unwrap());
+        assert_eq!(actual, ended, "at offset {last}");
         seen += 1;
     }
     assert_eq!(seen, 79, "batches of the sample");
@@ -54,31 +54,31 @@ fn every_batch_end_is_the_state_of_a_log_that_ends_there() {
 
 /// What a snapshot stands for and what the log before it leads to are one state.
 #[test]
-fn the_earliest_base_leads_to_the_same_state_and_leaves_more_to_apply() {
+fn earliest_snapshot_gives_same_state() {
     for sample in [
         "kafka-4.4.0-dynamic/controller-3001",
         "kafka-3.9.2-static/controller-3001",
         "kafka-3.3.2-static/controller-3001",
     ] {
         let open = |base| {
-            let options = Options { base, ..Options::default() };
+            let options = LogOptions { base, ..LogOptions::default() };
             Log::open(&samples().join(sample), &options).unwrap()
         };
-        let (newest, earliest) = (open(Base::Newest), open(Base::Earliest));
+        let (newest, earliest) = (open(BaseSnapshot::Newest), open(BaseSnapshot::Earliest));
         assert_eq!(earliest.apply_from(), Offset(0), "{sample}");
-        assert!(earliest.checkpoint().is_none(), "{sample}");
+        assert!(earliest.snapshot().is_none(), "{sample}");
         assert_eq!(lines(newest), lines(earliest), "{sample}");
     }
 }
 
 /// The change stream of a whole log has every control record and every change in it.
 #[test]
-fn the_stream_of_changes_tells_of_control_records_too() {
-    let options = Options { base: Base::Earliest, ..Options::default() };
-    let folder = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let log = Arc::new(Log::open(&folder, &options).unwrap());
+fn changes_include_control_records() {
+    let options = LogOptions { base: BaseSnapshot::Earliest, ..LogOptions::default() };
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let log = Arc::new(Log::open(&dir, &options).unwrap());
     let (mut leaders, mut voters, mut levels) = (0, 0, 0);
-    let state = State::read_watched(log, &mut |_, change| match change {
+    let state = State::read_with_changes(log, &mut |_, change| match change {
         Change::Leader { .. } => leaders += 1,
         Change::Voters { .. } => voters += 1,
         Change::KraftVersion { .. } => levels += 1,
@@ -95,20 +95,20 @@ fn the_stream_of_changes_tells_of_control_records_too() {
 
 /// What is said to be in reach is told whole, and its neighbours are not.
 #[test]
-fn what_is_in_reach_can_be_asked() {
+fn available_offsets_can_be_opened() {
     let runs = |path: &Path| {
-        let reach = open(path, None).unwrap().reach();
+        let reach = open(path, None).unwrap().available_offsets();
         reach.iter().map(|r| (r.first.0, r.last.0)).collect::<Vec<_>>()
     };
-    let whole = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
-    assert_eq!(runs(&whole), [(0, 235)]);
+    let full = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    assert_eq!(runs(&full), [(0, 235)]);
     // The log begins at 4635, and the oldest snapshot that is left ends at 6489.
     let live_files = crate::cluster_history::copy_of_retained_log(|name| !name.ends_with(".deleted"));
     let later = live_files.path().to_owned();
     assert_eq!(runs(&later), [(6488, 9016)]);
-    let ask = |path: &Path, at| open(path, Some(Moment::Offset(Offset(at))));
+    let ask = |path: &Path, offset| open(path, Some(Moment::Offset(Offset(offset))));
     // Before that only a part of the state can be told, and it is said so.
-    let worst = |at| ask(&later, at).unwrap().defects().worst();
+    let worst = |offset| ask(&later, offset).unwrap().defects().max_severity();
     assert_eq!((worst(6488), worst(6487)), (None, Some(Severity::Error)));
     // Without its first segment, what the later one cannot continue is a point by itself.
     let copy = tempfile::tempdir().unwrap();
@@ -126,15 +126,15 @@ fn what_is_in_reach_can_be_asked() {
     let bytes = std::fs::read(&cut).unwrap();
     std::fs::write(&cut, &bytes[..bytes.len() - 1]).unwrap();
     assert_eq!(runs(copy.path()), [(7784, 9016)]);
-    let times: Vec<_> = open(&later, None).unwrap().reach();
+    let times: Vec<_> = open(&later, None).unwrap().available_offsets();
     assert!(times[0].first_time.is_some() && times[0].first_time < times[0].last_time);
 }
 
 #[test]
-fn a_time_is_the_last_offset_not_later() {
-    let folder = samples().join("kafka-4.4.0-dynamic/controller-3001");
+fn time_resolves_to_last_offset_not_after_it() {
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let until = |time| {
-        let log = open(&folder, Some(Moment::Time(Timestamp(time))));
+        let log = open(&dir, Some(Moment::Time(Timestamp(time))));
         log.map(|log| log.until().unwrap())
     };
     // From Kafka's reading of the segment: the batch of offset 12 was appended at 1796018686613, that of
@@ -151,18 +151,18 @@ fn a_time_is_the_last_offset_not_later() {
     assert_eq!(until(1_796_018_686_650).unwrap(), Offset(15));
     assert_eq!(until(i64::MAX).unwrap(), Offset(235));
     let early = until(0).unwrap_err();
-    assert!(matches!(early.kind(), ErrorKind::OutOfReach(_)), "{early}");
+    assert!(matches!(early.kind(), ErrorKind::MomentUnavailable(_)), "{early}");
 }
 
 #[test]
-fn a_checkpoint_alone_can_only_be_asked_at_its_end_or_later() {
+fn lone_snapshot_is_available_only_from_its_end() {
     let file = samples()
         .join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
     let early = open(&file, Some(Moment::Offset(Offset(156)))).unwrap_err();
     assert!(early.to_string().ends_with("offset 157"), "{early}");
-    let whole = lines(open(&file, None).unwrap());
+    let full = lines(open(&file, None).unwrap());
     for later in [157, 1000] {
-        assert_eq!(lines(open(&file, Some(Moment::Offset(Offset(later)))).unwrap()), whole);
+        assert_eq!(lines(open(&file, Some(Moment::Offset(Offset(later)))).unwrap()), full);
     }
 }
 
@@ -170,26 +170,26 @@ fn a_checkpoint_alone_can_only_be_asked_at_its_end_or_later() {
 /// (offsets 3 to 11) nothing of it applies.
 #[test]
 fn moments_inside_transactions_and_before_voter_changes() {
-    let folder = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let at = |offset| State::read(Arc::new(open(&folder, Some(Moment::Offset(Offset(offset)))).unwrap()));
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let state_at = |offset| State::read(Arc::new(open(&dir, Some(Moment::Offset(Offset(offset)))).unwrap()));
     let voters = |state: &State| state.image().quorum().voters().unwrap().voters.len();
-    assert_eq!(voters(&at(185)), 3);
-    assert_eq!(voters(&at(186)), 2);
-    let inside = at(7);
+    assert_eq!(voters(&state_at(185)), 3);
+    assert_eq!(voters(&state_at(186)), 2);
+    let inside = state_at(7);
     assert_eq!(inside.image().features().metadata_version(), None);
     assert_eq!(inside.open_transaction().unwrap().records, 4);
-    assert_eq!(at(11).image().features().level("metadata.version"), 33);
+    assert_eq!(state_at(11).image().features().level("metadata.version"), 33);
 }
 
 /// A log that was opened for a moment is looked at as of another: what is said of its snapshots follows.
 #[test]
-fn a_checkpoint_is_later_only_than_earlier_moments() {
-    let folder = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
-    let log = open(&folder, Some(Moment::Offset(Offset(102)))).unwrap();
+fn snapshot_is_ignored_only_for_earlier_moments() {
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    let log = open(&dir, Some(Moment::Offset(Offset(102)))).unwrap();
     let why = |log: &Log| {
-        let files = log.passed_over().iter();
+        let files = log.ignored_files().iter();
         let mut of_158 = files.filter(|file| file.path.to_string_lossy().contains("158-"));
-        of_158.next().map(|file| file.why.clone())
+        of_158.next().map(|file| file.reason.clone())
     };
     let later = Some("later than the requested time or offset".to_owned());
     assert_eq!(why(&log), later);

@@ -1,28 +1,28 @@
-//! A timeline: whatever way one takes to a moment, its state is that of `Options::at`.
+//! A timeline: whatever way one takes to a moment, its state is that of `LogOptions::at`.
 
 use crate::support::samples;
 use kraftlens::diff::{Selection, diff};
 use kraftlens::error::Result;
 use kraftlens::ids::{Offset, Timestamp};
-use kraftlens::image::{Change, State, Stop, Stride, Timeline};
-use kraftlens::log::{Log, Moment, Options};
+use kraftlens::image::{Change, State, Stride, Timeline, TimelinePoint};
+use kraftlens::log::{Log, LogOptions, Moment};
 use std::path::Path;
 use std::sync::Arc;
 
 const DYNAMIC: &str = "kafka-4.4.0-dynamic/controller-3001";
 
-fn open(sample: &str) -> (Timeline, Stop) {
-    Timeline::open(&samples().join(sample), Options::default(), &()).unwrap()
+fn open(sample: &str) -> (Timeline, TimelinePoint) {
+    Timeline::open(&samples().join(sample), LogOptions::default(), &()).unwrap()
 }
 
 fn fresh(path: &Path, offset: Offset) -> Result<State> {
-    let options = Options { at: Some(Moment::Offset(offset)), ..Options::default() };
+    let options = LogOptions { at: Some(Moment::Offset(offset)), ..LogOptions::default() };
     Ok(State::read(Arc::new(Log::open(path, &options)?)))
 }
 
 /// What differs between two states, epochs and provenance too.
 fn differences(a: &State, b: &State) -> Vec<String> {
-    let selection = Selection { volatile: true, ..Selection::default() };
+    let selection = Selection { include_volatile: true, ..Selection::default() };
     let mut found = Vec::new();
     diff::<()>(a, b, &selection, &mut |difference| {
         found.push(format!("{difference:?}"));
@@ -32,13 +32,13 @@ fn differences(a: &State, b: &State) -> Vec<String> {
     found
 }
 
-fn visit(timeline: &mut Timeline, offset: i64) -> Stop {
-    let stop = timeline.visit(Offset(offset), Stride::Record, &());
+fn visit(timeline: &mut Timeline, offset: i64) -> TimelinePoint {
+    let stop = timeline.state_at(Offset(offset), Stride::Record, &());
     stop.unwrap().unwrap()
 }
 
 #[test]
-fn any_way_to_a_moment_leads_to_the_state_of_a_fresh_reading() {
+fn visits_in_any_order_match_fresh_read() {
     // The first has its log from offset 0 on, the second begins with a snapshot.
     for (sample, first, last) in [(DYNAMIC, 0, 235), ("kafka-4.3.1-dynamic/controller-3001", 6488, 9016)] {
         let path = samples().join(sample);
@@ -57,56 +57,56 @@ fn any_way_to_a_moment_leads_to_the_state_of_a_fresh_reading() {
 
 /// Each stop is a record that says something, and what it did is told.
 #[test]
-fn steps_by_records_meet_all_that_say_anything_both_ways() {
+fn record_steps_visit_every_change_in_both_directions() {
     let (mut timeline, end) = open(DYNAMIC);
-    let mut at = end.offset;
-    let mut back = vec![at];
-    while let Some(before) = timeline.step(at, Stride::Record, false, &()) {
-        assert!(before < at);
+    let mut current = end.offset;
+    let mut back = vec![current];
+    while let Some(before) = timeline.step(current, Stride::Record, false, &()) {
+        assert!(before < current);
         back.push(before);
-        at = before;
+        current = before;
     }
     back.reverse();
-    let mut forth = vec![at];
-    while let Some(after) = timeline.step(at, Stride::Record, true, &()) {
+    let mut forth = vec![current];
+    while let Some(after) = timeline.step(current, Stride::Record, true, &()) {
         forth.push(after);
-        at = after;
+        current = after;
     }
     assert_eq!(back, forth);
-    let (mut changes, mut whole) = (0, 0);
-    let options = Options { base: kraftlens::log::Base::Earliest, ..Options::default() };
+    let (mut changes, mut total) = (0, 0);
+    let options = LogOptions { base: kraftlens::log::BaseSnapshot::Earliest, ..LogOptions::default() };
     let log = Arc::new(Log::open(&samples().join(DYNAMIC), &options).unwrap());
-    State::read_watched(log, &mut |_, change| whole += usize::from(!matches!(change, Change::None)));
+    State::read_with_changes(log, &mut |_, change| total += usize::from(!matches!(change, Change::None)));
     for offset in forth {
         let stop = visit(&mut timeline, offset.0);
-        let told = stop.effects.changes.iter().filter(|(_, change)| !matches!(change, Change::None));
-        changes += told.count();
+        let reported = stop.changes.first.iter().filter(|(_, change)| !matches!(change, Change::None));
+        changes += reported.count();
     }
-    assert_eq!(changes, whole);
+    assert_eq!(changes, total);
 }
 
 #[test]
-fn a_stride_of_a_batch_tells_all_that_its_records_did() {
+fn batch_step_reports_all_its_records() {
     let (mut timeline, end) = open(DYNAMIC);
-    let mut at = end.offset;
-    let mut most = 0;
-    while let Some(before) = timeline.step(at, Stride::Batch, false, &()) {
-        let stop = timeline.visit(before, Stride::Batch, &()).unwrap().unwrap();
-        most = most.max(stop.effects.all);
-        at = before;
+    let mut current = end.offset;
+    let mut largest = 0;
+    while let Some(before) = timeline.step(current, Stride::Batch, false, &()) {
+        let stop = timeline.state_at(before, Stride::Batch, &()).unwrap().unwrap();
+        largest = largest.max(stop.changes.total);
+        current = before;
     }
     // The topic with its partitions came in one batch.
-    assert!(most > 5, "{most}");
+    assert!(largest > 5, "{largest}");
 }
 
 #[test]
-fn snapshots_and_the_ends_are_stops() {
+fn snapshot_steps_stop_at_snapshots_and_ends() {
     let (timeline, end) = open(DYNAMIC);
-    let mut at = end.offset;
+    let mut current = end.offset;
     let mut stops = Vec::new();
-    while let Some(before) = timeline.step(at, Stride::Snapshot, false, &()) {
+    while let Some(before) = timeline.step(current, Stride::Snapshot, false, &()) {
         stops.push(before.0);
-        at = before;
+        current = before;
     }
     assert_eq!(stops, [157, 79, 0]);
     assert_eq!(timeline.step(Offset(157), Stride::Snapshot, true, &()), Some(end.offset));
@@ -114,13 +114,13 @@ fn snapshots_and_the_ends_are_stops() {
 }
 
 #[test]
-fn moments_resolve_as_they_do_when_a_log_is_opened() {
+fn moments_resolve_like_log_open() {
     let path = samples().join(DYNAMIC);
     let (timeline, end) = open(DYNAMIC);
     let time = |offset| fresh(&path, Offset(offset)).unwrap().image().provenance().time;
     for offset in [80, 150, 235] {
         let moment = Moment::Time(time(offset));
-        let options = Options { at: Some(moment), ..Options::default() };
+        let options = LogOptions { at: Some(moment), ..LogOptions::default() };
         let opened = Log::open(&path, &options).unwrap();
         assert_eq!(Some(timeline.resolve(moment).unwrap()), opened.until());
     }
@@ -131,35 +131,35 @@ fn moments_resolve_as_they_do_when_a_log_is_opened() {
 
 /// A log that is followed tells all that changed since the last look, and goes back as any other.
 #[test]
-fn a_followed_log_tells_what_is_new() {
-    let folder = tempfile::tempdir().unwrap();
+fn followed_log_reports_new_changes() {
+    let dir = tempfile::tempdir().unwrap();
     let segment = "00000000000000000000.log";
     let sample = samples().join(DYNAMIC).join("__cluster_metadata-0").join(segment);
     let bytes = std::fs::read(sample).unwrap();
-    let path = folder.path().join(segment);
+    let path = dir.path().join(segment);
     std::fs::write(&path, &bytes[..3000]).unwrap();
-    let (mut timeline, _) = Timeline::open(folder.path(), Options::default(), &()).unwrap();
-    assert!(timeline.advance(&()).unwrap().is_none());
+    let (mut timeline, _) = Timeline::open(dir.path(), LogOptions::default(), &()).unwrap();
+    assert!(timeline.poll(&()).unwrap().is_none());
     let begun = timeline.follow().unwrap();
-    assert!(begun.is_end && timeline.follows());
-    assert!(timeline.advance(&()).unwrap().is_none());
-    let (mut at, mut told) = (begun.offset, 0);
+    assert!(begun.is_end && timeline.is_following());
+    assert!(timeline.poll(&()).unwrap().is_none());
+    let (mut current, mut reported) = (begun.offset, 0);
     for end in [9000, 9001, bytes.len()] {
         std::fs::write(&path, &bytes[..end]).unwrap();
-        if let Some((stop, other)) = timeline.advance(&()).unwrap() {
-            assert!(stop.offset > at && stop.is_end && other.is_none());
-            (at, told) = (stop.offset, told + stop.effects.all);
+        if let Some((stop, other)) = timeline.poll(&()).unwrap() {
+            assert!(stop.offset > current && stop.is_end && other.is_none());
+            (current, reported) = (stop.offset, reported + stop.changes.total);
         }
     }
-    assert_eq!(at, Offset(235));
+    assert_eq!(current, Offset(235));
     let mut all = 0;
-    while let Some(next) = timeline.step(at, Stride::Record, false, &()) {
-        at = next;
-        all += visit(&mut timeline, at.0).effects.all;
+    while let Some(next) = timeline.step(current, Stride::Record, false, &()) {
+        current = next;
+        all += visit(&mut timeline, current.0).changes.total;
     }
     let after = |offset: Offset| offset > begun.offset;
-    assert!(told > 0 && told < all, "{told} of {all}");
-    assert!(!after(at));
-    let fresh = fresh(folder.path(), Offset(100)).unwrap();
+    assert!(reported > 0 && reported < all, "{reported} of {all}");
+    assert!(!after(current));
+    let fresh = fresh(dir.path(), Offset(100)).unwrap();
     assert_eq!(differences(&fresh, &visit(&mut timeline, 100).state), [""; 0]);
 }

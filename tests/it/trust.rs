@@ -1,22 +1,22 @@
 //! `--untrusted` and `--as-kafka`: what of a damaged log is applied.
 
-use crate::cli::{Ran, arg, kraftlens};
+use crate::cli::{RunOutput, arg, kraftlens};
 use crate::support::project;
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::image::State;
 use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::log::{Log, Options, Trust};
+use kraftlens::log::{Log, LogOptions, Trust};
 use kraftlens::record::{RecordBuilder, record};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-fn case(below: &str) -> PathBuf {
-    project().join("tests/cases").join(below)
+fn case(relative: &str) -> PathBuf {
+    project().join("tests/cases").join(relative)
 }
 
 fn read(path: &Path, trust: Trust) -> State {
-    let options = Options { trust, ..Options::default() };
+    let options = LogOptions { trust, ..LogOptions::default() };
     State::read(Arc::new(Log::open(path, &options).unwrap()))
 }
 
@@ -27,20 +27,20 @@ fn topics(state: &State) -> Vec<String> {
 }
 
 fn codes(state: &State) -> Vec<&'static str> {
-    let problems = state.defects().kept().iter();
+    let problems = state.defects().stored().iter();
     problems.map(|f| f.code.as_str()).collect()
 }
 
-pub(crate) fn run(words: &[&str], path: &Path) -> Ran {
-    let mut args = words.to_vec();
+pub(crate) fn run(command: &[&str], path: &Path) -> RunOutput {
+    let mut args = command.to_vec();
     // `list` takes a kind first.
-    args.insert(if words.first() == Some(&"list") { 2 } else { 1 }, arg(path));
+    args.insert(if command.first() == Some(&"list") { 2 } else { 1 }, arg(path));
     kraftlens(args)
 }
 
 // cases/BR-09: the right answer, and what Kafka 4.4.0 does with it.
 #[test]
-fn br_09_the_bad_batch_counts_only_when_asked_for_and_kafka_stops_at_it() {
+fn br_09_bad_batch_is_applied_only_if_untrusted() {
     let path = case("BR-09-checksum-fault/__cluster_metadata-0");
     let state = read(&path, Trust::Untrusted);
     assert_eq!(topics(&state), ["audit", "nrders", "payments"]);
@@ -57,7 +57,7 @@ fn br_09_the_bad_batch_counts_only_when_asked_for_and_kafka_stops_at_it() {
 
 // Opened by Kafka 4.4.0 as a log: a to c end at 17.
 #[test]
-fn br_10_what_stands_behind_zeros() {
+fn br_10_batches_after_zeros_are_applied_only_if_untrusted() {
     for part in ["a", "b", "c"] {
         let path = case(&format!("BR-10-zero-tail/{part}/__cluster_metadata-0"));
         let state = read(&path, Trust::AsKafka);
@@ -72,7 +72,7 @@ fn br_10_what_stands_behind_zeros() {
 }
 
 #[test]
-fn br_12_the_whole_records_of_a_cut_batch() {
+fn br_12_complete_records_of_truncated_batch_are_salvaged() {
     for (part, offset, partitions) in [("a", 11, None), ("b", 13, Some(1)), ("c", 15, Some(3))] {
         let path = case(&format!("BR-12-half-written-last-batch/{part}/__cluster_metadata-0"));
         let state = read(&path, Trust::Untrusted);
@@ -88,14 +88,14 @@ fn br_12_the_whole_records_of_a_cut_batch() {
 
 // Opened by Kafka 4.4.0 as a log, see the case; b is refused there.
 #[test]
-fn br_08_the_checkpoint_that_kafka_takes() {
-    let of = |part: &str| {
+fn br_08_as_kafka_selects_same_snapshot() {
+    let read_case = |part: &str| {
         let path = format!("BR-08-log-starts-above-zero/{part}/__cluster_metadata-0");
         read(&case(&path), Trust::AsKafka)
     };
-    assert_eq!(topics(&of("b")), ["late"], "50-1 ends before the log");
-    assert_eq!(topics(&of("c")), ["late", "orders"]);
-    assert_eq!(topics(&of("d")), ["late", "newest", "orders"]);
+    assert_eq!(topics(&read_case("b")), ["late"], "50-1 ends before the log");
+    assert_eq!(topics(&read_case("c")), ["late", "orders"]);
+    assert_eq!(topics(&read_case("d")), ["late", "newest", "orders"]);
 }
 
 fn topic(name: &str, n: u8) -> RecordBuilder {
@@ -116,7 +116,7 @@ fn batch(offset: i64, epoch: i32, record: &RecordBuilder) -> Vec<u8> {
 }
 
 #[test]
-fn as_kafka_later_segments_go_with_the_first_bad_batch() {
+fn as_kafka_drops_segments_after_first_bad_batch() {
     let temp = tempfile::tempdir().unwrap();
     let mut first = batch(0, 1, &topic("a", 1));
     let mut bad = batch(1, 1, &topic("b", 2));
@@ -128,42 +128,42 @@ fn as_kafka_later_segments_go_with_the_first_bad_batch() {
     assert_eq!(topics(&read(temp.path(), Trust::Untrusted)), ["a", "b", "c"]);
     let state = read(temp.path(), Trust::AsKafka);
     assert_eq!(topics(&state), ["a"]);
-    let cut = state.image().log().kafka_cut().unwrap();
-    assert_eq!((cut.place.offset, cut.segments), (Some(Offset(1)), 1));
+    let truncation = state.image().log().truncation().unwrap();
+    assert_eq!((truncation.location.offset, truncation.deleted_segments), (Some(Offset(1)), 1));
 }
 
 #[test]
-fn every_view_says_how_it_was_read() {
+fn every_view_reports_trust_mode() {
     let path = case("BR-09-checksum-fault/__cluster_metadata-0");
     for (flag, trust, fact) in
         [("--untrusted", Trust::Untrusted, "1 batch"), ("--as-kafka", Trust::AsKafka, "byte 432")]
     {
-        let words = &read(&path, trust).image().log().trust_words().unwrap();
-        assert!(words.contains(fact), "{words}");
+        let note = &read(&path, trust).image().log().trust_note().unwrap();
+        assert!(note.contains(fact), "{note}");
         for command in ["ls", "tree", "records"] {
             let ran = run(&[command, flag], &path);
             assert_eq!(ran.status, 0, "{command} {flag}: {}", ran.err);
-            assert!(ran.err.contains(words), "{command} {flag}: {}", ran.err);
+            assert!(ran.err.contains(note), "{command} {flag}: {}", ran.err);
         }
         let info = run(&["info", flag], &path).out;
-        let told = info.split_whitespace().collect::<Vec<_>>().join(" ");
-        assert!(told.contains(words), "{told}");
+        let normalized = info.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(normalized.contains(note), "{normalized}");
     }
     assert_eq!(run(&["ls", "--untrusted", "--as-kafka"], &path).status, 2);
 }
 
 #[test]
-fn records_tell_what_is_applied() {
+fn records_mark_applied_batches() {
     let path = case("BR-09-checksum-fault/__cluster_metadata-0");
     let marks = |flag: &[&str]| {
-        let mut words = vec!["records"];
-        words.extend(flag);
-        let out = run(&words, &path).out;
-        let of = |name: &str| {
+        let mut args = vec!["records"];
+        args.extend(flag);
+        let out = run(&args, &path).out;
+        let mark = |name: &str| {
             let line = out.lines().find(|l| l.contains(name)).unwrap();
             line.chars().next().unwrap()
         };
-        [of("payments"), of("nrders"), of("audit")]
+        [mark("payments"), mark("nrders"), mark("audit")]
     };
     assert_eq!(marks(&[]), [' ', '?', ' ']);
     assert_eq!(marks(&["--untrusted"]), [' ', '+', ' ']);
@@ -172,14 +172,14 @@ fn records_tell_what_is_applied() {
 
 // The key of a config may be what was damaged.
 #[test]
-fn no_config_of_an_unvouched_batch_is_shown() {
+fn configs_of_untrusted_batches_are_redacted() {
     let temp = tempfile::tempdir().unwrap();
     let mut log = batch(0, 1, &config("num.io.threads", "8"));
-    let bad_at = log.len();
+    let bad_position = log.len();
     log.extend(batch(1, 1, &config("ssl.key.password", "s3cret")));
     let key = b"ssl.key.password";
-    let at = log[bad_at..].windows(key.len()).position(|w| w == key).unwrap();
-    log[bad_at + at + 8..bad_at + at + 16].copy_from_slice(b"pAsswErk");
+    let position = log[bad_position..].windows(key.len()).position(|w| w == key).unwrap();
+    log[bad_position + position + 8..bad_position + position + 16].copy_from_slice(b"pAsswErk");
     fs::write(temp.path().join(segment_name(Offset(0))), log).unwrap();
     for command in [
         vec!["cat", "/image/configs/BROKER:1", "--untrusted"],

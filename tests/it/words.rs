@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 /// Words to avoid, and what to write instead.
-const RULED_OUT: &[(&str, &str)] = &[
+const BANNED: &[(&str, &str)] = &[
     (r"findings?", "problem"),
     (r"folders?", "directory"),
     (r"log dirs?", "log directory"),
@@ -48,8 +48,8 @@ fn is_sentence(literal: &str) -> bool {
     literal.trim().contains(' ') && literal.split(|c: char| !c.is_alphanumeric()).filter(is_word).count() > 2
 }
 
-fn sources(folder: &Path, all: &mut Vec<PathBuf>) {
-    for entry in std::fs::read_dir(folder).unwrap() {
+fn sources(dir: &Path, all: &mut Vec<PathBuf>) {
+    for entry in std::fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_str().unwrap();
         if path.is_dir() && !["tests", "generated"].contains(&name) {
@@ -61,13 +61,14 @@ fn sources(folder: &Path, all: &mut Vec<PathBuf>) {
 }
 
 #[test]
-fn sentences_are_plain_and_written_down() {
+fn messages_use_plain_terms() {
     // What is in braces is a name of the code.
     let names = Regex::new(r"\{[^{}]*\}").unwrap();
-    let rule = |(words, _): &(&str, &str)| format!(r"(?i)(^|[\s(])({words})($|[\s,.;:)])");
-    let rules = RegexSet::new(RULED_OUT.iter().map(rule)).unwrap();
-    let better = |text: &str| rules.matches(text).into_iter().map(|rule| RULED_OUT[rule].1);
-    let is_kafkas = |text: &str| kraftlens::problem::Code::ALL.iter().any(|code| code.messages().contains(&text));
+    let rule = |(prose, _): &(&str, &str)| format!(r"(?i)(^|[\s(])({prose})($|[\s,.;:)])");
+    let rules = RegexSet::new(BANNED.iter().map(rule)).unwrap();
+    let better = |text: &str| rules.matches(text).into_iter().map(|rule| BANNED[rule].1);
+    let is_kafka_message =
+        |text: &str| kraftlens::problem::Code::ALL.iter().any(|code| code.messages().contains(&text));
     let mut files = Vec::new();
     sources(&project().join("src"), &mut files);
     files.sort();
@@ -82,8 +83,8 @@ fn sentences_are_plain_and_written_down() {
         page.push_str(&format!("\n# {name}\n"));
         for sentence in sentences {
             page.push_str(&format!("{sentence}\n"));
-            let words = names.replace_all(sentence, "");
-            for ours in better(&words).filter(|_| !is_kafkas(sentence)) {
+            let prose = names.replace_all(sentence, "");
+            for ours in better(&prose).filter(|_| !is_kafka_message(sentence)) {
                 wrong.push(format!("{name}: {sentence}\n  better: {ours}"));
             }
         }

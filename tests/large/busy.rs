@@ -3,9 +3,9 @@
 //! It has 50 brokers and 200,000 partitions, and two NoOp records a second. On the first day all brokers restart in turn.
 //! An hour before the end brokers 1, 2 and 3 die, and partitions go offline.
 
-use super::{END, TIME, readdress, topic_id, uuid};
+use super::{END, TIME, set_partition, topic_id, uuid};
 use kraftlens::ids::{Epoch, Offset, Timestamp};
-use kraftlens::log::writer::{BatchWriter, CheckpointWriter, checkpoint_name, segment_name};
+use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
 use kraftlens::record::{RecordBuilder, fields, record};
 use std::collections::HashMap;
 use std::path::Path;
@@ -21,7 +21,7 @@ struct Partition {
     leader: i32,
 }
 
-struct Cluster {
+struct BusyCluster {
     partitions: Vec<Partition>,
     log: Vec<u8>,
     offset: Offset,
@@ -43,11 +43,11 @@ fn registration(broker: i32, process: u64) -> RecordBuilder {
         .set("Features", vec![range])
 }
 
-fn flag(broker: i32, name: &str, value: i8) -> Vec<Vec<u8>> {
+fn registration_change(broker: i32, name: &str, value: i8) -> Vec<Vec<u8>> {
     vec![bytes(record("BrokerRegistrationChangeRecord", 1).set("BrokerId", broker).set(name, value))]
 }
 
-impl Cluster {
+impl BusyCluster {
     fn write(&mut self, values: &[Vec<u8>]) {
         for values in values.chunks(5000) {
             let batch = BatchWriter::new(self.offset, Epoch(3), Timestamp(TIME.0 + self.time));
@@ -77,7 +77,7 @@ impl Cluster {
                     let record = record("PartitionChangeRecord", 0).set("Leader", leader.unwrap_or(-2));
                     bytes(isr.into_iter().fold(record, |record, isr| record.set("Isr", isr)))
                 });
-                readdress(value, topic_id(index / PARTITIONS), index % PARTITIONS);
+                set_partition(value, topic_id(index / PARTITIONS), index % PARTITIONS);
                 values.push(value.clone());
             }
         }
@@ -97,11 +97,11 @@ impl Cluster {
     }
 
     fn restart(&mut self, broker: i32) {
-        let left = [flag(broker, "InControlledShutdown", 1), self.leave(broker)].concat();
+        let left = [registration_change(broker, "InControlledShutdown", 1), self.leave(broker)].concat();
         let in_sync = self.change(broker, |partition| partition.isr.push(broker));
         let elected = self.change(broker, |partition| partition.leader = partition.replicas[0]);
         let registered = vec![bytes(registration(broker, 2))];
-        let (fenced, unfenced) = (flag(broker, "Fenced", 1), flag(broker, "Fenced", -1));
+        let (fenced, unfenced) = (registration_change(broker, "Fenced", 1), registration_change(broker, "Fenced", -1));
         for (values, seconds) in
             [(left, 5), (fenced, 60), (registered, 5), (unfenced, 30), (in_sync, 200), (elected, 0)]
         {
@@ -113,8 +113,8 @@ impl Cluster {
 
 /// Writes the snapshot and the log into `directory`.
 pub(crate) fn write(directory: &Path) {
-    let mut cluster = Cluster { partitions: Vec::new(), log: Vec::new(), offset: END, time: 0 };
-    let mut snapshot = CheckpointWriter::new(Epoch(3), TIME, TIME, &[]);
+    let mut cluster = BusyCluster { partitions: Vec::new(), log: Vec::new(), offset: END, time: 0 };
+    let mut snapshot = SnapshotWriter::new(Epoch(3), TIME, TIME, &[]);
     snapshot.push(&bytes(record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25)));
     (1..=BROKERS).for_each(|broker| snapshot.push(&bytes(registration(broker, 1).set("Fenced", false))));
     for topic in 0..TOPICS {
@@ -132,11 +132,11 @@ pub(crate) fn write(directory: &Path) {
     (1..=BROKERS).for_each(|broker| cluster.restart(broker));
     for broker in 1..=3 {
         cluster.idle_until(47 * HOUR + i64::from(broker - 1) * 10_000);
-        let fenced = [cluster.leave(broker), flag(broker, "Fenced", 1)].concat();
+        let fenced = [cluster.leave(broker), registration_change(broker, "Fenced", 1)].concat();
         cluster.write(&fenced);
     }
     cluster.idle_until(48 * HOUR);
     std::fs::create_dir_all(directory).unwrap();
-    std::fs::write(directory.join(checkpoint_name(END, Epoch(3))), snapshot.finish()).unwrap();
+    std::fs::write(directory.join(snapshot_name(END, Epoch(3))), snapshot.finish()).unwrap();
     std::fs::write(directory.join(segment_name(END)), cluster.log).unwrap();
 }

@@ -4,8 +4,8 @@
 pub(crate) mod busy;
 
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::writer::{BatchWriter, CheckpointWriter, checkpoint_name, segment_name};
-use kraftlens::record::{Owned, record};
+use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
+use kraftlens::record::{OwnedValue, record};
 use std::path::{Path, PathBuf};
 
 /// The end of the checkpoint, and when all was written.
@@ -22,7 +22,7 @@ pub(crate) fn topic_id(topic: u32) -> Uuid {
 }
 
 /// Points an encoded PartitionRecord or PartitionChangeRecord at a partition, which is far faster than encoding it again.
-fn readdress(value: &mut [u8], topic: Uuid, partition: u32) {
+fn set_partition(value: &mut [u8], topic: Uuid, partition: u32) {
     value[3..7].copy_from_slice(&partition.to_be_bytes());
     value[7..23].copy_from_slice(&topic.0);
 }
@@ -30,27 +30,27 @@ fn readdress(value: &mut [u8], topic: Uuid, partition: u32) {
 /// A PartitionRecord with replicas on the leader and the next two brokers.
 fn partition_led_by(leader: i32, in_sync: usize) -> Vec<u8> {
     let brokers: Vec<i32> = (0..3).map(|n| (leader + n) % 100).collect();
-    let dirs: Vec<Owned> = brokers.iter().map(|&b| uuid(0xd12, b as u64 + 1000).into()).collect();
+    let dirs: Vec<OwnedValue> = brokers.iter().map(|&b| uuid(0xd12, b as u64 + 1000).into()).collect();
     let value = record("PartitionRecord", 1)
         .set("Isr", brokers[..in_sync].to_vec())
         .set("Replicas", brokers)
         .set("Leader", leader)
         .set("LeaderEpoch", 4)
         .set("PartitionEpoch", 9)
-        .set("Directories", Owned::from(dirs));
+        .set("Directories", OwnedValue::from(dirs));
     value.to_bytes().unwrap()
 }
 
 /// Writes it into a directory and tells where. Each partition has three replicas among 100 brokers and
 /// directories, as a cluster at 4.0-IV0 writes them.
-pub(crate) fn checkpoint(folder: &Path, topics: u32, partitions: u32) -> PathBuf {
-    checkpoint_with(folder, topics, partitions, 0)
+pub(crate) fn write_snapshot(dir: &Path, topics: u32, partitions: u32) -> PathBuf {
+    write_snapshot_with_shrunk_isr(dir, topics, partitions, 0)
 }
 
 /// The same, but so many partitions, spread over all topics, lost a replica of their ISR.
-pub(crate) fn checkpoint_with(folder: &Path, topics: u32, partitions: u32, shrunk: u32) -> PathBuf {
-    let each = (topics * partitions).checked_div(shrunk);
-    let mut writer = CheckpointWriter::new(Epoch(3), TIME, TIME, &[]);
+pub(crate) fn write_snapshot_with_shrunk_isr(dir: &Path, topics: u32, partitions: u32, shrunk: u32) -> PathBuf {
+    let interval = (topics * partitions).checked_div(shrunk);
+    let mut writer = SnapshotWriter::new(Epoch(3), TIME, TIME, &[]);
     let feature = record("FeatureLevelRecord", 0).set("Name", "metadata.version");
     writer.push(&feature.set("FeatureLevel", 22).to_bytes().unwrap());
     let mut values: Vec<_> = (0..100).map(|leader| [3, 2].map(|in_sync| partition_led_by(leader, in_sync))).collect();
@@ -60,13 +60,13 @@ pub(crate) fn checkpoint_with(folder: &Path, topics: u32, partitions: u32, shrun
         // A TopicRecord: frame, type, version, name, id, no tags.
         writer.push(&[&[1, 2, 0, name.len() as u8 + 1], name.as_bytes(), &id.0, &[0]].concat());
         for partition in 0..partitions {
-            let is_shrunk = each.is_some_and(|each| (topic * partitions + partition).is_multiple_of(each));
+            let is_shrunk = interval.is_some_and(|interval| (topic * partitions + partition).is_multiple_of(interval));
             let value = &mut values[(topic + partition) as usize % 100][usize::from(is_shrunk)];
-            readdress(value, id, partition);
+            set_partition(value, id, partition);
             writer.push(value);
         }
     }
-    let path = folder.join(checkpoint_name(END, Epoch(3)));
+    let path = dir.join(snapshot_name(END, Epoch(3)));
     std::fs::write(&path, writer.finish()).unwrap();
     path
 }
@@ -74,7 +74,7 @@ pub(crate) fn checkpoint_with(folder: &Path, topics: u32, partitions: u32, shrun
 /// A log behind the checkpoint in which each partition changes up to three times, as when its leader restarts: the leader
 /// leaves, rejoins the ISR, and is elected again. Each change belongs to another topic than the one before.
 #[allow(dead_code, reason = "most who take a large cluster leave it as it is")]
-pub(crate) fn changes(folder: &Path, topics: &[Uuid], partitions: u32, times: u32) {
+pub(crate) fn write_partition_changes(dir: &Path, topics: &[Uuid], partitions: u32, times: u32) {
     let all = topics.len() as u32 * partitions;
     let mut log = Vec::new();
     let mut batch = None;
@@ -88,13 +88,13 @@ pub(crate) fn changes(folder: &Path, topics: &[Uuid], partitions: u32, times: u3
     for n in 0..all * times {
         let value = &mut values[(n / all) as usize];
         let partition = (u64::from(n) * 997 % u64::from(all)) as u32;
-        readdress(value, topics[(partition / partitions) as usize], partition % partitions);
-        let begun = batch.take().unwrap_or_else(|| BatchWriter::new(END.plus(n.into()), Epoch(40), TIME));
-        let grown = begun.record(None, Some(value));
+        set_partition(value, topics[(partition / partitions) as usize], partition % partitions);
+        let open_batch = batch.take().unwrap_or_else(|| BatchWriter::new(END.plus(n.into()), Epoch(40), TIME));
+        let extended = open_batch.record(None, Some(value));
         match n % 1000 == 999 || n + 1 == all * times {
-            true => grown.write(&mut log),
-            false => batch = Some(grown),
+            true => extended.write(&mut log),
+            false => batch = Some(extended),
         }
     }
-    std::fs::write(folder.join(segment_name(END)), log).unwrap();
+    std::fs::write(dir.join(segment_name(END)), log).unwrap();
 }

@@ -3,7 +3,7 @@
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::image::State;
 use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use kraftlens::record::{Fields, RecordBuilder, fields, record};
 use std::path::Path;
 use std::sync::Arc;
@@ -49,9 +49,9 @@ pub(crate) fn broker(
         .set("StaticConfigs", configs)
 }
 
-pub(crate) fn controller(id: i32, protocol: i16, mark: bool) -> RecordBuilder {
+pub(crate) fn controller(id: i32, protocol: i16, is_decommissioned: bool) -> RecordBuilder {
     let mut features = vec![range("metadata.version", 7, 33)];
-    features.extend(mark.then(|| range("__decommissioned_controller", 1, 1)));
+    features.extend(is_decommissioned.then(|| range("__decommissioned_controller", 1, 1)));
     record("RegisterControllerRecord", 0)
         .set("ControllerId", id)
         .set("IncarnationId", Uuid([8; 16]))
@@ -76,12 +76,16 @@ pub(crate) fn partition(topic: Uuid, id: i32, replicas: &[i32]) -> RecordBuilder
         .set("Directories", vec![D1; replicas.len()])
 }
 
-pub(crate) fn change(id: i32) -> RecordBuilder {
+pub(crate) fn partition_change(id: i32) -> RecordBuilder {
     record("PartitionChangeRecord", 2).set("PartitionId", id).set("TopicId", T)
 }
 
-pub(crate) fn config(kind: i8, of: &str, key: &str, value: Option<&str>) -> RecordBuilder {
-    record("ConfigRecord", 0).set("ResourceType", kind).set("ResourceName", of).set("Name", key).set("Value", value)
+pub(crate) fn config(kind: i8, resource: &str, key: &str, value: Option<&str>) -> RecordBuilder {
+    record("ConfigRecord", 0)
+        .set("ResourceType", kind)
+        .set("ResourceName", resource)
+        .set("Name", key)
+        .set("Value", value)
 }
 
 pub(crate) fn quota(entity: &[(&str, Option<&str>)], key: &str, value: Option<f64>) -> RecordBuilder {
@@ -113,7 +117,7 @@ pub(crate) fn acl(
         .set("PermissionType", permission)
 }
 
-pub(crate) fn no_acl(id: Uuid) -> RecordBuilder {
+pub(crate) fn remove_acl(id: Uuid) -> RecordBuilder {
     record("RemoveAccessControlEntryRecord", 0).set("Id", id)
 }
 
@@ -127,7 +131,7 @@ pub(crate) fn scram(user: &str, mechanism: i8, key: u8, iterations: i32) -> Reco
         .set("Iterations", iterations)
 }
 
-pub(crate) fn no_scram(user: &str, mechanism: i8) -> RecordBuilder {
+pub(crate) fn remove_scram(user: &str, mechanism: i8) -> RecordBuilder {
     record("RemoveUserScramCredentialRecord", 0).set("Name", user).set("Mechanism", mechanism)
 }
 
@@ -163,7 +167,7 @@ pub(crate) fn voters(all: &[(i32, u8, &str)]) -> RecordBuilder {
 }
 
 /// What broker 1 reports of its file.
-pub(crate) const REPORTED: [(&str, Option<&str>); 3] = [
+pub(crate) const STATIC_CONFIGS: [(&str, Option<&str>); 3] = [
     ("default.replication.factor", Some("3")),
     ("min.insync.replicas", Some("2")),
     ("super.users", Some("User:admin")),
@@ -174,7 +178,7 @@ pub(crate) fn cluster() -> Vec<RecordBuilder> {
     vec![
         feature("metadata.version", 29),
         feature("group.version", 1),
-        broker(1, 3, 33, "a", &REPORTED),
+        broker(1, 3, 33, "a", &STATIC_CONFIGS),
         broker(2, 3, 33, "b", &[]),
         broker(3, 3, 33, "c", &[]),
         controller(3000, 3, false),
@@ -201,7 +205,7 @@ pub(crate) fn cluster() -> Vec<RecordBuilder> {
 }
 
 /// Writes records into a directory, each in a batch of its own; those of control records are control batches.
-pub(crate) fn write(folder: &Path, records: &[RecordBuilder]) {
+pub(crate) fn write(dir: &Path, records: &[RecordBuilder]) {
     let mut bytes = Vec::new();
     for (offset, record) in (0..).zip(records) {
         let value = record.to_bytes().unwrap();
@@ -212,13 +216,13 @@ pub(crate) fn write(folder: &Path, records: &[RecordBuilder]) {
         };
         batch.write(&mut bytes);
     }
-    std::fs::create_dir_all(folder).unwrap();
-    std::fs::write(folder.join(segment_name(Offset(0))), bytes).unwrap();
+    std::fs::create_dir_all(dir).unwrap();
+    std::fs::write(dir.join(segment_name(Offset(0))), bytes).unwrap();
 }
 
 pub(crate) fn state(records: &[RecordBuilder]) -> State {
-    let folder = tempfile::tempdir().unwrap();
-    write(folder.path(), records);
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), records);
     // So small a file is read into memory: the directory may go.
-    State::read(Arc::new(Log::open(folder.path(), &Options::default()).unwrap()))
+    State::read(Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap()))
 }

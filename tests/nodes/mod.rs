@@ -4,7 +4,7 @@
 use kraftlens::diff::{Action, Difference, Selection, diff};
 use kraftlens::ids::Offset;
 use kraftlens::image::State;
-use kraftlens::log::{Log, Moment, Options};
+use kraftlens::log::{Log, LogOptions, Moment};
 use kraftlens::model::Kind;
 use kraftlens::tree::{Component, Secrets, Tree, split};
 use std::collections::BTreeMap;
@@ -13,8 +13,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// The state after the record at an offset; without one, the last.
-pub(crate) fn open(path: &Path, at: Option<i64>) -> State {
-    let options = Options { at: at.map(|offset| Moment::Offset(Offset(offset))), ..Options::default() };
+pub(crate) fn open(path: &Path, offset: Option<i64>) -> State {
+    let options = LogOptions { at: offset.map(|offset| Moment::Offset(Offset(offset))), ..LogOptions::default() };
     let log = Log::open(path, &options).unwrap_or_else(|error| panic!("{error}"));
     State::read(Arc::new(log))
 }
@@ -31,16 +31,16 @@ pub(crate) fn differences(before: &State, after: &State, selection: &Selection) 
 }
 
 /// A selection of what these words take.
-pub(crate) fn only(words: &[&str]) -> Selection {
-    Selection { only: words.iter().map(|w| w.parse().unwrap()).collect(), ..Selection::default() }
+pub(crate) fn only(tokens: &[&str]) -> Selection {
+    Selection { only: tokens.iter().map(|w| w.parse().unwrap()).collect(), ..Selection::default() }
 }
 
 /// A tree as Kafka tells it: the text of each file by its path, none for a directory.
-pub(crate) type Lines = BTreeMap<String, Option<String>>;
+pub(crate) type TreeNodes = BTreeMap<String, Option<String>>;
 
 /// The tree that kraftlens tells.
-pub(crate) fn ours(state: &State) -> Lines {
-    let mut lines = Lines::new();
+pub(crate) fn our_tree(state: &State) -> TreeNodes {
+    let mut lines = TreeNodes::new();
     Tree::new(state, Secrets::Revealed)
         .kafka_lines(&mut |line| {
             lines.insert(line.path, line.text);
@@ -51,7 +51,7 @@ pub(crate) fn ours(state: &State) -> Lines {
 }
 
 /// The tree that Kafka told, a JSON line a node.
-pub(crate) fn kafkas(text: &str) -> Lines {
+pub(crate) fn parse_kafka_tree(text: &str) -> TreeNodes {
     let line = |line: &str| {
         let value: serde_json::Value = serde_json::from_str(line).unwrap();
         let path = value["path"].as_str().unwrap().to_owned();
@@ -61,7 +61,7 @@ pub(crate) fn kafkas(text: &str) -> Lines {
 }
 
 /// The nodes that only one tree has, or of which the texts differ; whether each is a directory.
-fn differing(before: &Lines, after: &Lines) -> BTreeMap<String, bool> {
+fn differing(before: &TreeNodes, after: &TreeNodes) -> BTreeMap<String, bool> {
     let changed = before.iter().filter(|(path, text)| after.get(*path) != Some(text));
     let added = after.iter().filter(|(path, _)| !before.contains_key(*path));
     let nodes = changed.chain(added).filter(|(path, _)| *path != "/provenance");
@@ -75,13 +75,13 @@ fn as_kafka(path: &str) -> Option<String> {
         return Some(rest.to_owned());
     }
     let names = split(rest).into_iter().map(|component| match component {
-        Component::Exact(name) | Component::Typed(name) => format!("/{name}"),
+        Component::Quoted(name) | Component::Unquoted(name) => format!("/{name}"),
     });
     Some(names.collect())
 }
 
-fn has_below<V>(paths: &BTreeMap<String, V>, above: &str) -> bool {
-    let first = format!("{above}/");
+fn has_descendant<V>(paths: &BTreeMap<String, V>, parent: &str) -> bool {
+    let first = format!("{parent}/");
     let next = paths.range(first.clone()..).next();
     next.is_some_and(|(path, _)| path.starts_with(&first))
 }
@@ -89,23 +89,27 @@ fn has_below<V>(paths: &BTreeMap<String, V>, above: &str) -> bool {
 /// Whether a difference of a topic tells of a node below the topic's own. One that is there on one side
 /// only does, and so does a name that leads elsewhere. A topic that was created again has other ids, and
 /// its partitions are compared one by one under the name.
-fn covers(topic: Action, above: &str, node: &str) -> bool {
+fn covers(topic: Action, parent: &str, node: &str) -> bool {
     let partition = node
-        .strip_prefix(above)
+        .strip_prefix(parent)
         .and_then(|rest| rest.strip_prefix('/'))
         .is_some_and(|name| name.parse::<u32>().is_ok());
-    let named = above.starts_with("/topics/byName/");
+    let named = parent.starts_with("/topics/byName/");
     topic != Action::Recreated || !(named && partition)
 }
 
 /// Holds `--only image` against two trees; how many nodes differ.
-pub(crate) fn judge(states: (&State, &State), trees: (&Lines, &Lines), what: &str) -> usize {
+pub(crate) fn assert_diff_matches_trees(
+    states: (&State, &State),
+    trees: (&TreeNodes, &TreeNodes),
+    what: &str,
+) -> usize {
     let nodes = differing(trees.0, trees.1);
     let all = differences(states.0, states.1, &only(&["image"]));
     let mut named = BTreeMap::new();
     let mut topics = BTreeMap::new();
     for difference in &all {
-        let ids = [Some(&difference.id), difference.former.as_ref()].into_iter().flatten();
+        let ids = [Some(&difference.id), difference.former_id.as_ref()].into_iter().flatten();
         let mut paths: Vec<_> = ids.map(|id| id.path(None)).chain([difference.path()]).collect();
         paths.dedup();
         for path in paths.iter().filter_map(|path| as_kafka(path)) {
@@ -116,14 +120,14 @@ pub(crate) fn judge(states: (&State, &State), trees: (&Lines, &Lines), what: &st
         }
     }
     for (node, directory) in &nodes {
-        let mut parents = node.rmatch_indices('/').map(|(at, _)| &node[..at]);
+        let mut parents = node.rmatch_indices('/').map(|(offset, _)| &node[..offset]);
         let found = named.contains_key(node)
-            || parents.any(|above| topics.get(above).is_some_and(|action| covers(*action, above, node)))
-            || (*directory && has_below(&named, node));
+            || parents.any(|parent| topics.get(parent).is_some_and(|action| covers(*action, parent, node)))
+            || (*directory && has_descendant(&named, node));
         assert!(found, "{what}: {node} differs, and no difference names it");
     }
     for (path, kind) in &named {
-        let found = nodes.contains_key(path) || has_below(&nodes, path);
+        let found = nodes.contains_key(path) || has_descendant(&nodes, path);
         assert!(found, "{what}: {kind:?} {path} is the same in both trees");
     }
     nodes.len()

@@ -6,7 +6,7 @@ use crate::support::trees;
 use kraftlens::analysis::PartitionCounts;
 use kraftlens::image::State;
 
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,38 +14,38 @@ use std::sync::Arc;
 const HISTORIES: u64 = 270;
 
 #[test]
-fn partitions_are_counted_as_kafka_counts_them() {
-    let folder = tempfile::tempdir().unwrap();
+fn partition_counts_match_kafka() {
+    let dir = tempfile::tempdir().unwrap();
     let mut paths: Vec<PathBuf> = trees().into_iter().map(|tree| tree.sample).collect();
     for seed in 20_000..20_000 + HISTORIES {
-        let place = folder.path().join(seed.to_string());
-        History::new(seed).write(&place);
-        paths.push(place);
+        let dir_of = dir.path().join(seed.to_string());
+        History::new(seed).write(&dir_of);
+        paths.push(dir_of);
     }
     let arguments = std::iter::once(OsString::from("counts")).chain(paths.iter().map(OsString::from));
-    let kafkas = harness::run(arguments);
-    let kafkas: Vec<&str> = kafkas.lines().collect();
-    assert_eq!(kafkas.len(), paths.len());
+    let expected = harness::run(arguments);
+    let expected: Vec<&str> = expected.lines().collect();
+    assert_eq!(expected.len(), paths.len());
     let mut seen = [0; 7];
-    for (path, kafkas) in paths.iter().zip(kafkas) {
+    for (path, expected) in paths.iter().zip(expected) {
         let ours = counts(path);
         for (seen, count) in seen.iter_mut().zip(ours) {
             *seen += count;
         }
-        let [all, offline, imbalance, replicated, under, at, unavailable] = ours;
+        let [all, offline, imbalance, replicated, under, at_min_isr, unavailable] = ours;
         let ours = format!(
             "partitions={all} offline={offline} imbalance={imbalance} underReplicated={replicated} \
-             underMinIsr={under} atMinIsr={at} unavailable={unavailable}"
+             underMinIsr={under} atMinIsr={at_min_isr} unavailable={unavailable}"
         );
-        assert_eq!(ours, kafkas, "{}", path.display());
+        assert_eq!(ours, expected, "{}", path.display());
     }
     assert!(seen.iter().all(|count| *count > 100), "{seen:?}");
 }
 
 /// Those of the state as the log leaves it; the diagnosis looks at the one before a shutdown.
 fn counts(path: &Path) -> [u64; 7] {
-    let log = Arc::new(Log::open(path, &Options::default()).unwrap());
-    let counts = PartitionCounts::of(State::read(log).image());
+    let log = Arc::new(Log::open(path, &LogOptions::default()).unwrap());
+    let counts = PartitionCounts::new(State::read(log).image());
     [
         counts.partitions,
         counts.offline,

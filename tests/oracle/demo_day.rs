@@ -4,7 +4,7 @@ use crate::{demo, harness, nodes};
 use std::fs;
 
 #[test]
-fn kafka_has_the_same_tree_for_the_demo() {
+fn demo_tree_matches_kafka() {
     let dir = tempfile::tempdir().unwrap();
     demo::write(demo::KAFKA_4_4, dir.path());
     // Without the later snapshots, controller 3001 has to replay the whole day.
@@ -17,7 +17,7 @@ fn kafka_has_the_same_tree_for_the_demo() {
     harness::run(["trees".as_ref(), out.as_path(), &inputs[0], &inputs[1]]);
     for (number, input) in inputs.iter().enumerate() {
         assert_eq!(fs::read_to_string(out.join(format!("{number}.faults"))).unwrap(), "");
-        let kafkas = nodes::kafkas(&fs::read_to_string(out.join(format!("{number}.jsonl"))).unwrap());
-        assert_eq!(nodes::ours(&nodes::open(input, None)), kafkas, "{}", input.display());
+        let expected = nodes::parse_kafka_tree(&fs::read_to_string(out.join(format!("{number}.jsonl"))).unwrap());
+        assert_eq!(nodes::our_tree(&nodes::open(input, None)), expected, "{}", input.display());
     }
 }

@@ -2,7 +2,7 @@
 //! state and the snapshot that Kafka writes from it, exactly what Kafka's writer drops.
 
 use crate::harness;
-use crate::nodes::{Lines, differences, judge, kafkas, only, open, ours};
+use crate::nodes::{TreeNodes, assert_diff_matches_trees, differences, only, open, our_tree, parse_kafka_tree};
 use crate::random_history::{History, LEVELS};
 use crate::support::{samples, trees, walk};
 use kraftlens::diff::{Action, Difference};
@@ -17,27 +17,27 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// So many of each level.
-const OF_LEVEL: u64 = 8;
+const HISTORIES_PER_LEVEL: u64 = 8;
 
 /// At so many moments each is looked at.
 const MOMENTS: usize = 12;
 
 fn seeds() -> std::ops::Range<u64> {
     let first = std::env::var("KRAFTLENS_SEED").map_or(0, |seed| seed.parse().expect("a number"));
-    first..first + OF_LEVEL * LEVELS.count() as u64
+    first..first + HISTORIES_PER_LEVEL * LEVELS.count() as u64
 }
 
 /// A state at a moment, with Kafka's tree of it.
-struct Seen {
+struct Observation {
     what: String,
     state: State,
-    kafka: Lines,
+    kafka: TreeNodes,
 }
 
 /// What Kafka and kraftlens see at moments of a path, each the end of a batch; all by one process.
-fn look(moments: &[(PathBuf, i64)], valid: bool) -> Vec<Seen> {
-    let folder = tempfile::tempdir().unwrap();
-    let mut arguments = vec![OsString::from("moments"), folder.path().into()];
+fn observe(moments: &[(PathBuf, i64)], valid: bool) -> Vec<Observation> {
+    let dir = tempfile::tempdir().unwrap();
+    let mut arguments = vec![OsString::from("moments"), dir.path().into()];
     for (path, end) in moments {
         arguments.extend([path.clone().into_os_string(), end.to_string().into()]);
     }
@@ -45,29 +45,29 @@ fn look(moments: &[(PathBuf, i64)], valid: bool) -> Vec<Seen> {
     let mut all = Vec::new();
     for (number, (path, end)) in moments.iter().enumerate() {
         let what = format!("{} before {end}", path.display());
-        let read = |kind| fs::read_to_string(folder.path().join(format!("{number}.{kind}")));
+        let read = |kind| fs::read_to_string(dir.path().join(format!("{number}.{kind}")));
         let faults = read("faults").unwrap();
         assert!(!valid || faults.is_empty(), "{what}: {faults}");
         let state = open(path, Some(end - 1));
-        let kafka = kafkas(&read("jsonl").unwrap());
-        all.push(Seen { what, state, kafka });
+        let kafka = parse_kafka_tree(&read("jsonl").unwrap());
+        all.push(Observation { what, state, kafka });
     }
     all
 }
 
 /// Holds a diff against Kafka's trees; how many nodes differ.
-fn hold(before: &Seen, after: &Seen) -> usize {
+fn check_diff(before: &Observation, after: &Observation) -> usize {
     let what = format!("{} and {}", before.what, after.what);
-    judge((&before.state, &after.state), (&before.kafka, &after.kafka), &what)
+    assert_diff_matches_trees((&before.state, &after.state), (&before.kafka, &after.kafka), &what)
 }
 
 #[test]
-fn between_two_moments_of_a_history_the_nodes_are_those_that_differ_in_kafkas_trees() {
-    let folder = tempfile::tempdir().unwrap();
+fn history_diffs_match_kafka_trees() {
+    let dir = tempfile::tempdir().unwrap();
     let mut moments = Vec::new();
     let mut sizes = Vec::new();
     for seed in seeds() {
-        let path = folder.path().join(seed.to_string());
+        let path = dir.path().join(seed.to_string());
         let history = History::new(seed);
         history.write(&path);
         // Spread over the whole, each with the one after it: near moments and far ones.
@@ -77,15 +77,15 @@ fn between_two_moments_of_a_history_the_nodes_are_those_that_differ_in_kafkas_tr
         sizes.push(ends.len());
         moments.extend(ends.into_iter().map(|end| (path.clone(), end)));
     }
-    let all = look(&moments, true);
+    let all = observe(&moments, true);
     let (mut nodes, mut same, mut rest) = (0, 0, all.as_slice());
     for size in sizes {
         let (own, others) = rest.split_at(size);
         for (n, before) in own.iter().enumerate() {
-            assert_eq!(ours(&before.state).len(), before.kafka.len(), "{}", before.what);
+            assert_eq!(our_tree(&before.state).len(), before.kafka.len(), "{}", before.what);
             for after in own.iter().skip(n + 1) {
                 for (a, b) in [(before, after), (after, before)] {
-                    match hold(a, b) {
+                    match check_diff(a, b) {
                         0 => same += 1,
                         differing => nodes += differing,
                     }
@@ -94,7 +94,7 @@ fn between_two_moments_of_a_history_the_nodes_are_those_that_differ_in_kafkas_tr
         }
         // And a state of this cluster with one of another.
         if let (Some(last), Some(other)) = (own.last(), others.last()) {
-            nodes += hold(last, other);
+            nodes += check_diff(last, other);
         }
         rest = others;
     }
@@ -105,29 +105,29 @@ fn between_two_moments_of_a_history_the_nodes_are_those_that_differ_in_kafkas_tr
 fn sample_moments() -> Vec<Vec<(PathBuf, i64)>> {
     let mut all = Vec::new();
     for golden in trees() {
-        let whole = open(&golden.sample, None);
-        let log = whole.image().log();
-        let reach = log.reach();
+        let state = open(&golden.sample, None);
+        let log = state.image().log();
+        let reach = log.available_offsets();
         let segments = log.segments().iter();
         let mut ends: BTreeSet<i64> = segments
-            .flat_map(|file| log.batches_of(file))
-            .filter(|batch| !batch.header().is_control() && batch.counts())
+            .flat_map(|file| log.file_batches(file))
+            .filter(|batch| !batch.header().is_control() && batch.is_applicable())
             .map(|batch| batch.header().last_offset().0)
             .filter(|last| reach.iter().any(|r| (r.first.0..=r.last.0).contains(last)))
             .map(|last| last + 1)
             .collect();
         ends.extend(log.end().map(|end| end.0));
-        let folder = whole.image().log().files()[0].path().parent().unwrap();
-        let folder = folder.to_path_buf();
-        all.push(ends.into_iter().map(|end| (folder.clone(), end)).collect());
+        let dir = state.image().log().files()[0].path().parent().unwrap();
+        let dir = dir.to_path_buf();
+        all.push(ends.into_iter().map(|end| (dir.clone(), end)).collect());
     }
     all
 }
 
 #[test]
-fn between_two_moments_of_a_sample_the_nodes_are_those_that_differ_in_kafkas_trees() {
+fn sample_diffs_match_kafka_trees() {
     let samples = sample_moments();
-    let all = look(&samples.concat(), false);
+    let all = observe(&samples.concat(), false);
     let (mut nodes, mut pairs, mut rest) = (0, 0, all.as_slice());
     for moments in &samples {
         let (own, others) = rest.split_at(moments.len());
@@ -135,7 +135,7 @@ fn between_two_moments_of_a_sample_the_nodes_are_those_that_differ_in_kafkas_tre
             for (m, after) in own.iter().enumerate() {
                 let apart = n.abs_diff(m);
                 if apart <= 1 || (n * 31 + m) % own.len().div_ceil(8) == 0 {
-                    nodes += hold(before, after);
+                    nodes += check_diff(before, after);
                     pairs += 1;
                 }
             }
@@ -147,16 +147,16 @@ fn between_two_moments_of_a_sample_the_nodes_are_those_that_differ_in_kafkas_tre
 
 /// `--at N` is what Kafka has when it has read up to N.
 #[test]
-fn at_every_moment_of_a_sample_the_tree_is_kafkas() {
-    let all = look(&sample_moments().concat(), false);
+fn sample_trees_match_kafka_at_every_offset() {
+    let all = observe(&sample_moments().concat(), false);
     assert!(all.len() > 300, "{} moments", all.len());
-    for seen in &all {
-        assert_eq!(ours(&seen.state), seen.kafka, "{}", seen.what);
+    for observation in &all {
+        assert_eq!(our_tree(&observation.state), observation.kafka, "{}", observation.what);
     }
 }
 
 #[test]
-fn between_any_two_checkpoints_of_the_samples_the_nodes_are_those_that_differ() {
+fn snapshot_diffs_match_kafka_trees() {
     let files: Vec<PathBuf> = walk(&samples())
         .into_iter()
         // Kafka's own reader of names takes no bootstrap.checkpoint.
@@ -166,33 +166,33 @@ fn between_any_two_checkpoints_of_the_samples_the_nodes_are_those_that_differ() 
         .filter(|path| !path.starts_with(samples().join("demo")))
         .collect();
     let end = |path: &PathBuf| {
-        let whole = open(path, None);
-        (path.clone(), whole.image().log().end().unwrap().0.max(1))
+        let state = open(path, None);
+        (path.clone(), state.image().log().end().unwrap().0.max(1))
     };
     let moments: Vec<_> = files.iter().map(end).collect();
-    let all = look(&moments, false);
+    let all = observe(&moments, false);
     assert!(all.len() > 10, "{} checkpoints", all.len());
     let mut nodes = 0;
     for before in &all {
         for after in &all {
-            nodes += hold(before, after);
+            nodes += check_diff(before, after);
         }
     }
     assert!(nodes > 10_000, "{nodes} nodes differ");
 }
 
 /// A state, and the snapshot that Kafka writes of it.
-fn written(moments: &[(PathBuf, i64)]) -> Vec<(State, State)> {
-    let folder = tempfile::tempdir().unwrap();
+fn kafka_snapshots(moments: &[(PathBuf, i64)]) -> Vec<(State, State)> {
+    let dir = tempfile::tempdir().unwrap();
     let mut arguments = vec![OsString::from("snapshot")];
     for (number, (path, end)) in moments.iter().enumerate() {
-        let out = folder.path().join(number.to_string());
+        let out = dir.path().join(number.to_string());
         arguments.extend([path.clone().into(), end.to_string().into(), out.into()]);
     }
     harness::run(arguments);
     let both = |(number, (path, end)): (usize, &(PathBuf, i64))| {
-        let checkpoint = open(&folder.path().join(number.to_string()), None);
-        (open(path, Some(end - 1)), checkpoint)
+        let snapshot = open(&dir.path().join(number.to_string()), None);
+        (open(path, Some(end - 1)), snapshot)
     };
     moments.iter().enumerate().map(both).collect()
 }
@@ -203,7 +203,7 @@ fn drops(difference: &Difference, level: i16, elr: bool) -> Option<Vec<&'static 
     let gone = |below: i16, name| (difference.action == Action::Removed && level < below).then(|| vec![name]);
     let nothing = |value: &Option<Value>| match value {
         Some(Value::Bool(yes)) => !yes,
-        value => value.as_ref().is_some_and(Value::is_nothing),
+        value => value.as_ref().is_some_and(Value::is_empty),
     };
     let migrating = |value: &Option<Value>| match value {
         Some(Value::List(list)) => list.iter().all(|id| *id == Value::Directory(Uuid::ZERO)),
@@ -233,13 +233,13 @@ fn drops(difference: &Difference, level: i16, elr: bool) -> Option<Vec<&'static 
 /// What was dropped of states, by kind; anything else that differs is a failure.
 fn dropped(moments: &[(PathBuf, i64)]) -> BTreeMap<&'static str, usize> {
     let mut all = BTreeMap::new();
-    for ((path, end), (state, checkpoint)) in moments.iter().zip(written(moments)) {
+    for ((path, end), (state, snapshot)) in moments.iter().zip(kafka_snapshots(moments)) {
         let features = state.image().features();
         let level = features.metadata_version().unwrap().0;
         let elr = features.others().any(|(name, level, _)| &**name == "eligible.leader.replicas.version" && level > 0);
         // Also what the tree does not show of the ten parts.
-        let words = ["image", "quotas", "scram"];
-        for difference in differences(&state, &checkpoint, &only(&words)) {
+        let selectors = ["image", "quotas", "scram"];
+        for difference in differences(&state, &snapshot, &only(&selectors)) {
             let kinds = drops(&difference, level, elr)
                 .unwrap_or_else(|| panic!("{} before {end}, level {level}: {difference:?}", path.display()));
             for kind in kinds {
@@ -251,7 +251,7 @@ fn dropped(moments: &[(PathBuf, i64)]) -> BTreeMap<&'static str, usize> {
 }
 
 #[test]
-fn a_checkpoint_that_kafka_writes_of_a_sample_is_that_state() {
+fn kafka_snapshot_of_sample_equals_state() {
     // Some ends of each, and the last. Where a level was never written Kafka writes no snapshot.
     let mut moments = Vec::new();
     for sample in sample_moments() {
@@ -268,11 +268,11 @@ fn a_checkpoint_that_kafka_writes_of_a_sample_is_that_state() {
 }
 
 #[test]
-fn a_checkpoint_that_kafka_writes_of_a_history_is_that_state() {
-    let folder = tempfile::tempdir().unwrap();
+fn kafka_snapshot_of_history_equals_state() {
+    let dir = tempfile::tempdir().unwrap();
     let mut moments = Vec::new();
     for seed in seeds() {
-        let path = folder.path().join(seed.to_string());
+        let path = dir.path().join(seed.to_string());
         let history = History::new(seed);
         history.write(&path);
         let (half, last) = (history.ends[history.ends.len() / 2], history.ends.last());
@@ -283,7 +283,7 @@ fn a_checkpoint_that_kafka_writes_of_a_history_is_that_state() {
 }
 
 /// Everything that the writer can drop, in one state of the lowest level.
-fn all_that_is_dropped(folder: &Path) -> i64 {
+fn write_droppable_state(dir: &Path) -> i64 {
     let (topic, directory) = (Uuid([7; 16]), Uuid([9; 16]));
     let feature = |name: &str, level: i16| record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level);
     let range =
@@ -337,16 +337,16 @@ fn all_that_is_dropped(folder: &Path) -> i64 {
     }
     let mut bytes = Vec::new();
     batch.write(&mut bytes);
-    fs::create_dir_all(folder).unwrap();
-    fs::write(folder.join(segment_name(Offset(0))), bytes).unwrap();
+    fs::create_dir_all(dir).unwrap();
+    fs::write(dir.join(segment_name(Offset(0))), bytes).unwrap();
     records.len() as i64
 }
 
 #[test]
-fn what_kafkas_writer_drops_is_told_and_nothing_else() {
-    let folder = tempfile::tempdir().unwrap();
-    let end = all_that_is_dropped(folder.path());
-    let all = dropped(&[(folder.path().to_path_buf(), end)]);
+fn diff_shows_exactly_what_kafka_writer_drops() {
+    let dir = tempfile::tempdir().unwrap();
+    let end = write_droppable_state(dir.path());
+    let all = dropped(&[(dir.path().to_path_buf(), end)]);
     let kinds: Vec<_> = all.into_iter().collect();
     assert_eq!(
         kinds,

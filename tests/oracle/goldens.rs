@@ -6,7 +6,7 @@ use std::ffi::OsStr;
 use std::fs;
 
 #[test]
-fn kafka_makes_every_golden_again() {
+fn golden_files_match_kafka() {
     let fresh = tempfile::tempdir().unwrap();
     harness::run([OsStr::new("goldens"), fresh.path().as_os_str()]);
     let mut compared = 0;
@@ -17,7 +17,7 @@ fn kafka_makes_every_golden_again() {
         let name = golden.strip_prefix(goldens()).unwrap();
         let again = fs::read_to_string(fresh.path().join(name)).unwrap();
         let differing =
-            fs::read_to_string(&golden).unwrap().lines().zip(again.lines()).position(|(kept, made)| kept != made);
+            fs::read_to_string(&golden).unwrap().lines().zip(again.lines()).position(|(stored, made)| stored != made);
         assert_eq!(differing, None, "{}: first line that differs, from 0", name.display());
         assert_eq!(fs::metadata(&golden).unwrap().len(), again.len() as u64, "{}", name.display());
         compared += 1;

@@ -4,7 +4,7 @@ use crate::harness;
 use crate::random_history::{History, LEVELS};
 use crate::support::walk;
 use kraftlens::ids::{Epoch, Offset};
-use kraftlens::log::writer::{checkpoint_name, segment_name};
+use kraftlens::log::writer::{segment_name, snapshot_name};
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::fs;
@@ -15,25 +15,25 @@ use std::process::Command;
 const HISTORIES: u64 = 540;
 
 /// As many differing lines are told as help.
-const SHOWN: usize = 4;
+const MAX_LISTED: usize = 4;
 
 #[test]
 fn kafka_and_kraftlens_agree_on_every_history() {
     let first = std::env::var("KRAFTLENS_SEED").map_or(0, |seed| seed.parse().expect("a number"));
     let seeds = first..first + HISTORIES;
-    let folder = tempfile::tempdir().unwrap();
-    let place = |seed: u64| folder.path().join(seed.to_string());
+    let dir = tempfile::tempdir().unwrap();
+    let dir_of = |seed: u64| dir.path().join(seed.to_string());
     let histories: Vec<_> = seeds.clone().map(|seed| (seed, History::new(seed))).collect();
     for (seed, history) in &histories {
-        history.write(&place(*seed));
+        history.write(&dir_of(*seed));
     }
     let levels: BTreeSet<i16> = histories.iter().map(|(_, history)| history.level).collect();
     assert!(levels.into_iter().eq(LEVELS), "a level was never tried");
-    checkpoints(&histories, &place);
+    check_snapshots(&histories, &dir_of);
 
-    let kafka = folder.path().join("kafka");
+    let kafka = dir.path().join("kafka");
     let mut arguments = vec![OsString::from("trees"), kafka.clone().into()];
-    arguments.extend(seeds.clone().map(|seed| place(seed).into_os_string()));
+    arguments.extend(seeds.clone().map(|seed| dir_of(seed).into_os_string()));
     harness::run(arguments);
     let mut failed = Vec::new();
     for (number, seed) in seeds.enumerate() {
@@ -42,19 +42,19 @@ fn kafka_and_kraftlens_agree_on_every_history() {
             failed.push(format!("seed {seed}: Kafka refuses the history: {fault}"));
             continue;
         }
-        let kafkas = fs::read_to_string(kafka.join(format!("{number}.jsonl"))).unwrap();
-        failed.extend(differences(seed, &kafkas, &tree(&place(seed))));
+        let expected = fs::read_to_string(kafka.join(format!("{number}.jsonl"))).unwrap();
+        failed.extend(differences(seed, &expected, &tree(&dir_of(seed))));
     }
     if let Ok(keep) = std::env::var("KRAFTLENS_KEEP") {
         // For a look at the files of a seed after the test.
-        fs::rename(folder.keep(), keep).unwrap();
+        fs::rename(dir.keep(), keep).unwrap();
     }
     assert!(failed.is_empty(), "{} histories:\n{}", failed.len(), failed.join("\n"));
 }
 
 /// Has Kafka write snapshots into half of the directories, one or two each, and takes away what a cluster
 /// would have cleaned, or leaves behind what one that crashed would have left.
-fn checkpoints(histories: &[(u64, History)], place: &dyn Fn(u64) -> PathBuf) {
+fn check_snapshots(histories: &[(u64, History)], dir_of: &dyn Fn(u64) -> PathBuf) {
     let with: Vec<_> = histories
         .iter()
         .filter(|(seed, history)| seed % 2 == 1 && history.ends.len() > 4)
@@ -67,36 +67,36 @@ fn checkpoints(histories: &[(u64, History)], place: &dyn Fn(u64) -> PathBuf) {
             ends.insert(0, &history.ends[1]);
         }
         for end in ends {
-            let folder = place(**seed).into_os_string();
-            arguments.extend([folder.clone(), end.to_string().into(), folder]);
+            let dir = dir_of(**seed).into_os_string();
+            arguments.extend([dir.clone(), end.to_string().into(), dir]);
         }
     }
     let written = harness::run(arguments);
     assert!(written.lines().count() >= with.len());
     for (seed, history, end) in with {
-        let folder = place(*seed);
+        let dir = dir_of(*seed);
         if seed % 3 == 0 {
             // All segments that the snapshot makes needless.
             for pair in history.segments.windows(2) {
                 if pair[1].0 <= end {
-                    fs::remove_file(folder.join(segment_name(Offset(pair[0].0)))).unwrap();
+                    fs::remove_file(dir.join(segment_name(Offset(pair[0].0)))).unwrap();
                 }
             }
         }
         if seed % 7 == 0 {
-            let name = checkpoint_name(Offset(end + 1_000_000), Epoch(i32::MAX));
-            let whole = files_ending(&folder, ".checkpoint").pop().unwrap();
-            let bytes = fs::read(&whole).unwrap();
+            let name = snapshot_name(Offset(end + 1_000_000), Epoch(i32::MAX));
+            let snapshot = files_ending(&dir, ".checkpoint").pop().unwrap();
+            let bytes = fs::read(&snapshot).unwrap();
             // Without its footer batch, 75 bytes, a snapshot is not complete; the others are none.
-            fs::write(folder.join(&name), &bytes[..bytes.len() - 75]).unwrap();
-            fs::write(folder.join(format!("{name}.deleted")), &bytes).unwrap();
-            fs::write(folder.join(name.replace(".checkpoint", "-123.checkpoint.part")), &bytes).unwrap();
+            fs::write(dir.join(&name), &bytes[..bytes.len() - 75]).unwrap();
+            fs::write(dir.join(format!("{name}.deleted")), &bytes).unwrap();
+            fs::write(dir.join(name.replace(".checkpoint", "-123.checkpoint.part")), &bytes).unwrap();
         }
     }
 }
 
-fn files_ending(folder: &Path, suffix: &str) -> Vec<PathBuf> {
-    let mut files = walk(folder);
+fn files_ending(dir: &Path, suffix: &str) -> Vec<PathBuf> {
+    let mut files = walk(dir);
     files.retain(|path| path.to_str().unwrap().ends_with(suffix));
     files
 }
@@ -104,8 +104,8 @@ fn files_ending(folder: &Path, suffix: &str) -> Vec<PathBuf> {
 /// What the command prints. Damage in a file that it passes over does not change its status.
 fn kraftlens(arguments: &[&OsStr]) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_kraftlens")).args(arguments).output().unwrap();
-    let told = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(0), "{arguments:?}: {told}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(0), "{arguments:?}: {stderr}");
     String::from_utf8(output.stdout).unwrap()
 }
 
@@ -123,48 +123,48 @@ fn dump(path: &Path) -> String {
 }
 
 #[test]
-fn dumps_of_histories_are_kafkas() {
-    let folder = tempfile::tempdir().unwrap();
+fn history_dumps_match_kafka() {
+    let dir = tempfile::tempdir().unwrap();
     let mut files = Vec::new();
     for seed in 1000..1000 + 2 * LEVELS.count() as u64 {
-        let place = folder.path().join(seed.to_string());
-        History::new(seed).write(&place);
-        files.extend(files_ending(&place, ".log"));
+        let dir_of = dir.path().join(seed.to_string());
+        History::new(seed).write(&dir_of);
+        files.extend(files_ending(&dir_of, ".log"));
     }
     let arguments = [OsStr::new("dump")].into_iter().chain(files.iter().map(|f| f.as_os_str()));
-    let kafkas = harness::run(arguments);
-    let mut rest = kafkas.as_str();
+    let expected = harness::run(arguments);
+    let mut rest = expected.as_str();
     for file in &files {
         let ours = dump(file);
         let start = format!("Dumping {}\n", file.display());
         assert!(ours.starts_with(&start), "{}", file.display());
-        let (kafkas, after) = rest.split_at(rest[1..].find("Dumping ").map_or(rest.len(), |at| at + 1));
-        let differing = ours.lines().zip(kafkas.lines()).find(|(ours, kafkas)| ours != kafkas);
+        let (expected, after) = rest.split_at(rest[1..].find("Dumping ").map_or(rest.len(), |position| position + 1));
+        let differing = ours.lines().zip(expected.lines()).find(|(ours, expected)| ours != expected);
         assert_eq!(differing, None, "{}", file.display());
-        assert_eq!(ours.len(), kafkas.len(), "{}", file.display());
+        assert_eq!(ours.len(), expected.len(), "{}", file.display());
         rest = after;
     }
 }
 
 /// The first lines that only one side has. A line that comes twice must come twice on both sides.
-fn differences(seed: u64, kafkas: &str, ours: &str) -> Option<String> {
+fn differences(seed: u64, expected: &str, ours: &str) -> Option<String> {
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
-    let (mut kafkas, mut ours) = (lines(kafkas), lines(ours));
-    kafkas.sort();
+    let (mut expected, mut ours) = (lines(expected), lines(ours));
+    expected.sort();
     ours.sort();
-    if kafkas == ours {
+    if expected == ours {
         return None;
     }
-    let mut told = format!("seed {seed}:");
-    for (name, these, those) in [("missing", &kafkas, &ours), ("invented", &ours, &kafkas)] {
+    let mut report = format!("seed {seed}:");
+    for (name, these, those) in [("missing", &expected, &ours), ("invented", &ours, &expected)] {
         let mut those = those.iter().peekable();
         let only = these.iter().filter(|line| {
             while those.next_if(|other| other < line).is_some() {}
             those.next_if(|other| other == line).is_none()
         });
-        for line in only.take(SHOWN) {
-            told += &format!("\n  {name}: {line}");
+        for line in only.take(MAX_LISTED) {
+            report += &format!("\n  {name}: {line}");
         }
     }
-    Some(told)
+    Some(report)
 }

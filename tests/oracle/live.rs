@@ -2,9 +2,9 @@
 //! be if it was read at that moment, and at the end what Kafka makes of the files.
 
 use crate::harness;
-use crate::nodes::{kafkas, open, ours};
-use kraftlens::image::{Followed, News};
-use kraftlens::log::Options;
+use crate::nodes::{open, our_tree, parse_kafka_tree};
+use kraftlens::image::{LiveState, LiveUpdate};
+use kraftlens::log::LogOptions;
 use std::fs;
 use std::time::{Duration, Instant};
 
@@ -12,17 +12,17 @@ use std::time::{Duration, Instant};
 const ROUNDS: &str = "30";
 
 #[test]
-fn a_node_is_followed_while_it_writes() {
-    let folder = tempfile::tempdir().unwrap();
-    let place = folder.path().join("node");
-    let log = place.join("__cluster_metadata-0");
+fn live_node_is_followed() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir_of = dir.path().join("node");
+    let log = dir_of.join("__cluster_metadata-0");
     let node = {
-        let place = place.clone();
-        std::thread::spawn(move || harness::run(["node".as_ref(), place.as_os_str(), ROUNDS.as_ref()]))
+        let dir_of = dir_of.clone();
+        std::thread::spawn(move || harness::run(["node".as_ref(), dir_of.as_os_str(), ROUNDS.as_ref()]))
     };
     let begun = Instant::now();
     let mut followed = loop {
-        match Followed::open(&log, Options::default()) {
+        match LiveState::open(&log, LogOptions::default()) {
             Ok(followed) => break followed,
             Err(_) if begun.elapsed() < Duration::from_secs(300) && !node.is_finished() => {
                 std::thread::sleep(Duration::from_millis(5));
@@ -34,8 +34,8 @@ fn a_node_is_followed_while_it_writes() {
     loop {
         let over = node.is_finished();
         match followed.advance().unwrap() {
-            Some(News::More { snapshots, .. }) => snapshots_taken += snapshots.len(),
-            Some(News::Other(parted)) => assert!(!parted.is_loss(), "{parted:?}"),
+            Some(LiveUpdate::Appended { snapshots, .. }) => snapshots_taken += snapshots.len(),
+            Some(LiveUpdate::Diverged(parted)) => assert!(!parted.is_loss(), "{parted:?}"),
             None if over => break,
             None => {
                 std::thread::sleep(Duration::from_millis(5));
@@ -44,17 +44,17 @@ fn a_node_is_followed_while_it_writes() {
         }
         steps += 1;
         let state = followed.state();
-        assert_eq!(state.defects().kept(), [], "after {steps} steps");
-        let at = state.image().provenance().offset.0;
+        assert_eq!(state.defects().stored(), [], "after {steps} steps");
+        let offset = state.image().provenance().offset.0;
         if steps % 10 == 0 {
-            assert_eq!(ours(&state), ours(&open(&log, Some(at))), "at {at}");
+            assert_eq!(our_tree(&state), our_tree(&open(&log, Some(offset))), "at {offset}");
         }
     }
     node.join().unwrap();
     assert!(steps > 50, "{steps} steps");
     assert!(snapshots_taken > 0 && followed.log().segments().len() > 2);
-    let trees = folder.path().join("trees");
+    let trees = dir.path().join("trees");
     harness::run(["trees".as_ref(), trees.as_os_str(), log.as_os_str()]);
-    let kafka = kafkas(&fs::read_to_string(trees.join("0.jsonl")).unwrap());
-    assert_eq!(ours(&followed.state()), kafka);
+    let kafka = parse_kafka_tree(&fs::read_to_string(trees.join("0.jsonl")).unwrap());
+    assert_eq!(our_tree(&followed.state()), kafka);
 }

@@ -51,7 +51,7 @@ fn log_after_election(node: &Path) -> Option<Vec<u8>> {
 }
 
 #[test]
-fn controllers_keep_the_topics_that_the_table_says() {
+fn controllers_keep_expected_topics() {
     const REPEATED: [&str; 2] = ["3-static-Sound-Emptied-lagging", "3-dynamic-Emptied-Emptied"];
     let rows = real_outcomes();
     for name in REPEATED {

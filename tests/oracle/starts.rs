@@ -5,10 +5,10 @@ use crate::started::starts;
 
 /// Controllers of static quorums, which start as their own only voter. Each takes a process of some seconds.
 #[test]
-fn damaged_controllers_start_as_the_table_says() {
+fn damaged_controllers_start_as_recorded() {
     const EVERY: usize = 9;
-    let of_static = |from: &str| from.contains("-static/") && from.contains("controller-");
-    let damaged = starts().into_iter().filter(|start| start.kafka["from"].as_str().is_some_and(of_static));
+    let static_count = |from: &str| from.contains("-static/") && from.contains("controller-");
+    let damaged = starts().into_iter().filter(|start| start.kafka["from"].as_str().is_some_and(static_count));
     let mut seen = Vec::new();
     for start in damaged.step_by(EVERY) {
         let ended = harness::run(["start".as_ref(), start.path.as_os_str()]);

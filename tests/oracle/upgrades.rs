@@ -10,9 +10,10 @@ use kraftlens::kafka::features::{FEATURES, supported_range, supported_ranges};
 use kraftlens::kafka::levels::{self, METADATA_VERSION};
 use kraftlens::kafka::releases::Release;
 use kraftlens::log::writer::segment_name;
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use kraftlens::preflight::{
-    Change, Cluster, Given, Kind, RangeSource, Reading, Refusal, Request, Verdict, VoterSource, Who, decide,
+    BlockingNode, FeatureChange, FeatureState, FeatureVerdict, KafkaVariant, Overrides, RangeSource, Refusal, Request,
+    UpgradeType, VoterSource, decide,
 };
 use kraftlens::problem::{Code, Severity};
 use kraftlens::record::{Fields, RecordBuilder, fields, record};
@@ -44,12 +45,12 @@ const SHAPES: [Shape; 5] = [Shape::Stale, Shape::A, Shape::G, Shape::AandG, Shap
 /// What a registration lists.
 type Ranges = Vec<(String, i16, i16)>;
 
-fn of_release(release: Release) -> Ranges {
+fn release_ranges(release: Release) -> Ranges {
     supported_ranges(release).map(|(name, min, max)| (name.to_owned(), min, max)).collect()
 }
 
-fn left(random: &mut Random, shape: Shape) -> Ranges {
-    let real = of_release(release(random, 0));
+fn departed_controller_ranges(random: &mut Random, shape: Shape) -> Ranges {
+    let real = release_ranges(release(random, 0));
     let mark = ("__decommissioned_controller".to_owned(), 1, 1);
     let open = || {
         let names = FEATURES.iter().map(|f| (f.name.to_owned(), 0, i16::MAX));
@@ -84,16 +85,16 @@ fn listed(random: &mut Random, mut ranges: Ranges, odd: bool) -> Vec<Fields> {
 }
 
 /// A cluster as records, and what its log does not hold.
-struct Made {
+struct RandomCluster {
     records: Vec<RecordBuilder>,
     leader: i32,
     /// What controller.quorum.voters of the leader has.
     voters: Vec<i32>,
     kraft_version: i16,
-    given: Given,
+    overrides: Overrides,
 }
 
-fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> Made {
+fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomCluster {
     let dynamic = random.percent(50);
     let live: Vec<i32> = (3000..3000 + random.within(1, 3) as i32).collect();
     let leader = *random.pick(&live);
@@ -107,7 +108,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> Made {
     if random.percent(97) {
         records.push(made::feature(METADATA_VERSION, level));
     }
-    for (name, min, max) in of_release(software) {
+    for (name, min, max) in release_ranges(software) {
         if name != METADATA_VERSION && name != "kraft.version" && random.percent(50) {
             records.push(made::feature(&name, random.within(min.into(), max.into()) as i16));
         }
@@ -116,7 +117,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> Made {
     let mixed = random.percent(40);
     for id in 0..random.below(5) as i32 {
         let release = if mixed { release(random, 0) } else { software };
-        let ranges = of_release(release);
+        let ranges = release_ranges(release);
         let record = record("RegisterBrokerRecord", 1)
             .set("BrokerId", id)
             .set("IncarnationId", random.uuid())
@@ -133,7 +134,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> Made {
         };
         // A voter may not have registered yet; the leader has.
         if id == leader || random.percent(95) {
-            controllers.push((id, of_release(release)));
+            controllers.push((id, release_ranges(release)));
         }
     }
     let mut gone = Vec::new();
@@ -141,7 +142,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> Made {
         for id in 0..random.within(1, 3) as i32 {
             let shape = *random.pick(&SHAPES);
             *shapes.entry(shape).or_default() += 1;
-            controllers.push((4000 + id, left(random, shape)));
+            controllers.push((4000 + id, departed_controller_ranges(random, shape)));
             gone.push(4000 + id);
         }
     }
@@ -159,7 +160,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> Made {
         .set("LeaderId", leader)
         .set("Voters", voters.clone())
         .set("GrantingVoters", voters);
-    let mut given = Given::default();
+    let mut overrides = Overrides::default();
     let mut configured = live.clone();
     if dynamic {
         let all: Vec<(i32, u8, &str)> = live.iter().map(|id| (*id, *id as u8, "host")).collect();
@@ -176,30 +177,30 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> Made {
         if random.percent(10) {
             configured.push(5000);
         }
-        given.voters = Some((configured.clone(), VoterSource::Named));
+        overrides.voters = Some((configured.clone(), VoterSource::Named));
     }
     records.push(change);
     if software == Release::new(4, 4) && random.percent(50) {
-        given.release = Some(software);
+        overrides.release = Some(software);
     }
-    Made { records, leader, voters: configured, kraft_version: i16::from(dynamic), given }
+    RandomCluster { records, leader, voters: configured, kraft_version: i16::from(dynamic), overrides }
 }
 
-fn request(random: &mut Random) -> Vec<Change> {
+fn request(random: &mut Random) -> Vec<FeatureChange> {
     let kind = match random.below(10) {
-        0..6 => Kind::Upgrade,
-        6..9 => Kind::SafeDowngrade,
-        _ => Kind::UnsafeDowngrade,
+        0..6 => UpgradeType::Upgrade,
+        6..9 => UpgradeType::SafeDowngrade,
+        _ => UpgradeType::UnsafeDowngrade,
     };
     if random.percent(25) {
         let level = levels::level(random.within(7, 33) as i16).unwrap();
-        return Request::release(level, kind).changes;
+        return Request::for_release(level, kind).changes;
     }
     // Kafka 4.4.0 does not know what 4.5 brings.
     let mut names: Vec<&str> = FEATURES.iter().map(|f| f.name).filter(|name| *name != "mirror.version").collect();
     names.extend([METADATA_VERSION; 6]);
     names.push("no.such.feature");
-    let mut changes: Vec<Change> = Vec::new();
+    let mut changes: Vec<FeatureChange> = Vec::new();
     for _ in 0..random.within(1, 3) {
         let name = *random.pick(&names);
         let level = match name {
@@ -210,22 +211,22 @@ fn request(random: &mut Random) -> Vec<Change> {
             _ => random.within(-1, 3),
         };
         if changes.iter().all(|c| *c.feature != *name) {
-            changes.push(Change { feature: name.into(), level: level as i16, kind });
+            changes.push(FeatureChange { feature: name.into(), level: level as i16, kind });
         }
     }
     changes
 }
 
 /// The nodes that Kafka would name one after the other, and its last word.
-fn ours(verdicts: &[Verdict], leader: i32) -> (BTreeSet<String>, String) {
+fn ours(verdicts: &[FeatureVerdict], leader: i32) -> (BTreeSet<String>, String) {
     let mut nodes = BTreeSet::new();
     for verdict in verdicts {
         for refusal in &verdict.refusals {
             nodes.insert(match refusal {
-                Refusal::Unsupported { who, .. } => match who {
-                    Who::Local => format!("Local controller {leader}"),
-                    Who::Broker(id) => format!("Broker {id}"),
-                    Who::Controller(id) => format!("Controller {id}"),
+                Refusal::Unsupported { node: who, .. } => match who {
+                    BlockingNode::ActiveController => format!("Local controller {leader}"),
+                    BlockingNode::Broker(id) => format!("Broker {id}"),
+                    BlockingNode::Controller(id) => format!("Controller {id}"),
                 },
                 Refusal::NotRegistered { id, .. } => format!("Missing {id}"),
                 other => return (nodes, serde_json::to_value(other).unwrap()["reason"].as_str().unwrap().to_owned()),
@@ -236,7 +237,7 @@ fn ours(verdicts: &[Verdict], leader: i32) -> (BTreeSet<String>, String) {
 }
 
 /// The word of JSON for a reason of Kafka.
-fn reason(words: &str) -> &str {
+fn reason(message: &str) -> &str {
     let known = [
         ("accepted", "accepted"),
         ("Unknown metadata version for", "no-metadata-version"),
@@ -253,65 +254,68 @@ fn reason(words: &str) -> &str {
         ("Unsafe metadata downgrade", "crosses-change"),
         ("might delete metadata", "crosses-change"),
     ];
-    let found = known.iter().find(|(part, _)| words.contains(part));
-    found.map_or(words, |(_, name)| name)
+    let found = known.iter().find(|(part, _)| message.contains(part));
+    found.map_or(message, |(_, name)| name)
 }
 
-fn read(folder: &Path) -> State {
-    let log = Log::open(folder, &Options::default()).unwrap();
+fn read(dir: &Path) -> State {
+    let log = Log::open(dir, &LogOptions::default()).unwrap();
     State::read(Arc::new(log))
 }
 
 #[test]
-fn kafka_decides_the_same_and_names_the_same_nodes() {
+fn preflight_matches_kafka() {
     let first = std::env::var("KRAFTLENS_SEED").map_or(0, |seed| seed.parse().expect("a number"));
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let mut shapes = BTreeMap::new();
     let (mut asked, mut questions) = (Vec::new(), String::new());
     for seed in first..first + CLUSTERS {
         let random = &mut Random::new(seed);
-        let made = cluster(random, &mut shapes);
-        let path = folder.path().join(seed.to_string());
-        made::write(&path, &made.records);
+        let generated = cluster(random, &mut shapes);
+        let path = dir.path().join(seed.to_string());
+        made::write(&path, &generated.records);
         let state = read(&path);
         // Below 3.7-IV0 no controller registers; here some did all the same, and no controller would load that.
-        let errors = state.defects().kept().iter();
+        let errors = state.defects().stored().iter();
         let mut errors = errors.filter(|f| f.severity == Severity::Error);
         // Others lack metadata.version on purpose, to see what Kafka answers then.
         let other = errors.find(|f| !matches!(f.code, Code::UnwritableState | Code::NoMetadataVersion));
         assert!(other.is_none(), "seed {seed}: {other:?}");
-        let mut cluster = Cluster::of(state.image(), &made.given);
-        if matches!(cluster.local.source, RangeSource::Brokers | RangeSource::Controllers) {
+        let mut cluster = FeatureState::from_image(state.image(), &generated.overrides);
+        if matches!(cluster.active_controller.source, RangeSource::Brokers | RangeSource::Controllers) {
             // The Kafka that is asked runs its own release.
-            let given = Given { release: levels::releases().last().map(|(release, _)| release), ..made.given.clone() };
-            cluster = Cluster::of(state.image(), &given);
+            let overrides = Overrides {
+                release: levels::releases().last().map(|(release, _)| release),
+                ..generated.overrides.clone()
+            };
+            cluster = FeatureState::from_image(state.image(), &overrides);
         }
-        assert_eq!(cluster.local.id(), Some(made.leader), "seed {seed}");
-        let software = match cluster.local.source {
+        assert_eq!(cluster.active_controller.id(), Some(generated.leader), "seed {seed}");
+        let software = match cluster.active_controller.source {
             RangeSource::Registration => "registered",
             _ => "default",
         };
         let list = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
         for _ in 0..QUESTIONS {
             let changes = request(random);
-            let words = changes.iter().map(|c| {
+            let requests = changes.iter().map(|c| {
                 let kind = c.kind.name().replace('-', "_").to_uppercase();
                 format!("{}={}={kind}", c.feature, c.level)
             });
             let line = [
                 path.join(segment_name(Offset(0))).display().to_string(),
-                made.leader.to_string(),
+                generated.leader.to_string(),
                 software.to_owned(),
-                list(&made.voters),
-                made.kraft_version.to_string(),
-                words.collect::<Vec<_>>().join(","),
+                list(&generated.voters),
+                generated.kraft_version.to_string(),
+                requests.collect::<Vec<_>>().join(","),
             ]
             .join("\t");
             questions += &format!("{line}\n");
             asked.push((line, cluster.clone(), changes));
         }
     }
-    let file = folder.path().join("questions");
+    let file = dir.path().join("questions");
     std::fs::write(&file, questions).unwrap();
     let answers = harness::run([Path::new("features"), &file]);
     assert_eq!(answers.lines().count(), asked.len());
@@ -320,14 +324,14 @@ fn kafka_decides_the_same_and_names_the_same_nodes() {
     for ((line, cluster, changes), answer) in asked.iter().zip(answers.lines()) {
         let (nodes, last) = answer.rsplit_once('\t').unwrap_or(("", answer));
         let nodes = nodes.split('\t').filter(|node| !node.is_empty());
-        let kafkas = (nodes.map(str::to_owned).collect(), reason(last).to_owned());
-        let mut verdicts = decide(cluster, changes, Reading::Stock);
+        let expected = (nodes.map(str::to_owned).collect(), reason(last).to_owned());
+        let mut verdicts = decide(cluster, changes, KafkaVariant::Stock);
         // That is decided by the Raft client, for which the judge has a stand-in.
         for verdict in &mut verdicts {
             verdict.refusals.retain(|refusal| !matches!(refusal, Refusal::VoterTooOld { .. }));
         }
-        let ours = ours(&verdicts, cluster.local.id().unwrap());
-        if kafkas != ours {
+        let ours = ours(&verdicts, cluster.active_controller.id().unwrap());
+        if expected != ours {
             failed.push(format!("{line}\n  kafka: {answer}\n  ours:  {ours:?}"));
         }
         let kind = if ours.0.is_empty() { ours.1 } else { "nodes".to_owned() };

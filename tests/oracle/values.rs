@@ -5,25 +5,25 @@ use crate::random_history::random::Random;
 use kraftlens::ids::{Epoch, Offset, Timestamp};
 use kraftlens::log::writer::{BatchWriter, segment_name};
 use kraftlens::record::json::record_json;
-use kraftlens::record::{Fields, Owned, decode_as_kafka, encode, put_frame};
+use kraftlens::record::{Fields, OwnedValue, decode_as_kafka, encode, put_frame};
 use kraftlens::schema::{Record, Schemas, Struct, Type};
 use std::ffi::OsString;
 use std::fs;
 
 const VALUES: usize = 20_000;
-const IN_BATCH: usize = 50;
+const VALUES_PER_BATCH: usize = 50;
 
 #[test]
-fn kafka_prints_the_same_of_every_value() {
+fn random_values_print_as_in_kafka() {
     let seed = std::env::var("KRAFTLENS_SEED").map_or(0, |seed| seed.parse().expect("a number"));
     let mut random = Random::new(seed);
     let values: Vec<Vec<u8>> =
         std::iter::repeat_with(|| value(&mut random)).filter(|value| !is_draft(value)).take(VALUES).collect();
-    let folder = tempfile::tempdir().unwrap();
-    let segment = folder.path().join(segment_name(Offset(0)));
+    let dir = tempfile::tempdir().unwrap();
+    let segment = dir.path().join(segment_name(Offset(0)));
     let mut bytes = Vec::new();
-    for (number, values) in values.chunks(IN_BATCH).enumerate() {
-        let base = Offset((number * IN_BATCH) as i64);
+    for (number, values) in values.chunks(VALUES_PER_BATCH).enumerate() {
+        let base = Offset((number * VALUES_PER_BATCH) as i64);
         let mut batch = BatchWriter::new(base, Epoch(1), Timestamp(1_700_000_000_000));
         for value in values {
             batch = batch.record(None, Some(value));
@@ -42,7 +42,7 @@ fn kafka_prints_the_same_of_every_value() {
         rest = &rest[rest.find(&start).unwrap_or_else(|| panic!("Kafka printed no {start}"))..];
         let (_, text) = rest.split_once("payload: ").unwrap();
         let end = ["\n| offset: ", "\nbaseOffset: "].iter().filter_map(|next| text.find(next)).min();
-        let kafkas = text[..end.unwrap_or(text.len())].trim_end_matches('\n');
+        let expected = text[..end.unwrap_or(text.len())].trim_end_matches('\n');
         let print = |value: &[u8]| match decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => record_json(&record),
             Err(refusal) => format!("Error at {offset}, skipping. {refusal}"),
@@ -52,13 +52,13 @@ fn kafka_prints_the_same_of_every_value() {
         let is_new_tag = |from: usize| {
             let mut renamed = value.clone();
             renamed[from..].iter_mut().filter(|byte| **byte == 9).for_each(|byte| *byte = 99);
-            print(&renamed) == kafkas
+            print(&renamed) == expected
         };
-        let is_same = ours == kafkas || value.starts_with(&[1, 5]) && (0..value.len()).any(is_new_tag);
-        refused += usize::from(kafkas.starts_with("Error at "));
+        let is_same = ours == expected || value.starts_with(&[1, 5]) && (0..value.len()).any(is_new_tag);
+        refused += usize::from(expected.starts_with("Error at "));
         // Its number may be written in more bytes than it needs.
-        if !is_same && !kafkas.contains("Unknown metadata id 30") {
-            failed.push(format!("{value:02x?}\n  kafka: {kafkas}\n  ours:  {ours}"));
+        if !is_same && !expected.contains("Unknown metadata id 30") {
+            failed.push(format!("{value:02x?}\n  kafka: {expected}\n  ours:  {ours}"));
         }
         rest = text;
     }
@@ -97,7 +97,7 @@ fn fields(random: &mut Random, layout: &Struct, version: i16) -> Fields {
             continue;
         }
         let null = field.nullable.contains(version) && random.percent(25);
-        let value = if null { Owned::Null } else { owned(random, &field.kind, version) };
+        let value = if null { OwnedValue::Null } else { owned(random, &field.kind, version) };
         fields = fields.set(&field.name, value);
     }
     if random.percent(10) {
@@ -107,21 +107,21 @@ fn fields(random: &mut Random, layout: &Struct, version: i16) -> Fields {
     fields
 }
 
-fn owned(random: &mut Random, kind: &Type, version: i16) -> Owned {
+fn owned(random: &mut Random, kind: &Type, version: i16) -> OwnedValue {
     let int = |random: &mut Random, bits: u32| {
         let any = (random.next() as i64) >> (64 - bits);
         *random.pick(&[any, 0, 1, -1, i64::MAX >> (64 - bits), i64::MIN >> (64 - bits)])
     };
     match kind {
         Type::Bool => random.percent(50).into(),
-        Type::Int8 => Owned::Int(int(random, 8)),
-        Type::Int16 => Owned::Int(int(random, 16)),
-        Type::Uint16 => Owned::Int(int(random, 16) & 0xffff),
-        Type::Int32 => Owned::Int(int(random, 32)),
-        Type::Uint32 => Owned::Int(int(random, 32) & 0xffff_ffff),
-        Type::Int64 => Owned::Int(int(random, 64)),
+        Type::Int8 => OwnedValue::Int(int(random, 8)),
+        Type::Int16 => OwnedValue::Int(int(random, 16)),
+        Type::Uint16 => OwnedValue::Int(int(random, 16) & 0xffff),
+        Type::Int32 => OwnedValue::Int(int(random, 32)),
+        Type::Uint32 => OwnedValue::Int(int(random, 32) & 0xffff_ffff),
+        Type::Int64 => OwnedValue::Int(int(random, 64)),
         // Doubles that every Java release prints alike.
-        Type::Float64 => Owned::Float(*random.pick(&[
+        Type::Float64 => OwnedValue::Float(*random.pick(&[
             0.0,
             -0.0,
             1.5,
@@ -136,10 +136,10 @@ fn owned(random: &mut Random, kind: &Type, version: i16) -> Owned {
         Type::String => random.odd_text().into(),
         Type::Bytes => {
             let count = random.below(20);
-            Owned::Bytes(random.bytes(count))
+            OwnedValue::Bytes(random.bytes(count))
         }
-        Type::Array(item) => Owned::List((0..random.below(4)).map(|_| owned(random, item, version)).collect()),
-        Type::Struct(layout) => Owned::Struct(fields(random, layout, version)),
+        Type::Array(item) => OwnedValue::List((0..random.below(4)).map(|_| owned(random, item, version)).collect()),
+        Type::Struct(layout) => OwnedValue::Struct(fields(random, layout, version)),
     }
 }
 
@@ -153,17 +153,17 @@ fn damage(random: &mut Random, schema: &Record, value: &mut Vec<u8>) {
             value.extend(random.bytes(count));
         }
         2 => {
-            let at = random.below(value.len().min(3));
-            value[at] = random.next() as u8;
+            let index = random.below(value.len().min(3));
+            value[index] = random.next() as u8;
         }
         3 => {
-            let at = random.below(value.len());
-            value.insert(at, random.next() as u8);
+            let index = random.below(value.len());
+            value.insert(index, random.next() as u8);
         }
         _ => {
             for _ in 0..1 + random.below(3) {
-                let at = random.below(value.len());
-                value[at] = random.next() as u8;
+                let index = random.below(value.len());
+                value[index] = random.next() as u8;
             }
         }
     }

@@ -7,8 +7,8 @@ use crate::made::{feature, topic};
 use kraftlens::diagnosis::DiagnoseOptions;
 use kraftlens::evidence::collect;
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::Options;
-use kraftlens::log::writer::{BatchWriter, CheckpointWriter, checkpoint_name, segment_name};
+use kraftlens::log::LogOptions;
+use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
 use kraftlens::plan::{Action, Assessment, Condition, FileEdit, assess};
 use kraftlens::record::{Fields, RecordBuilder, fields, record};
 use std::fs;
@@ -117,7 +117,7 @@ impl Scenario {
         let quorum_state = if fault == Fault::EmptyQuorumState { String::new() } else { self.quorum_state() };
         fs::write(dir.join("quorum-state"), quorum_state).unwrap();
         if fault == Fault::TruncatedSnapshot {
-            let name = checkpoint_name(Offset(records.len().try_into().unwrap()), Epoch(1));
+            let name = snapshot_name(Offset(records.len().try_into().unwrap()), Epoch(1));
             fs::write(dir.join(name), unfinished_snapshot(&records[1..late])).unwrap();
         }
     }
@@ -190,21 +190,21 @@ fn unfinished_snapshot(records: &[RecordBuilder]) -> Vec<u8> {
     let (control, data): (Vec<_>, Vec<_>) = encoded.partition(|(key, _)| key.is_some());
     let control: Vec<(i16, &[u8])> =
         control.iter().map(|(key, value)| (key.as_ref().unwrap()[3].into(), &value[..])).collect();
-    let mut writer = CheckpointWriter::new(Epoch(1), Timestamp(TIME), Timestamp(TIME), &control);
+    let mut writer = SnapshotWriter::new(Epoch(1), Timestamp(TIME), Timestamp(TIME), &control);
     data.iter().for_each(|(_, value)| writer.push(value));
     writer.unfinished()
 }
 
 /// The answer for the cluster of node directories in `root`.
 pub(crate) fn assess_dir(root: &Path) -> Assessment {
-    let mut clusters = collect(&[root.to_owned()], &[], &Options::default()).clusters;
+    let mut clusters = collect(&[root.to_owned()], &[], &LogOptions::default()).clusters;
     assert_eq!(clusters.len(), 1, "{} holds one cluster", root.display());
     assess(clusters.remove(0), &DiagnoseOptions::default(), &()).unwrap()
 }
 
 /// What a person did who followed a plan, and accepted its loss.
 #[derive(Debug, Default)]
-pub(crate) struct Followed {
+pub(crate) struct FollowedPlan {
     /// The node ids of the first start. Empty if the plan starts nothing.
     pub(crate) started: Vec<i32>,
     /// The edits that wait for a leader.
@@ -212,8 +212,8 @@ pub(crate) struct Followed {
 }
 
 /// Carries out the steps up to the first start.
-pub(crate) fn follow(Assessment { cluster, plan, .. }: &Assessment) -> Followed {
-    let mut followed = Followed::default();
+pub(crate) fn follow(Assessment { cluster, plan, .. }: &Assessment) -> FollowedPlan {
+    let mut followed = FollowedPlan::default();
     for step in plan.steps.iter().filter(|step| matches!(step.only_if, None | Some(Condition::LossAccepted))) {
         match &step.action {
             Action::Edit { edit, .. } if followed.started.is_empty() => apply(edit),
@@ -240,7 +240,7 @@ pub(crate) fn apply(edit: &FileEdit) {
         FileEdit::Rename { from, to } => fs::rename(from, to).unwrap(),
         FileEdit::CopyLog { from, to } => {
             remove(to);
-            crate::started::copy_folder(from, to);
+            crate::started::copy_dir(from, to);
         }
         FileEdit::WriteIdentity { path, lines } => fs::write(path, lines.join("\n") + "\n").unwrap(),
         FileEdit::ChangeOwner { .. } => panic!("no fault here is about owners"),

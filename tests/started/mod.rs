@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// A directory, and what Kafka did with it.
-pub(crate) struct Start {
+pub(crate) struct RecordedStart {
     pub(crate) name: String,
     pub(crate) path: PathBuf,
     pub(crate) kafka: Value,
@@ -14,7 +14,7 @@ pub(crate) struct Start {
     _copy: Option<tempfile::TempDir>,
 }
 
-pub(crate) fn starts() -> Vec<Start> {
+pub(crate) fn starts() -> Vec<RecordedStart> {
     let rows = |name: &str| -> Vec<Value> {
         let text = fs::read_to_string(project().join("tests/cases").join(name)).unwrap();
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
@@ -23,28 +23,28 @@ pub(crate) fn starts() -> Vec<Start> {
         Some(below) => project().join("sample-snapshots").join(below),
         None => project().join("tests").join(name),
     };
-    let whole = rows("starts.jsonl").into_iter().map(|kafka| {
+    let intact = rows("starts.jsonl").into_iter().map(|kafka| {
         let name = kafka["path"].as_str().unwrap().to_owned();
-        Start { path: path_of(&name), name, kafka, _copy: None }
+        RecordedStart { path: path_of(&name), name, kafka, _copy: None }
     });
     let damaged = rows("damaged.jsonl").into_iter().enumerate().map(|(n, kafka)| {
         let copy = tempfile::tempdir().unwrap();
         let path = copy.path().join("node");
-        copy_folder(&path_of(kafka["from"].as_str().unwrap()), &path);
-        kafka["damage"].as_array().unwrap().iter().for_each(|damage| damages(&path, damage));
+        copy_dir(&path_of(kafka["from"].as_str().unwrap()), &path);
+        kafka["damage"].as_array().unwrap().iter().for_each(|damage| apply_damage(&path, damage));
         let name = format!("damaged.jsonl:{}: {} {}", n + 1, kafka["from"], kafka["damage"]);
-        Start { name, path, kafka, _copy: Some(copy) }
+        RecordedStart { name, path, kafka, _copy: Some(copy) }
     });
-    whole.chain(damaged).collect()
+    intact.chain(damaged).collect()
 }
 
-pub(crate) fn copy_folder(from: &Path, to: &Path) {
+pub(crate) fn copy_dir(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap() {
         let entry = entry.unwrap();
         let to = to.join(entry.file_name());
         if entry.file_type().unwrap().is_dir() {
-            copy_folder(&entry.path(), &to);
+            copy_dir(&entry.path(), &to);
         } else {
             fs::write(to, fs::read(entry.path()).unwrap()).unwrap();
         }
@@ -52,7 +52,7 @@ pub(crate) fn copy_folder(from: &Path, to: &Path) {
 }
 
 /// Damages a file as a line of the table says. One that an earlier step removed stays away.
-fn damages(node: &Path, damage: &Value) {
+fn apply_damage(node: &Path, damage: &Value) {
     let (how, file) = ["cut", "zero", "flip", "remove", "write"]
         .into_iter()
         .find_map(|how| Some((how, node.join(damage[how].as_str()?))))

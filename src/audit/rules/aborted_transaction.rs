@@ -5,7 +5,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "aborted-transaction", severity: Severity::Info },
     title: "Metadata transactions that were aborted",
-    says: Summary::Counted(["metadata transaction was aborted", "metadata transactions were aborted"]),
+    summary: Summary::Counted(["metadata transaction was aborted", "metadata transactions were aborted"]),
     meaning: "A metadata transaction groups records that must apply together. These were aborted, usually by a \
               controller failover, and have no effect.",
     advice: "Nothing: the new controller redoes what is needed. The objects in these transactions never existed.",
@@ -14,7 +14,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (n, transaction) in context.state.transactions().iter().enumerate() {
         let TransactionEnd::Aborted { reason, .. } = &transaction.end else {
             continue;
@@ -24,11 +24,11 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             1 => "1 record".to_owned(),
             many => format!("{many} records"),
         };
-        let mut what = format!("{records}, begun {}", context.at(transaction.begin));
+        let mut detail = format!("{records}, begun {}", context.format_time(transaction.begin));
         if let Some(reason) = reason {
-            what.push_str(&format!("; {reason}"));
+            detail.push_str(&format!("; {reason}"));
         }
         let object = (format!("transaction {name}"), format!("/transactions/{n}"));
-        hits.add_other(object, transaction.begin, what);
+        violations.add_other(object, transaction.begin, detail);
     }
 }

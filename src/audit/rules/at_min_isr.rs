@@ -4,7 +4,7 @@ use crate::problem::{ConsequenceKind, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "at-min-isr", severity: Severity::Info },
     title: "Partitions that can lose no more replicas",
-    says: Summary::Named(
+    summary: Summary::Named(
         "partition",
         ["has exactly min.insync.replicas replicas in sync", "have exactly min.insync.replicas replicas in sync"],
     ),
@@ -16,16 +16,19 @@ pub(super) const RULE: Rule = Rule {
     kafka: "TopicCommand.PartitionDescription.isAtMinIsrPartitions, Partition.isAtMinIsr",
     messages: &[],
     check: Check::Partitions {
-        breaks: |case| {
-            case.isr() == case.min_isr.0 && case.partition.replica_count() > 1 && !case.partition.is_offline()
+        is_violated: |partition| {
+            partition.isr_count() == partition.min_isr.0
+                && partition.state.replica_count() > 1
+                && !partition.state.is_offline()
         },
-        tell: |case| {
-            let of = case.partition.replica_count();
-            let what = format!("{} of {of} in sync, {}", case.isr(), case.wanted());
-            (case.partition.isr_record(), what)
+        describe: |partition| {
+            let replica_count = partition.state.replica_count();
+            let detail =
+                format!("{} of {replica_count} in sync, {}", partition.isr_count(), partition.describe_min_isr());
+            (partition.state.isr_record(), detail)
         },
-        parts: &[(ConsequenceKind::Group("all replicas in sync"), |case| {
-            case.partition.isr_count() == case.partition.replica_count()
+        categories: &[(ConsequenceKind::Group("all replicas in sync"), |partition| {
+            partition.state.isr_count() == partition.state.replica_count()
         })],
         fixes: None,
     },

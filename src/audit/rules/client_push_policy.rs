@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "client-push-policy", severity: Severity::Warning },
     title: "Brokers with a different client config policy",
-    says: Summary::Named(
+    summary: Summary::Named(
         "broker",
         [
             "has a different client config policy than the others",
@@ -22,29 +22,29 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-const POLICY: &str = "client.configs.policy.class.name";
-pub(super) const SIZE: &str = "client.configs.max.bytes";
+const POLICY_KEY: &str = "client.configs.policy.class.name";
+pub(super) const SIZE_KEY: &str = "client.configs.max.bytes";
 
 /// Whether a key belongs to client config push, which has its own rules.
-pub(in crate::audit) fn is_of_push(key: Text<'_>) -> bool {
-    key == POLICY || key == SIZE
+pub(in crate::audit) fn is_push_config(key: Text<'_>) -> bool {
+    key == POLICY_KEY || key == SIZE_KEY
 }
 
 /// The policy of each broker whose config is known; `None` if the feature is off.
 pub(super) fn policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
     let mut policies = Vec::new();
     for &broker in context.image().cluster().brokers().keys() {
-        let first = context.configs.of_broker(broker, POLICY).into_iter().next();
-        let told = context.reported.has(broker) || context.parameters.properties.is_some();
-        if first.is_some() || told {
-            let policy = first.and_then(|setting| context.value(setting));
+        let first = context.configs.broker_settings(broker, POLICY_KEY).into_iter().next();
+        let is_known = context.static_configs.is_reported_by(broker) || context.options.properties.is_some();
+        if first.is_some() || is_known {
+            let policy = first.and_then(|setting| context.display_value(setting));
             policies.push((broker, policy.filter(|class| !class.trim().is_empty())));
         }
     }
     policies
 }
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let policies = policies(context);
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for policy in policies.iter().filter_map(|(_, policy)| policy.as_deref()) {
@@ -64,7 +64,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             1 => "another broker has".to_owned(),
             others => format!("{others} others have"),
         };
-        let what = format!("{own}; {others} {common}");
-        hits.add(&Id::Broker(*broker), context.registration(*broker), what);
+        let detail = format!("{own}; {others} {common}");
+        violations.add(&Id::Broker(*broker), context.registration(*broker), detail);
     }
 }

@@ -1,4 +1,4 @@
-use super::client_push_policy::{SIZE, policies};
+use super::client_push_policy::{SIZE_KEY, policies};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "client-push-size", severity: Severity::Warning },
     title: "Brokers with a different size limit for client configs",
-    says: Summary::Named(
+    summary: Summary::Named(
         "broker",
         ["has a different size limit for client configs", "have a different size limit for client configs"],
     ),
@@ -19,12 +19,12 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let with_policy = policies(context);
     let with_policy = with_policy.iter().filter(|(_, policy)| policy.is_some());
     let sizes = with_policy.filter_map(|(broker, _)| {
-        let first = context.configs.of_broker(*broker, SIZE).into_iter().next();
-        Some((*broker, context.value(first?)?.trim().to_owned()))
+        let first = context.configs.broker_settings(*broker, SIZE_KEY).into_iter().next();
+        Some((*broker, context.display_value(first?)?.trim().to_owned()))
     });
     let sizes: Vec<(i32, String)> = sizes.collect();
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
@@ -40,7 +40,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             1 => "another broker allows".to_owned(),
             others => format!("{others} others take"),
         };
-        let what = format!("{size} bytes; {others} {common}");
-        hits.add(&Id::Broker(*broker), context.registration(*broker), what);
+        let detail = format!("{size} bytes; {others} {common}");
+        violations.add(&Id::Broker(*broker), context.registration(*broker), detail);
     }
 }

@@ -6,7 +6,7 @@ use crate::text::{Thousands, counted};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "confluent-server", severity: Severity::Info },
     title: "A cluster that runs Confluent Server",
-    says: Summary::Counted(["cluster runs Confluent Server", "clusters run Confluent Server"]),
+    summary: Summary::Counted(["cluster runs Confluent Server", "clusters run Confluent Server"]),
     meaning: "Confluent Server has features and record types of its own. kraftlens shows these records, but does not \
               know what they do. Apache Kafka does not start on such a log.",
     advice: "Nothing, as long as Confluent Server runs it.",
@@ -15,12 +15,12 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    if let Some((name, at)) = context.image().features().confluent() {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    if let Some((name, record)) = context.image().features().confluent_feature() {
         let unknown = context.state.defects().counts().filter(|(code, ..)| *code == Code::UnknownRecordType);
         let unknown = unknown.fold(0u64, |sum, (.., count)| sum.saturating_add(count));
-        let what = format!("{} of its own types", counted(Thousands(unknown), "record", "records"));
-        hits.headline("this cluster runs Confluent Server".to_owned());
-        hits.add(&Id::Feature(name.clone()), at, what);
+        let detail = format!("{} of its own types", counted(Thousands(unknown), "record", "records"));
+        violations.set_headline("this cluster runs Confluent Server".to_owned());
+        violations.add(&Id::Feature(name.clone()), record, detail);
     }
 }

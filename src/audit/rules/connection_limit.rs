@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "connection-limit", severity: Severity::Error },
     title: "Connection limits that lock the cluster's own nodes out",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "connection limit is too low for the cluster's own nodes",
         "connection limits are too low for the cluster's own nodes",
     ]),
@@ -21,11 +21,11 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let voters = image.quorum().voter_ids().into_iter().map(|id| id.0);
     let nodes: BTreeSet<i32> = voters.chain(image.cluster().brokers().keys().copied()).collect();
-    let of_controllers = |key: &str| {
+    let is_controller_listener_limit = |key: &str| {
         let controllers = image.cluster().controllers().values();
         let mut records = controllers.filter_map(|controller| image.records().controller(controller.registration));
         let name = key.strip_prefix("listener.name.").and_then(|rest| rest.strip_suffix(".max.connections"));
@@ -41,19 +41,20 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         for (key, &record) in configs.iter() {
             let needed = match &**key {
                 "max.connections.per.ip" if !configs.contains_key("max.connections.per.ip.overrides") => 2,
-                key if key == "max.connections" || of_controllers(key) => nodes.len().saturating_add(1),
+                key if key == "max.connections" || is_controller_listener_limit(key) => nodes.len().saturating_add(1),
                 _ => continue,
             };
             let limit = image.config_value(record).and_then(|value| value.trim().parse::<usize>().ok());
             if let Some(limit) = limit.filter(|limit| *limit < needed) {
-                hits.headline(format!("{key}={limit} locks the nodes out: after a restart no broker comes up"));
-                let what = format!("{limit} {}; the nodes alone need {needed} or more", context.since(record));
-                hits.add(&Id::Config(resource.clone(), key.clone()), record, what);
+                violations
+                    .set_headline(format!("{key}={limit} locks the nodes out: after a restart no broker comes up"));
+                let detail = format!("{limit} {}; the nodes alone need {needed} or more", context.format_since(record));
+                violations.add(&Id::Config(resource.clone(), key.clone()), record, detail);
             }
         }
     }
-    hits.fix_each("if the nodes still run", delete_config);
+    violations.fix_each("if the nodes still run", delete_config);
     // Checked with Kafka 4.4.0: kafka-configs.sh times out, also with --bootstrap-controller.
     let offline = "no tool can connect: the config has to be removed from the metadata files. Do not format";
-    hits.fix(Fix::new(offline).when("after a restart"));
+    violations.add_fix(Fix::new(offline).when("after a restart"));
 }

@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "dangling-acl", severity: Severity::Info },
     title: "ACLs on topics and tokens that do not exist",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "ACL refers to a topic or token that does not exist",
         "ACLs refer to topics or tokens that do not exist",
     ]),
@@ -18,10 +18,10 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     // Prefixed ACLs are meant to cover future resources.
-    let literal = |acl: &&Acl<'_>| acl.pattern == AclPatternType::LITERAL && !acl.is_of_all();
+    let literal = |acl: &&Acl<'_>| acl.pattern == AclPatternType::LITERAL && !acl.is_wildcard_resource();
     for acl in context.acls.iter().filter(literal) {
         let name = acl.name.to_str();
         let exists = match acl.resource {
@@ -30,7 +30,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             _ => true,
         };
         if !exists {
-            hits.add_if_room(|| (Id::Acl(acl.id), Some(acl.record), acl.words()));
+            violations.add_lazy(|| (Id::Acl(acl.id), Some(acl.record), acl.describe()));
         }
     }
 }

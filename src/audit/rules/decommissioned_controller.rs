@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-controller", severity: Severity::Info },
     title: "Controllers that are decommissioned",
-    says: Summary::Named("controller", ["is decommissioned", "are decommissioned"]),
+    summary: Summary::Named("controller", ["is decommissioned", "are decommissioned"]),
     meaning: "Its registration lists the feature __decommissioned_controller, which a patched Kafka writes because \
               nothing removes a registration below metadata.version 4.4-IV2 (33). Patched Kafka ignores the \
               controller when it decides on an upgrade; stock Kafka still checks what it supports.",
@@ -17,17 +17,17 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.members().metadata_version;
     if level.is_some_and(|level| level >= CONTROLLERS_UNREGISTER) {
         // Reported by removable-controller.
         return;
     }
     let voters = context.members().voters();
-    for (id, marking) in context.marks.present() {
+    for (id, decommission) in context.decommissions.current() {
         // A decommissioned voter is a separate error with different advice.
         if !voters.contains(&id) {
-            hits.add_if_room(|| (Id::Controller(id), Some(marking.since), marking.words(context)));
+            violations.add_lazy(|| (Id::Controller(id), Some(decommission.since), decommission.describe(context)));
         }
     }
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-leader", severity: Severity::Error },
     title: "Decommissioned controllers that led the quorum",
-    says: Summary::Named(
+    summary: Summary::Named(
         "controller",
         ["led the quorum although it was decommissioned", "led the quorum although they were decommissioned"],
     ),
@@ -21,15 +21,15 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut led: BTreeMap<i32, Vec<&EpochLeader>> = BTreeMap::new();
     for leader in context.image().quorum().leaders() {
         led.entry(leader.leader.0).or_default().push(leader);
     }
     let log = context.log();
     let offset = |record| log.origin(record).map(|origin| origin.offset);
-    for (id, marking) in context.marks.iter() {
-        let (from, to) = (offset(marking.since), marking.end.and_then(offset));
+    for (id, decommission) in context.decommissions.iter() {
+        let (from, to) = (offset(decommission.since), decommission.end.and_then(offset));
         // The epochs in which this controller was elected while decommissioned.
         let mut led = led.get(&id).into_iter().flatten().filter(|leader| {
             let began = offset(leader.record);
@@ -43,10 +43,16 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             1 => " and another epoch".to_owned(),
             more => format!(" and {more} more epochs"),
         };
-        let what =
-            format!("{}, and led epoch {} {}{more}", marking.words(context), first.epoch, context.since(first.record));
-        hits.add(&Id::Controller(id), first.record, what);
+        let detail = format!(
+            "{}, and led epoch {} {}{more}",
+            decommission.describe(context),
+            first.epoch,
+            context.format_since(first.record)
+        );
+        violations.add(&Id::Controller(id), first.record, detail);
     }
-    hits.fix(Fix::new("do not raise any feature before you have restarted the controller: it then registers again"));
-    remove_voters(context, hits, "to retire it");
+    violations.add_fix(Fix::new(
+        "do not raise any feature before you have restarted the controller: it then registers again",
+    ));
+    remove_voters(context, violations, "to retire it");
 }

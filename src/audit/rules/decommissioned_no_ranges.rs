@@ -6,7 +6,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-no-ranges", severity: Severity::Warning },
     title: "Decommissioned controllers without feature ranges",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "decommissioned controller lists no supported features",
         "decommissioned controllers list no supported features",
     ]),
@@ -20,15 +20,15 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let controllers = &context.members().controllers;
-    for (id, marking) in context.marks.present() {
+    for (id, decommission) in context.decommissions.current() {
         let member = controllers.get(&id).filter(|m| m.ranges.is_empty());
         if let Some(member) = member {
             let record = member.registration;
-            hits.add_if_room(|| (Id::Controller(id), record, marking.words(context)));
+            violations.add_lazy(|| (Id::Controller(id), record, decommission.describe(context)));
         }
     }
-    hits.fix(Fix::new("let only patched controllers lead while you upgrade, or start the controller once"));
-    hits.fix_each("once it has registered again", |id| retire_controller(context, id));
+    violations.add_fix(Fix::new("let only patched controllers lead while you upgrade, or start the controller once"));
+    violations.fix_each("once it has registered again", |id| retire_controller(context, id));
 }

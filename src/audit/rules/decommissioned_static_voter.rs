@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-static-voter", severity: Severity::Error },
     title: "Decommissioned controllers among the static voters",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "decommissioned controller is a static voter",
         "decommissioned controllers are static voters",
     ]),
@@ -20,15 +20,15 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = &context.members().static_voters;
     let ids: BTreeSet<i32> = voters.ids.iter().copied().collect();
-    for (id, marking) in context.marks.present() {
+    for (id, decommission) in context.decommissions.current() {
         if ids.contains(&id) {
-            hits.add_if_room(|| {
-                let (marked, of) = (marking.words(context), voters.source.words());
-                let what = format!("{marked}, and a static voter ({of})");
-                (Id::Controller(id), Some(marking.since), what)
+            violations.add_lazy(|| {
+                let (description, source) = (decommission.describe(context), voters.source.describe());
+                let detail = format!("{description}, and a static voter ({source})");
+                (Id::Controller(id), Some(decommission.since), detail)
             });
         }
     }

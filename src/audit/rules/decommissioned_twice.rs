@@ -5,7 +5,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-twice", severity: Severity::Warning },
     title: "Controllers that were decommissioned twice",
-    says: Summary::Named(
+    summary: Summary::Named(
         "controller",
         [
             "was decommissioned twice without registering in between",
@@ -20,13 +20,13 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    for (id, marking) in context.marks.iter() {
-        if marking.last == marking.since {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (id, decommission) in context.decommissions.iter() {
+        if decommission.last == decommission.since {
             continue;
         }
-        let again = context.at(marking.last);
-        let what = format!("{}, and again {again}", marking.words(context));
-        hits.add(&Id::Controller(id), marking.last, what);
+        let again = context.format_time(decommission.last);
+        let detail = format!("{}, and again {again}", decommission.describe(context));
+        violations.add(&Id::Controller(id), decommission.last, detail);
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-while-leading", severity: Severity::Error },
     title: "Controllers that were decommissioned while they led",
-    says: Summary::Named(
+    summary: Summary::Named(
         "controller",
         ["was decommissioned while it led the quorum", "were decommissioned while they led the quorum"],
     ),
@@ -19,13 +19,13 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let leaders = context.image().quorum().leaders().iter();
     let leaders: BTreeMap<_, _> = leaders.map(|l| (l.epoch, l.leader.0)).collect();
-    for (id, marking) in context.marks.iter() {
-        let epoch = context.log().origin(marking.since).map(|o| o.epoch);
+    for (id, decommission) in context.decommissions.iter() {
+        let epoch = context.log().origin(decommission.since).map(|o| o.epoch);
         if epoch.and_then(|epoch| leaders.get(&epoch)) == Some(&id) {
-            hits.add_if_room(|| (Id::Controller(id), Some(marking.since), marking.words(context)));
+            violations.add_lazy(|| (Id::Controller(id), Some(decommission.since), decommission.describe(context)));
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "denied-to-everyone", severity: Severity::Warning },
     title: "ACLs that shut everyone out",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "ACL denies everyone every operation on a whole resource type",
         "ACLs deny everyone every operation on a whole resource type",
     ]),
@@ -19,12 +19,12 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
-        let everywhere = acl.is_of_all() || acl.resource == AclResourceType::CLUSTER;
+        let everywhere = acl.is_wildcard_resource() || acl.resource == AclResourceType::CLUSTER;
         let all = acl.operation == AclOperation::ALL_OPERATIONS && acl.permission == AclPermissionType::DENY;
         if all && everywhere && acl.is_for_everyone() {
-            hits.add(&Id::Acl(acl.id), acl.record, acl.words());
+            violations.add(&Id::Acl(acl.id), acl.record, acl.describe());
         }
     }
 }

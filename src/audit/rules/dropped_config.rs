@@ -1,14 +1,17 @@
 use crate::audit::fixes::delete_config;
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{Scope, config, kept_on_replay};
+use crate::kafka::configs::{Scope, config, survives_replay};
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "dropped-config", severity: Severity::Info },
     title: "Configs that Kafka 4.2 and later drop",
-    says: Summary::Counted(["config is dropped by Kafka 4.2 and later", "configs are dropped by Kafka 4.2 and later"]),
+    summary: Summary::Counted([
+        "config is dropped by Kafka 4.2 and later",
+        "configs are dropped by Kafka 4.2 and later",
+    ]),
     meaning: "Since 4.2, nodes silently skip unknown topic, group and client metrics configs, and all broker logger \
               configs. These have no effect, and disappear with the next snapshot. Kafka 4.0 and 4.1 keep them, but \
               reject any config change to a topic that has an unknown key.",
@@ -19,20 +22,20 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (resource, configs) in context.image().configs().iter() {
         let kind = ConfigResourceType(resource.kind);
-        for (key, at) in configs.iter().filter(|(key, _)| !kept_on_replay(kind, key)) {
-            hits.add_if_room(|| {
-                let known = Scope::of(kind).and_then(|scope| config(scope, key));
-                let what = match known {
+        for (key, record) in configs.iter().filter(|(key, _)| !survives_replay(kind, key)) {
+            violations.add_lazy(|| {
+                let known = Scope::from_resource_type(kind).and_then(|scope| config(scope, key));
+                let detail = match known {
                     Some(known) => format!("gone after {}", known.last),
                     None => "Kafka has no such key for this resource".to_owned(),
                 };
-                (Id::Config(resource.clone(), key.clone()), Some(*at), what)
+                (Id::Config(resource.clone(), key.clone()), Some(*record), detail)
             });
         }
     }
-    hits.fix_each("Kafka 3.9 or earlier", delete_config);
-    hits.fix(Fix::new("upgrade to 4.2 or later").when("Kafka 4.0 or 4.1"));
+    violations.fix_each("Kafka 3.9 or earlier", delete_config);
+    violations.add_fix(Fix::new("upgrade to 4.2 or later").when("Kafka 4.0 or 4.1"));
 }

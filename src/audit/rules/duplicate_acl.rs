@@ -5,7 +5,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "duplicate-acl", severity: Severity::Info },
     title: "Duplicate ACLs",
-    says: Summary::Counted(["ACL duplicates an older one", "ACLs duplicate older ones"]),
+    summary: Summary::Counted(["ACL duplicates an older one", "ACLs duplicate older ones"]),
     meaning: "They differ only in their ids. Kafka never adds an ACL that already exists, so something else wrote \
               them. They slow down startup and have no effect.",
     advice: "kafka-acls.sh removes all duplicates at once, so remove the ACL and add it again. Clients that need it \
@@ -15,12 +15,12 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for found in context.acls.duplicates() {
-        let (acl, by) = (found.acl, found.by);
-        hits.add_if_room(|| {
-            let what = format!("{}, as {} does", acl.words(), by.id);
-            (Id::Acl(acl.id), Some(acl.record), what)
+        let (acl, by) = (found.acl, found.covered_by);
+        violations.add_lazy(|| {
+            let detail = format!("{}, as {} does", acl.describe(), by.id);
+            (Id::Acl(acl.id), Some(acl.record), detail)
         });
     }
 }

@@ -5,7 +5,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "early-broker-epoch", severity: Severity::Info },
     title: "Brokers with an epoch from the future",
-    says: Summary::Named(
+    summary: Summary::Named(
         "broker",
         ["has an epoch above the offset of its registration", "have epochs above the offsets of their registrations"],
     ),
@@ -18,13 +18,13 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.image().cluster().brokers().values() {
         let origin = context.log().origin(broker.registration);
         let offset = origin.map(|origin| origin.offset).filter(|offset| offset.0 >= 0);
         if let Some(offset) = offset.filter(|offset| broker.epoch > offset.0) {
-            let what = format!("epoch {}, registered at offset {offset} or before", broker.epoch);
-            hits.add(&Id::Broker(broker.id), broker.registration, what);
+            let detail = format!("epoch {}, registered at offset {offset} or before", broker.epoch);
+            violations.add(&Id::Broker(broker.id), broker.registration, detail);
         }
     }
 }

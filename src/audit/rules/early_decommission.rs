@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "early-decommission", severity: Severity::Warning },
     title: "Controllers that were decommissioned below metadata.version 3.7-IV0",
-    says: Summary::Named(
+    summary: Summary::Named(
         "controller",
         [
             "was decommissioned below metadata.version 3.7-IV0 (15)",
@@ -22,12 +22,12 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    for (id, marking) in context.marks.iter() {
-        let early = marking.level.filter(|level| *level < CONTROLLERS_REGISTER);
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (id, decommission) in context.decommissions.iter() {
+        let early = decommission.level.filter(|level| *level < CONTROLLERS_REGISTER);
         if let Some(level) = early {
-            let what = format!("{}, at {}", marking.words(context), LevelText(level));
-            hits.add(&Id::Controller(id), marking.since, what);
+            let detail = format!("{}, at {}", decommission.describe(context), LevelText(level));
+            violations.add(&Id::Controller(id), decommission.since, detail);
         }
     }
 }

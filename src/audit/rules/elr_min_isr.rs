@@ -13,7 +13,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-min-isr", severity: Severity::Error },
     title: "Settings of min.insync.replicas that conflict with eligible leader replicas",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "setting of min.insync.replicas breaks eligible leader replicas",
         "settings of min.insync.replicas break eligible leader replicas",
     ]),
@@ -27,7 +27,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     // A freshly formatted node has no default yet: the first leader writes one.
     if image.features().level(ELR_VERSION) < 1 || image.provenance().offset < Offset(0) {
@@ -38,12 +38,12 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         if resource.kind != ConfigResourceType::BROKER.0 {
             continue;
         }
-        let Some(&at) = configs.get(MIN_ISR) else {
+        let Some(&record) = configs.get(MIN_ISR) else {
             continue;
         };
-        let value = image.config_value(at).unwrap_or_default();
-        let shown = image.records().has_valid_crc(at) && !is_secret_static_config(MIN_ISR, &value);
-        let value = match shown {
+        let value = image.config_value(record).unwrap_or_default();
+        let is_displayable = image.records().has_valid_crc(record) && !is_secret_static_config(MIN_ISR, &value);
+        let value = match is_displayable {
             true => value.into_owned(),
             false => REDACTED.to_owned(),
         };
@@ -52,17 +52,17 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             continue;
         }
         let default = default.as_deref().unwrap_or("not set");
-        let what = format!("{value}, but the cluster default is {default}");
-        hits.add(&Id::Config(resource.clone(), MIN_ISR.into()), at, what);
+        let detail = format!("{value}, but the cluster default is {default}");
+        violations.add(&Id::Config(resource.clone(), MIN_ISR.into()), record, detail);
     }
     if default.is_none() {
         let resource = Resource { kind: ConfigResourceType::BROKER.0, name: "".into() };
-        let what = "not set, so every node uses its own value";
-        let at = image.features().record(ELR_VERSION);
-        hits.add(&Id::Config(resource, MIN_ISR.into()), at, what);
+        let detail = "not set, so every node uses its own value";
+        let record = image.features().record(ELR_VERSION);
+        violations.add(&Id::Config(resource, MIN_ISR.into()), record, detail);
         let set = AdminCommand::AlterConfigs(ConfigChange::set("brokers", None, MIN_ISR, "2"));
-        hits.fix(Fix::new("set a default for the cluster, such as 2").command(context.command(set)));
+        violations.add_fix(Fix::new("set a default for the cluster, such as 2").command(context.command(set)));
     }
-    let is_of_broker = |id: &Id| matches!(id, Id::Config(resource, _) if !resource.name.is_empty());
-    hits.fix_each(None, |id| delete_config(id).filter(|_| is_of_broker(id)));
+    let is_per_broker = |id: &Id| matches!(id, Id::Config(resource, _) if !resource.name.is_empty());
+    violations.fix_each(None, |id| delete_config(id).filter(|_| is_per_broker(id)));
 }

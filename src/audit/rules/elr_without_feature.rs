@@ -7,7 +7,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-without-feature", severity: Severity::Warning },
     title: "Eligible leader replicas while the feature is off",
-    says: Summary::Named(
+    summary: Summary::Named(
         "partition",
         [
             "has eligible leader replicas, but the feature is off",
@@ -20,30 +20,34 @@ pub(super) const RULE: Rule = Rule {
     kafka: "PartitionRegistration.toRecord, FeaturesImage.isElrEnabled, KIP-966",
     messages: &[],
     check: Check::Partitions {
-        breaks: |case| {
-            let (elr, last) = (case.view.elr, case.view.last_known_elr);
-            !(elr.is_empty() && last.is_empty()) && case.context.image().features().level(ELR_VERSION) < 1
+        is_violated: |partition| {
+            let (elr, last) = (partition.view.elr, partition.view.last_known_elr);
+            !(elr.is_empty() && last.is_empty()) && partition.context.image().features().level(ELR_VERSION) < 1
         },
-        tell: |case| {
-            let what = format!("eligible {:?}, last known {:?}", case.view.elr, case.view.last_known_elr);
-            (case.partition.last(), what)
+        describe: |partition| {
+            let detail = format!("eligible {:?}, last known {:?}", partition.view.elr, partition.view.last_known_elr);
+            (partition.state.last(), detail)
         },
-        parts: &[],
+        categories: &[],
         fixes: Some(fixes),
     },
 };
 
-fn fixes(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Checked with Kafka 4.4.0: the node hangs at level 20, and comes up once the level is 23.
     if context.members().metadata_version.is_some_and(|level| level < ELR) {
-        hits.weigh(Severity::Error);
-        hits.kafka("the active controller resigns whenever this partition changes, because it cannot write its ELR");
-        return hits.fix(Fix::new(format!(
+        violations.set_severity(Severity::Error);
+        violations.set_kafka_behavior(
+            "the active controller resigns whenever this partition changes, because it cannot write its ELR",
+        );
+        return violations.add_fix(Fix::new(format!(
             "with all nodes on Kafka 4.0 or later, start only the controllers and raise metadata.version to {}",
             LevelText(ELR)
         )));
     }
     let upgrade = AdminCommand::UpdateFeatures(FeatureUpdate::Upgrade, vec![(ELR_VERSION.to_owned(), 1)]);
-    hits.fix(Fix::new("bring the partitions back into their ISR before a controller restarts"));
-    hits.fix(Fix::new("turn the feature on again").when("if that is not possible").command(context.command(upgrade)));
+    violations.add_fix(Fix::new("bring the partitions back into their ISR before a controller restarts"));
+    violations.add_fix(
+        Fix::new("turn the feature on again").when("if that is not possible").command(context.command(upgrade)),
+    );
 }

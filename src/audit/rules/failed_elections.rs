@@ -2,12 +2,12 @@ use crate::activity::Shutdown;
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::{Id, SideFile};
 use crate::problem::{Fix, RuleCode, Severity};
-use crate::text::listed;
+use crate::text::join_and;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "failed-elections", severity: Severity::Warning },
     title: "Controllers that repeatedly failed to elect a leader",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "controller repeatedly failed to elect a leader",
         "controllers repeatedly failed to elect a leader",
     ]),
@@ -29,41 +29,43 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// Some failed elections are normal while a voter waits for the others to start.
-const MANY: i32 = 50;
+const MIN_FAILED_EPOCHS: i32 = 50;
 /// A new quorum has no log to replay, so its voters start within seconds of each other.
-const MANY_AT_FIRST: i32 = 15;
+const MIN_FAILED_EPOCHS_AT_FIRST_START: i32 = 15;
 /// The last node to be stopped keeps trying for up to five minutes.
-const MANY_AFTER_A_STOP: i32 = 300;
+const MIN_FAILED_EPOCHS_AFTER_SHUTDOWN: i32 = 300;
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some(file) = context.quorum_state() else { return };
     // The log may have lost its end.
     let epochs = context.log().side_files().leader_epochs.iter().flat_map(|file| &file.entries);
     let last = epochs.map(|(epoch, _)| epoch.0).fold(context.image().provenance().epoch.0.max(0), i32::max);
     let failed = file.leader_epoch.0.saturating_sub(last);
-    let many = match last {
-        0 => MANY_AT_FIRST,
-        _ if Shutdown::of(context.log()).is_some_and(|stop| stop.is_in_order()) => MANY_AFTER_A_STOP,
-        _ => MANY,
+    let threshold = match last {
+        0 => MIN_FAILED_EPOCHS_AT_FIRST_START,
+        _ if Shutdown::detect(context.log()).is_some_and(|stop| stop.is_controlled()) => {
+            MIN_FAILED_EPOCHS_AFTER_SHUTDOWN
+        }
+        _ => MIN_FAILED_EPOCHS,
     };
-    if file.leader_id.0 >= 0 || failed < many {
+    if file.leader_id.0 >= 0 || failed < threshold {
         return;
     }
-    hits.headline(match last {
+    violations.set_headline(match last {
         0 => format!("this node was started, but has seen no leader in {failed} epochs"),
         _ => format!("this node has received nothing since epoch {last}, though {failed} more epochs have passed"),
     });
-    let what = format!("epoch {} without a leader, and the log ends in epoch {last}", file.leader_epoch);
-    hits.add(&Id::SideFile(SideFile::QuorumState), None, what);
+    let detail = format!("epoch {} without a leader, and the log ends in epoch {last}", file.leader_epoch);
+    violations.add(&Id::SideFile(SideFile::QuorumState), None, detail);
     let own = context.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
     let voters = context.image().quorum().voter_ids();
     let others: Vec<String> = voters.iter().filter(|id| Some(**id) != own).map(ToString::to_string).collect();
     let others =
-        if others.is_empty() { "the other voters".to_owned() } else { format!("controllers {}", listed(&others)) };
-    hits.fix(Fix::new(format!("start {others}; do not format, and do not delete quorum-state")));
-    let words = "check their logs for connection errors: addresses, certificates or authentication";
-    hits.fix(Fix::new(words).when("if they run"));
-    let words = "use SASL/PLAIN or TLS client certificates between controllers: SCRAM users are in the metadata log, which \
+        if others.is_empty() { "the other voters".to_owned() } else { format!("controllers {}", join_and(&others)) };
+    violations.add_fix(Fix::new(format!("start {others}; do not format, and do not delete quorum-state")));
+    let action = "check their logs for connection errors: addresses, certificates or authentication";
+    violations.add_fix(Fix::new(action).when("if they run"));
+    let action = "use SASL/PLAIN or TLS client certificates between controllers: SCRAM users are in the metadata log, which \
                  nobody has read while there is no leader";
-    hits.fix(Fix::new(words).when("if they log in with SCRAM"));
+    violations.add_fix(Fix::new(action).when("if they log in with SCRAM"));
 }

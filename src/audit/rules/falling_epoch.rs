@@ -1,4 +1,4 @@
-use crate::audit::{Check, PastOfPartitions, Rule, Summary};
+use crate::audit::{Check, PartitionEventWatcher, Rule, Summary};
 use crate::ids::Epoch;
 use crate::image::Partition;
 use crate::problem::{RuleCode, Severity};
@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "falling-epoch", severity: Severity::Error },
     title: "Partitions whose epochs went backwards",
-    says: Summary::Named("partition", ["has an epoch that went backwards", "have epochs that went backwards"]),
+    summary: Summary::Named("partition", ["has an epoch that went backwards", "have epochs that went backwards"]),
     meaning: "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new leader as stale \
               and do not follow it. No controller writes this: the log may contain records from another cluster or an \
               older copy.",
@@ -14,20 +14,20 @@ pub(super) const RULE: Rule = Rule {
              hold the partition, so that they load its current state.",
     kafka: "PartitionRegistration.merge, Partition.makeLeader",
     messages: &[],
-    check: Check::Log(|| Box::new(PastOfPartitions::new(fell, |_, _| false))),
+    check: Check::Log(|| Box::new(PartitionEventWatcher::new(describe_decrease, |_, _| false))),
 };
 
-fn fell(before: &Partition, after: &Partition) -> Option<String> {
-    let told = |name: &str, before: Epoch, after: Epoch| {
+fn describe_decrease(before: &Partition, after: &Partition) -> Option<String> {
+    let describe = |name: &str, before: Epoch, after: Epoch| {
         (after < before).then(|| format!("{name} epoch {after} after {before}"))
     };
     let (old, new) = (before.leader_epoch(), after.leader_epoch());
-    let leader = told("leader", old, new).or_else(|| {
+    let leader = describe("leader", old, new).or_else(|| {
         // From metadata.version 35 on, the record contains the epoch.
-        let stays = new == old && after.leader() != before.leader();
-        stays.then(|| format!("another leader in the same epoch {new}"))
+        let is_same_epoch = new == old && after.leader() != before.leader();
+        is_same_epoch.then(|| format!("another leader in the same epoch {new}"))
     });
-    let partition = told("partition", before.partition_epoch(), after.partition_epoch());
+    let partition = describe("partition", before.partition_epoch(), after.partition_epoch());
     match (leader, partition) {
         (Some(leader), Some(partition)) => Some(format!("{leader}, {partition}")),
         (one, other) => one.or(other),

@@ -1,12 +1,12 @@
-use crate::activity::Kind;
+use crate::activity::RecordType;
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::problem::{RuleCode, Severity};
-use crate::text::{ByteSize, Span};
+use crate::text::{ByteSize, HumanDuration};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "fast-growth", severity: Severity::Warning },
     title: "Logs that grow by more than 1 GiB a day",
-    says: Summary::Counted(["log grows by more than 1 GiB a day", "logs grow by more than 1 GiB a day"]),
+    summary: Summary::Counted(["log grows by more than 1 GiB a day", "logs grow by more than 1 GiB a day"]),
     meaning: "An idle cluster writes about 12 MiB a day, a busy one a few hundred. More than that means constant \
               churn: flapping brokers, automated topic creation and deletion, or configs that an operator writes in a \
               loop. Only logs of an hour or more are checked.",
@@ -17,28 +17,29 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// The threshold, in bytes per day.
-const MUCH: u64 = 1 << 30;
+const MAX_BYTES_PER_DAY: u64 = 1 << 30;
 /// The minimum time that the log must cover: an hour, in milliseconds.
-const LONG: i64 = 3_600_000;
+const MIN_DURATION_MS: i64 = 3_600_000;
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let growth = context.growth();
-    let Some(a_day) = growth.bytes_a_day().filter(|bytes| *bytes > MUCH) else {
+    let Some(per_day) = growth.bytes_per_day().filter(|bytes| *bytes > MAX_BYTES_PER_DAY) else {
         return;
     };
     let segment = context.log().segments().last();
-    let Some(segment) = segment.filter(|_| growth.written() >= LONG) else {
+    let Some(segment) = segment.filter(|_| growth.active_ms() >= MIN_DURATION_MS) else {
         return;
     };
-    let most = growth.types.iter().max_by_key(|(_, tally)| tally.bytes);
-    let most = most.map_or_else(String::new, |(kind, tally)| {
+    let largest = growth.types.iter().max_by_key(|(_, tally)| tally.bytes);
+    let largest = largest.map_or_else(String::new, |(kind, tally)| {
         let name = match kind {
-            Kind::Metadata(key) => context.log().schemas().metadata(*key).map(|s| s.name()),
+            RecordType::Metadata(key) => context.log().schemas().metadata(*key).map(|s| s.name()),
             _ => None,
         };
         let share = tally.bytes as f64 * 100.0 / growth.bytes().max(1) as f64;
         format!("; {share:.0} % are {}", name.unwrap_or("other records"))
     });
-    let what = format!("{:#} a day, based on {} of log{most}", ByteSize(a_day), Span(growth.written()));
-    hits.add_file(segment.path(), None, what);
+    let detail =
+        format!("{:#} a day, based on {} of log{largest}", ByteSize(per_day), HumanDuration(growth.active_ms()));
+    violations.add_file(segment.path(), None, detail);
 }

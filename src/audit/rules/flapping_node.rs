@@ -1,14 +1,14 @@
-use crate::activity::{Flapping, Registrations, Role};
+use crate::activity::{Flapping, NodeRegistrations, NodeRole};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
-use crate::text::{Span, counted, listed};
+use crate::text::{HumanDuration, counted, join_and};
 use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "flapping-node", severity: Severity::Warning },
     title: "Brokers and controllers that keep re-registering",
-    says: Summary::Named("node", ["keeps re-registering", "keep re-registering"]),
+    summary: Summary::Named("node", ["keeps re-registering", "keep re-registering"]),
     meaning: "Each process registers under a new incarnation id, which invalidates the epoch of the previous one. If processes \
               alternate, several of them share one node.id. Reported after five restarts at most ten minutes \
               apart, or when an earlier process comes back. After a quick restart, DUPLICATE_BROKER_REGISTRATION is \
@@ -21,69 +21,73 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// The maximum number of processes or hosts listed.
-const NAMED: usize = 4;
+const MAX_LISTED: usize = 4;
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    if !context.growth().flapping().any(|(_, flapping)| is_current(context, &flapping)) {
-        hits.weigh(Severity::Info);
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    if !context.growth().flapping_nodes().any(|(_, flapping)| is_current(context, &flapping)) {
+        violations.set_severity(Severity::Info);
     }
-    for (node, flapping) in context.growth().flapping() {
-        let key = match node.role {
-            Role::Broker => Id::Broker(node.id),
-            Role::Controller => Id::Controller(node.id),
+    for (node, flapping) in context.growth().flapping_nodes() {
+        let id = match node.role {
+            NodeRole::Broker => Id::Broker(node.id),
+            NodeRole::Controller => Id::Controller(node.id),
         };
         let cluster = context.image().cluster();
         let record = match node.role {
-            Role::Broker => cluster.brokers().get(&node.id).map(|b| b.registration),
-            Role::Controller => cluster.controllers().get(&node.id).map(|c| c.registration),
+            NodeRole::Broker => cluster.brokers().get(&node.id).map(|b| b.registration),
+            NodeRole::Controller => cluster.controllers().get(&node.id).map(|c| c.registration),
         };
-        hits.add(&key, record, words(node, &flapping));
-        if flapping.returns > 0 {
+        violations.add(&id, record, describe(node, &flapping));
+        if flapping.reappearances > 0 {
             let hosts: BTreeSet<&str> = node.processes.iter().filter_map(|process| process.host.as_deref()).collect();
-            let hosts: Vec<&str> = hosts.into_iter().take(NAMED).collect();
+            let hosts: Vec<&str> = hosts.into_iter().take(MAX_LISTED).collect();
             let processes = counted(node.processes.len(), "process runs", "processes run");
-            hits.headline(format!("{processes} as {}, on {}", key.words(None), listed(&hosts)));
-            hits.fix(Fix::new("stop all but one, and give the others their own node.id"));
+            violations.set_headline(format!("{processes} as {}, on {}", id.describe(None), join_and(&hosts)));
+            violations.add_fix(Fix::new("stop all but one, and give the others their own node.id"));
         }
     }
 }
 
-fn words(node: &Registrations, flapping: &Flapping) -> String {
-    let took = flapping.last.time.0.saturating_sub(flapping.first.time.0).max(0);
-    let times = match flapping.again {
+fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
+    let duration = flapping.last.time.0.saturating_sub(flapping.first.time.0).max(0);
+    let times = match flapping.restarts {
         1 => "once".to_owned(),
         many => format!("{many} times"),
     };
-    let mut words = format!(
+    let mut description = format!(
         "restarted {times} within {}, offsets {} to {}",
-        Span(took),
+        HumanDuration(duration),
         flapping.first.offset,
         flapping.last.offset
     );
-    if let Some(rate) = flapping.per_minute().filter(|rate| *rate >= 0.1) {
-        words.push_str(&format!(" ({rate:.1} a minute)"));
+    if let Some(rate) = flapping.restarts_per_minute().filter(|rate| *rate >= 0.1) {
+        description.push_str(&format!(" ({rate:.1} a minute)"));
     }
-    if flapping.returns > 0 {
-        let of = node.processes.iter().take(NAMED).map(|process| {
+    if flapping.reappearances > 0 {
+        let processes = node.processes.iter().take(MAX_LISTED).map(|process| {
             let host = process.host.as_deref().unwrap_or("no host");
-            format!("{} at {host} ({})", process.incarnation, counted(process.times, "registration", "registrations"))
+            format!(
+                "{} at {host} ({})",
+                process.incarnation,
+                counted(process.registration_count, "registration", "registrations")
+            )
         });
-        let of: Vec<String> = of.collect();
-        words.push_str(&format!("; several processes use this id: {}", of.join(", ")));
+        let processes: Vec<String> = processes.collect();
+        description.push_str(&format!("; several processes use this id: {}", processes.join(", ")));
     }
-    words
+    description
 }
 
 /// Whether it is still going on, and is more than somebody restarting a development cluster.
 fn is_current(context: &Context<'_>, flapping: &Flapping) -> bool {
     let growth = context.growth();
-    let quiet = growth.uptime(flapping.last.time, context.now());
-    if flapping.returns > 0 {
-        return quiet < 86_400_000;
+    let quiet_ms = growth.uptime_ms(flapping.last.time, context.now());
+    if flapping.reappearances > 0 {
+        return quiet_ms < 86_400_000;
     }
     let offsets = flapping.first.offset..flapping.last.offset;
     let elections = growth.elections.iter().filter(|election| offsets.contains(&election.offset)).count() as u64;
     // A restart of the whole cluster brings an election each time.
-    let is_loop = elections < flapping.again || flapping.per_minute().is_some_and(|rate| rate >= 1.0);
-    is_loop && quiet < 600_000 && !growth.silences.iter().any(|silence| silence.after >= flapping.last.offset)
+    let is_loop = elections < flapping.restarts || flapping.restarts_per_minute().is_some_and(|rate| rate >= 1.0);
+    is_loop && quiet_ms < 600_000 && !growth.silences.iter().any(|silence| silence.after >= flapping.last.offset)
 }

@@ -1,10 +1,10 @@
-use crate::audit::{Check, Directory, Rule, Summary};
+use crate::audit::{Check, DirectoryStatus, Rule, Summary};
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "foreign-directory", severity: Severity::Error },
     title: "Replicas in a log directory of another broker",
-    says: Summary::Named(
+    summary: Summary::Named(
         "partition",
         ["has a replica in a log directory of another broker", "have replicas in log directories of other brokers"],
     ),
@@ -15,12 +15,12 @@ pub(super) const RULE: Rule = Rule {
     kafka: "ClusterControlManager.registerBroker, DirectoryId, KIP-858",
     messages: &[],
     check: Check::Partitions {
-        breaks: |case| case.has(Directory::Foreign),
-        tell: |case| {
-            let on = case.context.brokers.words(case.replicas_in(Directory::Foreign));
-            (case.partition.last(), format!("on broker {on}, in another broker's directory"))
+        is_violated: |partition| partition.has_replica_in(DirectoryStatus::Foreign),
+        describe: |partition| {
+            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Foreign));
+            (partition.state.last(), format!("on broker {on}, in another broker's directory"))
         },
-        parts: &[],
+        categories: &[],
         fixes: None,
     },
 };

@@ -5,7 +5,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "foreign-log-directory", severity: Severity::Error },
     title: "A log directory that another broker has registered",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "log directory is registered by another broker",
         "log directories are registered by another broker",
     ]),
@@ -17,18 +17,23 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    let Some((node, Some(directory))) = context.own else {
+    let Some((node, Some(directory))) = context.identity else {
         return;
     };
     for broker in image.cluster().brokers().values().filter(|broker| broker.id != node.0) {
         if image.broker(broker).is_some_and(|view| view.log_dirs.iter().any(|id| id == directory)) {
-            let what = format!("registered directory.id {directory}");
-            hits.add(&Id::Broker(broker.id), broker.registration, what);
-            hits.headline(format!("node {node} has a log directory of broker {}, so it does not come up", broker.id));
+            let detail = format!("registered directory.id {directory}");
+            violations.add(&Id::Broker(broker.id), broker.registration, detail);
+            violations.set_headline(format!(
+                "node {node} has a log directory of broker {}, so it does not come up",
+                broker.id
+            ));
             let id = broker.id;
-            hits.fix(Fix::new(format!("put the disk back into the machine of broker {id}, or set node.id={id} here")));
+            violations.add_fix(Fix::new(format!(
+                "put the disk back into the machine of broker {id}, or set node.id={id} here"
+            )));
         }
     }
 }

@@ -1,15 +1,15 @@
 use super::{failed_starts, unfollowed_leader};
-use crate::activity::{Election, Role};
+use crate::activity::{LeaderElection, NodeRole};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
-use crate::text::{Span, Utc};
+use crate::text::{HumanDuration, Utc};
 use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "frequent-elections", severity: Severity::Warning },
     title: "Frequent controller elections",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "period in which the active controller kept changing",
         "periods in which the active controller kept changing",
     ]),
@@ -26,55 +26,59 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// The maximum gap between elections in one run: 15 minutes, in milliseconds.
-const TOGETHER: i64 = 900_000;
+const MAX_GAP_MS: i64 = 900_000;
 /// More elections than a restart of every controller explains.
-const MANY: usize = 6;
+const MIN_ELECTIONS: usize = 6;
 /// A controller registers within a minute of its start.
-const START: u64 = 60_000;
+const RESTART_WINDOW_MS: u64 = 60_000;
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let growth = context.growth();
     // Before 3.7 a combined node registers only as a broker.
     let voters = context.image().quorum().voter_ids();
     let controllers = growth
         .registrations
         .iter()
-        .filter(|node| node.role == Role::Controller || voters.iter().any(|id| id.0 == node.id));
-    let mut starts: Vec<i64> = controllers.flat_map(|node| &node.all).map(|start| start.time.0).collect();
+        .filter(|node| node.role == NodeRole::Controller || voters.iter().any(|id| id.0 == node.id));
+    let mut starts: Vec<i64> = controllers.flat_map(|node| &node.registrations).map(|start| start.time.0).collect();
     // A machine that wakes up elects a leader, too.
     starts.extend(growth.silences.iter().map(|silence| silence.to.0));
     starts.sort_unstable();
-    let alone = |election: &&Election| {
+    let is_without_restart = |election: &&LeaderElection| {
         let after = starts.partition_point(|start| *start < election.time.0);
-        let beside = [after.checked_sub(1), Some(after)].into_iter().flatten();
-        !beside.filter_map(|at| starts.get(at)).any(|start| start.abs_diff(election.time.0) <= START)
+        let neighbors = [after.checked_sub(1), Some(after)].into_iter().flatten();
+        !neighbors
+            .filter_map(|index| starts.get(index))
+            .any(|start| start.abs_diff(election.time.0) <= RESTART_WINDOW_MS)
     };
     let reported = [unfollowed_leader::elections(context), failed_starts::starts(context)];
-    let is_new =
-        |election: &&Election| reported.iter().filter_map(|run| run.first()).all(|from| election.offset < from.offset);
-    let elections: Vec<&Election> = growth.elections.iter().take_while(is_new).filter(alone).collect();
-    let near = |a: &&Election, b: &&Election| b.time.0.saturating_sub(a.time.0) <= TOGETHER;
-    for run in elections.chunk_by(near).filter(|run| run.len() >= MANY) {
+    let is_new = |election: &&LeaderElection| {
+        reported.iter().filter_map(|run| run.first()).all(|from| election.offset < from.offset)
+    };
+    let elections: Vec<&LeaderElection> =
+        growth.elections.iter().take_while(is_new).filter(is_without_restart).collect();
+    let is_close = |a: &&LeaderElection, b: &&LeaderElection| b.time.0.saturating_sub(a.time.0) <= MAX_GAP_MS;
+    for run in elections.chunk_by(is_close).filter(|run| run.len() >= MIN_ELECTIONS) {
         let (Some(first), Some(last)) = (run.first(), run.last()) else {
             continue;
         };
         // The newest run decides. A single voter is elected each time it starts.
-        let is_over = growth.uptime(last.time, context.now()) > 86_400_000;
-        hits.weigh(if is_over || voters.len() == 1 { Severity::Info } else { Severity::Warning });
+        let is_over = growth.uptime_ms(last.time, context.now()) > 86_400_000;
+        violations.set_severity(if is_over || voters.len() == 1 { Severity::Info } else { Severity::Warning });
         let leaders: BTreeSet<i32> = run.iter().map(|election| election.leader.0).collect();
         let leaders: Vec<String> = leaders.iter().map(i32::to_string).collect();
-        let what = format!(
+        let detail = format!(
             "{} elections within {} from {}, up to epoch {}; leaders were {}",
             run.len(),
-            Span(last.time.0.saturating_sub(first.time.0)),
+            HumanDuration(last.time.0.saturating_sub(first.time.0)),
             Utc(first.time),
             last.epoch,
             leaders.join(", ")
         );
-        let took = Span(last.time.0.saturating_sub(first.time.0));
-        hits.headline(format!("the active controller changed {} times within {took}", run.len()));
+        let duration = HumanDuration(last.time.0.saturating_sub(first.time.0));
+        violations.set_headline(format!("the active controller changed {} times within {duration}", run.len()));
         let known = context.image().quorum().leader_of(first.epoch);
         let record = known.map(|leadership| leadership.record);
-        hits.add(&Id::EpochLeader(first.epoch), record, what);
+        violations.add(&Id::EpochLeader(first.epoch), record, detail);
     }
 }

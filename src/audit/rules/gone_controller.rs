@@ -1,15 +1,15 @@
-use crate::audit::fixes::{GONE, can_unregister_controllers, retire_controller};
+use crate::audit::fixes::{IF_GONE, can_unregister_controllers, retire_controller};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::NodeId;
 use crate::kafka::levels::METADATA_VERSION;
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
-use crate::text::listed;
+use crate::text::join_and;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "gone-controller", severity: Severity::Warning },
     title: "Controllers that are registered but not voters",
-    says: Summary::Named("controller", ["is registered but not a voter", "are registered but not voters"]),
+    summary: Summary::Named("controller", ["is registered but not a voter", "are registered but not voters"]),
     meaning: "It left the quorum, or has not been added yet. Controllers are never fenced, so its registration stays, \
               and its supported feature ranges can still block an upgrade.",
     advice: "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below that level, stock \
@@ -19,34 +19,34 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = context.image().quorum().voter_ids();
     if voters.is_empty() {
         return;
     }
     // The highest level that all brokers and voters support. A non-voter may block the upgrade to it.
     let members = context.members();
-    let of_voters = members.controllers.values().filter(|member| voters.contains(&NodeId(member.id)));
-    let newest = members.brokers.values().chain(of_voters).map(|member| member.range(METADATA_VERSION).1).min();
+    let voter_members = members.controllers.values().filter(|member| voters.contains(&NodeId(member.id)));
+    let newest = members.brokers.values().chain(voter_members).map(|member| member.range(METADATA_VERSION).1).min();
     let (mut blocking, mut gone) = (0, Vec::new());
     for controller in context.image().cluster().controllers().values() {
         // Decommissioned controllers have their own rules.
-        if voters.contains(&NodeId(controller.id)) || controller.mark.is_some() {
+        if voters.contains(&NodeId(controller.id)) || controller.decommission.is_some() {
             continue;
         }
         let own = members.controllers.get(&controller.id).map(|member| member.range(METADATA_VERSION).1);
         blocking = usize::from(own < newest).saturating_add(blocking);
-        let since = context.since(controller.registration);
+        let since = context.format_since(controller.registration);
         let voters: Vec<String> = voters.iter().map(ToString::to_string).collect();
-        let what = format!("registered {since}; voters are {}", voters.join(", "));
-        hits.add(&Id::Controller(controller.id), controller.registration, what);
+        let detail = format!("registered {since}; voters are {}", voters.join(", "));
+        violations.add(&Id::Controller(controller.id), controller.registration, detail);
         gone.push(controller.id);
     }
-    steps(context, &gone, hits);
+    add_fixes(context, &gone, violations);
     if blocking == 0 {
-        hits.weigh(Severity::Info);
+        violations.set_severity(Severity::Info);
     } else if blocking == gone.len() {
-        hits.says(Summary::Named(
+        violations.set_summary(Summary::Named(
             "controller",
             ["blocks upgrades, although it is not a voter", "block upgrades, although they are not voters"],
         ));
@@ -54,12 +54,13 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
 }
 
 /// Adds the steps for a stale registration, which depend only on metadata.version.
-fn steps(context: &Context<'_>, gone: &[i32], hits: &mut Violations<'_>) {
+fn add_fixes(context: &Context<'_>, gone: &[i32], violations: &mut Violations<'_>) {
     if can_unregister_controllers(context) {
-        return hits.fix_each(GONE, |id| retire_controller(context, id));
+        return violations.fix_each(IF_GONE, |id| retire_controller(context, id));
     }
     let each = if gone.len() == 1 { "id" } else { "each of the ids" };
-    let start = format!("start a controller with {each} {} on the new release once: it registers again", listed(gone));
-    hits.fix(Fix::new(start).when("stock Kafka"));
-    hits.fix_each("patched Kafka", |id| retire_controller(context, id));
+    let start =
+        format!("start a controller with {each} {} on the new release once: it registers again", join_and(gone));
+    violations.add_fix(Fix::new(start).when("stock Kafka"));
+    violations.fix_each("patched Kafka", |id| retire_controller(context, id));
 }

@@ -1,7 +1,7 @@
 use crate::audit::fixes::delete_config;
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::ignored;
+use crate::kafka::configs::ignore_reason;
 use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -9,7 +9,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "ignored-broker-config", severity: Severity::Warning },
     title: "Dynamic configs that brokers ignore",
-    says: Summary::Counted(["dynamic broker config has no effect", "dynamic broker configs have no effect"]),
+    summary: Summary::Counted(["dynamic broker config has no effect", "dynamic broker configs have no effect"]),
     meaning: "Brokers ignore such a config when they start, with a line in their log: the value is not allowed, or \
               the key cannot be set there. They fall back to the cluster default, then to the configuration file. \
               Checked against Kafka 4.4.",
@@ -19,7 +19,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let of_brokers = image.configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
     for (resource, configs) in of_brokers {
@@ -27,10 +27,10 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             let Some(value) = image.config_value(record) else {
                 continue;
             };
-            let Some(why) = ignored(key, &value, resource.name.is_empty()) else {
+            let Some(why) = ignore_reason(key, &value, resource.name.is_empty()) else {
                 continue;
             };
-            hits.add_if_room(|| {
+            violations.add_lazy(|| {
                 let hidden =
                     !image.records().has_valid_crc(record) || is_secret_config(ConfigResourceType::BROKER, key, &value);
                 let shown = match &*value {
@@ -43,7 +43,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             });
         }
     }
-    hits.fix_each(None, |id| {
+    violations.fix_each(None, |id| {
         delete_config(id).map(|(delete, command)| (format!("set a valid value, or {delete}"), command))
     });
 }

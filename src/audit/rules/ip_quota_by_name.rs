@@ -7,7 +7,7 @@ use std::sync::Arc;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "ip-quota-by-name", severity: Severity::Warning },
     title: "IP quotas set for a host name",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "quota is for a host name, not for an address",
         "quotas are for host names, not for addresses",
     ]),
@@ -20,7 +20,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (entity, quotas) in context.image().quotas().iter() {
         let Some(Some(name)) = entity.part("ip") else {
             continue;
@@ -29,8 +29,8 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             continue;
         }
         for (key, quota) in quotas.iter() {
-            let what = format!("{name} is not an address");
-            hits.add(&Id::Quota(entity.clone(), Arc::clone(key)), quota.record, what);
+            let detail = format!("{name} is not an address");
+            violations.add(&Id::Quota(entity.clone(), Arc::clone(key)), quota.record, detail);
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "leader-without-vote", severity: Severity::Warning },
     title: "Quorum leaders that are not voters",
-    says: Summary::Counted(["epoch has a leader that is not a voter", "epochs have leaders that are not voters"]),
+    summary: Summary::Counted(["epoch has a leader that is not a voter", "epochs have leaders that are not voters"]),
     meaning: "Only a voter can be elected, and a leader begins its epoch with a record of all voters, including \
               itself. Kafka does not write this: the log was edited, or spliced from several logs.",
     advice: "Compare the copies of all controllers (kraftlens compare) before any of them is started, and keep one \
@@ -15,15 +15,15 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for led in context.image().quorum().leaders() {
         if led.voters.is_empty() || led.voters.contains(&led.leader) {
             continue;
         }
-        hits.add_if_room(|| {
+        violations.add_lazy(|| {
             let voters: Vec<String> = led.voters.iter().map(ToString::to_string).collect();
-            let what = format!("led by {}; voters are {}", led.leader, voters.join(", "));
-            (Id::EpochLeader(led.epoch), Some(led.record), what)
+            let detail = format!("led by {}; voters are {}", led.leader, voters.join(", "));
+            (Id::EpochLeader(led.epoch), Some(led.record), detail)
         });
     }
 }

@@ -1,11 +1,11 @@
 use crate::audit::fixes::RESTORE_DISK;
-use crate::audit::{Check, Directory, Rule, Summary};
+use crate::audit::{Check, DirectoryStatus, Rule, Summary};
 use crate::problem::{ConsequenceKind, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "lost-directory", severity: Severity::Error },
     title: "Replicas in a log directory that failed",
-    says: Summary::Named(
+    summary: Summary::Named(
         "partition",
         ["has a replica in a log directory that failed", "have replicas in log directories that failed"],
     ),
@@ -16,12 +16,12 @@ pub(super) const RULE: Rule = Rule {
     kafka: "DirectoryId.LOST, ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
     messages: &[],
     check: Check::Partitions {
-        breaks: |case| case.has(Directory::Lost),
-        tell: |case| {
-            let on = case.context.brokers.words(case.replicas_in(Directory::Lost));
-            (case.partition.last(), format!("lost on broker {on}"))
+        is_violated: |partition| partition.has_replica_in(DirectoryStatus::Lost),
+        describe: |partition| {
+            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Lost));
+            (partition.state.last(), format!("lost on broker {on}"))
         },
-        parts: &[(ConsequenceKind::Offline, |case| case.partition.is_offline())],
-        fixes: Some(|_, hits| hits.fix_part(ConsequenceKind::Offline, RESTORE_DISK)),
+        categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
+        fixes: Some(|_, violations| violations.fix_consequence(ConsequenceKind::Offline, RESTORE_DISK)),
     },
 };

@@ -1,4 +1,4 @@
-use super::migration_waits::tell;
+use super::migration_waits::report_state;
 use super::skipped_migration::copied_nothing;
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::codes::ZkMigrationState;
@@ -7,7 +7,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-dual-write", severity: Severity::Info },
     title: "A migration from ZooKeeper that is still in dual-write mode",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "migration from ZooKeeper has copied the metadata, but is not finalized",
         "migrations from ZooKeeper have copied the metadata, but are not finalized",
     ]),
@@ -22,22 +22,23 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    const BACK: &str = "to go back";
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    const TO_ROLL_BACK: &str = "to go back";
     if copied_nothing(context) {
         return;
     }
-    tell(context, hits, ZkMigrationState::MIGRATION);
-    hits.headline("the metadata was copied from ZooKeeper, but the migration is not finished".to_owned());
-    hits.advise();
-    hits.fix(Fix::new("restart KRaft brokers in ZooKeeper mode, then stop the controllers").when(BACK));
+    report_state(context, violations, ZkMigrationState::MIGRATION);
+    violations.set_headline("the metadata was copied from ZooKeeper, but the migration is not finished".to_owned());
+    violations.add_general_advice();
+    violations
+        .add_fix(Fix::new("restart KRaft brokers in ZooKeeper mode, then stop the controllers").when(TO_ROLL_BACK));
     // Kafka: KAFKA-20488. Brokers ignore a ZooKeeper controller whose epoch is below the last one they saw.
     let epoch = context.image().provenance().epoch;
     if epoch.0 > 1 {
         let raise = format!("read /controller_epoch in ZooKeeper, and set it above {epoch} if it is not");
-        hits.fix(Fix::new(raise).when(BACK));
+        violations.add_fix(Fix::new(raise).when(TO_ROLL_BACK));
     }
     let finish =
         "delete /controller and /migration in ZooKeeper, then restart the brokers without the migration settings";
-    hits.fix(Fix::new(finish).when(BACK));
+    violations.add_fix(Fix::new(finish).when(TO_ROLL_BACK));
 }

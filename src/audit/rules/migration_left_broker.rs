@@ -1,6 +1,6 @@
 use super::migration_never_began::never_began;
 use super::migration_waits::is_migrating;
-use crate::audit::fixes::{GONE, unregister_broker};
+use crate::audit::fixes::{IF_GONE, unregister_broker};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::NodeId;
 use crate::kafka::codes::ZkMigrationState;
@@ -10,7 +10,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-left-broker", severity: Severity::Error },
     title: "Brokers that a migration from ZooKeeper left behind",
-    says: Summary::Named(
+    summary: Summary::Named(
         "broker",
         [
             "is still in ZooKeeper mode, but the migration is over",
@@ -27,16 +27,16 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if never_began(context) {
         return;
     }
     let image = context.image();
-    let state = image.migration().map(|(state, at)| (ZkMigrationState(state), at));
+    let state = image.migration().map(|(state, record)| (ZkMigrationState(state), record));
     let finished = match state {
         Some((ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION, _)) => return,
-        Some((ZkMigrationState::POST_MIGRATION, at)) => {
-            format!(", the migration was finished {}", context.at(at))
+        Some((ZkMigrationState::POST_MIGRATION, record)) => {
+            format!(", the migration was finished {}", context.format_time(record))
         }
         _ => String::new(),
     };
@@ -45,24 +45,24 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         if !is_migrating(context, broker) {
             continue;
         }
-        let registered = context.at(broker.registration);
+        let registered = context.format_time(broker.registration);
         let held = context.placements.get(&broker.id).map_or(0, |p| p.replicas);
         let held = match held {
             0 => String::new(),
             1 => "; it holds a replica".to_owned(),
             held => format!("; it holds {held} replicas"),
         };
-        let what = format!("registered {registered} and never again{finished}{held}");
-        hits.add(&Id::Broker(broker.id), broker.registration, what);
+        let detail = format!("registered {registered} and never again{finished}{held}");
+        violations.add(&Id::Broker(broker.id), broker.registration, detail);
         left.push(NodeId(broker.id));
     }
-    hits.fix(
+    violations.add_fix(
         Fix::new(
             "restart it in KRaft mode: with process.roles=broker, and without zookeeper.metadata.migration.enable \
          and zookeeper.connect",
         )
         .starting(left),
     );
-    hits.fix(Fix::new("move its replicas elsewhere with kafka-reassign-partitions.sh").when(GONE));
-    hits.fix_each(GONE, unregister_broker);
+    violations.add_fix(Fix::new("move its replicas elsewhere with kafka-reassign-partitions.sh").when(IF_GONE));
+    violations.fix_each(IF_GONE, unregister_broker);
 }

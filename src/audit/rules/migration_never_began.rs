@@ -8,7 +8,7 @@ use crate::text::Thousands;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-never-began", severity: Severity::Error },
     title: "Brokers in ZooKeeper mode whose migration cannot start",
-    says: Summary::Named(
+    summary: Summary::Named(
         "broker",
         ["expects a migration from ZooKeeper that cannot start", "expect a migration from ZooKeeper that cannot start"],
     ),
@@ -25,24 +25,24 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// The highest level of the releases that can migrate. Later ones do not record the migration state.
-const LAST: i16 = 21;
+const LAST_MIGRATION_LEVEL: i16 = 21;
 
 /// Whether no migration ever began: the state is NONE, or absent at a level that would record it.
 pub(super) fn never_began(context: &Context<'_>) -> bool {
     let level = context.members().metadata_version;
     match context.image().migration() {
         Some((state, _)) => ZkMigrationState(state) == ZkMigrationState::NONE,
-        None => level.is_some_and(|level| level <= LAST),
+        None => level.is_some_and(|level| level <= LAST_MIGRATION_LEVEL),
     }
 }
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if !never_began(context) {
         return;
     }
     let image = context.image();
     let state = match image.migration() {
-        Some((_, at)) => format!("the migration state is NONE {}", context.since(at)),
+        Some((_, record)) => format!("the migration state is NONE {}", context.format_since(record)),
         None => "the log has no migration record".to_owned(),
     };
     let topics = match image.topics().len() {
@@ -52,9 +52,9 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     };
     for broker in image.cluster().brokers().values() {
         if is_migrating(context, broker) {
-            let registered = context.at(broker.registration);
-            let what = format!("registered in ZooKeeper mode {registered}; {state}; {topics}");
-            hits.add(&Id::Broker(broker.id), broker.registration, what);
+            let registered = context.format_time(broker.registration);
+            let detail = format!("registered in ZooKeeper mode {registered}; {state}; {topics}");
+            violations.add(&Id::Broker(broker.id), broker.registration, detail);
         }
     }
 }

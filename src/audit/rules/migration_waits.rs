@@ -3,12 +3,15 @@ use crate::image::Broker;
 use crate::kafka::codes::ZkMigrationState;
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
-use crate::text::{Span, Utc, listed};
+use crate::text::{HumanDuration, Utc, join_and};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-waits", severity: Severity::Warning },
     title: "A migration from ZooKeeper that has not copied anything yet",
-    says: Summary::Counted(["migration from ZooKeeper is not finished", "migrations from ZooKeeper are not finished"]),
+    summary: Summary::Counted([
+        "migration from ZooKeeper is not finished",
+        "migrations from ZooKeeper are not finished",
+    ]),
     meaning: "The controllers wait until every one of them is ready and all brokers of the ZooKeeper cluster have \
               registered. Then the active one copies the metadata in one transaction. Until then, topics, configs and \
               ACLs exist only in ZooKeeper. Kafka 3.4 swapped the codes of this state and the next.",
@@ -19,44 +22,44 @@ pub(super) const RULE: Rule = Rule {
              ZooKeeper mode until then.",
     kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
     messages: &[],
-    check: Check::State(|context, hits| tell(context, hits, ZkMigrationState::PRE_MIGRATION)),
+    check: Check::State(|context, violations| report_state(context, violations, ZkMigrationState::PRE_MIGRATION)),
 };
 
 /// The highest level of the releases that can migrate.
-const LAST: i16 = 21;
-const OF_3_4: i16 = 8;
+const LAST_MIGRATION_LEVEL: i16 = 21;
+const LEVEL_3_4: i16 = 8;
 
 /// Reports a migration that is in this state.
-pub(super) fn tell(context: &Context<'_>, hits: &mut Violations<'_>, of: ZkMigrationState) {
+pub(super) fn report_state(context: &Context<'_>, violations: &mut Violations<'_>, expected: ZkMigrationState) {
     let image = context.image();
     let level = context.members().metadata_version.unwrap_or(0);
-    let Some((state, at)) = image.migration().filter(|_| level <= LAST) else {
+    let Some((state, record_ref)) = image.migration().filter(|_| level <= LAST_MIGRATION_LEVEL) else {
         return;
     };
     let state = ZkMigrationState(state);
-    if state != of {
+    if state != expected {
         return;
     }
-    let mut what = state.readable().to_string();
-    if let Some(origin) = context.log().origin(at) {
-        let for_ = context.now().0.saturating_sub(origin.time.0).max(0);
-        what.push_str(&format!(" since {}, for {}", Utc(origin.time), Span(for_)));
+    let mut detail = state.readable().to_string();
+    if let Some(origin) = context.log().origin(record_ref) {
+        let duration = context.now().0.saturating_sub(origin.time.0).max(0);
+        detail.push_str(&format!(" since {}, for {}", Utc(origin.time), HumanDuration(duration)));
     }
     if let Some(copy) = context.state.open_transaction() {
         let name = copy.name.as_deref().unwrap_or("without a name");
-        what.push_str(&format!(
+        detail.push_str(&format!(
             "; the copy from ZooKeeper (transaction {name}) began {} and has not ended",
-            context.at(copy.begin)
+            context.format_time(copy.begin)
         ));
     }
-    const SET: &str = "set zookeeper.metadata.migration.enable=true and zookeeper.connect on";
-    let mut because = Vec::new();
+    const ENABLE_MIGRATION: &str = "set zookeeper.metadata.migration.enable=true and zookeeper.connect on";
+    let mut reasons = Vec::new();
     let brokers = image.cluster().brokers();
     if brokers.is_empty() {
-        what.push_str("; no broker has registered yet");
-        because.push("no broker has registered".to_owned());
-        hits.fix(Fix::new(format!(
-            "{SET} each broker, with controller.quorum.voters, and restart it in ZooKeeper mode"
+        detail.push_str("; no broker has registered yet");
+        reasons.push("no broker has registered".to_owned());
+        violations.add_fix(Fix::new(format!(
+            "{ENABLE_MIGRATION} each broker, with controller.quorum.voters, and restart it in ZooKeeper mode"
         )));
     }
     let records = image.records();
@@ -68,23 +71,23 @@ pub(super) fn tell(context: &Context<'_>, hits: &mut Violations<'_>, of: ZkMigra
     let not_ready: Vec<i32> = not_ready.map(|controller| controller.id).collect();
     if !not_ready.is_empty() {
         let (s, are) = if not_ready.len() == 1 { ("", "is") } else { ("s", "are") };
-        let not_ready = listed(&not_ready);
-        what.push_str(&format!("; controller{s} not ready: {not_ready}"));
-        because.push(format!("controller{s} {not_ready} {are} not ready"));
-        hits.fix(Fix::new(format!("{SET} controller{s} {not_ready}, and restart")));
+        let not_ready = join_and(&not_ready);
+        detail.push_str(&format!("; controller{s} not ready: {not_ready}"));
+        reasons.push(format!("controller{s} {not_ready} {are} not ready"));
+        violations.add_fix(Fix::new(format!("{ENABLE_MIGRATION} controller{s} {not_ready}, and restart")));
     }
-    if !because.is_empty() {
-        hits.headline(format!("the migration from ZooKeeper is not finished: {}", because.join(", and ")));
+    if !reasons.is_empty() {
+        violations.set_headline(format!("the migration from ZooKeeper is not finished: {}", reasons.join(", and ")));
     }
-    let left = brokers.values().filter(|broker| is_migrating(context, broker));
-    let left: Vec<String> = left.map(|broker| broker.id.to_string()).collect();
-    if !left.is_empty() {
-        what.push_str(&format!("; brokers in ZooKeeper mode: {}", left.join(", ")));
+    let in_zk_mode = brokers.values().filter(|broker| is_migrating(context, broker));
+    let in_zk_mode: Vec<String> = in_zk_mode.map(|broker| broker.id.to_string()).collect();
+    if !in_zk_mode.is_empty() {
+        detail.push_str(&format!("; brokers in ZooKeeper mode: {}", in_zk_mode.join(", ")));
     }
-    if level <= OF_3_4 {
-        what.push_str("; if 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");
+    if level <= LEVEL_3_4 {
+        detail.push_str("; if 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");
     }
-    hits.add(&Id::ZkMigration, at, what);
+    violations.add(&Id::ZkMigration, record_ref, detail);
 }
 
 /// Whether a broker registered in ZooKeeper mode.

@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "misnamed-cluster-acl", severity: Severity::Warning },
     title: "Cluster ACLs with the wrong resource name",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "cluster ACL never matches, because its resource name is wrong",
         "cluster ACLs never match, because their resource names are wrong",
     ]),
@@ -19,20 +19,20 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-const NAME: &[u8] = b"kafka-cluster";
+const CLUSTER_NAME: &[u8] = b"kafka-cluster";
 
 fn matches(acl: &Acl<'_>) -> bool {
     match acl.pattern {
-        AclPatternType::PREFIXED => NAME.starts_with(acl.name.bytes()),
-        _ => acl.is_of_all() || acl.name.bytes() == NAME,
+        AclPatternType::PREFIXED => CLUSTER_NAME.starts_with(acl.name.bytes()),
+        _ => acl.is_wildcard_resource() || acl.name.bytes() == CLUSTER_NAME,
     }
 }
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
         if acl.resource == AclResourceType::CLUSTER && !matches(acl) {
-            let what = format!("{}, named {}", acl.words(), acl.name);
-            hits.add(&Id::Acl(acl.id), acl.record, what);
+            let detail = format!("{}, named {}", acl.describe(), acl.name);
+            violations.add(&Id::Acl(acl.id), acl.record, detail);
         }
     }
 }

@@ -102,7 +102,7 @@ mod weak_scram;
 mod wide_acl;
 
 pub(super) use broker_down::is_starting;
-pub(super) use client_push_policy::is_of_push;
+pub(super) use client_push_policy::is_push_config;
 
 use super::Rule;
 use crate::problem::Code;
@@ -238,10 +238,10 @@ pub const RULES: &[&Rule] = &[
 ];
 
 /// Rules that find a quorum without an active controller.
-pub(super) const OF_NO_LEADER: &[&Rule] = &[&lost_majority::RULE, &unfollowed_leader::RULE, &failed_elections::RULE];
+pub(super) const NO_LEADER_RULES: &[&Rule] = &[&lost_majority::RULE, &unfollowed_leader::RULE, &failed_elections::RULE];
 
 /// Rules about a single log directory. The flag limits a rule to the directory with the metadata log.
-pub(super) const OF_LOG_DIRS: &[(&Rule, bool)] = &[
+pub(super) const LOG_DIR_RULES: &[(&Rule, bool)] = &[
     (&foreign_log_directory::RULE, false),
     (&replaced_voter_directory::RULE, true),
     (&removed_controller::RULE, true),
@@ -249,10 +249,10 @@ pub(super) const OF_LOG_DIRS: &[(&Rule, bool)] = &[
 ];
 
 /// The rule about a node's own configuration.
-pub(super) const OF_CONFIG: &Rule = &server_properties::RULE;
+pub(super) const SERVER_PROPERTIES_RULE: &Rule = &server_properties::RULE;
 
 /// Rules that rely on the absence of a registration, topic, voter or feature.
-pub(super) const OF_ABSENCE: &[&Rule] = &[
+pub(super) const ABSENCE_RULES: &[&Rule] = &[
     // An empty ISR is valid with ELR, which the missing records may have enabled.
     &broken_partition::RULE,
     &unregistered_broker::RULE,
@@ -275,9 +275,9 @@ mod tests {
     use std::path::Path;
 
     #[test]
-    fn every_file_is_a_rule_and_is_listed() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/audit/rules");
-        let files = std::fs::read_dir(folder).unwrap();
+    fn every_rule_file_is_listed() {
+        let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/audit/rules");
+        let files = std::fs::read_dir(dir).unwrap();
         let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());
         let found: BTreeSet<String> = names
             .filter_map(|name| Some(name.strip_suffix(".rs")?.replace('_', "-")))
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_are_no_codes_of_reading() {
+    fn rule_ids_differ_from_read_codes() {
         for rule in RULES {
             let taken = Code::ALL.iter().any(|code| code.as_str() == rule.code.id);
             assert!(!taken, "{}", rule.code.id);
@@ -297,12 +297,12 @@ mod tests {
     }
 
     #[test]
-    fn what_is_said_of_rules_has_its_form() {
+    fn rule_texts_are_well_formed() {
         for rule in RULES {
             let id = rule.code.id;
             assert!(!rule.title.ends_with('.'), "{id}");
             assert!(rule.title.starts_with(char::is_uppercase), "{id}");
-            let (Summary::Counted(phrases) | Summary::Named(_, phrases)) = rule.says;
+            let (Summary::Counted(phrases) | Summary::Named(_, phrases)) = rule.summary;
             for text in phrases {
                 // The text follows a count, so only a name such as ACL may be capitalized.
                 let word = text.split(' ').next().unwrap_or_default();

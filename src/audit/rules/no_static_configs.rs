@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "no-static-configs", severity: Severity::Info },
     title: "Brokers that do not report their configuration files while others do",
-    says: Summary::Named(
+    summary: Summary::Named(
         "broker",
         [
             "does not report its configuration file while others do",
@@ -23,16 +23,16 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    if context.reported.is_empty() {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    if context.static_configs.is_empty() {
         return;
     }
     for broker in context.image().cluster().brokers().values() {
-        if !context.reported.has(broker.id) {
+        if !context.static_configs.is_reported_by(broker.id) {
             let member = context.members().brokers.get(&broker.id);
             let level = member.map_or(0, |member| member.range(METADATA_VERSION).1);
-            let what = format!("supports metadata.version up to {}", LevelText(level));
-            hits.add(&Id::Broker(broker.id), broker.registration, what);
+            let detail = format!("supports metadata.version up to {}", LevelText(level));
+            violations.add(&Id::Broker(broker.id), broker.registration, detail);
         }
     }
 }

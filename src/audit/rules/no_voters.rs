@@ -7,7 +7,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "no-voters", severity: Severity::Error },
     title: "A quorum without voters",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "quorum has no voters, and never elects a leader",
         "quorums have no voters, and never elect a leader",
     ]),
@@ -20,7 +20,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let quorum = image.quorum();
     // A node that joins is formatted without voters, and learns them with the first records.
@@ -30,6 +30,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     let empty = quorum.voters().is_none_or(|set| set.voters.is_empty());
     if let Some((level, record)) = quorum.kraft_version().filter(|(level, _)| *level > 0 && empty) {
         let record = quorum.voters().map_or(record, |set| set.record);
-        hits.add(&Id::Feature(KRAFT_VERSION.into()), record, format!("{level}, and no voter"));
+        violations.add(&Id::Feature(KRAFT_VERSION.into()), record, format!("{level}, and no voter"));
     }
 }

@@ -3,12 +3,12 @@ use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::levels;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
-use crate::text::Span;
+use crate::text::HumanDuration;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "nobody-registered", severity: Severity::Warning },
     title: "A leader with which no node has registered",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "leader has received no registration at all",
         "leaders have received no registration at all",
     ]),
@@ -24,25 +24,25 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// Nodes normally register seconds after an election. Allow 5 minutes, in milliseconds.
-const LONG: i64 = 300_000;
+const MIN_DURATION_MS: i64 = 300_000;
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let cluster = context.image().cluster();
     let level = context.image().features().metadata_version().map_or(0, |(level, _)| level);
-    let begins = context.log().segments().first().is_some_and(|_| context.log().checkpoint().is_none());
-    if level < levels::CONTROLLERS_REGISTER || !begins || context.missing.is_some() {
+    let has_beginning = context.log().segments().first().is_some_and(|_| context.log().snapshot().is_none());
+    if level < levels::CONTROLLERS_REGISTER || !has_beginning || context.missing_records.is_some() {
         return;
     }
     let growth = context.growth();
-    if !cluster.brokers().is_empty() || !cluster.controllers().is_empty() || growth.written() < LONG {
+    if !cluster.brokers().is_empty() || !cluster.controllers().is_empty() || growth.active_ms() < MIN_DURATION_MS {
         return;
     }
     if let Some(leader) =
         context.image().quorum().leaders().last().filter(|_| failed_starts::starts(context).is_empty())
     {
-        let took = Span(growth.written());
-        hits.headline(format!("no controller and no broker has registered in {took}"));
-        let what = format!("leads as node {}, for {took}", leader.leader);
-        hits.add(&Id::EpochLeader(leader.epoch), leader.record, what);
+        let duration = HumanDuration(growth.active_ms());
+        violations.set_headline(format!("no controller and no broker has registered in {duration}"));
+        let detail = format!("leads as node {}, for {duration}", leader.leader);
+        violations.add(&Id::EpochLeader(leader.epoch), leader.record, detail);
     }
 }

@@ -7,7 +7,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "old-metadata-version", severity: Severity::Warning },
     title: "A metadata.version that Kafka 4.x does not start on",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "metadata.version is too old for Kafka 4.x",
         "metadata.versions are too old for Kafka 4.x",
     ]),
@@ -18,15 +18,20 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
-    if let Some((level, at)) = level.filter(|(level, _)| *level < levels::MINIMUM_4X) {
-        if context.parameters.given.release.is_some_and(|release| level < levels::lowest(release)) {
-            hits.weigh(Severity::Error);
+    if let Some((level, record)) = level.filter(|(level, _)| *level < levels::MINIMUM_4X) {
+        if context.options.overrides.release.is_some_and(|release| level < levels::lowest_supported(release)) {
+            violations.set_severity(Severity::Error);
         }
-        hits.headline(format!("no node of Kafka 4.x starts on metadata.version {}", LevelText(level)));
-        hits.add(&Id::Feature(METADATA_VERSION.into()), at, format!("{} {}", LevelText(level), context.since(at)));
+        violations.set_headline(format!("no node of Kafka 4.x starts on metadata.version {}", LevelText(level)));
+        violations.add(
+            &Id::Feature(METADATA_VERSION.into()),
+            record,
+            format!("{} {}", LevelText(level), context.format_since(record)),
+        );
         let upgrade = context.command(AdminCommand::UpgradeMetadata("3.9".to_owned()));
-        hits.fix(Fix::new("raise it while all nodes run Kafka 3.9, before you upgrade to 4.x").command(upgrade));
+        violations
+            .add_fix(Fix::new("raise it while all nodes run Kafka 3.9, before you upgrade to 4.x").command(upgrade));
     }
 }

@@ -1,4 +1,4 @@
-use crate::audit::fixes::{GONE, can_unregister_controllers, retire_controller};
+use crate::audit::fixes::{IF_GONE, can_unregister_controllers, retire_controller};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
@@ -6,7 +6,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "open-ranges", severity: Severity::Warning },
     title: "Controllers that claim to support every level",
-    says: Summary::Named(
+    summary: Summary::Named(
         "controller",
         [
             "claims to support every level, but is not decommissioned",
@@ -23,17 +23,17 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for member in context.members().controllers.values() {
-        if member.decommissioned || !member.permissive() {
+        if member.decommissioned || !member.has_open_ranges() {
             continue;
         }
         let open = member.ranges.iter().filter(|(_, range)| range.1 == i16::MAX);
         let open: Vec<String> = open.map(|(name, (min, max))| format!("{name} {min} to {max}")).collect();
         let key = Id::Controller(member.id);
-        hits.add(&key, member.registration, open.join(", "));
+        violations.add(&key, member.registration, open.join(", "));
     }
-    hits.fix(Fix::new("restart it: it registers what it supports").when("if it runs"));
-    let when = if can_unregister_controllers(context) { GONE } else { "if it has left (patched Kafka)" };
-    hits.fix_each(when, |id| retire_controller(context, id));
+    violations.add_fix(Fix::new("restart it: it registers what it supports").when("if it runs"));
+    let when = if can_unregister_controllers(context) { IF_GONE } else { "if it has left (patched Kafka)" };
+    violations.fix_each(when, |id| retire_controller(context, id));
 }

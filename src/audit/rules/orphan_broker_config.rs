@@ -7,7 +7,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-broker-config", severity: Severity::Info },
     title: "Configs of nodes that are not registered",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "config belongs to a node that is not registered",
         "configs belong to nodes that are not registered",
     ]),
@@ -19,7 +19,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let cluster = image.cluster();
     for (resource, configs) in image.configs().iter() {
@@ -33,13 +33,13 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         if registered {
             continue;
         }
-        for (key, at) in configs.iter() {
-            let what = match id {
+        for (key, record) in configs.iter() {
+            let detail = match id {
                 Some(id) => format!("node {id} is not registered"),
                 None => "that is not a node id".to_owned(),
             };
-            hits.add(&Id::Config(resource.clone(), key.clone()), *at, what);
+            violations.add(&Id::Config(resource.clone(), key.clone()), *record, detail);
         }
     }
-    hits.fix_each("if the id is not used again", delete_config);
+    violations.fix_each("if the id is not used again", delete_config);
 }

@@ -7,7 +7,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-topic-config", severity: Severity::Warning },
     title: "Configs of topics that do not exist",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "config belongs to a topic that does not exist",
         "configs belong to topics that do not exist",
     ]),
@@ -19,23 +19,23 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     for (resource, configs) in image.configs().iter() {
         if resource.kind != ConfigResourceType::TOPIC.0 || image.topics().by_name(&resource.name).is_some() {
             continue;
         }
-        for (key, at) in configs.iter() {
-            hits.add_if_room(|| {
-                let what = match &*resource.name {
+        for (key, record) in configs.iter() {
+            violations.add_lazy(|| {
+                let detail = match &*resource.name {
                     "" => "empty topic name: topics have no default entity",
                     _ => "no such topic",
                 };
                 let key = Id::Config(resource.clone(), key.clone());
-                (key, Some(*at), what.to_owned())
+                (key, Some(*record), detail.to_owned())
             });
         }
     }
-    hits.fix(Fix::new("create a topic of that name and delete it again"));
-    hits.fix_each("if you keep the new topic", delete_config);
+    violations.add_fix(Fix::new("create a topic of that name and delete it again"));
+    violations.fix_each("if you keep the new topic", delete_config);
 }

@@ -1,12 +1,12 @@
-use crate::analysis::Among;
-use crate::audit::{Case, Check, Context, Rule, Standing, Summary};
+use crate::analysis::ReplicaSet;
+use crate::audit::{BrokerState, Check, Context, PartitionContext, Rule, Summary};
 use crate::problem::{ConsequenceKind, Fix, RuleCode, Severity};
-use crate::text::listed;
+use crate::text::join_and;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "reassigned-partition", severity: Severity::Info },
     title: "Partitions that are being reassigned",
-    says: Summary::Named("partition", ["is being reassigned", "are being reassigned"]),
+    summary: Summary::Named("partition", ["is being reassigned", "are being reassigned"]),
     meaning: "A reassignment completes when all added replicas are in sync. It stalls as long as one of their brokers \
               is down.",
     advice: "Start the brokers that are down, or cancel it with kafka-reassign-partitions.sh while one of the \
@@ -14,37 +14,37 @@ pub(super) const RULE: Rule = Rule {
     kafka: "PartitionReassignmentReplicas.maybeCompleteReassignment",
     messages: &[],
     check: Check::Partitions {
-        breaks: |case| case.partition.is_reassigning(),
-        tell: |case| {
-            let words = |name, ids: Vec<i32>| match ids.is_empty() {
+        is_violated: |partition| partition.state.is_reassigning(),
+        describe: |partition| {
+            let describe = |name, ids: Vec<i32>| match ids.is_empty() {
                 true => None,
-                false => Some(format!("{name} {}", case.context.brokers.words(ids))),
+                false => Some(format!("{name} {}", partition.context.brokers.describe_ids(ids))),
             };
             let parts = [
-                words("adds", case.view.adding.iter().collect()),
-                words("removes", case.view.removing.iter().collect()),
-                words("waits for", awaited(case).collect()),
+                describe("adds", partition.view.adding.iter().collect()),
+                describe("removes", partition.view.removing.iter().collect()),
+                describe("waits for", pending_replicas(partition).collect()),
             ];
             let parts: Vec<String> = parts.into_iter().flatten().collect();
-            (case.partition.last(), parts.join(", "))
+            (partition.state.last(), parts.join(", "))
         },
-        parts: &[(ConsequenceKind::Group("a broker is down"), |case| {
-            let standing = |id| case.context.brokers.standing(id);
-            awaited(case).any(|id| standing(id) != Standing::Active)
+        categories: &[(ConsequenceKind::Group("a broker is down"), |partition| {
+            let state = |id| partition.context.brokers.state(id);
+            pending_replicas(partition).any(|id| state(id) != BrokerState::Active)
         })],
         fixes: None,
     },
 };
 
 /// The adding replicas that are not in sync yet.
-fn awaited(case: &Case<'_>) -> impl Iterator<Item = i32> {
-    let in_sync = Among::of(case.view.isr);
-    let adding = case.view.adding.iter();
-    adding.filter(move |id| !in_sync.has(*id))
+fn pending_replicas(partition: &PartitionContext<'_>) -> impl Iterator<Item = i32> {
+    let in_sync = ReplicaSet::new(partition.view.isr);
+    let adding = partition.view.adding.iter();
+    adding.filter(move |id| !in_sync.contains(*id))
 }
 
 /// A reassignment that adds a replica on a fenced broker.
-pub(super) struct StalledMove {
+pub(super) struct StalledReassignment {
     /// The partition: `orders-0`.
     pub(super) name: String,
     /// Whether one of the old replicas is in sync.
@@ -53,13 +53,13 @@ pub(super) struct StalledMove {
     in_sync: Vec<i32>,
 }
 
-impl StalledMove {
+impl StalledReassignment {
     /// What to do if the broker does not come back.
-    pub(super) fn way_out(&self) -> Fix {
+    pub(super) fn fix(&self) -> Fix {
         let action = if self.can_cancel {
             format!("cancel the move of {} with kafka-reassign-partitions.sh", self.name)
         } else {
-            let (name, in_sync) = (&self.name, listed(&self.in_sync));
+            let (name, in_sync) = (&self.name, join_and(&self.in_sync));
             format!("move {name} to a new target that keeps broker {in_sync}: no old replica is in sync to go back to")
         };
         Fix::new(action).when("if it stays down")
@@ -67,18 +67,18 @@ impl StalledMove {
 }
 
 /// The stalled reassignments of partitions that have a leader, by topic name.
-pub(super) fn stalled_moves(context: &Context<'_>) -> Vec<StalledMove> {
+pub(super) fn find_stalled_reassignments(context: &Context<'_>) -> Vec<StalledReassignment> {
     let mut stalled = Vec::new();
-    for topic in context.image().topics().by_order() {
+    for topic in context.image().topics().sorted_by_name() {
         for partition in
             topic.partitions().iter().filter(|partition| partition.is_reassigning() && !partition.is_offline())
         {
             let view = context.image().partition(partition);
-            let (in_sync, adding) = (Among::of(view.isr), Among::of(view.adding));
-            if view.adding.iter().any(|id| !in_sync.has(id) && context.brokers.standing(id) == Standing::Fenced) {
-                stalled.push(StalledMove {
+            let (in_sync, adding) = (ReplicaSet::new(view.isr), ReplicaSet::new(view.adding));
+            if view.adding.iter().any(|id| !in_sync.contains(id) && context.brokers.state(id) == BrokerState::Fenced) {
+                stalled.push(StalledReassignment {
                     name: format!("{}-{}", topic.name(), partition.id()),
-                    can_cancel: view.isr.iter().any(|id| !adding.has(id)),
+                    can_cancel: view.isr.iter().any(|id| !adding.contains(id)),
                     in_sync: view.isr.iter().collect(),
                 });
             }

@@ -5,7 +5,7 @@ use crate::problem::{ConsequenceKind, Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "recovering-partition", severity: Severity::Warning },
     title: "Partitions that are recovering from an unclean election",
-    says: Summary::Named(
+    summary: Summary::Named(
         "partition",
         ["is recovering from an unclean election", "are recovering from an unclean election"],
     ),
@@ -15,12 +15,14 @@ pub(super) const RULE: Rule = Rule {
     kafka: "LeaderRecoveryState, PartitionChangeBuilder, KIP-704",
     messages: &[],
     check: Check::Partitions {
-        breaks: |case| is_reported(case.context, case.topic, case.partition),
-        tell: |case| {
-            let leader = case.context.brokers.words([case.partition.leader().0]);
-            (case.partition.leader_record(), format!("led by {leader} since the election"))
+        is_violated: |partition| is_reported(partition.context, partition.topic, partition.state),
+        describe: |partition| {
+            let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);
+            (partition.state.leader_record(), format!("led by {leader} since the election"))
         },
-        parts: &[(ConsequenceKind::ReplicaDown, |case| case.missing().any(|id| case.context.brokers.is_down(id)))],
+        categories: &[(ConsequenceKind::ReplicaDown, |partition| {
+            partition.out_of_sync().any(|id| partition.context.brokers.is_down(id))
+        })],
         fixes: Some(fixes),
     },
 };
@@ -30,13 +32,13 @@ pub(super) const RULE: Rule = Rule {
 pub(super) fn is_reported(context: &Context<'_>, topic: &Topic, partition: &Partition) -> bool {
     partition.is_recovering()
         && partition.replica_count() > 1
-        && !context.came_up_after(partition.leader().0, topic.record())
+        && !context.was_unfenced_after(partition.leader().0, topic.record())
 }
 
-fn fixes(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let back_up =
         "back up these partitions on the stopped brokers before you start them: they truncate to the new leader";
-    hits.fix_part(ConsequenceKind::ReplicaDown, back_up);
-    let history = hits.ids().first().map(|first| context.history_command(first));
-    hits.fix(Fix::new("see when it happened, and inform the topic owners").command(history));
+    violations.fix_consequence(ConsequenceKind::ReplicaDown, back_up);
+    let history = violations.first_ids().first().map(|first| context.history_command(first));
+    violations.add_fix(Fix::new("see when it happened, and inform the topic owners").command(history));
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "refused-thread-count", severity: Severity::Warning },
     title: "Dynamic thread counts that a broker refuses at its next start",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "dynamic thread count is refused at the next start",
         "dynamic thread counts are refused at the next start",
     ]),
@@ -22,10 +22,10 @@ pub(super) const RULE: Rule = Rule {
     advice: "Put the value into server.properties.",
     kafka: "DynamicThreadPool.validateReconfiguration, DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
     messages: &["Dynamic thread count update validation failed"],
-    check: Check::Log(|| Box::new(Earlier::default())),
+    check: Check::Log(|| Box::new(ThreadCountWatcher::default())),
 };
 
-const KEYS: [&str; 6] = [
+const THREAD_KEYS: [&str; 6] = [
     "background.threads",
     "log.cleaner.threads",
     "num.io.threads",
@@ -36,22 +36,22 @@ const KEYS: [&str; 6] = [
 
 /// The records that set each thread count, oldest first.
 #[derive(Default)]
-struct Earlier(BTreeMap<(Resource, Arc<str>), Vec<RecordRef>>);
+struct ThreadCountWatcher(BTreeMap<(Resource, Arc<str>), Vec<RecordRef>>);
 
-impl Watcher for Earlier {
-    fn change(&mut self, at: RecordRef, change: &Change) {
+impl Watcher for ThreadCountWatcher {
+    fn change(&mut self, record_ref: RecordRef, change: &Change) {
         if let Change::Config { resource, key, .. } = change
-            && KEYS.contains(&&**key)
+            && THREAD_KEYS.contains(&&**key)
         {
-            self.0.entry((resource.clone(), key.clone())).or_default().push(at);
+            self.0.entry((resource.clone(), key.clone())).or_default().push(record_ref);
         }
     }
 
-    fn finish(self: Box<Self>, context: &Context<'_>, hits: &mut Violations<'_>) {
+    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
         for (key, &broker) in
-            KEYS.iter().flat_map(|key| context.image().cluster().brokers().keys().map(move |id| (*key, id)))
+            THREAD_KEYS.iter().flat_map(|key| context.image().cluster().brokers().keys().map(move |id| (*key, id)))
         {
-            let settings = context.configs.of_broker(broker, key);
+            let settings = context.configs.broker_settings(broker, key);
             let Some(setting) = settings.first() else { continue };
             let name = match setting.source {
                 ConfigSource::Broker => broker.to_string(),
@@ -59,33 +59,39 @@ impl Watcher for Earlier {
                 _ => continue,
             };
             let config = (Resource { kind: ConfigResourceType::BROKER.0, name: name.into() }, Arc::from(key));
-            let saved = self.in_snapshot(context, &config).filter(|_| context.brokers.level(broker) >= levels::OF_4_1);
-            let is_known = saved.is_some() || context.configs.knows_file(broker);
+            let saved = self
+                .in_snapshot(context, &config)
+                .filter(|_| context.brokers.max_metadata_version(broker) >= levels::HIGHEST_OF_4_1);
+            let is_known = saved.is_some() || context.configs.knows_static_configs(broker);
             let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
             let number = |value: &str| value.trim().parse::<u32>().ok();
             let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);
-            let Some((start, wanted)) = start.zip(setting.value.as_deref().and_then(number)) else { continue };
+            let Some((start, requested)) = start.zip(setting.value.as_deref().and_then(number)) else { continue };
             let id = Id::Config(config.0, config.1);
-            if (start.div_euclid(2)..=start.saturating_mul(2)).contains(&wanted) || hits.ids().contains(&id) {
+            if (start.div_euclid(2)..=start.saturating_mul(2)).contains(&requested)
+                || violations.first_ids().contains(&id)
+            {
                 continue;
             }
-            let (low, high) = (wanted.div_ceil(2), wanted.saturating_mul(2));
+            let (low, high) = (requested.div_ceil(2), requested.saturating_mul(2));
             let unless = if is_known { String::new() } else { format!(", unless its file sets {low} to {high}") };
-            hits.headline(format!("broker {broker} refuses {key}={wanted} at its next start{unless}"));
-            let what =
-                format!("{wanted}, but broker {broker} starts with {start}; it drops the configs beside it, too");
-            hits.add(&id, setting.record, what);
-            hits.fix(Fix::new(format!("put {key}={wanted} into server.properties before the next restart")));
+            violations.set_headline(format!("broker {broker} refuses {key}={requested} at its next start{unless}"));
+            let detail =
+                format!("{requested}, but broker {broker} starts with {start}; it drops the configs beside it, too");
+            violations.add(&id, setting.record, detail);
+            violations
+                .add_fix(Fix::new(format!("put {key}={requested} into server.properties before the next restart")));
         }
     }
 }
 
-impl Earlier {
+impl ThreadCountWatcher {
     /// The value in the newest snapshot.
     fn in_snapshot(&self, context: &Context<'_>, config: &(Resource, Arc<str>)) -> Option<String> {
         let end = context.growth().snapshots.last().map(|snapshot| snapshot.end);
-        let is_saved =
-            |at: &&RecordRef| context.log().origin(**at).is_some_and(|o| o.in_checkpoint || Some(o.offset) < end);
+        let is_saved = |record_ref: &&RecordRef| {
+            context.log().origin(**record_ref).is_some_and(|o| o.in_snapshot || Some(o.offset) < end)
+        };
         let record = self.0.get(config)?.iter().rfind(is_saved)?;
         context.image().config_value(*record).map(|value| value.to_string())
     }

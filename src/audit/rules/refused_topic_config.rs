@@ -5,13 +5,13 @@ use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
-use crate::text::listed;
+use crate::text::join_and;
 use std::collections::BTreeMap;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "refused-topic-config", severity: Severity::Error },
     title: "Topic configs that keep brokers from starting",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "topic config has a value that keeps every broker from starting",
         "topic configs have values that keep every broker from starting",
     ]),
@@ -27,19 +27,19 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// How many topics get a command of their own.
-const NAMED: usize = 5;
+const MAX_COMMANDS: usize = 5;
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let mut topics: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for refused in image.refused_topic_configs() {
-        let is_new = hits.add_if_room(|| {
+    for refused in image.invalid_topic_configs() {
+        let is_new = violations.add_lazy(|| {
             let (key, value) = (refused.key, &*refused.value);
             let hidden = !image.records().has_valid_crc(refused.record)
                 || is_secret_config(ConfigResourceType::TOPIC, key, value);
             let shown = if hidden { REDACTED } else { value };
             let key = Id::Config(refused.resource.clone(), key.clone());
-            (key, Some(refused.record), format!("{shown}: {}", refused.why))
+            (key, Some(refused.record), format!("{shown}: {}", refused.reason))
         });
         if is_new {
             topics.entry(&*refused.resource.name).or_default().push(&**refused.key);
@@ -50,26 +50,26 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     }
     let level = image.features().metadata_version().map_or(0, |(level, _)| level);
     // Kafka: clients find controllers by their registrations.
-    let is_reached = level >= levels::CONTROLLERS_REGISTER;
-    if !is_reached {
-        hits.fix(Fix::new("start a broker of the release that allowed the value, then change it there"));
+    let can_reach_controllers = level >= levels::CONTROLLERS_REGISTER;
+    if !can_reach_controllers {
+        violations.add_fix(Fix::new("start a broker of the release that allowed the value, then change it there"));
     } else if image.quorum().voter_ids().iter().any(|id| image.cluster().brokers().contains_key(&id.0)) {
         // Kafka: a combined node exits when its broker fails.
-        let what = "the controllers are brokers, too: start them first with process.roles=controller, and only the \
+        let detail = "the controllers are brokers, too: start them first with process.roles=controller, and only the \
                     controller listener in listeners";
-        hits.fix(Fix::new(what));
+        violations.add_fix(Fix::new(detail));
     }
-    for (topic, keys) in topics.iter().take(NAMED) {
+    for (topic, keys) in topics.iter().take(MAX_COMMANDS) {
         let change = ConfigChange {
             entity: vec![("topics", Some((*topic).to_owned()))],
             delete: keys.iter().map(|key| (*key).to_owned()).collect(),
-            to_controllers: is_reached,
+            to_controllers: can_reach_controllers,
             ..ConfigChange::default()
         };
-        let action = format!("delete {} of topic {topic}", listed(keys));
-        hits.fix(Fix::new(action).command(context.command(AdminCommand::AlterConfigs(change))));
+        let action = format!("delete {} of topic {topic}", join_and(keys));
+        violations.add_fix(Fix::new(action).command(context.command(AdminCommand::AlterConfigs(change))));
     }
-    if let more @ 1.. = topics.len().saturating_sub(NAMED) {
-        hits.fix(Fix::new(format!("the same for {more} more topics")));
+    if let more @ 1.. = topics.len().saturating_sub(MAX_COMMANDS) {
+        violations.add_fix(Fix::new(format!("the same for {more} more topics")));
     }
 }

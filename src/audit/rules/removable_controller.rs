@@ -7,7 +7,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "removable-controller", severity: Severity::Warning },
     title: "Decommissioned controllers whose registration can be removed",
-    says: Summary::Named(
+    summary: Summary::Named(
         "controller",
         ["is decommissioned but still registered", "are decommissioned but still registered"],
     ),
@@ -19,14 +19,14 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.members().metadata_version;
     if level.is_none_or(|level| level < CONTROLLERS_UNREGISTER) {
         return;
     }
-    for (id, marking) in context.marks.present() {
-        hits.add(&Id::Controller(id), marking.since, marking.words(context));
+    for (id, decommission) in context.decommissions.current() {
+        violations.add(&Id::Controller(id), decommission.since, decommission.describe(context));
     }
-    hits.fix(Fix::new("take the id out of controller.quorum.voters on every node"));
-    hits.fix_each(None, |id| retire_controller(context, id));
+    violations.add_fix(Fix::new("take the id out of controller.quorum.voters on every node"));
+    violations.fix_each(None, |id| retire_controller(context, id));
 }

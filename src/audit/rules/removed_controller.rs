@@ -6,7 +6,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "removed-controller", severity: Severity::Warning },
     title: "The disk of a controller that is no longer a voter",
-    says: Summary::Counted(["controller is no longer a voter", "controllers are no longer voters"]),
+    summary: Summary::Counted(["controller is no longer a voter", "controllers are no longer voters"]),
     meaning: "The node was removed from the voters, and its own log records this. In a dynamic quorum it only follows \
               the leader when it starts, and registers again: upgrades are then refused until it supports them. In a \
               static quorum it asks for votes, as long as its own file has it in controller.quorum.voters.",
@@ -17,8 +17,8 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    let Some((node, _)) = context.own else { return };
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let Some((node, _)) = context.identity else { return };
     let image = context.image();
     let quorum = image.quorum();
     // A node that is also a broker stays in use without a vote.
@@ -31,13 +31,18 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             let sets = quorum.voter_history().iter();
             sets.map(|set| (set.record, set.voters.iter().any(|voter| voter.id == node))).collect()
         }
-        false => quorum.leaders().iter().map(|led| (led.record, led.voters.contains(&node))).collect(),
+        false => {
+            quorum.leaders().iter().map(|leadership| (leadership.record, leadership.voters.contains(&node))).collect()
+        }
     };
     let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last.saturating_add(1)));
     let Some((record, _)) = removed else { return };
-    hits.full_headline(format!("controller {node} is no longer a voter: it was removed {}", context.at(*record)));
-    hits.add(&Id::Voter(node.0), *record, format!("removed {}", context.at(*record)));
-    let (off, back) = match is_dynamic {
+    violations.set_full_headline(format!(
+        "controller {node} is no longer a voter: it was removed {}",
+        context.format_time(*record)
+    ));
+    violations.add(&Id::Voter(node.0), *record, format!("removed {}", context.format_time(*record)));
+    let (if_started, rejoin) = match is_dynamic {
         true => (
             "if it starts, it only follows the leader, and registers again",
             Fix::new("start it, then run this on it").command(context.command(AdminCommand::AddController)),
@@ -47,6 +52,6 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             Fix::new("stop all controllers, and give every node the same controller.quorum.voters"),
         ),
     };
-    hits.fix(Fix::new(format!("leave node {node} off: {off}")));
-    hits.fix(back.when("to make it a voter again"));
+    violations.add_fix(Fix::new(format!("leave node {node} off: {if_started}")));
+    violations.add_fix(rejoin.when("to make it a voter again"));
 }

@@ -1,11 +1,11 @@
 use crate::audit::fixes::RESTORE_DISK;
-use crate::audit::{Check, Directory, Rule, Summary};
+use crate::audit::{Check, DirectoryStatus, Rule, Summary};
 use crate::problem::{ConsequenceKind, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "removed-directory", severity: Severity::Error },
     title: "Replicas in a log directory that their broker does not have",
-    says: Summary::Named(
+    summary: Summary::Named(
         "partition",
         [
             "has a replica in a log directory that its broker does not have",
@@ -20,16 +20,16 @@ pub(super) const RULE: Rule = Rule {
     kafka: "DirectoryId.isOnline, BrokerRegistration.directoryIntersection, KIP-858",
     messages: &[],
     check: Check::Partitions {
-        breaks: |case| case.has(Directory::Removed),
-        tell: |case| {
-            let on = case.context.brokers.words(case.replicas_in(Directory::Removed));
-            let what = match case.replicas_in(Directory::Removed).count() {
+        is_violated: |partition| partition.has_replica_in(DirectoryStatus::Removed),
+        describe: |partition| {
+            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Removed));
+            let detail = match partition.replicas_in(DirectoryStatus::Removed).count() {
                 1 => format!("on broker {on}, which has no such directory"),
                 _ => format!("on brokers {on}, which have no such directories"),
             };
-            (case.partition.last(), what)
+            (partition.state.last(), detail)
         },
-        parts: &[(ConsequenceKind::Offline, |case| case.partition.is_offline())],
-        fixes: Some(|_, hits| hits.fix_part(ConsequenceKind::Offline, RESTORE_DISK)),
+        categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
+        fixes: Some(|_, violations| violations.fix_consequence(ConsequenceKind::Offline, RESTORE_DISK)),
     },
 };

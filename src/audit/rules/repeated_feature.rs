@@ -5,7 +5,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "repeated-feature", severity: Severity::Warning },
     title: "Registrations that list a feature twice",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "registration lists a feature more than once",
         "registrations list a feature more than once",
     ]),
@@ -18,14 +18,14 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let members = context.members();
     let brokers = members.brokers.values().map(|m| (Id::Broker(m.id), m));
     let controllers = members.controllers.values();
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
     for (key, member) in brokers.chain(controllers) {
         if !member.repeated.is_empty() {
-            hits.add(&key, member.registration, member.repeated.join(", "));
+            violations.add(&key, member.registration, member.repeated.join(", "));
         }
     }
 }

@@ -7,7 +7,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-voter-directory", severity: Severity::Error },
     title: "A metadata directory that is not the voter's",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "metadata directory does not have the directory.id of its voter",
         "metadata directories do not have the directory.ids of their voters",
     ]),
@@ -24,9 +24,9 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    let (Some((node, directory)), Some(set)) = (context.own, image.quorum().voters()) else {
+    let (Some((node, directory)), Some(set)) = (context.identity, image.quorum().voters()) else {
         return;
     };
     let voter = set.voters.iter().find(|voter| voter.id == node);
@@ -37,29 +37,33 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
             None => "no directory.id".to_owned(),
         };
         let owner = set.voters.iter().find(|other| directory.is_some_and(|own| other.directory == own));
-        let what = format!("{own} here, {} among the voters", voter.directory);
-        hits.add(&Id::Voter(node.0), set.record, what);
+        let detail = format!("{own} here, {} among the voters", voter.directory);
+        violations.add(&Id::Voter(node.0), set.record, detail);
         if let Some(owner) = owner {
-            hits.headline(format!("node {node} has the disk of voter {}, so it has no vote", owner.id));
-            let words =
+            violations.set_headline(format!("node {node} has the disk of voter {}, so it has no vote", owner.id));
+            let action =
                 format!("put the disk back into the machine of node {}, and find that of node {node}", owner.id);
-            return hits.fix(Fix::new(words));
+            return violations.add_fix(Fix::new(action));
         }
         if directory.is_none() {
-            hits.headline(format!("node {node} has no directory.id, so it has no vote"));
-            let words = format!("write directory.id={} into its meta.properties before it starts", voter.directory);
-            return hits.fix(Fix::new(words));
+            violations.set_headline(format!("node {node} has no directory.id, so it has no vote"));
+            let action = format!("write directory.id={} into its meta.properties before it starts", voter.directory);
+            return violations.add_fix(Fix::new(action));
         }
-        hits.headline(format!("node {node} does not have the disk that voter {node} registered, so it has no vote"));
-        hits.fix(Fix::new("start the other voters first").when(Fix::LEADERLESS));
+        violations.set_headline(format!(
+            "node {node} does not have the disk that voter {node} registered, so it has no vote"
+        ));
+        violations.add_fix(Fix::new("start the other voters first").when(Fix::WHEN_NO_LEADER));
         let remove = context.command(AdminCommand::RemoveController(node, voter.directory));
-        hits.fix(Fix::new("remove the old voter").when(Fix::LED).command(remove));
+        violations.add_fix(Fix::new("remove the old voter").when(Fix::WHEN_QUORUM_HAS_LEADER).command(remove));
         let add = context.command(AdminCommand::AddController);
-        hits.fix(Fix::new("then run this on the node, to add it again").when(Fix::LED).command(add));
-        let last = format!(
+        violations.add_fix(
+            Fix::new("then run this on the node, to add it again").when(Fix::WHEN_QUORUM_HAS_LEADER).command(add),
+        );
+        let last_resort = format!(
             "save a copy of the metadata directory, write directory.id={} into meta.properties, and start this node",
             voter.directory
         );
-        hits.fix(Fix::new(last).when("if the others are lost"));
+        violations.add_fix(Fix::new(last_resort).when("if the others are lost"));
     }
 }

@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-voters", severity: Severity::Warning },
     title: "Several voters that changed at once",
-    says: Summary::Counted(["voter changed together with others", "voters changed together with others"]),
+    summary: Summary::Counted(["voter changed together with others", "voters changed together with others"]),
     meaning: "Kafka adds or removes one voter at a time, so that the old and new majorities always overlap. If \
               several change in one record, both groups may elect a leader. The record was written by hand or by a \
               tool that restores clusters.",
@@ -18,7 +18,7 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// The voters in `one` but not in `other`, compared by node id and directory id.
-fn beyond<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
+fn difference<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
     let is_in = |voter: &Voter| {
         let mut others = other.voters.iter();
         others.any(|o| o.id == voter.id && o.directory == voter.directory)
@@ -26,22 +26,22 @@ fn beyond<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
     one.voters.iter().filter(|voter| !is_in(voter)).collect()
 }
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Intermediate voter sets may be in the missing records.
-    if context.missing.is_some() {
+    if context.missing_records.is_some() {
         return;
     }
     for pair in context.image().quorum().voter_history().windows(2) {
         let [before, after] = pair else { continue };
-        let (gone, new) = (beyond(before, after), beyond(after, before));
+        let (gone, new) = (difference(before, after), difference(after, before));
         if gone.len() <= 1 && new.len() <= 1 {
             continue;
         }
-        let at = context.at(after.record);
-        for (voters, what) in [(gone, "removed"), (new, "added")] {
+        let time = context.format_time(after.record);
+        for (voters, detail) in [(gone, "removed"), (new, "added")] {
             for voter in voters {
-                let what = format!("{what} {at}, with directory {}", voter.directory);
-                hits.add(&Id::Voter(voter.id.0), after.record, what);
+                let detail = format!("{detail} {time}, with directory {}", voter.directory);
+                violations.add(&Id::Voter(voter.id.0), after.record, detail);
             }
         }
     }

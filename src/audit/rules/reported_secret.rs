@@ -5,7 +5,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "reported-secret", severity: Severity::Warning },
     title: "Secrets among the static configs that brokers report",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "secret is among the static configs that brokers report",
         "secrets are among the static configs that brokers report",
     ]),
@@ -19,9 +19,9 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    for (broker, key) in context.reported.secrets() {
-        hits.add(
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (broker, key) in context.static_configs.secrets() {
+        violations.add(
             &Id::StaticConfig(broker, key.to_str().into()),
             context.registration(broker),
             "reported with its value",

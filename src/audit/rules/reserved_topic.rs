@@ -6,7 +6,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "reserved-topic", severity: Severity::Warning },
     title: "A topic with the name of the metadata log",
-    says: Summary::Named("topic", ["has the name of the metadata log", "have the name of the metadata log"]),
+    summary: Summary::Named("topic", ["has the name of the metadata log", "have the name of the metadata log"]),
     meaning: "A client created a topic __cluster_metadata, which releases up to 3.3 allowed. Its partition needs the \
               same directory as the metadata log, so it can never hold data. The metadata is intact.",
     advice: "Find out who creates it, and delete the topic with kafka-topics.sh. That leaves the directory alone. Do \
@@ -16,14 +16,14 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    for topic in context.image().topics().of_name("__cluster_metadata") {
-        let what = format!("id {}, created {}", topic.id(), context.at(topic.record()));
-        hits.add(&Id::Topic(topic.id()), topic.record(), what);
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for topic in context.image().topics().all_with_name("__cluster_metadata") {
+        let detail = format!("id {}, created {}", topic.id(), context.format_time(topic.record()));
+        violations.add(&Id::Topic(topic.id()), topic.record(), detail);
     }
     let delete = context.command(AdminCommand::DeleteTopic("__cluster_metadata".to_owned()));
-    hits.fix(
+    violations.add_fix(
         Fix::new("find out who creates the topic, and delete it; that leaves the directory alone").command(delete),
     );
-    hits.fix(Fix::new("do not delete, move or rename __cluster_metadata-0 by hand"));
+    violations.add_fix(Fix::new("do not delete, move or rename __cluster_metadata-0 by hand"));
 }

@@ -6,7 +6,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "returned-controller", severity: Severity::Info },
     title: "Controllers that came back after they were decommissioned",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "decommissioned controller has registered again",
         "decommissioned controllers have registered again",
     ]),
@@ -19,16 +19,17 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    for (id, marking) in context.marks.iter() {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (id, decommission) in context.decommissions.iter() {
         // Unregistration is the expected end of a decommission.
-        let Some(end) = marking.end.filter(|end| context.image().records().controller(*end).is_some()) else {
+        let Some(end) = decommission.end.filter(|end| context.image().records().controller(*end).is_some()) else {
             continue;
         };
-        let what = format!("{}, cleared {} by its registration", marking.words(context), context.at(end));
-        hits.add(&Id::Controller(id), end, what);
+        let detail =
+            format!("{}, cleared {} by its registration", decommission.describe(context), context.format_time(end));
+        violations.add(&Id::Controller(id), end, detail);
     }
     let when = "if that was not intended";
-    hits.fix(Fix::new("stop it, and take its id out of controller.quorum.voters").when(when));
-    hits.fix_each(when, |id| retire_controller(context, id));
+    violations.add_fix(Fix::new("stop it, and take its id out of controller.quorum.voters").when(when));
+    violations.fix_each(when, |id| retire_controller(context, id));
 }

@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-acl", severity: Severity::Info },
     title: "ACLs that are shadowed by a broader one",
-    says: Summary::Counted(["ACL is shadowed by another one", "ACLs are shadowed by other ones"]),
+    summary: Summary::Counted(["ACL is shadowed by another one", "ACLs are shadowed by other ones"]),
     meaning: "A broader ACL covers the same principal and resource. It either grants the same or denies what this one \
               allows, and DENY always wins. A shadowed ALLOW may still imply DESCRIBE.",
     advice: "If the broader ACL is intended, remove the narrow one with kafka-acls.sh. If access is denied by \
@@ -16,17 +16,17 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for found in context.acls.shadowed() {
-        let (acl, by) = (found.acl, found.by);
-        hits.add_if_room(|| {
+        let (acl, by) = (found.acl, found.covered_by);
+        violations.add_lazy(|| {
             let verb = match (acl.permission, by.permission) {
                 (AclPermissionType::ALLOW, AclPermissionType::DENY) => "but",
                 _ => "and so does",
             };
-            let by = format!("{verb} {}, which {}", by.id, by.words());
-            let what = format!("{}, {by}", acl.words());
-            (Id::Acl(acl.id), Some(acl.record), what)
+            let by = format!("{verb} {}, which {}", by.id, by.describe());
+            let detail = format!("{}, {by}", acl.describe());
+            (Id::Acl(acl.id), Some(acl.record), detail)
         });
     }
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-static-config", severity: Severity::Info },
     title: "Static configs that a dynamic config overrides",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "static config is overridden by a dynamic config",
         "static configs are overridden by dynamic configs",
     ]),
@@ -20,22 +20,22 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    let reported = &context.reported;
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let reported = &context.static_configs;
     let mut per_broker = BTreeSet::new();
     for shadowed in reported.shadowed(context.image()) {
         let (broker, key) = (shadowed.broker, shadowed.key);
-        let file = reported.words(broker, key, shadowed.file);
+        let file = reported.describe(broker, key, shadowed.static_value);
         let value = shadowed.value.as_deref().unwrap_or(REDACTED);
-        per_broker.extend(shadowed.own.then(|| (broker, key.to_str().into_owned())));
-        let by = if shadowed.own { "its dynamic config" } else { "the dynamic cluster default" };
-        hits.add(
+        per_broker.extend(shadowed.is_per_broker.then(|| (broker, key.to_str().into_owned())));
+        let by = if shadowed.is_per_broker { "its dynamic config" } else { "the dynamic cluster default" };
+        violations.add(
             &Id::StaticConfig(broker, key.to_str().into()),
             context.registration(broker),
             format!("{file}; the effective value is {value}, {by}"),
         );
     }
-    hits.fix_each("to make the file apply", |id| {
+    violations.fix_each("to make the file apply", |id| {
         let Id::StaticConfig(broker, key) = id else { return None };
         let name = per_broker.contains(&(*broker, key.to_string())).then(|| broker.to_string());
         let change = ConfigChange::delete("brokers", name.as_deref(), key);

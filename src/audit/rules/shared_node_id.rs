@@ -8,7 +8,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "shared-node-id", severity: Severity::Error },
     title: "Controllers that have the id of a broker in ZooKeeper mode",
-    says: Summary::Named(
+    summary: Summary::Named(
         "broker",
         [
             "has the id of a controller, and will not start in KRaft mode",
@@ -24,19 +24,19 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = context.image().quorum().voter_ids();
     for broker in context.image().cluster().brokers().values() {
         if voters.contains(&NodeId(broker.id)) && is_migrating(context, broker) {
-            hits.add(
+            violations.add(
                 &Id::Broker(broker.id),
                 broker.registration,
                 "registered in ZooKeeper mode, and a voter has its id",
             );
         }
     }
-    if context.missing.is_none() && copied_nothing(context) {
-        hits.fix(Fix::new(
+    if context.missing_records.is_none() && copied_nothing(context) {
+        violations.add_fix(Fix::new(
             "nothing was copied yet: stop the controllers and format them with unused ids. Do not renumber the broker, \
              and do not give it the controller role",
         ));

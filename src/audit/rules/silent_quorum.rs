@@ -1,11 +1,11 @@
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::problem::{RuleCode, Severity};
-use crate::text::{Span, Utc};
+use crate::text::{HumanDuration, Utc};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "silent-quorum", severity: Severity::Info },
     title: "Periods without an active controller",
-    says: Summary::Counted(["period without an active controller", "periods without an active controller"]),
+    summary: Summary::Counted(["period without an active controller", "periods without an active controller"]),
     meaning: "An active controller writes a record twice a second even when idle (metadata.max.idle.interval.ms). A \
               minute or more without a record means that the controllers were stopped, or could not elect a leader.",
     advice: "If the controllers were not stopped on purpose, check their logs for that period.",
@@ -14,20 +14,20 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();
     for silence in &context.growth().silences {
-        let Some(batch) = log.batch_with(silence.after) else {
+        let Some(batch) = log.batch_at_offset(silence.after) else {
             continue;
         };
         let record = batch.records().next().and_then(Result::ok);
-        let what = format!(
+        let detail = format!(
             "nothing after offset {} from {} to {}, for {}",
             silence.after,
             Utc(silence.from),
             Utc(silence.to),
-            Span(silence.to.0.saturating_sub(silence.from.0))
+            HumanDuration(silence.to.0.saturating_sub(silence.from.0))
         );
-        hits.add_file(batch.file().path(), record.map(|record| record.reference()), what);
+        violations.add_file(batch.file().path(), record.map(|record| record.reference()), detail);
     }
 }

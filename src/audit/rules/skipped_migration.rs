@@ -8,7 +8,7 @@ use crate::source::RecordRef;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "skipped-migration", severity: Severity::Warning },
     title: "A migration from ZooKeeper that skipped its steps",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "migration from ZooKeeper skipped its steps",
         "migrations from ZooKeeper skipped their steps",
     ]),
@@ -18,44 +18,46 @@ pub(super) const RULE: Rule = Rule {
              ZooKeeper has, and start the migration again with controllers that are formatted for it.",
     kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
     messages: &[],
-    check: Check::Log(|| Box::new(First::default())),
+    check: Check::Log(|| Box::new(FirstStateWatcher::default())),
 };
 
 /// The first migration state in the log.
 #[derive(Debug, Default)]
-struct First(Option<(i8, RecordRef)>);
+struct FirstStateWatcher(Option<(i8, RecordRef)>);
 
-impl Watcher for First {
-    fn change(&mut self, at: RecordRef, change: &Change) {
+impl Watcher for FirstStateWatcher {
+    fn change(&mut self, record: RecordRef, change: &Change) {
         if let Change::Migration { before: None, after } = change {
-            self.0.get_or_insert((after.0, at));
+            self.0.get_or_insert((after.0, record));
         }
     }
 
-    fn finish(self: Box<Self>, context: &Context<'_>, hits: &mut Violations<'_>) {
+    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
         let image = context.image();
-        let in_log = |at| context.log().origin(at).is_some_and(|origin| !origin.in_checkpoint);
-        if context.missing.is_some() {
+        let in_log = |record| context.log().origin(record).is_some_and(|origin| !origin.in_snapshot);
+        if context.missing_records.is_some() {
             return;
         }
-        if let Some((state, at)) = self.0.filter(|(_, at)| in_log(*at))
+        if let Some((state, record)) = self.0.filter(|(_, record)| in_log(*record))
             && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
         {
-            let what = format!("finished {}, without the earlier steps", context.at(at));
-            hits.headline("the migration from ZooKeeper skipped some of its steps".to_owned());
-            hits.add(&Id::ZkMigration, at, what);
+            let detail = format!("finished {}, without the earlier steps", context.format_time(record));
+            violations.set_headline("the migration from ZooKeeper skipped some of its steps".to_owned());
+            violations.add(&Id::ZkMigration, record, detail);
             let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \
                        copied";
-            hits.fix(Fix::new(fix));
-        } else if let Some((state, at)) = image.migration()
+            violations.add_fix(Fix::new(fix));
+        } else if let Some((state, record)) = image.migration()
             && ZkMigrationState(state) == ZkMigrationState::MIGRATION
             && copied_nothing(context)
         {
-            let what = format!("MIGRATION {}, but no topic, config or ACL was copied", context.since(at));
-            hits.headline("the migration is in dual-write mode, but nothing came from ZooKeeper".to_owned());
-            hits.add(&Id::ZkMigration, at, what);
-            hits.fix(Fix::new("unless the cluster really has no topics, stop the controllers, and do not finish it"));
-            hits.advise();
+            let detail = format!("MIGRATION {}, but no topic, config or ACL was copied", context.format_since(record));
+            violations.set_headline("the migration is in dual-write mode, but nothing came from ZooKeeper".to_owned());
+            violations.add(&Id::ZkMigration, record, detail);
+            violations.add_fix(Fix::new(
+                "unless the cluster really has no topics, stop the controllers, and do not finish it",
+            ));
+            violations.add_general_advice();
         }
     }
 }

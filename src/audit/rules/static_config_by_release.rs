@@ -1,4 +1,4 @@
-use crate::audit::{Check, Context, Drift, Rule, Summary, Violations};
+use crate::audit::{Check, ConfigDrift, Context, Rule, Summary, Violations};
 use crate::kafka::levels::LevelText;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "static-config-by-release", severity: Severity::Info },
     title: "Static configs that differ between Kafka releases",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "config differs only between brokers on different releases",
         "configs differ only between brokers on different releases",
     ]),
@@ -18,21 +18,21 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    let reported = &context.reported;
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let reported = &context.static_configs;
     for (key, drift) in reported.drifts() {
-        let Drift::Releases(releases) = drift else {
+        let ConfigDrift::Releases(releases) = drift else {
             continue;
         };
         let Some(&(newest, ..)) = releases.last() else {
             continue;
         };
-        let says = releases.iter().map(|&(broker, level, says)| {
-            let says = reported.words(broker, key, says);
-            format!("{says} on brokers up to {}", LevelText(level))
+        let value = releases.iter().map(|&(broker, level, value)| {
+            let value = reported.describe(broker, key, value);
+            format!("{value} on brokers up to {}", LevelText(level))
         });
-        let says: Vec<String> = says.collect();
+        let value: Vec<String> = value.collect();
         let key = Id::StaticConfig(newest, key.to_str().into());
-        hits.add(&key, context.registration(newest), says.join(", "));
+        violations.add(&key, context.registration(newest), value.join(", "));
     }
 }

@@ -1,11 +1,11 @@
-use crate::audit::{Check, Context, Drift, Rule, Summary, Violations};
+use crate::audit::{Check, ConfigDrift, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "static-config-drift", severity: Severity::Warning },
     title: "Brokers whose configuration files differ from the others",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "static config differs from most other brokers",
         "static configs differ from most other brokers",
     ]),
@@ -19,21 +19,21 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    let reported = &context.reported;
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let reported = &context.static_configs;
     for (key, drift) in reported.drifts() {
-        let Drift::Brokers(off) = drift else {
+        let ConfigDrift::Brokers(deviations) = drift else {
             continue;
         };
-        for deviation in off {
+        for deviation in deviations {
             let broker = deviation.broker;
-            let own = reported.words(broker, key, deviation.says);
-            let common = reported.words(broker, key, deviation.common);
-            let others = match deviation.others {
+            let own = reported.describe(broker, key, deviation.value);
+            let common = reported.describe(broker, key, deviation.common);
+            let others = match deviation.common_count {
                 1 => "another broker has".to_owned(),
                 others => format!("{others} others have"),
             };
-            hits.add(
+            violations.add(
                 &Id::StaticConfig(broker, key.to_str().into()),
                 context.registration(broker),
                 format!("{own}; {others} {common}"),

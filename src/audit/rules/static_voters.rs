@@ -3,13 +3,13 @@ use crate::image::KRAFT_VERSION;
 use crate::model::Id;
 use crate::preflight::VoterSource;
 use crate::problem::{Fix, RuleCode, Severity};
-use crate::text::listed;
+use crate::text::join_and;
 use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "static-voters", severity: Severity::Warning },
     title: "Static voters that are not the voters of the quorum",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "mismatch between controller.quorum.voters and the log",
         "mismatches between controller.quorum.voters and the log",
     ]),
@@ -25,48 +25,48 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let members = context.members();
-    let given = &members.static_voters;
+    let configured = &members.static_voters;
     // Without a list the quorum is dynamic, or another rule reports it.
-    if given.ids.is_empty() || !matches!(given.source, VoterSource::Named | VoterSource::Config(_)) {
+    if configured.ids.is_empty() || !matches!(configured.source, VoterSource::Named | VoterSource::Config(_)) {
         return;
     }
     let quorum = context.image().quorum();
-    let (voters, at): (Vec<i32>, _) = match (quorum.voters(), quorum.leaders().last()) {
+    let (voters, record_ref): (Vec<i32>, _) = match (quorum.voters(), quorum.leaders().last()) {
         (Some(set), _) => (set.voters.iter().map(|v| v.id.0).collect(), set.record),
         (None, Some(last)) => (last.voters.iter().map(|id| id.0).collect(), last.record),
         (None, None) => return,
     };
     if let Some((1.., record)) = quorum.kraft_version() {
-        let what = "the quorum is dynamic, but controller.quorum.voters is still set";
-        hits.add(&Id::Feature(KRAFT_VERSION.into()), record, what);
+        let detail = "the quorum is dynamic, but controller.quorum.voters is still set";
+        violations.add(&Id::Feature(KRAFT_VERSION.into()), record, detail);
         let fix = "take controller.quorum.voters out of the files, and set controller.quorum.bootstrap.servers";
-        hits.fix(Fix::new(fix));
+        violations.add_fix(Fix::new(fix));
     }
-    let in_list: BTreeSet<i32> = given.ids.iter().copied().collect();
+    let in_list: BTreeSet<i32> = configured.ids.iter().copied().collect();
     let voters: BTreeSet<i32> = voters.into_iter().collect();
     if quorum.voters().is_none() && in_list != voters {
-        hits.weigh(Severity::Error);
-        hits.says(Summary::Counted(["voter differs between controller.quorum.voters and the log: older releases refuse to start", "voters differ between controller.quorum.voters and the log: older releases refuse to start, and newer ones can elect two leaders"]));
+        violations.set_severity(Severity::Error);
+        violations.set_summary(Summary::Counted(["voter differs between controller.quorum.voters and the log: older releases refuse to start", "voters differ between controller.quorum.voters and the log: older releases refuse to start, and newer ones can elect two leaders"]));
         let old: Vec<i32> = voters.iter().copied().collect();
-        hits.fix(
-            Fix::new(format!("list {} in controller.quorum.voters of every node, and nobody else", listed(&old)))
+        violations.add_fix(
+            Fix::new(format!("list {} in controller.quorum.voters of every node, and nobody else", join_and(&old)))
                 .when("to go back"),
         );
         let change = "stop all controllers, and give every node the same controller.quorum.voters. Delete the file \
                       quorum-state where it has the old voters, and nothing else. Then start them all";
-        hits.fix(Fix::new(change).when("to change the voters"));
+        violations.add_fix(Fix::new(change).when("to change the voters"));
     }
     let is_registered = |id: &i32| members.controllers.contains_key(id);
     for id in in_list.difference(&voters) {
-        let what = match members.controllers_count() && !is_registered(id) {
+        let detail = match members.checks_controllers() && !is_registered(id) {
             true => "listed, but neither a voter nor registered: it blocks upgrades",
             false => "listed, but not a voter",
         };
-        hits.add(&Id::Voter(*id), at, what);
+        violations.add(&Id::Voter(*id), record_ref, detail);
     }
     for id in voters.difference(&in_list) {
-        hits.add(&Id::Voter(*id), at, "a voter, but not listed");
+        violations.add(&Id::Voter(*id), record_ref, "a voter, but not listed");
     }
 }

@@ -8,7 +8,7 @@ use crate::text::Utc;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "stillborn-token", severity: Severity::Warning },
     title: "Delegation tokens that expired before they were issued",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "delegation token expired before it was issued",
         "delegation tokens expired before they were issued",
     ]),
@@ -21,16 +21,16 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    for (id, at) in image.tokens().iter() {
-        let Some(MetadataRecord::DelegationToken(token)) = image.records().read(at) else {
+    for (id, record_ref) in image.tokens().iter() {
+        let Some(MetadataRecord::DelegationToken(token)) = image.records().read(record_ref) else {
             continue;
         };
         let end = token.max_timestamp.min(token.expiration_timestamp);
         if end <= token.issue_timestamp {
-            let what = format!("issued {}, expired {}", Utc(Timestamp(token.issue_timestamp)), Utc(Timestamp(end)));
-            hits.add(&Id::Token(id.clone()), at, what);
+            let detail = format!("issued {}, expired {}", Utc(Timestamp(token.issue_timestamp)), Utc(Timestamp(end)));
+            violations.add(&Id::Token(id.clone()), record_ref, detail);
         }
     }
 }

@@ -1,13 +1,13 @@
-use super::stopping_broker::{lasts, leads};
+use super::stopping_broker::{describe_leaderships, shutdown_ms};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{ConsequenceKind, RuleCode, Severity};
-use crate::text::{Span, Thousands};
+use crate::text::{HumanDuration, Thousands};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "stuck-shutdown", severity: Severity::Warning },
     title: "Brokers stuck in controlled shutdown",
-    says: Summary::Named(
+    summary: Summary::Named(
         "broker",
         [
             "has been in controlled shutdown for ten minutes or more",
@@ -26,25 +26,30 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// The threshold: 10 minutes, in milliseconds.
-pub(super) const LONG: i64 = 600_000;
+pub(super) const STUCK_AFTER_MS: i64 = 600_000;
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.image().cluster().brokers().values() {
-        let Some(lasts) = lasts(context, broker).filter(|lasts| *lasts >= LONG) else {
+        let Some(duration) = shutdown_ms(context, broker).filter(|duration| *duration >= STUCK_AFTER_MS) else {
             continue;
         };
-        let placed = context.placements.get(&broker.id).copied();
-        let placed = placed.unwrap_or_default();
-        let in_sync = match placed.in_sync {
+        let placement = context.placements.get(&broker.id).copied();
+        let placement = placement.unwrap_or_default();
+        let in_sync = match placement.in_sync {
             0 => String::new(),
             1 => "; in sync with 1 partition".to_owned(),
             many => format!("; in sync with {} partitions", Thousands(many)),
         };
-        let what = format!("{}, for {}; {}{in_sync}", context.since(broker.shutdown_by), Span(lasts), leads(&placed));
-        hits.add(&Id::Broker(broker.id), broker.shutdown_by, what);
+        let detail = format!(
+            "{}, for {}; {}{in_sync}",
+            context.format_since(broker.shutdown_by),
+            HumanDuration(duration),
+            describe_leaderships(&placement)
+        );
+        violations.add(&Id::Broker(broker.id), broker.shutdown_by, detail);
     }
     if !context.has_fenced_broker() {
-        hits.follows(ConsequenceKind::Offline, context.down.offline, None);
-        hits.short_of_replicas(context.down);
+        violations.add_consequence(ConsequenceKind::Offline, context.down_impact.offline, None);
+        violations.add_replica_shortage(context.down_impact);
     }
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "topic-name-collision", severity: Severity::Warning },
     title: "Topics whose names collide in metrics",
-    says: Summary::Named(
+    summary: Summary::Named(
         "topic",
         ["has a name that collides with another topic's", "have names that collide with other topics"],
     ),
@@ -20,11 +20,11 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let topics = context.image().topics();
     // Colliding names are equal once underscores become dots, so at least one of them has an underscore.
     let mut unified: HashMap<String, Vec<&Arc<Topic>>> = HashMap::new();
-    for topic in topics.iter().filter(|topic| topic.name().contains('_') && topics.is_named(topic)) {
+    for topic in topics.iter().filter(|topic| topic.name().contains('_') && topics.is_reachable_by_name(topic)) {
         let dotted = unified.entry(topic.name().replace('_', "."));
         dotted.or_insert_with_key(|name| Vec::from_iter(topics.by_name(name))).push(topic);
     }
@@ -33,8 +33,8 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         alike.sort_by(|a, b| a.name().cmp(b.name()));
         let first = alike.first().map(|topic| Arc::clone(topic.name()));
         for topic in alike.iter().skip(1) {
-            let what = format!("collides with {}", first.as_deref().unwrap_or_default());
-            hits.add(&Id::Topic(topic.id()), topic.record(), what);
+            let detail = format!("collides with {}", first.as_deref().unwrap_or_default());
+            violations.add(&Id::Topic(topic.id()), topic.record(), detail);
         }
     }
 }

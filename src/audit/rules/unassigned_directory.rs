@@ -1,10 +1,10 @@
-use crate::audit::{Check, Directory, Rule, Summary};
+use crate::audit::{Check, DirectoryStatus, Rule, Summary};
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unassigned-directory", severity: Severity::Info },
     title: "Replicas without an assigned log directory",
-    says: Summary::Named(
+    summary: Summary::Named(
         "partition",
         ["has a replica without a log directory", "have replicas without a log directory"],
     ),
@@ -15,12 +15,12 @@ pub(super) const RULE: Rule = Rule {
     kafka: "DirectoryId.UNASSIGNED, AssignmentsManager, KIP-858",
     messages: &[],
     check: Check::Partitions {
-        breaks: |case| case.has(Directory::Unassigned),
-        tell: |case| {
-            let on = case.context.brokers.words(case.replicas_in(Directory::Unassigned));
-            (case.partition.last(), format!("unassigned on broker {on}"))
+        is_violated: |partition| partition.has_replica_in(DirectoryStatus::Unassigned),
+        describe: |partition| {
+            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Unassigned));
+            (partition.state.last(), format!("unassigned on broker {on}"))
         },
-        parts: &[],
+        categories: &[],
         fixes: None,
     },
 };

@@ -1,10 +1,10 @@
-use crate::audit::{Check, Rule, Standing, Summary};
+use crate::audit::{BrokerState, Check, Rule, Summary};
 use crate::problem::{RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unavailable-partition", severity: Severity::Error },
     title: "Partitions whose leader is down",
-    says: Summary::Named(
+    summary: Summary::Named(
         "partition",
         ["is led by a broker that is fenced or not registered", "are led by brokers that are fenced or not registered"],
     ),
@@ -16,21 +16,21 @@ pub(super) const RULE: Rule = Rule {
     kafka: "TopicCommand.PartitionDescription.hasUnavailablePartitions, KRaftMetadataCache",
     messages: &[],
     check: Check::Partitions {
-        breaks: |case| {
-            let leader = case.partition.leader().0;
-            let dead = || match case.context.brokers.standing(leader) {
-                Standing::Fenced => true,
+        is_violated: |partition| {
+            let leader = partition.state.leader().0;
+            let dead = || match partition.context.brokers.state(leader) {
+                BrokerState::Fenced => true,
                 // Its registration may be among the records that are missing.
-                Standing::Unregistered => case.context.missing.is_none(),
+                BrokerState::Unregistered => partition.context.missing_records.is_none(),
                 _ => false,
             };
             leader >= 0 && dead()
         },
-        tell: |case| {
-            let leader = case.context.brokers.words([case.partition.leader().0]);
-            (case.partition.leader_record(), format!("led by broker {leader}"))
+        describe: |partition| {
+            let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);
+            (partition.state.leader_record(), format!("led by broker {leader}"))
         },
-        parts: &[],
+        categories: &[],
         fixes: None,
     },
 };

@@ -9,7 +9,7 @@ use std::sync::Arc;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "uncreated-user", severity: Severity::Warning },
     title: "SCRAM users that formatting asked for, but that do not exist",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "SCRAM user that formatting asked for does not exist",
         "SCRAM users that formatting asked for do not exist",
     ]),
@@ -19,37 +19,37 @@ pub(super) const RULE: Rule = Rule {
     advice: "Create the user with kafka-configs.sh. Formatting again does not help.",
     kafka: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
     messages: &[],
-    check: Check::Log(|| Box::new(Deleted::default())),
+    check: Check::Log(|| Box::new(DeletionWatcher::default())),
 };
 
 /// The records of the first objects that were deleted, credentials among them.
 #[derive(Default)]
-struct Deleted(Vec<RecordRef>);
+struct DeletionWatcher(Vec<RecordRef>);
 
-impl Watcher for Deleted {
+impl Watcher for DeletionWatcher {
     fn change(&mut self, _: RecordRef, change: &Change) {
-        const KEPT: usize = 10_000;
+        const MAX_DELETIONS: usize = 10_000;
         if let Change::Record { before: Some(before), after: None } = change
-            && self.0.len() < KEPT
+            && self.0.len() < MAX_DELETIONS
         {
             self.0.push(*before);
         }
     }
 
-    fn finish(self: Box<Self>, context: &Context<'_>, hits: &mut Violations<'_>) {
+    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
         let image = context.image();
-        if image.features().metadata_version().is_none() || context.missing.is_some() {
+        if image.features().metadata_version().is_none() || context.missing_records.is_some() {
             return;
         }
-        let Some(asked) = context.log().bootstrap().map(|log| State::read(Arc::new(log))) else { return };
+        let Some(bootstrap) = context.log().open_bootstrap().map(|log| State::read(Arc::new(log))) else { return };
         if context.log().apply_from().0 > 0 {
-            hits.weigh(Severity::Info);
+            violations.set_severity(Severity::Info);
         }
-        for (key @ (mechanism, user), _) in asked.image().scram().iter() {
-            let is_user = |at: &RecordRef| matches!(image.records().read(*at), Some(MetadataRecord::UserScramCredential(r)) if r.name == **user);
+        for (key @ (mechanism, user), _) in bootstrap.image().scram().iter() {
+            let is_user = |record_ref: &RecordRef| matches!(image.records().read(*record_ref), Some(MetadataRecord::UserScramCredential(r)) if r.name == **user);
             if image.scram().get(key).is_none() && !self.0.iter().any(is_user) {
-                hits.headline(format!("formatting asked for the SCRAM user {user}, who does not exist"));
-                hits.add(&Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
+                violations.set_headline(format!("formatting asked for the SCRAM user {user}, who does not exist"));
+                violations.add(&Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
             }
         }
     }

@@ -1,11 +1,11 @@
 use crate::analysis::ConfigSource;
-use crate::audit::{Check, Context, Lacks, Rule, Summary, Violations};
+use crate::audit::{Check, Context, MissingReplicaCause, Rule, Summary, Violations};
 use crate::problem::{ConsequenceKind, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "under-min-isr", severity: Severity::Error },
     title: "Partitions with fewer in-sync replicas than min.insync.replicas",
-    says: Summary::Named(
+    summary: Summary::Named(
         "partition",
         [
             "is below min.insync.replicas and refuses writes with acks=all",
@@ -19,23 +19,36 @@ pub(super) const RULE: Rule = Rule {
     kafka: "Partition.isUnderMinIsr, KafkaConfigSchema.resolveEffectiveTopicConfig",
     messages: &["is insufficient to satisfy the min.isr requirement", "NOT_ENOUGH_REPLICAS"],
     check: Check::Partitions {
-        breaks: |case| case.is_read_only() && matches!(case.lacks(), Lacks::Nothing | Lacks::Other),
-        tell: |case| {
-            let of = case.partition.replica_count();
-            let capped = if case.needed() < case.min_isr.0 { format!("{of} needed: ") } else { String::new() };
-            let what = format!("{} of {of} in sync, {capped}{}", case.isr(), case.wanted());
-            (case.partition.isr_record(), what)
+        is_violated: |partition| {
+            partition.is_read_only()
+                && matches!(partition.missing_cause(), MissingReplicaCause::Nothing | MissingReplicaCause::Other)
         },
-        parts: &[
-            (ConsequenceKind::TooFewReplicas, |case| case.partition.isr_count() >= case.partition.replica_count()),
-            (ConsequenceKind::Group("Kafka's default of 1"), |case| case.min_isr.1 == ConfigSource::Default),
+        describe: |partition| {
+            let replica_count = partition.state.replica_count();
+            let capped = if partition.required_isr() < partition.min_isr.0 {
+                format!("{replica_count} needed: ")
+            } else {
+                String::new()
+            };
+            let detail = format!(
+                "{} of {replica_count} in sync, {capped}{}",
+                partition.isr_count(),
+                partition.describe_min_isr()
+            );
+            (partition.state.isr_record(), detail)
+        },
+        categories: &[
+            (ConsequenceKind::TooFewReplicas, |partition| {
+                partition.state.isr_count() >= partition.state.replica_count()
+            }),
+            (ConsequenceKind::Group("Kafka's default of 1"), |partition| partition.min_isr.1 == ConfigSource::Default),
         ],
         fixes: Some(fixes),
     },
 };
 
-fn fixes(_: &Context<'_>, hits: &mut Violations<'_>) {
+fn fixes(_: &Context<'_>, violations: &mut Violations<'_>) {
     let action = "set min.insync.replicas no higher than the number of replicas, or add replicas with \
                   kafka-reassign-partitions.sh";
-    hits.fix_part(ConsequenceKind::TooFewReplicas, action);
+    violations.fix_consequence(ConsequenceKind::TooFewReplicas, action);
 }

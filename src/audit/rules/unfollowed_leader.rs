@@ -1,15 +1,15 @@
-use crate::activity::Election;
+use crate::activity::LeaderElection;
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::ids::NodeId;
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
-use crate::text::{Utc, listed};
+use crate::text::{Utc, join_and};
 use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unfollowed-leader", severity: Severity::Error },
     title: "A leader that wins every election, but that no voter follows",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "leader is elected, but no voter fetches from it",
         "leaders are elected, but no voter fetches from them",
     ]),
@@ -27,35 +27,38 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// More elections without an active controller than stopping the voters one by one explains.
-const MANY: usize = 4;
+const MIN_ELECTIONS: usize = 4;
 
 /// The elections that this rule reports; empty if there are too few.
-pub(super) fn elections<'a>(context: &'a Context<'_>) -> &'a [Election] {
-    let elections = context.growth().fruitless_elections();
-    if elections.len() >= MANY && context.image().quorum().voter_ids().len() > 1 { elections } else { &[] }
+pub(super) fn elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
+    let elections = context.growth().failed_elections();
+    if elections.len() >= MIN_ELECTIONS && context.image().quorum().voter_ids().len() > 1 { elections } else { &[] }
 }
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (quorum, elections) = (context.image().quorum(), elections(context));
     let (Some(first), Some(last)) = (elections.first(), elections.last()) else { return };
     let (leader, since) = (last.leader, Utc(first.time));
     let won: Vec<_> = quorum.leaders().iter().filter(|won| won.epoch >= first.epoch && won.leader == leader).collect();
-    hits.headline(format!(
+    violations.set_headline(format!(
         "nothing has been committed since {since}: node {leader} is elected, but no voter follows it"
     ));
-    let what = format!("{} elections up to epoch {}, and no record from any winner", elections.len(), last.epoch);
-    hits.add(&Id::EpochLeader(first.epoch), quorum.leader_of(first.epoch).map(|won| won.record), what);
+    let detail = format!("{} elections up to epoch {}, and no record from any winner", elections.len(), last.epoch);
+    violations.add(&Id::EpochLeader(first.epoch), quorum.leader_of(first.epoch).map(|won| won.record), detail);
     // A leader change lists only the votes that made the majority.
     let granting: BTreeSet<NodeId> = won.iter().flat_map(|won| &won.granting).copied().collect();
     let others = quorum.voter_ids().into_iter().filter(|id| *id != leader);
-    let (voted, unseen): (Vec<_>, Vec<_>) = others.partition(|id| granting.contains(id));
+    let (voted, not_voted): (Vec<_>, Vec<_>) = others.partition(|id| granting.contains(id));
     if !voted.is_empty() {
-        let voted = listed(&voted);
-        hits.fix(Fix::new(format!(
+        let voted = join_and(&voted);
+        violations.add_fix(Fix::new(format!(
             "check the connection from node {voted} to node {leader}: address, firewall and authentication"
         )));
     }
-    if !unseen.is_empty() {
-        hits.fix(Fix::new(format!("check that the other voters run: no vote of node {} is recorded", listed(&unseen))));
+    if !not_voted.is_empty() {
+        violations.add_fix(Fix::new(format!(
+            "check that the other voters run: no vote of node {} is recorded",
+            join_and(&not_voted)
+        )));
     }
 }

@@ -5,7 +5,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unknown-controller-tag", severity: Severity::Warning },
     title: "Controller registrations with an unknown tagged field",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "controller registration has a tagged field that no known release writes",
         "controller registrations have tagged fields that no known release writes",
     ]),
@@ -18,9 +18,9 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    if image.features().confluent().is_some() {
+    if image.features().confluent_feature().is_some() {
         return;
     }
     for controller in image.cluster().controllers().values() {
@@ -31,7 +31,7 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         let tags: Vec<String> = tags.map(|(tag, bytes)| format!("tag {tag} of {} bytes", bytes.len())).collect();
         if !tags.is_empty() {
             let key = Id::Controller(controller.id);
-            hits.add(&key, controller.registration, tags.join(", "));
+            violations.add(&key, controller.registration, tags.join(", "));
         }
     }
 }

@@ -6,7 +6,10 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unknown-scram-mechanism", severity: Severity::Warning },
     title: "SCRAM credentials with an unknown mechanism",
-    says: Summary::Counted(["SCRAM credential has an unknown mechanism", "SCRAM credentials have unknown mechanisms"]),
+    summary: Summary::Counted([
+        "SCRAM credential has an unknown mechanism",
+        "SCRAM credentials have unknown mechanisms",
+    ]),
     meaning: "Nobody can log in with them, and no tool lists them. A broker that starts stops reading credentials at \
               the first of them, so other users cannot log in there either. The next snapshot writes the mechanism as \
               0, which merges a user's unknown credentials.",
@@ -17,11 +20,11 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
-    for (&(mechanism, ref user), at) in context.image().scram().iter() {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (&(mechanism, ref user), record) in context.image().scram().iter() {
         if ScramMechanism(mechanism).name().is_none() {
             let key = Id::Scram(mechanism, user.clone());
-            hits.add(&key, at, format!("mechanism {mechanism}"));
+            violations.add(&key, record, format!("mechanism {mechanism}"));
         }
     }
 }

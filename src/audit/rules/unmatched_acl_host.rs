@@ -7,7 +7,10 @@ use std::net::IpAddr;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unmatched-acl-host", severity: Severity::Warning },
     title: "ACLs that can never match a client address",
-    says: Summary::Counted(["ACL has a host that never matches a client", "ACLs have hosts that never match a client"]),
+    summary: Summary::Counted([
+        "ACL has a host that never matches a client",
+        "ACLs have hosts that never match a client",
+    ]),
     meaning: "Kafka compares the host of an ACL with the address of the client, as Java writes it: a host name never \
               matches, nor does a short form of an IPv6 address. Such a DENY has no effect. Ranges (10.0.0.0/8) are \
               matched by brokers of 4.4 and later, and may be added from metadata.version 4.4-IV1 (32) on: an older \
@@ -20,33 +23,32 @@ pub(super) const RULE: Rule = Rule {
 
 /// The first level at which ACLs may use CIDR ranges.
 // Kafka: MetadataVersion.isCidrAclSupported.
-const RANGES: i16 = 32;
+const CIDR_LEVEL: i16 = 32;
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.members().metadata_version.unwrap_or(0);
     for acl in context.acls.iter() {
-        if let Some(why) = unmatched(&acl.host.to_str(), level) {
-            let what = format!("{}: {why}", acl.words());
-            hits.add(&Id::Acl(acl.id), acl.record, what);
+        if let Some(reason) = mismatch_reason(&acl.host.to_str(), level) {
+            let detail = format!("{}: {reason}", acl.describe());
+            violations.add(&Id::Acl(acl.id), acl.record, detail);
         }
     }
 }
 
 /// Returns why `host` matches no client, or matches only on newer brokers.
-fn unmatched(host: &str, level: i16) -> Option<String> {
+fn mismatch_reason(host: &str, level: i16) -> Option<String> {
     if host == "*" {
         return None;
     }
     if let Some((address, bits)) = host.split_once('/') {
-        let most = match address.parse() {
+        let max_bits = match address.parse() {
             Ok(IpAddr::V4(_)) => 32,
             Ok(IpAddr::V6(_)) => 128,
             Err(_) => return Some("that is not a CIDR range".to_owned()),
         };
         return match bits.parse::<u8>() {
-            Ok(bits) if bits <= most => {
-                (level < RANGES).then(|| format!("metadata.version {} does not support CIDR ranges", LevelText(level)))
-            }
+            Ok(bits) if bits <= max_bits => (level < CIDR_LEVEL)
+                .then(|| format!("metadata.version {} does not support CIDR ranges", LevelText(level))),
             _ => Some("that is not a CIDR range".to_owned()),
         };
     }

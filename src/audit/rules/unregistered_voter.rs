@@ -1,4 +1,4 @@
-use crate::audit::fixes::{GONE, remove_voters};
+use crate::audit::fixes::{IF_GONE, remove_voters};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::levels;
 use crate::model::Id;
@@ -7,7 +7,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unregistered-voter", severity: Severity::Warning },
     title: "Voters that did not register",
-    says: Summary::Counted(["voter is not registered as a controller", "voters are not registered as controllers"]),
+    summary: Summary::Counted(["voter is not registered as a controller", "voters are not registered as controllers"]),
     meaning: "From metadata.version 3.7-IV0 on every controller registers when it starts. One that has not has been \
               down since, or cannot reach the active controller. The quorum may have lost a member without anybody \
               noticing, and in a static quorum upgrades are refused.",
@@ -19,7 +19,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let level = image.features().metadata_version();
     // A log that has just begun has no registrations yet.
@@ -28,14 +28,14 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     if image.cluster().brokers().values().all(|broker| broker.fenced)
         && level.is_some_and(|(_, set)| context.is_recent(set))
     {
-        hits.weigh(Severity::Info);
+        violations.set_severity(Severity::Info);
     }
     for voter in image.quorum().voter_ids() {
         if register && !image.cluster().controllers().contains_key(&voter.0) {
             let record = image.quorum().voters().map(|set| set.record);
-            hits.add(&Id::Voter(voter.0), record, "no registration");
+            violations.add(&Id::Voter(voter.0), record, "no registration");
         }
     }
-    hits.fix(Fix::new("start the controller, or check its log to see why it does not register"));
-    remove_voters(context, hits, GONE);
+    violations.add_fix(Fix::new("start the controller, or check its log to see why it does not register"));
+    remove_voters(context, violations, IF_GONE);
 }

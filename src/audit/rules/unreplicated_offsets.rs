@@ -2,13 +2,13 @@ use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::image::Topic;
 use crate::model::Id;
 use crate::problem::{RuleCode, Severity};
-use crate::text::listed;
+use crate::text::join_and;
 use std::collections::BTreeSet;
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unreplicated-offsets", severity: Severity::Warning },
     title: "Internal topics with a single replica",
-    says: Summary::Named("topic", ["has only one replica", "have only one replica"]),
+    summary: Summary::Named("topic", ["has only one replica", "have only one replica"]),
     meaning: "Consumer groups and transactions stop while the broker with their partition is down, however well the other \
               topics are replicated. This is a warning if other topics are replicated and one broker holds all \
               partitions. Clusters with a single broker are not checked.",
@@ -19,27 +19,27 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     if image.cluster().brokers().len() < 2 {
         return;
     }
     let is_replicated = |topic: &Topic| topic.partitions().iter().any(|partition| partition.replica_count() > 1);
     let internal = ["__consumer_offsets", "__transaction_state"].map(|name| image.topics().by_name(name));
-    hits.weigh(Severity::Info);
+    violations.set_severity(Severity::Info);
     for topic in internal.into_iter().flatten().filter(|topic| !is_replicated(topic)) {
-        let homes: BTreeSet<i32> =
+        let brokers: BTreeSet<i32> =
             topic.partitions().iter().filter_map(|p| image.partition(p).replicas.first()).collect();
-        let what = match Vec::from_iter(homes).as_slice() {
+        let detail = match Vec::from_iter(brokers).as_slice() {
             [] => continue,
-            [home] => {
+            [broker] => {
                 if image.topics().iter().any(|other| is_replicated(other)) {
-                    hits.weigh(Severity::Warning);
+                    violations.set_severity(Severity::Warning);
                 }
-                format!("its clients stop whenever broker {home} is down")
+                format!("its clients stop whenever broker {broker} is down")
             }
-            homes => format!("some of its clients stop whenever one of brokers {} is down", listed(homes)),
+            brokers => format!("some of its clients stop whenever one of brokers {} is down", join_and(brokers)),
         };
-        hits.add(&Id::Topic(topic.id()), topic.record(), what);
+        violations.add(&Id::Topic(topic.id()), topic.record(), detail);
     }
 }

@@ -1,15 +1,15 @@
-use crate::audit::fixes::{GONE, can_unregister_controllers, retire_controller, unregister_broker};
+use crate::audit::fixes::{IF_GONE, can_unregister_controllers, retire_controller, unregister_broker};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
 use crate::model::Id;
-use crate::preflight::Member;
+use crate::preflight::RegisteredNode;
 use crate::problem::{Fix, RuleCode, Severity};
 
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unsupported-feature", severity: Severity::Warning },
     title: "Nodes that do not support a finalized feature",
-    says: Summary::Named("node", ["does not support a finalized feature", "do not support a finalized feature"]),
+    summary: Summary::Named("node", ["does not support a finalized feature", "do not support a finalized feature"]),
     meaning: "A broker that registers must support every finalized level, so this one was down when the level was \
               raised: it cannot come back on its old release. A controller stops when it reads the level. Controllers \
               are not checked if they are decommissioned, or below metadata.version 3.7-IV0.",
@@ -20,41 +20,46 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let members = context.members();
-    if let (Some(release), Some((level, at))) =
-        (context.parameters.given.release, context.image().features().metadata_version())
+    if let (Some(release), Some((level, record))) =
+        (context.options.overrides.release, context.image().features().metadata_version())
         && let Some(needed) = levels::first_release(level).filter(|needed| *needed > release)
     {
-        hits.headline(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
-        hits.add(&Id::Feature(METADATA_VERSION.into()), at, format!("raised {}", context.at(at)));
-        hits.weigh(Severity::Error);
-        return hits.fix(Fix::new(format!("start the nodes with Kafka {needed} or later")));
+        violations.set_headline(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
+        violations.add(
+            &Id::Feature(METADATA_VERSION.into()),
+            record,
+            format!("raised {}", context.format_time(record)),
+        );
+        violations.set_severity(Severity::Error);
+        return violations.add_fix(Fix::new(format!("start the nodes with Kafka {needed} or later")));
     }
     let brokers = members.brokers.values().map(|m| (Id::Broker(m.id), m));
     let controllers = members.controllers.values();
-    let controllers = controllers.filter(|m| members.controllers_count() && !m.decommissioned);
+    let controllers = controllers.filter(|m| members.checks_controllers() && !m.decommissioned);
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
-    let mut finalised: Vec<(&str, i16)> =
+    let mut finalized: Vec<(&str, i16)> =
         members.metadata_version.iter().map(|level| (METADATA_VERSION, *level)).collect();
     // kraft.version is decided by the voters, not by registrations.
     let others = members.features.iter().map(|(name, level)| (&**name, *level));
-    finalised.extend(others.filter(|(name, _)| *name != KRAFT_VERSION));
-    for (key, member) in brokers.chain(controllers) {
-        let short = finalised.iter();
-        let short: Vec<String> = short.filter_map(|(name, level)| lacks(member, name, *level)).collect();
-        if !short.is_empty() {
-            hits.add(&key, member.registration, short.join(", "));
+    finalized.extend(others.filter(|(name, _)| *name != KRAFT_VERSION));
+    for (id, member) in brokers.chain(controllers) {
+        let mismatches = finalized.iter();
+        let mismatches: Vec<String> =
+            mismatches.filter_map(|(name, level)| describe_mismatch(member, name, *level)).collect();
+        if !mismatches.is_empty() {
+            violations.add(&id, member.registration, mismatches.join(", "));
         }
     }
-    hits.fix(Fix::new("upgrade the node before you start it"));
+    violations.add_fix(Fix::new("upgrade the node before you start it"));
     let unregister_controller =
         |id: &Id| retire_controller(context, id).filter(|_| can_unregister_controllers(context));
-    hits.fix_each(GONE, |id| unregister_broker(id).or_else(|| unregister_controller(id)));
+    violations.fix_each(IF_GONE, |id| unregister_broker(id).or_else(|| unregister_controller(id)));
 }
 
 /// Describes the mismatch if the node does not support `level`.
-fn lacks(member: &Member, name: &str, level: i16) -> Option<String> {
+fn describe_mismatch(member: &RegisteredNode, name: &str, level: i16) -> Option<String> {
     let (min, max) = member.range(name);
     if (min..=max).contains(&level) {
         return None;

@@ -5,7 +5,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "untyped-principal", severity: Severity::Error },
     title: "ACLs whose principal has no type",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "ACL has a principal without a type, so requests for its resource fail",
         "ACLs have principals without a type, so requests for their resources fail",
     ]),
@@ -18,10 +18,10 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
         if !acl.principal.bytes().contains(&b':') {
-            hits.add(&Id::Acl(acl.id), acl.record, acl.words());
+            violations.add(&Id::Acl(acl.id), acl.record, acl.describe());
         }
     }
 }

@@ -7,7 +7,7 @@ use crate::record::MetadataRecord;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "unusable-scram", severity: Severity::Warning },
     title: "SCRAM credentials that no password fits",
-    says: Summary::Counted(["SCRAM credential fits no password", "SCRAM credentials fit no password"]),
+    summary: Summary::Counted(["SCRAM credential fits no password", "SCRAM credentials fit no password"]),
     meaning: "The stored key and the server key are hashes: 32 bytes with SHA-256, and 64 with SHA-512. With keys of \
               another length the user cannot log in.",
     advice: "Set the password again with kafka-configs.sh.",
@@ -16,10 +16,10 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    for ((mechanism, user), at) in image.scram().iter() {
-        let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(at) else { continue };
+    for ((mechanism, user), record_ref) in image.scram().iter() {
+        let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(record_ref) else { continue };
         let needed = match ScramMechanism(*mechanism) {
             ScramMechanism::SHA_256 => 32,
             ScramMechanism::SHA_512 => 64,
@@ -27,7 +27,11 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
         };
         let lengths = [credential.stored_key.len(), credential.server_key.len()];
         if let Some(length) = lengths.into_iter().find(|length| *length != needed) {
-            hits.add(&Id::Scram(*mechanism, user.clone()), at, format!("a key has {length} bytes instead of {needed}"));
+            violations.add(
+                &Id::Scram(*mechanism, user.clone()),
+                record_ref,
+                format!("a key has {length} bytes instead of {needed}"),
+            );
         }
     }
 }

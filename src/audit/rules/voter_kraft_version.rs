@@ -1,4 +1,4 @@
-use crate::audit::fixes::{GONE, remove_voters};
+use crate::audit::fixes::{IF_GONE, remove_voters};
 use crate::audit::{Check, Context, Rule, Summary, Violations};
 use crate::model::Id;
 use crate::problem::{Fix, RuleCode, Severity};
@@ -6,7 +6,7 @@ use crate::problem::{Fix, RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "voter-kraft-version", severity: Severity::Error },
     title: "Voters that do not support the finalized kraft.version",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "voter does not support the finalized kraft.version",
         "voters do not support the finalized kraft.version",
     ]),
@@ -19,7 +19,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let quorum = context.image().quorum();
     let (Some((level, _)), Some(set)) = (quorum.kraft_version(), quorum.voters()) else {
         return;
@@ -27,10 +27,10 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
     for voter in &set.voters {
         let (min, max) = voter.kraft_version;
         if !(min..=max).contains(&level) {
-            let what = format!("kraft.version is {level}, but it supports {min} to {max}");
-            hits.add(&Id::Voter(voter.id.0), set.record, what);
+            let detail = format!("kraft.version is {level}, but it supports {min} to {max}");
+            violations.add(&Id::Voter(voter.id.0), set.record, detail);
         }
     }
-    hits.fix(Fix::new("upgrade the controller; when it starts it brings its entry up to date"));
-    remove_voters(context, hits, GONE);
+    violations.add_fix(Fix::new("upgrade the controller; when it starts it brings its entry up to date"));
+    remove_voters(context, violations, IF_GONE);
 }

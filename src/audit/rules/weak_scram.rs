@@ -6,7 +6,7 @@ use crate::record::MetadataRecord;
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "weak-scram", severity: Severity::Warning },
     title: "SCRAM credentials with few iterations",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "SCRAM credential has fewer than 4096 iterations",
         "SCRAM credentials have fewer than 4096 iterations",
     ]),
@@ -19,17 +19,17 @@ pub(super) const RULE: Rule = Rule {
 };
 
 /// Kafka's minimum iteration count for both mechanisms.
-const LEAST: i32 = 4096;
+const MIN_ITERATIONS: i32 = 4096;
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    for ((mechanism, user), at) in image.scram().iter() {
-        let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(at) else {
+    for ((mechanism, user), record_ref) in image.scram().iter() {
+        let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(record_ref) else {
             continue;
         };
-        if credential.iterations < LEAST {
-            let what = format!("{} iterations", credential.iterations);
-            hits.add(&Id::Scram(*mechanism, user.clone()), at, what);
+        if credential.iterations < MIN_ITERATIONS {
+            let detail = format!("{} iterations", credential.iterations);
+            violations.add(&Id::Scram(*mechanism, user.clone()), record_ref, detail);
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::problem::{RuleCode, Severity};
 pub(super) const RULE: Rule = Rule {
     code: RuleCode { id: "wide-acl", severity: Severity::Warning },
     title: "ACLs that let everyone in everywhere",
-    says: Summary::Counted([
+    summary: Summary::Counted([
         "ACL grants everyone more than DESCRIBE on a whole resource type",
         "ACLs grant everyone more than DESCRIBE on a whole resource type",
     ]),
@@ -19,7 +19,7 @@ pub(super) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
         let harmless = matches!(
             acl.operation,
@@ -28,10 +28,10 @@ fn check(context: &Context<'_>, hits: &mut Violations<'_>) {
                 | AclOperation::DESCRIBE_TOKENS
                 | AclOperation::IDEMPOTENT_WRITE
         );
-        let everywhere = acl.is_of_all() || acl.resource == AclResourceType::CLUSTER;
+        let everywhere = acl.is_wildcard_resource() || acl.resource == AclResourceType::CLUSTER;
         let allows = acl.permission == AclPermissionType::ALLOW;
         if allows && everywhere && !harmless && acl.is_for_everyone() {
-            hits.add(&Id::Acl(acl.id), acl.record, acl.words());
+            violations.add(&Id::Acl(acl.id), acl.record, acl.describe());
         }
     }
 }

@@ -1,13 +1,13 @@
 //! The arguments of `info`, `audit`, `verify` and `compare`.
 
 use super::Report;
-use crate::audit::{Baseline, Parameters};
-use crate::cli::common::At;
+use crate::audit::{AuditOptions, Baseline};
+use crate::cli::common::AtArg;
 use crate::cli::explain;
 use crate::cli::fail_on::FailOn;
-use crate::cli::given::{Voters, voters};
+use crate::cli::given::{Voters, parse_voters};
 use crate::cli::outcome::{Failure, usage};
-use crate::cli::preflight::release;
+use crate::cli::preflight::parse_release;
 use crate::diagnosis::{Filter, to_baseline};
 use crate::error::Error;
 use crate::ids::Timestamp;
@@ -21,7 +21,7 @@ use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Default, Args)]
-pub(super) struct Shared {
+pub(super) struct CheckArgs {
     /// Directories, files or archives, or - for stdin; several are judged together
     #[arg(default_value = ".", hide_default_value = true, value_name = "PATH")]
     pub(super) paths: Vec<PathBuf>,
@@ -40,11 +40,11 @@ pub(super) struct Shared {
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t)]
-    pub(super) format: Format,
+    pub(super) format: CheckFormat,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub(super) enum Format {
+pub(super) enum CheckFormat {
     /// Readable text; the layout may change
     #[default]
     Text,
@@ -74,16 +74,16 @@ Examples:
   tar c -C /var/lib/kafka meta.properties __cluster_metadata-0 | kraftlens info -")]
 pub(crate) struct InfoArgs {
     #[command(flatten)]
-    pub(super) shared: Shared,
+    pub(super) shared: CheckArgs,
 
     #[command(flatten)]
-    pub(crate) at: At,
+    pub(crate) at: AtArg,
 }
 
 impl InfoArgs {
     /// The default arguments for these paths.
     pub(crate) fn new(paths: Vec<PathBuf>) -> Self {
-        Self { shared: Shared { paths, ..Shared::default() }, at: At::default() }
+        Self { shared: CheckArgs { paths, ..CheckArgs::default() }, at: AtArg::default() }
     }
 }
 
@@ -100,7 +100,7 @@ Examples:
   kraftlens verify 00000000000000004711-0000000003.checkpoint")]
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
-    pub(super) shared: Shared,
+    pub(super) shared: CheckArgs,
 }
 
 /// Show whether copies of a log agree, and which one to keep
@@ -114,7 +114,7 @@ Examples:
   kraftlens compare copies-of-all-nodes/")]
 pub(crate) struct CompareArgs {
     #[command(flatten)]
-    pub(super) shared: Shared,
+    pub(super) shared: CheckArgs,
 }
 
 /// Show what is wrong, causes first, and what to do
@@ -129,7 +129,7 @@ Examples:
   kraftlens audit /var/lib/kafka --baseline accepted.json -o sarif")]
 pub(crate) struct AuditArgs {
     #[command(flatten)]
-    pub(super) shared: Shared,
+    pub(super) shared: CheckArgs,
 
     /// Report only these problems, and whatever causes them
     #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
@@ -152,29 +152,29 @@ pub(crate) struct AuditArgs {
     now: Option<Timestamp>,
 
     /// Kafka release of the controllers, such as 4.4
-    #[arg(long, value_name = "RELEASE", value_parser = release)]
+    #[arg(long, value_name = "RELEASE", value_parser = parse_release)]
     release: Option<Release>,
 
     /// The ids in controller.quorum.voters; `none` when it is not set
-    #[arg(long, value_name = "ID,...", value_parser = voters)]
+    #[arg(long, value_name = "ID,...", value_parser = parse_voters)]
     voters: Option<Voters>,
 
     #[command(flatten)]
-    pub(crate) at: At,
+    pub(crate) at: AtArg,
 }
 
 impl AuditArgs {
-    pub(super) fn apply(&self, rules: &mut Parameters, filter: &mut Filter) -> Result<(), Failure> {
+    pub(super) fn apply(&self, rules: &mut AuditOptions, filter: &mut Filter) -> Result<(), Failure> {
         let check = |codes: &[String]| -> Result<BTreeSet<String>, Failure> {
-            codes.iter().map(|code| explain::check(code).map(|()| code.clone())).collect()
+            codes.iter().map(|code| explain::check_code(code).map(|()| code.clone())).collect()
         };
         (filter.only, filter.ignored) = (check(&self.rule)?, check(&self.ignore)?);
         filter.baseline = self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();
         (rules.now, rules.baseline) = (self.now, filter.baseline.clone());
-        rules.given.release = self.release;
-        rules.given.voters = self.voters.clone().map(|Voters(ids)| (ids, VoterSource::Named));
+        rules.overrides.release = self.release;
+        rules.overrides.voters = self.voters.clone().map(|Voters(ids)| (ids, VoterSource::Named));
         if self.write_baseline.is_some() {
-            rules.objects = Baseline::NAMED;
+            rules.max_objects = Baseline::MAX_LISTED;
         }
         Ok(())
     }
@@ -187,7 +187,7 @@ impl AuditArgs {
         }
         let text = to_baseline(report.causes()).to_json()?;
         Ok(std::fs::write(path, text + "\n").map_err(|error| {
-            Error::new(crate::error::ErrorKind::Io(error), crate::error::Place::file(path.as_path()))
+            Error::new(crate::error::ErrorKind::Io(error), crate::error::Location::file(path.as_path()))
         })?)
     }
 }

@@ -5,12 +5,12 @@ use crate::cli::console::Console;
 use crate::cli::json;
 use crate::cli::list::ListFormat;
 use crate::cli::outcome::Failure;
-use crate::cli::sheet::{Column, Page, Sheet};
-use crate::diagnosis::{Backup, Cause, Scope, Situation};
+use crate::cli::sheet::{Column, RowBuffer, TableWriter};
+use crate::diagnosis::{BackupStatus, Cause, Scope, Situation};
 use crate::evidence::{Fork, History, IdCollision, NodeRef, Subject};
 use crate::ids::{NodeId, Offset, Uuid};
-use crate::log_dirs::{Missing, TopicId};
-use crate::model::Type;
+use crate::log_dirs::{MissingReplica, TopicIdFile};
+use crate::model::FieldType;
 use crate::page::roles;
 use crate::plan::{Assessment, Safety, Step};
 use crate::predict::{Loss, StartupEvent};
@@ -20,7 +20,7 @@ use serde::Serialize;
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Document<'a> {
-    clusters: Vec<Cluster<'a>>,
+    clusters: Vec<ClusterEntry<'a>>,
     /// Clusters that share a cluster.id.
     collisions: &'a [IdCollision],
     /// Paths that may hold a node, but could not be read, each with the reason.
@@ -30,7 +30,7 @@ struct Document<'a> {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-struct Cluster<'a> {
+struct ClusterEntry<'a> {
     id: Option<&'a str>,
     /// The first line of `info`.
     headline: String,
@@ -44,7 +44,7 @@ struct Cluster<'a> {
     hidden: usize,
     /// How many objects and places the baseline accepts.
     accepted: u64,
-    plan: Plan<'a>,
+    plan: PlanEntry<'a>,
     /// What the files could not show.
     not_seen: &'a [String],
     /// The index of the copy to keep. The state of the cluster is read from it.
@@ -56,7 +56,7 @@ struct Cluster<'a> {
     histories: &'a [History],
     forks: &'a [Fork],
     /// Other fields refer to these by index.
-    nodes: Vec<Node<'a>>,
+    nodes: Vec<NodeEntry<'a>>,
 }
 
 #[derive(Serialize)]
@@ -74,7 +74,7 @@ struct CauseEntry<'a> {
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-struct Plan<'a> {
+struct PlanEntry<'a> {
     safety: Safety,
     /// What the steps lose. If the plan is not to start, what even the best start would lose.
     loss: &'a Loss,
@@ -93,7 +93,7 @@ struct StepEntry<'a> {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-struct Node<'a> {
+struct NodeEntry<'a> {
     #[serde(flatten)]
     subject: Subject,
     /// `controller`, `broker` or both, from registrations and voters.
@@ -102,30 +102,30 @@ struct Node<'a> {
     log_end: Offset,
     /// What Kafka does at its next start, besides loading.
     at_start: &'a [StartupEvent],
-    backup: Backup,
+    backup: BackupStatus,
     /// The path of its server.properties.
     config: Option<String>,
-    log_dirs: Vec<LogDir<'a>>,
+    log_dirs: Vec<LogDirEntry<'a>>,
     /// Replicas of this broker that have no directory.
-    missing_replicas: &'a [Missing],
+    missing_replicas: &'a [MissingReplica],
 }
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-struct LogDir<'a> {
+struct LogDirEntry<'a> {
     path: String,
     /// From its meta.properties, like the next two fields.
     cluster_id: Option<&'a str>,
     node_id: Option<i32>,
     directory_id: Option<Uuid>,
-    partitions: Vec<PartitionDir<'a>>,
+    partitions: Vec<PartitionDirEntry<'a>>,
 }
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-struct PartitionDir<'a> {
+struct PartitionDirEntry<'a> {
     name: &'a str,
     topic_id: Option<Uuid>,
     /// How it fits the metadata.
@@ -135,61 +135,62 @@ struct PartitionDir<'a> {
 }
 
 impl<'a> CauseEntry<'a> {
-    fn new(Cause { problem, scope, nodes, symptoms, uncounted }: &'a Cause) -> Self {
+    fn new(Cause { problem, scope, nodes, symptoms, omitted: uncounted }: &'a Cause) -> Self {
         Self { problem, scope: *scope, nodes, symptoms, uncounted: *uncounted }
     }
 }
 
-impl<'a> Cluster<'a> {
-    fn new(report: &'a Report<'_>, one: &'a Assessment) -> Self {
-        let Assessment { cluster, diagnosis, plan } = one;
-        let causes = report.selected(one).map(|(_, cause)| cause);
+impl<'a> ClusterEntry<'a> {
+    fn new(report: &'a Report<'_>, assessment: &'a Assessment) -> Self {
+        let Assessment { cluster, diagnosis, plan } = assessment;
+        let causes = report.selected(assessment).map(|(_, cause)| cause);
         let steps = plan.steps.iter().map(|step| StepEntry { text: step.describe(cluster), step }).collect();
         Self {
             id: cluster.id(),
-            headline: one.headline(),
+            headline: assessment.headline(),
             severity: causes.clone().filter(|cause| cause.needs_action()).map(|cause| cause.problem.severity).max(),
             situation: &diagnosis.situation,
             hidden: diagnosis.problems().count() - causes.clone().filter(|cause| cause.needs_action()).count(),
-            accepted: report.accepted(one),
+            accepted: report.accepted(assessment),
             problems: causes.map(CauseEntry::new).collect(),
-            plan: Plan { safety: plan.safety, loss: &plan.loss, steps },
+            plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },
             not_seen: &diagnosis.not_seen,
             best: cluster.best,
             voters: cluster.voters().ids,
             absent_voters: cluster.absent_voters(),
             histories: &cluster.histories,
             forks: &cluster.forks,
-            nodes: cluster.refs().map(|index| Node::new(one, index)).collect(),
+            nodes: cluster.node_refs().map(|index| NodeEntry::new(assessment, index)).collect(),
         }
     }
 }
 
-impl<'a> Node<'a> {
+impl<'a> NodeEntry<'a> {
     fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeRef) -> Self {
         let (node, disks, startup) = (&cluster.nodes[index], &diagnosis.disks[index], &diagnosis.startups[index]);
-        let log_dirs = node.log_dirs.iter().zip(&disks.judgements).map(|(dir, judgements)| {
-            let partitions = dir.folders.iter().zip(judgements).map(|(found, judgement)| PartitionDir {
-                name: &found.name,
-                topic_id: if let TopicId::Of(id) = found.topic_id { Some(id) } else { None },
-                class: judgement.class.name(),
-                at_start: judgement.at_start.name(),
-            });
-            LogDir {
+        let log_dirs = node.log_dirs.iter().zip(&disks.classifications).map(|(dir, classifications)| {
+            let partitions =
+                dir.partitions.iter().zip(classifications).map(|(partition_dir, classification)| PartitionDirEntry {
+                    name: &partition_dir.name,
+                    topic_id: if let TopicIdFile::Valid(id) = partition_dir.topic_id { Some(id) } else { None },
+                    class: classification.class.name(),
+                    at_start: classification.fate.name(),
+                });
+            LogDirEntry {
                 path: dir.path.to_string_lossy().into_owned(),
                 cluster_id: dir.properties().and_then(|file| file.cluster_id.as_deref()),
-                node_id: dir.node(),
-                directory_id: dir.id(),
+                node_id: dir.node_id(),
+                directory_id: dir.directory_id(),
                 partitions: partitions.collect(),
             }
         });
-        let has_partitions = node.log_dirs.iter().any(|dir| !dir.folders.is_empty());
+        let has_partitions = node.log_dirs.iter().any(|dir| !dir.partitions.is_empty());
         Self {
-            subject: Subject { node_id: node.id(), ..Subject::of(node.state(), node.path()) },
+            subject: Subject { node_id: node.id(), ..Subject::new(node.state(), node.path()) },
             roles: roles(node, cluster.best_node().state().image()),
             log_end: startup.log_end.1,
             at_start: &startup.events,
-            backup: Backup::of(node.state()),
+            backup: BackupStatus::from_state(node.state()),
             config: node.config.as_ref().map(|file| file.path.to_string_lossy().into_owned()),
             log_dirs: log_dirs.collect(),
             missing_replicas: if has_partitions { &disks.missing } else { &[] },
@@ -198,14 +199,14 @@ impl<'a> Node<'a> {
 }
 
 pub(super) fn print(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
-    let clusters = report.clusters.iter().map(|one| Cluster::new(report, one)).collect();
+    let clusters = report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
     let unreadable = report.unreadable.iter().map(ToString::to_string).collect();
     json::print(&Document { clusters, collisions: &report.collisions, unreadable }, console)
 }
 
 /// One row of `-o jsonl`.
 #[derive(Serialize)]
-struct Line<'a> {
+struct ProblemRow<'a> {
     cluster: Option<&'a str>,
     /// The ids of the nodes on which it was found.
     nodes: Vec<NodeId>,
@@ -215,9 +216,9 @@ struct Line<'a> {
     problem: &'a Problem,
 }
 
-fn lines<'a>(report: &'a Report<'_>) -> impl Iterator<Item = Line<'a>> {
+fn rows<'a>(report: &'a Report<'_>) -> impl Iterator<Item = ProblemRow<'a>> {
     report.causes().flat_map(|(cluster, cause)| {
-        cause.problems().enumerate().map(move |(index, problem)| Line {
+        cause.problems().enumerate().map(move |(index, problem)| ProblemRow {
             cluster: cluster.id(),
             nodes: cause.nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect(),
             cause: (index > 0).then_some(cause.problem.code.as_str()),
@@ -227,28 +228,28 @@ fn lines<'a>(report: &'a Report<'_>) -> impl Iterator<Item = Line<'a>> {
 }
 
 pub(super) fn print_lines(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
-    Ok(lines(report).try_for_each(|line| json::line(&line, console.out))?)
+    Ok(rows(report).try_for_each(|row| json::write_line(&row, console.out))?)
 }
 
 pub(super) fn print_csv(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
-    let lines: Vec<Line<'_>> = lines(report).collect();
+    let rows: Vec<ProblemRow<'_>> = rows(report).collect();
     let text =
-        ["cluster", "nodes", "severity", "code", "cause", "summary", "file"].map(|name| Column(name, Type::Text));
-    let columns = [text.as_slice(), &[Column("offset", Type::Number)]].concat();
-    let write = |page: &mut Page<'_>| {
-        while let Some(Line { cluster, nodes, cause, problem }) = page.next(&lines) {
+        ["cluster", "nodes", "severity", "code", "cause", "summary", "file"].map(|name| Column(name, FieldType::Text));
+    let columns = [text.as_slice(), &[Column("offset", FieldType::Number)]].concat();
+    let write = |page: &mut RowBuffer<'_>| {
+        while let Some(ProblemRow { cluster, nodes, cause, problem }) = page.next_row(&rows) {
             page.cell(|to| to.put(*cluster));
             page.cell(|to| to.put(nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")));
             page.cell(|to| to.put(problem.severity.to_string()));
             page.cell(|to| to.put(problem.code.as_str()));
             page.cell(|to| to.put(*cause));
             page.cell(|to| to.put(&*problem.summary));
-            page.cell(|to| to.put(problem.place.file.as_ref().map(|file| file.to_string_lossy())));
-            page.cell(|to| to.put(problem.place.offset));
+            page.cell(|to| to.put(problem.location.file.as_ref().map(|file| file.to_string_lossy())));
+            page.cell(|to| to.put(problem.location.offset));
         }
     };
-    Sheet { format: ListFormat::Csv, document: ["", ""], columns: &columns, reveal: false }.print(
-        lines.len(),
+    TableWriter { format: ListFormat::Csv, document: ["", ""], columns: &columns, reveal: false }.print(
+        rows.len(),
         &write,
         console,
     )?;
@@ -257,6 +258,6 @@ pub(super) fn print_csv(report: &Report<'_>, console: &mut Console<'_>) -> Resul
 
 #[cfg(test)]
 #[test]
-fn the_schema_is_that_of_the_types() {
-    crate::cli::schemas::held_for::<Document<'static>>("audit", "info|audit|verify|compare");
+fn schema_matches_types() {
+    crate::cli::schemas::check_shared_schema::<Document<'static>>("audit", "info|audit|verify|compare");
 }

@@ -18,36 +18,36 @@ pub(super) fn write(report: &Report<'_>, out: &mut dyn Write) -> io::Result<()> 
     let rules = RULES.iter().filter(|_| has_rules).map(|rule| Code::Rule(rule.code)).filter(is_wanted);
     writeln!(out, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
     writeln!(out, r#"<testsuites name="kraftlens audit">"#)?;
-    for one in &report.clusters {
-        let causes: Vec<&Cause> = report.selected(one).map(|(_, cause)| cause).collect();
+    for assessment in &report.clusters {
+        let causes: Vec<&Cause> = report.selected(assessment).map(|(_, cause)| cause).collect();
         let problems = causes.iter().flat_map(|cause| cause.problems());
         let codes: BTreeSet<Code> = problems.clone().map(|problem| problem.code).chain(rules.clone()).collect();
         let (mut cases, mut failures) = (String::new(), 0);
         for &code in &codes {
-            let found: Vec<&Problem> = problems.clone().filter(|problem| problem.code == code).collect();
+            let matching: Vec<&Problem> = problems.clone().filter(|problem| problem.code == code).collect();
             let failed =
-                causes.iter().any(|cause| cause.problem.code == code && fail_on.counts(cause.problem.severity));
+                causes.iter().any(|cause| cause.problem.code == code && fail_on.includes(cause.problem.severity));
             failures += usize::from(failed);
-            case(code, &found, failed, &mut cases).map_err(io::Error::other)?;
+            write_case(code, &matching, failed, &mut cases).map_err(io::Error::other)?;
         }
-        let (name, tests) = (cluster_label(one, &report.clusters), codes.len());
+        let (name, tests) = (cluster_label(assessment, &report.clusters), codes.len());
         writeln!(out, r#"  <testsuite name="{}" tests="{tests}" failures="{failures}">"#, Xml(&name))?;
         writeln!(out, "{cases}  </testsuite>")?;
     }
     writeln!(out, "</testsuites>")
 }
 
-fn case(code: Code, found: &[&Problem], failed: bool, out: &mut String) -> fmt::Result {
+fn write_case(code: Code, matching: &[&Problem], failed: bool, out: &mut String) -> fmt::Result {
     let code = code.as_str();
     write!(out, r#"    <testcase name="{code}" classname="kraftlens.audit""#)?;
-    let told = found.iter().map(|problem| words(problem)).collect::<Vec<_>>().join("\n");
-    match found.first() {
+    let text = matching.iter().map(|problem| describe(problem)).collect::<Vec<_>>().join("\n");
+    match matching.first() {
         None => return writeln!(out, "/>"),
         Some(first) if failed => {
             let summary = Xml(&first.summary);
-            write!(out, r#"><failure message="{summary}" type="{code}">{}</failure>"#, Xml(&told))?;
+            write!(out, r#"><failure message="{summary}" type="{code}">{}</failure>"#, Xml(&text))?;
         }
-        Some(_) => write!(out, "><system-out>{}</system-out>", Xml(&told))?,
+        Some(_) => write!(out, "><system-out>{}</system-out>", Xml(&text))?,
     }
     writeln!(out, "</testcase>")
 }
@@ -77,13 +77,13 @@ impl fmt::Display for Xml<'_> {
     }
 }
 
-fn words(problem: &Problem) -> String {
+fn describe(problem: &Problem) -> String {
     let mut lines = vec![format!("{}: {}", problem.severity, problem.summary)];
-    if problem.evidence.is_none() {
-        lines.push(problem.place.to_string());
+    if problem.affected.is_none() {
+        lines.push(problem.location.to_string());
     }
-    for object in problem.evidence.iter().flat_map(|evidence| &evidence.objects) {
-        lines.push(format!("{}: {} ({})", object.object, object.what, object.place));
+    for object in problem.affected.iter().flat_map(|evidence| &evidence.objects) {
+        lines.push(format!("{}: {} ({})", object.name, object.description, object.location));
     }
     lines.join("\n")
 }

@@ -5,14 +5,14 @@
 
 use super::Report;
 use crate::audit::rule;
-use crate::error::Place;
-use crate::problem::{Code, Problem, Severity, Witness};
+use crate::error::Location;
+use crate::problem::{AffectedObject, Code, Problem, Severity};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 #[derive(Serialize)]
-struct Log {
+struct SarifLog {
     #[serde(rename = "$schema")]
     schema: &'static str,
     version: &'static str,
@@ -22,7 +22,7 @@ struct Log {
 #[derive(Serialize)]
 struct Run {
     tool: Tool,
-    results: Vec<Outcome>,
+    results: Vec<SarifResult>,
 }
 
 #[derive(Serialize)]
@@ -34,13 +34,13 @@ struct Tool {
 struct Driver {
     name: &'static str,
     version: &'static str,
-    rules: Vec<Descriptor>,
+    rules: Vec<RuleDescriptor>,
 }
 
 /// `reportingDescriptor`.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Descriptor {
+struct RuleDescriptor {
     id: &'static str,
     short_description: Message,
     full_description: Message,
@@ -62,36 +62,36 @@ struct Message {
 /// `result`.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Outcome {
+struct SarifResult {
     rule_id: &'static str,
     level: &'static str,
     message: Message,
-    locations: Vec<Location>,
+    locations: Vec<SarifLocation>,
     /// `occurrenceCount`: all affected objects, including those not listed.
     occurrence_count: u64,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Location {
+struct SarifLocation {
     #[serde(skip_serializing_if = "Option::is_none")]
-    physical_location: Option<Physical>,
+    physical_location: Option<PhysicalLocation>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    logical_locations: Vec<Logical>,
+    logical_locations: Vec<LogicalLocation>,
     #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<Message>,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Physical {
-    artifact_location: Artifact,
+struct PhysicalLocation {
+    artifact_location: ArtifactLocation,
     #[serde(skip_serializing_if = "Option::is_none")]
     region: Option<Region>,
 }
 
 #[derive(Serialize)]
-struct Artifact {
+struct ArtifactLocation {
     uri: String,
 }
 
@@ -103,19 +103,19 @@ struct Region {
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Logical {
+struct LogicalLocation {
     name: String,
     fully_qualified_name: String,
 }
 
 pub(super) fn write(report: &Report<'_>, out: &mut dyn Write) -> io::Result<()> {
-    let log = Log {
+    let log = SarifLog {
         schema: "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
         version: "2.1.0",
         runs: report
             .clusters
             .iter()
-            .map(|one| Run::new(report.selected(one).flat_map(|(_, cause)| cause.problems()).collect()))
+            .map(|assessment| Run::new(report.selected(assessment).flat_map(|(_, cause)| cause.problems()).collect()))
             .collect(),
     };
     serde_json::to_writer_pretty(&mut *out, &log)?;
@@ -130,16 +130,16 @@ impl Run {
                 driver: Driver {
                     name: "kraftlens",
                     version: env!("CARGO_PKG_VERSION"),
-                    rules: codes.into_iter().map(Descriptor::of).collect(),
+                    rules: codes.into_iter().map(RuleDescriptor::from_code).collect(),
                 },
             },
-            results: problems.into_iter().map(Outcome::of).collect(),
+            results: problems.into_iter().map(SarifResult::from_problem).collect(),
         }
     }
 }
 
-impl Descriptor {
-    fn of(code: Code) -> Self {
+impl RuleDescriptor {
+    fn from_code(code: Code) -> Self {
         let rule = rule(code);
         let title = rule.map_or(code.meaning(), |rule| rule.title);
         let meaning = rule.map_or(code.meaning(), |rule| rule.meaning);
@@ -153,13 +153,13 @@ impl Descriptor {
     }
 }
 
-impl Outcome {
-    fn of(problem: &Problem) -> Self {
-        let evidence = problem.evidence.as_ref();
+impl SarifResult {
+    fn from_problem(problem: &Problem) -> Self {
+        let evidence = problem.affected.as_ref();
         let objects = evidence.map_or(&[][..], |evidence| &evidence.objects);
-        let mut locations: Vec<Location> = objects.iter().map(Location::of_object).collect();
+        let mut locations: Vec<SarifLocation> = objects.iter().map(SarifLocation::from_object).collect();
         if locations.is_empty() {
-            locations.extend(physical(&problem.place).map(|physical| Location {
+            locations.extend(physical(&problem.location).map(|physical| SarifLocation {
                 physical_location: Some(physical),
                 logical_locations: Vec::new(),
                 message: None,
@@ -175,12 +175,15 @@ impl Outcome {
     }
 }
 
-impl Location {
-    fn of_object(object: &Witness) -> Self {
+impl SarifLocation {
+    fn from_object(object: &AffectedObject) -> Self {
         Self {
-            physical_location: physical(&object.place),
-            logical_locations: vec![Logical { name: object.object.clone(), fully_qualified_name: object.path.clone() }],
-            message: Some(message(&object.what)),
+            physical_location: physical(&object.location),
+            logical_locations: vec![LogicalLocation {
+                name: object.name.clone(),
+                fully_qualified_name: object.path.clone(),
+            }],
+            message: Some(message(&object.description)),
         }
     }
 }
@@ -197,11 +200,11 @@ fn level(severity: Severity) -> &'static str {
     }
 }
 
-fn physical(place: &Place) -> Option<Physical> {
-    let file = place.file.as_deref()?;
-    Some(Physical {
-        artifact_location: Artifact { uri: uri(file) },
-        region: place.position.map(|position| Region { byte_offset: position.0 }),
+fn physical(location: &Location) -> Option<PhysicalLocation> {
+    let file = location.file.as_deref()?;
+    Some(PhysicalLocation {
+        artifact_location: ArtifactLocation { uri: uri(file) },
+        region: location.position.map(|position| Region { byte_offset: position.0 }),
     })
 }
 

@@ -1,20 +1,20 @@
 //! A bash script that restores the first state.
 
-use super::inputs::{Input, Inputs};
-use crate::cli::common::Common;
-use crate::diff::restore::{Command, FILE, Restore, Step, Steps};
+use super::inputs::{DiffInput, DiffInputs};
+use crate::cli::common::GlobalArgs;
+use crate::diff::restore::{FILE_PLACEHOLDER, RestoreCommand, RestorePlanner, RestoreStep, RestoreSteps};
 use crate::diff::{Action, Change, Comparison, Totals};
 use crate::text::shell_comment;
 use std::io::{self, Write};
 
 /// Writes nothing if the states are equal.
-pub(super) fn write(
-    inputs: &Inputs<'_>,
+pub(super) fn write_script(
+    inputs: &DiffInputs<'_>,
     comparison: &Comparison<'_>,
-    common: &Common,
+    common: &GlobalArgs,
     out: &mut dyn Write,
 ) -> io::Result<Totals> {
-    let mut restore = Restore::between(&inputs.before.state, &inputs.after.state, common.reveal);
+    let mut restore = RestorePlanner::new(&inputs.before.state, &inputs.after.state, common.reveal);
     // What a damaged first state lacks, or has with another value, may be right as it is in the cluster.
     let only_creates = inputs.before.is_damaged();
     let totals = comparison.run(&mut |Change { difference, .. }| {
@@ -24,10 +24,10 @@ pub(super) fn write(
         Ok::<_, io::Error>(())
     })?;
     if totals.changes > 0 || totals.withheld > 0 {
-        let all = restore.steps();
-        let commands: Vec<&Command> = commands(&all).collect();
-        head(inputs, &commands, out)?;
-        steps(&all, out)?;
+        let all = restore.finish();
+        let commands: Vec<&RestoreCommand> = commands(&all).collect();
+        write_header(inputs, &commands, out)?;
+        write_steps(&all, out)?;
         if !commands.is_empty() {
             writeln!(out, "\nexit \"$failed\"")?;
         }
@@ -35,48 +35,48 @@ pub(super) fn write(
     Ok(totals)
 }
 
-fn steps(steps: &Steps, out: &mut dyn Write) -> io::Result<()> {
-    for (part, steps) in steps {
-        writeln!(out, "\n# == {}", part.name())?;
+fn write_steps(write_steps: &RestoreSteps, out: &mut dyn Write) -> io::Result<()> {
+    for (phase, steps) in write_steps {
+        writeln!(out, "\n# == {}", phase.name())?;
         for step in steps {
             match step {
-                Step::Note(path, words) => {
-                    let line = shell_comment(words);
-                    let words = line.strip_prefix("# ").unwrap_or(&line);
-                    writeln!(out, "# {path}: {words}")?;
+                RestoreStep::Note(path, message) => {
+                    let line = shell_comment(message);
+                    let message = line.strip_prefix("# ").unwrap_or(&line);
+                    writeln!(out, "# {path}: {message}")?;
                 }
-                Step::Run(command) => run(command, out)?,
+                RestoreStep::Run(command) => write_command(command, out)?,
             }
         }
     }
     Ok(())
 }
 
-fn commands(steps: &Steps) -> impl Iterator<Item = &Command> {
+fn commands(steps: &RestoreSteps) -> impl Iterator<Item = &RestoreCommand> {
     steps.values().flatten().filter_map(|step| match step {
-        Step::Run(command) => Some(command),
-        Step::Note(..) => None,
+        RestoreStep::Run(command) => Some(command),
+        RestoreStep::Note(..) => None,
     })
 }
 
-fn head(inputs: &Inputs<'_>, commands: &[&Command], out: &mut dyn Write) -> io::Result<()> {
-    let state = |input: &Input<'_>| shell_comment(&format!("  {input}"));
+fn write_header(inputs: &DiffInputs<'_>, commands: &[&RestoreCommand], out: &mut dyn Write) -> io::Result<()> {
+    let state = |input: &DiffInput<'_>| shell_comment(&format!("  {input}"));
     writeln!(out, "#!/usr/bin/env bash")?;
     writeln!(out, "# Restores a cluster to the state of")?;
     writeln!(out, "{}", state(&inputs.before))?;
     writeln!(out, "# from the state of")?;
     writeln!(out, "{}", state(&inputs.after))?;
-    damage(inputs, out)?;
+    write_damage_warnings(inputs, out)?;
     if commands.is_empty() {
         return writeln!(out, "# There is no command to run.");
     }
-    let destroys = commands.iter().any(|command| command.destroys);
-    let files = commands.iter().any(|command| command.file.is_some());
+    let has_destructive = commands.iter().any(|command| command.is_destructive);
+    let has_files = commands.iter().any(|command| command.file.is_some());
     out.write_all(
         b"# Read it first. It needs the tools of Kafka 4.4 on the PATH, and
 #   BOOTSTRAP=host:port [COMMAND_CONFIG=client.properties]",
     )?;
-    if destroys {
+    if has_destructive {
         writeln!(out, " [DELETE=yes]")?;
         writeln!(out, "# Without DELETE=yes commands that delete something or change retention are only printed.")?;
     } else {
@@ -99,10 +99,10 @@ fi
 ",
         )?;
     }
-    if files {
+    if has_files {
         out.write_all(b"file=$(mktemp)\ntrap 'rm \"$file\"' EXIT\n")?;
     }
-    if destroys {
+    if has_destructive {
         out.write_all(
             b"destroy() {
   if [ \"${DELETE:-}\" = yes ]; then
@@ -120,7 +120,7 @@ fi
 }
 
 /// Warnings to read before running the script.
-fn damage(inputs: &Inputs<'_>, out: &mut dyn Write) -> io::Result<()> {
+fn write_damage_warnings(inputs: &DiffInputs<'_>, out: &mut dyn Write) -> io::Result<()> {
     if inputs.before.is_damaged() {
         out.write_all(
             b"#
@@ -143,10 +143,10 @@ fn damage(inputs: &Inputs<'_>, out: &mut dyn Write) -> io::Result<()> {
     Ok(())
 }
 
-fn run(command: &Command, out: &mut dyn Write) -> io::Result<()> {
+fn write_command(command: &RestoreCommand, out: &mut dyn Write) -> io::Result<()> {
     if let Some(content) = &command.file {
         // The delimiter cannot occur in JSON or properties files.
-        write!(out, "cat > {FILE} <<'END'\n{content}END\n")?;
+        write!(out, "cat > {FILE_PLACEHOLDER} <<'END'\n{content}END\n")?;
     }
-    writeln!(out, "{}{}", if command.destroys { "destroy " } else { "" }, command.to_shell())
+    writeln!(out, "{}{}", if command.is_destructive { "destroy " } else { "" }, command.to_shell())
 }

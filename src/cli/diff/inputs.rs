@@ -1,10 +1,10 @@
 //! The two states that `diff` compares.
 
 use super::DiffArgs;
-use crate::cli::common::Common;
+use crate::cli::common::GlobalArgs;
 use crate::cli::outcome::{Failure, usage};
 use crate::cli::when::When;
-use crate::diff::{are_of_two_clusters, damage};
+use crate::diff::{are_different_clusters, damage_problems};
 use crate::error::ErrorKind;
 use crate::image::State;
 use crate::log::Moment;
@@ -12,43 +12,43 @@ use crate::text::Utc;
 use std::fmt;
 use std::path::Path;
 
-pub(super) struct Input<'a> {
+pub(super) struct DiffInput<'a> {
     pub(super) path: &'a Path,
     pub(super) state: State,
 }
 
-impl Input<'_> {
+impl DiffInput<'_> {
     pub(super) fn is_damaged(&self) -> bool {
-        damage(&self.state).next().is_some()
+        damage_problems(&self.state).next().is_some()
     }
 }
 
 /// The path, and the point in time as far as it is known.
-impl fmt::Display for Input<'_> {
+impl fmt::Display for DiffInput<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let end = self.state.image().provenance();
         write!(f, "{}", self.path.display())?;
         if end.offset.0 >= 0 {
             write!(f, ", offset {}, epoch {}", end.offset, end.epoch)?;
-        } else if self.state.image().log().checkpoint().is_none_or(|file| file.kind().end().is_some()) {
+        } else if self.state.image().log().snapshot().is_none_or(|file| file.kind().end().is_some()) {
             f.write_str(", before the first data record")?;
         }
         if end.time.0 >= 0 { write!(f, ", {}", Utc(end.time)) } else { Ok(()) }
     }
 }
 
-pub(super) struct Inputs<'a> {
-    pub(super) before: Input<'a>,
-    pub(super) after: Input<'a>,
+pub(super) struct DiffInputs<'a> {
+    pub(super) before: DiffInput<'a>,
+    pub(super) after: DiffInput<'a>,
     /// Whether they are of different clusters, and compared by name.
     pub(super) by_name: bool,
     /// Whether `--from` is a time that the log no longer reaches back to, so that earlier changes are unknown.
     starts_late: bool,
 }
 
-impl<'a> Inputs<'a> {
+impl<'a> DiffInputs<'a> {
     /// Reads both states, each on a thread of its own. With `is_exact`, two clusters are compared like one.
-    pub(super) fn read(args: &'a DiffArgs, is_exact: bool, common: &Common) -> Result<Self, Failure> {
+    pub(super) fn load(args: &'a DiffArgs, is_exact: bool, common: &GlobalArgs) -> Result<Self, Failure> {
         let (first, second) = match args.paths.as_slice() {
             [one] if args.from.is_none() => {
                 return Err(usage(format!("nothing to compare {} with: add a second PATH or --from", one.display())));
@@ -57,10 +57,10 @@ impl<'a> Inputs<'a> {
             [first, second] => (first, second),
             _ => return Err(usage("diff takes one PATH or two")),
         };
-        let at = |when: Option<When>, path| {
-            Ok::<_, Failure>(common.as_of(when.map(|when| when.moment(path, common)).transpose()?))
+        let resolve = |when: Option<When>, path| {
+            Ok::<_, Failure>(common.with_moment(when.map(|when| when.resolve(path, common)).transpose()?))
         };
-        let (from, to) = (at(args.from, first)?, at(args.to, second)?);
+        let (from, to) = (resolve(args.from, first)?, resolve(args.to, second)?);
         let (before, after) = std::thread::scope(|scope| {
             let after = scope.spawn(|| to.read(second));
             // The thread has already printed its panic.
@@ -68,22 +68,22 @@ impl<'a> Inputs<'a> {
         });
         let mut starts_late = false;
         let before = match (before, from.at) {
-            (Err(error), Some(Moment::Time(time))) if matches!(error.kind(), ErrorKind::OutOfReach(_)) => {
-                let start = common.open(first)?.reach().first().ok_or(error)?.first;
+            (Err(error), Some(Moment::Time(time))) if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) => {
+                let start = common.open(first)?.available_offsets().first().ok_or(error)?.first;
                 starts_late = start.0 > 0;
                 if starts_late {
                     common
                         .note(format!("the log begins after {}: changes up to offset {start} are unknown", Utc(time)));
                 }
-                common.as_of(Some(Moment::Offset(start))).read(first)?
+                common.with_moment(Some(Moment::Offset(start))).read(first)?
             }
             (before, _) => before?,
         };
         let after = after?;
-        let by_name = args.paths.len() == 2 && !is_exact && are_of_two_clusters(before.image(), after.image());
+        let by_name = args.paths.len() == 2 && !is_exact && are_different_clusters(before.image(), after.image());
         Ok(Self {
-            before: Input { path: first, state: before },
-            after: Input { path: second, state: after },
+            before: DiffInput { path: first, state: before },
+            after: DiffInput { path: second, state: after },
             by_name,
             starts_late,
         })
@@ -102,13 +102,11 @@ impl<'a> Inputs<'a> {
     pub(super) fn caveat(&self) -> Option<String> {
         let [before, after] = [&self.before, &self.after].map(|input| input.state.image());
         if self.by_name {
-            let which = match [before, after].map(|image| image.log().side_files().cluster_id()) {
+            let ids = match [before, after].map(|image| image.log().side_files().cluster_id()) {
                 [Some(one), Some(other)] if one != other => format!(" ({one} and {other})"),
                 _ => String::new(),
             };
-            return Some(format!(
-                "Two different clusters{which}, compared by name: without ids, epochs and addresses."
-            ));
+            return Some(format!("Two different clusters{ids}, compared by name: without ids, epochs and addresses."));
         }
         let (from, to) = (before.provenance(), after.provenance());
         // A renamed snapshot has no offset, and after a recovery a later state can have a lower one.

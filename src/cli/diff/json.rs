@@ -1,9 +1,9 @@
 //! The JSON of `diff` (a head, a stream of changes, and the totals) and its CSV.
 
-use super::Inputs;
-use crate::cli::json::{ChangedField, Origin, changed_fields};
-use crate::cli::sheet::Csv;
-use crate::diff::{self, Risk, damage};
+use super::DiffInputs;
+use crate::cli::json::{ChangedField, OriginJson, changed_fields};
+use crate::cli::sheet::CsvWriter;
+use crate::diff::{self, Risk, damage_problems};
 use crate::evidence::Subject;
 use crate::ids::{Offset, Position};
 use crate::model::{FieldChange, ObjectKey, Value};
@@ -38,18 +38,18 @@ struct Damage<'a> {
 }
 
 impl<'a> Head<'a> {
-    pub(super) fn new(Inputs { before, after, by_name, .. }: &'a Inputs<'_>) -> Self {
+    pub(super) fn new(DiffInputs { before, after, by_name, .. }: &'a DiffInputs<'_>) -> Self {
         let damage = [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
-            damage(&input.state).map(move |problem| Damage {
+            damage_problems(&input.state).map(move |problem| Damage {
                 state,
                 code: problem.code.as_str(),
                 summary: &problem.summary,
-                file: problem.place.file.as_ref().map(|file| file.to_string_lossy().into_owned()),
-                position: problem.place.position,
-                offset: problem.place.offset,
+                file: problem.location.file.as_ref().map(|file| file.to_string_lossy().into_owned()),
+                position: problem.location.position,
+                offset: problem.location.offset,
             })
         });
-        let [before, after] = [before, after].map(|input| Subject::of(&input.state, input.path));
+        let [before, after] = [before, after].map(|input| Subject::new(&input.state, input.path));
         Self { before, after, by_name: *by_name, damage: damage.collect() }
     }
 }
@@ -72,15 +72,15 @@ pub(super) struct Change<'a> {
     /// Worst first, and empty if none is known.
     risks: Vec<ChangeRisk<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    before: Option<Origin>,
+    before: Option<OriginJson>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    after: Option<Origin>,
+    after: Option<OriginJson>,
 }
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct ChangeRisk<'a> {
-    #[cfg_attr(test, schemars(extend("enum" = diff::Danger::ALL.map(diff::Danger::name))))]
+    #[cfg_attr(test, schemars(extend("enum" = diff::RiskLevel::ALL.map(diff::RiskLevel::name))))]
     danger: &'static str,
     /// Listed in docs/diff.md.
     code: &'static str,
@@ -88,18 +88,26 @@ struct ChangeRisk<'a> {
 }
 
 impl<'a> Change<'a> {
-    pub(super) fn new(inputs: &Inputs<'_>, diff::Change { difference, risks }: &'a diff::Change, reveal: bool) -> Self {
+    pub(super) fn new(
+        inputs: &DiffInputs<'_>,
+        diff::Change { difference, risks }: &'a diff::Change,
+        reveal: bool,
+    ) -> Self {
         let risk =
             |Risk { code, reason }: &'a Risk| ChangeRisk { danger: code.danger().name(), code: code.name(), reason };
         Self {
             key: ObjectKey::new(&difference.id, difference.topic.as_deref()),
             path: difference.path(),
             action: difference.action.name(),
-            former_path: difference.former.as_ref().map(|former| former.path(None)),
+            former_path: difference.former_id.as_ref().map(|former| former.path(None)),
             fields: changed_fields(&difference.fields, reveal),
             risks: risks.iter().map(risk).collect(),
-            before: difference.before.and_then(|at| Origin::of(inputs.before.state.image(), at)),
-            after: difference.after.and_then(|at| Origin::of(inputs.after.state.image(), at)),
+            before: difference
+                .before_record
+                .and_then(|record| OriginJson::from_record(inputs.before.state.image(), record)),
+            after: difference
+                .after_record
+                .and_then(|record| OriginJson::from_record(inputs.after.state.image(), record)),
         }
     }
 }
@@ -135,7 +143,7 @@ struct CsvRow<'a> {
 }
 
 /// Writes a row for each field that has a value, or a single row if none has.
-pub(super) fn write_csv(change: &diff::Change, reveal: bool, csv: &Csv, out: &mut dyn Write) -> io::Result<()> {
+pub(super) fn write_csv(change: &diff::Change, reveal: bool, csv: &CsvWriter, out: &mut dyn Write) -> io::Result<()> {
     let (difference, risk) = (&change.difference, change.risks.first().map(|risk| risk.code));
     let key = ObjectKey::new(&difference.id, difference.topic.as_deref());
     let value = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });
@@ -151,7 +159,7 @@ pub(super) fn write_csv(change: &diff::Change, reveal: bool, csv: &Csv, out: &mu
         };
         csv.row(&row, out)
     };
-    let mut fields = difference.fields.iter().filter(|field| !field.is_nothing());
+    let mut fields = difference.fields.iter().filter(|field| !field.is_empty());
     row(fields.next(), out)?;
     fields.try_for_each(|field| row(Some(field), out))
 }
@@ -190,8 +198,8 @@ struct RiskCount {
 }
 
 impl Totals {
-    pub(super) fn new(inputs: &Inputs<'_>, totals: &diff::Totals, limit: u64) -> Self {
-        let (total, counts, risks) = (totals.changes, totals.by_kind.iter(), totals.by_risk.iter());
+    pub(super) fn new(inputs: &DiffInputs<'_>, totals: &diff::Totals, limit: u64) -> Self {
+        let (total, counts, risks) = (totals.changes, totals.by_kind.iter(), totals.by_risk_code.iter());
         Self {
             differs: (total > 0 || inputs.is_complete()).then_some(total > 0),
             total,

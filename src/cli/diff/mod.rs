@@ -5,18 +5,18 @@ mod inputs;
 mod json;
 mod text;
 
-use super::common::Common;
+use super::common::GlobalArgs;
 use super::console::Console;
-use super::json::{Stream, line};
-use super::outcome::{Answer, Failure, Outcome, print_notes, usage};
+use super::json::{JsonStream, write_line};
+use super::outcome::{CommandResult, Failure, Outcome, print_notes, usage};
 use super::selection::SelectionArgs;
-use super::sheet::Csv;
-use super::when::{When, when};
-use crate::diff::{Change, Comparison, Danger, Selection, Term, Totals};
+use super::sheet::CsvWriter;
+use super::when::{When, parse_when};
+use crate::diff::{Change, Comparison, RiskLevel, Selection, SelectionTerm, Totals};
 use crate::problem::{Code, Severity};
 use crate::text::{Escaped, Thousands, counted};
 use clap::{ArgAction, Args, ValueEnum};
-use inputs::Inputs;
+use inputs::DiffInputs;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
@@ -45,11 +45,11 @@ pub(crate) struct DiffArgs {
     paths: Vec<PathBuf>,
 
     /// The first state; also last-healthy, or -24h before the log ends
-    #[arg(long, value_name = "WHEN", value_parser = when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "WHEN", value_parser = parse_when, allow_hyphen_values = true)]
     from: Option<When>,
 
     /// Offset or time of the second state [default: end]
-    #[arg(long, value_name = "WHEN", value_parser = when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "WHEN", value_parser = parse_when, allow_hyphen_values = true)]
     to: Option<When>,
 
     #[command(flatten)]
@@ -110,32 +110,36 @@ enum FailOn {
 
 impl FailOn {
     fn is_met(self, totals: &Totals) -> bool {
-        let has = |least| totals.by_danger.keys().any(|danger| *danger <= least);
+        let has_risk = |min_level| totals.by_risk_level.keys().any(|level| *level <= min_level);
         match self {
-            Self::High => has(Danger::High),
-            Self::Medium => has(Danger::Medium),
-            Self::Low => has(Danger::Low),
+            Self::High => has_risk(RiskLevel::High),
+            Self::Medium => has_risk(RiskLevel::Medium),
+            Self::Low => has_risk(RiskLevel::Low),
             Self::Any => totals.changes > 0,
             Self::Never => false,
         }
     }
 }
 
-pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let selection = args.selection.parse()?;
     if args.format == DiffFormat::Commands && (args.risk || args.limit.is_some()) {
         return Err(usage("-o commands takes neither --risk nor --limit; use --only to restore less"));
     }
-    let inputs = common.keep(Inputs::read(args, args.exact || selection.only.contains(&Term::Image), common)?);
+    let inputs = common.leak_on_exit(DiffInputs::load(
+        args,
+        args.exact || selection.only.contains(&SelectionTerm::Image),
+        common,
+    )?);
     let (before, after) = (&inputs.before.state, &inputs.after.state);
     print_notes(common, console.err);
     // Damage may be why an object is absent, and is the more important thing to report.
     if !inputs.is_damaged() {
-        args.selection.check(&[before.image(), after.image()])?;
+        args.selection.check_names(&[before.image(), after.image()])?;
     }
-    let selection = Selection { volatile: args.exact, by_name: inputs.by_name, ..selection };
+    let selection = Selection { include_volatile: args.exact, by_name: inputs.by_name, ..selection };
     let comparison = Comparison::new(before, after, &selection);
-    let comparison = if common.untrusted { comparison.withholding_nothing() } else { comparison };
+    let comparison = if common.untrusted { comparison.include_doubtful() } else { comparison };
     let totals = print(args, &inputs, &comparison, common, console)?;
     console.out.flush()?;
 
@@ -151,12 +155,12 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
         let count = counted(Thousands(totals.withheld), "difference", "differences");
         let _ = writeln!(console.err, "kraftlens: left out {count} that may be due to this; --untrusted shows all");
     }
-    let mut outcome = Outcome::of(before.defects());
-    outcome.defects.extend(after.defects().clone().beyond(before.defects()));
+    let mut outcome = Outcome::new(before.defects());
+    outcome.defects.extend(after.defects().clone().without(before.defects()));
     // A running node is often in the middle of a batch. Mentioning that would make cron send mail.
-    outcome
-        .defects
-        .retain(|problem| common.strict || (problem.code, problem.severity) != (Code::CutBatch, Severity::Warning));
+    outcome.defects.retain(|problem| {
+        common.strict || (problem.code, problem.severity) != (Code::TruncatedBatch, Severity::Warning)
+    });
     outcome.negative = args.fail_on.is_met(&totals);
     outcome.failed = inputs.is_damaged() || (!inputs.is_complete() && !outcome.negative);
     Ok(outcome)
@@ -164,53 +168,60 @@ pub(crate) fn run(args: &DiffArgs, common: &Common, console: &mut Console<'_>) -
 
 fn print(
     args: &DiffArgs,
-    inputs: &Inputs<'_>,
+    inputs: &DiffInputs<'_>,
     comparison: &Comparison<'_>,
-    common: &Common,
+    common: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> Result<Totals, Failure> {
     let (reveal, limit) = (common.reveal, args.limit.unwrap_or(u64::MAX));
-    let each = |show: &mut dyn FnMut(Change) -> io::Result<()>| {
+    let for_each_change = |show: &mut dyn FnMut(Change) -> io::Result<()>| {
         let mut shown = 0..limit;
         let mut show = |change| {
-            if common.is_unread.load(Ordering::Relaxed) || shown.next().is_none() { Ok(()) } else { show(change) }
+            if common.is_output_discarded.load(Ordering::Relaxed) || shown.next().is_none() {
+                Ok(())
+            } else {
+                show(change)
+            }
         };
-        if args.risk { run_by_danger(comparison, &mut show) } else { comparison.run(&mut show) }
+        if args.risk { run_by_risk_level(comparison, &mut show) } else { comparison.run(&mut show) }
     };
     let totals = match args.format {
         _ if common.quiet => return Ok(comparison.run::<io::Error>(&mut |_| Ok(()))?),
         DiffFormat::Text => {
-            let mut table = text::Table::new(inputs, args, reveal, console.width());
+            let mut table = text::ChangeTable::new(inputs, args, reveal, console.width());
             let (totals, omitted) = if args.stat {
                 let totals = comparison.run::<io::Error>(&mut |_| Ok(()))?;
                 console.show(&text::statistics(&totals))?;
                 (totals, 0)
             } else if args.verbose > 0 {
-                let totals = each(&mut |change| table.row(&comparison.row(change, reveal), console))?;
+                let totals = for_each_change(&mut |change| table.print_row(&comparison.row(change, reveal), console))?;
                 let omitted = totals.changes.saturating_sub(limit);
                 (totals, omitted)
             } else {
                 let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
-                (totals, table.summary(rows, console)?)
+                (totals, table.print_summary(rows, console)?)
             };
             // Like diff(1), it prints nothing for a script if there is no difference.
-            if totals.changes > 0 || console.terminal {
+            if totals.changes > 0 || console.is_terminal {
                 console.show(&text::footer(inputs, args, &totals, omitted))?;
             }
             return Ok(totals);
         }
         DiffFormat::Json => {
-            let mut stream = Stream::begin(&json::Head::new(inputs), "changes", console.out)?;
-            let totals = each(&mut |change| stream.item(&json::Change::new(inputs, &change, reveal), console.out))?;
+            let mut stream = JsonStream::begin(&json::Head::new(inputs), "changes", console.out)?;
+            let totals =
+                for_each_change(&mut |change| stream.item(&json::Change::new(inputs, &change, reveal), console.out))?;
             stream.end(&json::Totals::new(inputs, &totals, limit), console.out)?;
             return Ok(totals);
         }
-        DiffFormat::Jsonl => each(&mut |change| line(&json::Change::new(inputs, &change, reveal), console.out))?,
-        DiffFormat::Csv => {
-            let csv = Csv::new(json::CSV_COLUMNS, console.out)?;
-            each(&mut |change| json::write_csv(&change, reveal, &csv, console.out))?
+        DiffFormat::Jsonl => {
+            for_each_change(&mut |change| write_line(&json::Change::new(inputs, &change, reveal), console.out))?
         }
-        DiffFormat::Commands => commands::write(inputs, comparison, common, console.out)?,
+        DiffFormat::Csv => {
+            let csv = CsvWriter::new(json::CSV_COLUMNS, console.out)?;
+            for_each_change(&mut |change| json::write_csv(&change, reveal, &csv, console.out))?
+        }
+        DiffFormat::Commands => commands::write_script(inputs, comparison, common, console.out)?,
     };
     if totals.changes > limit {
         let _ = writeln!(
@@ -223,14 +234,17 @@ fn print(
 }
 
 /// Reports the worst changes first. It compares once per danger, because millions of changes do not fit in memory.
-fn run_by_danger(comparison: &Comparison<'_>, show: &mut dyn FnMut(Change) -> io::Result<()>) -> io::Result<Totals> {
+fn run_by_risk_level(
+    comparison: &Comparison<'_>,
+    show: &mut dyn FnMut(Change) -> io::Result<()>,
+) -> io::Result<Totals> {
     let mut pass =
-        |danger| comparison.run(&mut |change: Change| if change.danger() == danger { show(change) } else { Ok(()) });
-    let totals = pass(Some(Danger::High))?;
-    for danger in totals.by_danger.keys().filter(|danger| **danger != Danger::High) {
-        pass(Some(*danger))?;
+        |level| comparison.run(&mut |change: Change| if change.risk_level() == level { show(change) } else { Ok(()) });
+    let totals = pass(Some(RiskLevel::High))?;
+    for level in totals.by_risk_level.keys().filter(|level| **level != RiskLevel::High) {
+        pass(Some(*level))?;
     }
-    if totals.by_danger.values().sum::<u64>() < totals.changes {
+    if totals.by_risk_level.values().sum::<u64>() < totals.changes {
         pass(None)?;
     }
     Ok(totals)

@@ -1,11 +1,11 @@
 //! The text of `diff`: one row per change or group of changes, and the totals.
 
-use super::{DiffArgs, Inputs};
+use super::{DiffArgs, DiffInputs};
 use crate::cli::console::Console;
-use crate::diff::{Action, Change, Danger, SummaryRow, Totals};
+use crate::diff::{Action, Change, RiskLevel, SummaryRow, Totals};
 use crate::image::State;
 use crate::model::Kind;
-use crate::page::{Page, Row, Tone, field_rows, mark, wrapped};
+use crate::page::{Page, Row, Tone, action_mark, field_rows, wrap_text};
 use crate::source::RecordRef;
 use crate::text::{Clock, PadRight, Thousands, Utc, counted, display_width, escape, escape_sentence};
 use std::io;
@@ -14,27 +14,32 @@ use std::iter::once;
 /// The width of the column of subjects is that of the longest, up to this. Longer subjects are not cut.
 const MAX_SUBJECT: usize = 36;
 /// `medium` and a gap.
-const RISK: usize = 8;
+const RISK_WIDTH: usize = 8;
 
 /// Prints rows in three columns: the object, the risk, and what happened.
-pub(super) struct Table<'a> {
-    inputs: &'a Inputs<'a>,
+pub(super) struct ChangeTable<'a> {
+    inputs: &'a DiffInputs<'a>,
     args: &'a DiffArgs,
     reveal: bool,
     subject_width: usize,
     risk_width: usize,
-    screen: Option<usize>,
-    is_begun: bool,
+    screen_width: Option<usize>,
+    has_printed_header: bool,
 }
 
-impl<'a> Table<'a> {
-    pub(super) fn new(inputs: &'a Inputs<'a>, args: &'a DiffArgs, reveal: bool, screen: Option<usize>) -> Self {
-        let subject_width = screen.map_or(MAX_SUBJECT, |width| MAX_SUBJECT.min(width / 3));
-        Self { inputs, args, reveal, subject_width, risk_width: RISK, screen, is_begun: false }
+impl<'a> ChangeTable<'a> {
+    pub(super) fn new(
+        inputs: &'a DiffInputs<'a>,
+        args: &'a DiffArgs,
+        reveal: bool,
+        screen_width: Option<usize>,
+    ) -> Self {
+        let subject_width = screen_width.map_or(MAX_SUBJECT, |width| MAX_SUBJECT.min(width / 3));
+        Self { inputs, args, reveal, subject_width, risk_width: RISK_WIDTH, screen_width, has_printed_header: false }
     }
 
     /// Prints a summary. Returns the number of rows that `--limit` left out, which are those of the lowest risk.
-    pub(super) fn summary(mut self, mut rows: Vec<SummaryRow>, console: &mut Console<'_>) -> io::Result<u64> {
+    pub(super) fn print_summary(mut self, mut rows: Vec<SummaryRow>, console: &mut Console<'_>) -> io::Result<u64> {
         let (all, limit) = (rows.len(), usize::try_from(self.args.limit.unwrap_or(u64::MAX)).unwrap_or(usize::MAX));
         if self.args.risk || all > limit {
             rows.sort_by_key(|row| (row.risk.is_none(), row.risk));
@@ -42,28 +47,28 @@ impl<'a> Table<'a> {
         rows.truncate(limit);
         let widths = rows.iter().map(|row| display_width(&escape(&row.subject)));
         self.subject_width = widths.filter(|width| *width <= self.subject_width).max().unwrap_or(0);
-        self.risk_width = if rows.iter().any(|row| row.risk.is_some()) { RISK } else { 0 };
-        rows.iter().try_for_each(|row| self.row(row, console))?;
+        self.risk_width = if rows.iter().any(|row| row.risk.is_some()) { RISK_WIDTH } else { 0 };
+        rows.iter().try_for_each(|row| self.print_row(row, console))?;
         Ok(all.saturating_sub(limit) as u64)
     }
 
-    pub(super) fn row(&mut self, row: &SummaryRow, console: &mut Console<'_>) -> io::Result<()> {
-        if !std::mem::replace(&mut self.is_begun, true) {
+    pub(super) fn print_row(&mut self, row: &SummaryRow, console: &mut Console<'_>) -> io::Result<()> {
+        if !std::mem::replace(&mut self.has_printed_header, true) {
             console.show(&self.introduction())?;
         }
-        let (paint, (mark, tone)) = (console.paint, mark(row.action));
+        let (paint, (mark, tone)) = (console.paint, action_mark(row.action));
         let subject = format!("{mark} {}  ", PadRight(&escape(&row.subject), self.subject_width));
         let indent = self.subject_width.saturating_add(4);
         let mut start = tone.map_or_else(|| subject.clone(), |tone| paint.text(tone, &subject));
-        if self.screen.is_some() && display_width(&subject) > indent {
+        if self.screen_width.is_some() && display_width(&subject) > indent {
             start.push_str(&format!("\n{:indent$}", ""));
         }
-        let danger = PadRight(row.danger().map_or("", Danger::name), self.risk_width);
-        start.push_str(&paint.text(row.danger().map_or(Tone::Quiet, danger_tone), danger));
+        let level = PadRight(row.risk_level().map_or("", RiskLevel::name), self.risk_width);
+        start.push_str(&paint.text(row.risk_level().map_or(Tone::Dim, risk_tone), level));
 
         let indent = indent.saturating_add(self.risk_width);
-        let room = self.screen.map_or(usize::MAX, |width| width.saturating_sub(indent));
-        let message = wrapped(&escape_sentence(&row.message), room).join(&format!("\n{:indent$}", ""));
+        let room = self.screen_width.map_or(usize::MAX, |width| width.saturating_sub(indent));
+        let message = wrap_text(&escape_sentence(&row.message), room).join(&format!("\n{:indent$}", ""));
         writeln!(console.out, "{start}{message}")?;
         let Some(change) = row.changes.first() else { return Ok(()) };
         let is_verbose = self.args.verbose > 0;
@@ -71,11 +76,11 @@ impl<'a> Table<'a> {
         for risk in risks {
             // The reason has facts of one object, which the others in a group may not share.
             let reason = if row.count == 1 { &risk.reason } else { risk.code.reason() };
-            for line in wrapped(&escape_sentence(&format!("{}: {reason}", risk.code.name())), room) {
-                writeln!(console.out, "{:indent$}{}", "", paint.text(Tone::Quiet, line))?;
+            for line in wrap_text(&escape_sentence(&format!("{}: {reason}", risk.code.name())), room) {
+                writeln!(console.out, "{:indent$}{}", "", paint.text(Tone::Dim, line))?;
             }
         }
-        if is_verbose { paint.page(&self.details(change), self.screen, console.out) } else { Ok(()) }
+        if is_verbose { paint.write_page(&self.details(change), self.screen_width, console.out) } else { Ok(()) }
     }
 
     fn details(&self, Change { difference, .. }: &Change) -> Page {
@@ -85,8 +90,8 @@ impl<'a> Table<'a> {
             rows = field_rows(Some(&difference.id), &difference.fields, self.reveal);
         }
         if self.args.verbose > 1 {
-            rows.extend(origin("old record", &self.inputs.before.state, difference.before));
-            rows.extend(origin("new record", &self.inputs.after.state, difference.after));
+            rows.extend(origin_row("old record", &self.inputs.before.state, difference.before_record));
+            rows.extend(origin_row("new record", &self.inputs.after.state, difference.after_record));
         }
         let mut page = Page::default();
         page.rows(rows);
@@ -97,7 +102,7 @@ impl<'a> Table<'a> {
     fn introduction(&self) -> Page {
         let mut page = Page::default();
         if let Some(caveat) = self.inputs.caveat() {
-            page.line(caveat, Tone::Notice);
+            page.line(caveat, Tone::Warning);
         }
         if self.inputs.by_name {
             page.line("Lines with - are only in the first, lines with + only in the second.", None);
@@ -106,31 +111,31 @@ impl<'a> Table<'a> {
             page.line(format!("--- {}", self.inputs.before), Tone::Heading);
             page.line(format!("+++ {}", self.inputs.after), Tone::Heading);
         }
-        page.gap();
+        page.blank_line();
         page
     }
 }
 
-fn origin(label: &str, state: &State, record: Option<RecordRef>) -> Option<Row> {
+fn origin_row(label: &str, state: &State, record: Option<RecordRef>) -> Option<Row> {
     let origin = state.image().log().origin(record?)?;
     let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
-    let bound = if origin.in_checkpoint { "at or before " } else { "" };
+    let bound = if origin.in_snapshot { "at or before " } else { "" };
     let time = if origin.time.0 >= 0 { format!(", {}", Utc(origin.time)) } else { String::new() };
     let text =
         format!("{bound}offset {}, epoch {}{time}, {file} byte {}", origin.offset, origin.epoch, origin.position);
-    Some(Row::new(label, text).toned(Tone::Quiet))
+    Some(Row::new(label, text).with_tone(Tone::Dim))
 }
 
-fn danger_tone(danger: Danger) -> Tone {
-    match danger {
-        Danger::High => Tone::Bad,
-        Danger::Medium => Tone::Notice,
-        Danger::Low => Tone::Quiet,
+fn risk_tone(level: RiskLevel) -> Tone {
+    match level {
+        RiskLevel::High => Tone::Error,
+        RiskLevel::Medium => Tone::Warning,
+        RiskLevel::Low => Tone::Dim,
     }
 }
 
 /// The last lines. `omitted` is the number of rows beyond `--limit`.
-pub(super) fn footer(inputs: &Inputs<'_>, args: &DiffArgs, totals: &Totals, omitted: u64) -> Page {
+pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals, omitted: u64) -> Page {
     let mut page = Page::default();
     let changes = |count| counted(Thousands(count), "change", "changes");
     if totals.changes > 0 {
@@ -138,39 +143,41 @@ pub(super) fn footer(inputs: &Inputs<'_>, args: &DiffArgs, totals: &Totals, omit
         if omitted > 0 {
             page.line(format!("--limit leaves out {}.", counted(Thousands(omitted), "more row", "more rows")), None);
         }
-        let dangers = totals.by_danger.iter().map(|(danger, count)| format!("{} {}", Thousands(*count), danger.name()));
-        let dangers = dangers.collect::<Vec<_>>().join(", ");
-        let risks = if dangers.is_empty() { dangers } else { format!(" Risk: {dangers}.") };
+        let levels =
+            totals.by_risk_level.iter().map(|(level, count)| format!("{} {}", Thousands(*count), level.name()));
+        let levels = levels.collect::<Vec<_>>().join(", ");
+        let risks = if levels.is_empty() { levels } else { format!(" Risk: {levels}.") };
         let more = if args.verbose > 0 { "" } else { " -v lists each change." };
-        page.line(format!("{}{}.{risks}{more}", changes(totals.changes), span(inputs)), Tone::Quiet);
+        page.line(format!("{}{}.{risks}{more}", changes(totals.changes), span(inputs)), Tone::Dim);
     } else {
         page.line(if inputs.is_complete() { "No differences." } else { "No differences in what could be read." }, None);
     }
     if totals.unselected > 0 {
-        page.line(format!("Not selected: {}.", changes(totals.unselected)), Tone::Quiet);
+        page.line(format!("Not selected: {}.", changes(totals.unselected)), Tone::Dim);
     }
     page
 }
 
 /// ` in 58 offsets, 2026-11-30 06:04:50 to 06:04:57`, or as much of that as is known.
-fn span(inputs: &Inputs<'_>) -> String {
-    const DAY: i64 = 86_400_000;
+fn span(inputs: &DiffInputs<'_>) -> String {
+    const DAY_MS: i64 = 86_400_000;
     let (from, to) = (inputs.before.state.image().provenance(), inputs.after.state.image().provenance());
     let offsets = to.offset.0.abs_diff(from.offset.0);
-    let mut span = String::new();
+    let mut describe_span = String::new();
     if inputs.by_name {
-        return span;
+        return describe_span;
     }
     if offsets > 0 && from.offset.0.min(to.offset.0) >= 0 {
-        span = format!(" in {}", counted(Thousands(offsets), "offset", "offsets"));
+        describe_span = format!(" in {}", counted(Thousands(offsets), "offset", "offsets"));
     }
     let (from, to) = (from.time, to.time);
-    span + &match (from.0.min(to.0) >= 0, from.0 / 1000 == to.0 / 1000, from.0 / DAY == to.0 / DAY) {
-        (false, ..) => String::new(),
-        (_, true, _) => format!(", at {}", Clock(to)),
-        (.., true) => format!(", {} to {:#}", Clock(from), Clock(to)),
-        _ => format!(", {} to {}", Clock(from), Clock(to)),
-    }
+    describe_span
+        + &match (from.0.min(to.0) >= 0, from.0 / 1000 == to.0 / 1000, from.0 / DAY_MS == to.0 / DAY_MS) {
+            (false, ..) => String::new(),
+            (_, true, _) => format!(", at {}", Clock(to)),
+            (.., true) => format!(", {} to {:#}", Clock(from), Clock(to)),
+            _ => format!(", {} to {}", Clock(from), Clock(to)),
+        }
 }
 
 /// The tables of `--stat`: changes by kind and action, and by risk.
@@ -187,11 +194,11 @@ pub(super) fn statistics(totals: &Totals) -> Page {
     };
     let head = once("").chain(actions().map(Action::name)).map(str::to_owned).collect();
     page.table(once(head).chain(kinds.map(row)).collect());
-    if !totals.by_risk.is_empty() {
-        let risks = totals.by_risk.iter();
+    if !totals.by_risk_code.is_empty() {
+        let risks = totals.by_risk_code.iter();
         let rows = risks
             .map(|(code, count)| vec![code.danger().name().into(), code.name().into(), Thousands(*count).to_string()]);
-        page.gap();
+        page.blank_line();
         page.table(once(["risk", "code", "changes"].map(str::to_owned).to_vec()).chain(rows).collect());
     }
     page

@@ -1,32 +1,38 @@
 //! The history of the whole cluster.
 
 use super::rows::{EventRow, IntervalRow, RowWriter, event_rows};
-use super::{Days, Format, HistoryArgs, last_offset};
-use crate::cli::common::Common;
+use super::{DayHeadings, Format, HistoryArgs, last_offset};
+use crate::cli::common::GlobalArgs;
 use crate::cli::console::Console;
-use crate::cli::follow::{Following, cut_words};
-use crate::cli::outcome::{Answer, Outcome};
+use crate::cli::follow::{FollowSession, describe_divergence};
+use crate::cli::outcome::{CommandResult, Outcome};
 use crate::history::{
-    Bounds, BrokerState, ClusterEvent, ClusterHistory, History, HistoryOptions, Interval, IntervalKind, Recorder,
+    BrokerPhase, ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, HistoryRecorder, Interval, IntervalKind,
+    ObjectHistory,
 };
-use crate::image::{News, Pass};
-use crate::log::{Base, Batch, Log, Moment};
-use crate::model::Query;
+use crate::image::{LiveUpdate, Pass};
+use crate::log::{BaseSnapshot, Batch, Log, Moment};
+use crate::model::Selector;
 use crate::page::{Page, Tone};
-use crate::text::{Clock, shell_word};
+use crate::text::{Clock, shell_quote};
 use std::sync::Arc;
 
-pub(super) fn run(args: &HistoryArgs, options: HistoryOptions, common: &Common, console: &mut Console<'_>) -> Answer {
-    let log = common.open_from(&args.path, Base::History)?;
-    let mut pass = Pass::new(&log, Recorder::new(&log, options));
+pub(super) fn run(
+    args: &HistoryArgs,
+    options: HistoryOptions,
+    common: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let log = common.open_from(&args.path, BaseSnapshot::History)?;
+    let mut pass = Pass::new(&log, HistoryRecorder::new(&log, options));
     pass.read_all();
-    let (state, recorder) = pass.finish_with();
+    let (state, recorder) = pass.finish_with_observer();
     common.warnings.add(&state);
-    args.selection.check_or(&[state.image()], |query| is_mentioned(query, &log))?;
+    args.selection.check_names_or(&[state.image()], |query| is_mentioned(query, &log))?;
     let history = recorder.finish();
     let intervals = || history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
     match args.format {
-        Format::Text => console.show(&page(args, &log, &history))?,
+        Format::Text => console.show(&build_page(args, &log, &history))?,
         Format::Csv | Format::Jsonl if args.intervals => {
             let mut writer = RowWriter::begin(args.format, &log, IntervalRow::COLUMNS, console.out)?;
             intervals().try_for_each(|row| writer.write(&row, console.out))?;
@@ -43,28 +49,28 @@ pub(super) fn run(args: &HistoryArgs, options: HistoryOptions, common: &Common, 
     } else if history.events.is_empty() && !args.intervals {
         writeln!(console.err, "kraftlens: no events; name an object to see all of its changes")?;
     }
-    let mut outcome = Outcome::of(state.defects());
-    outcome.defects.extend(common.damage_of_newest(&log)?.beyond(state.defects()));
+    let mut outcome = Outcome::new(state.defects());
+    outcome.defects.extend(common.newest_snapshot_damage(&log)?.without(state.defects()));
     Ok(outcome)
 }
 
 /// Whether any record is about the object, which may have been deleted since.
-fn is_mentioned(query: &Query, log: &Arc<Log>) -> bool {
-    let history = History::new(log, query.clone(), Bounds::default(), |_| {}).alone();
-    history.read(log, &()).is_some_and(|(_, history)| history.met() > 0)
+fn is_mentioned(query: &Selector, log: &Arc<Log>) -> bool {
+    let history = ObjectHistory::new(log, query.clone(), HistoryBounds::default(), |_| {}).skip_unselected_partitions();
+    history.read(log, &()).is_some_and(|(_, history)| history.event_count() > 0)
 }
 
 /// Keeps printing events as the node writes them.
 pub(super) fn follow(
     args: &HistoryArgs,
     mut options: HistoryOptions,
-    common: &Common,
+    common: &GlobalArgs,
     console: &mut Console<'_>,
-) -> Answer {
-    let mut following = Following::open(&args.path, common, Base::History)?;
+) -> CommandResult {
+    let mut following = FollowSession::open(&args.path, common, BaseSnapshot::History)?;
     let mut writer = RowWriter::begin(args.format, following.followed.log(), EventRow::COLUMNS, console.out)?;
-    let mut recorder = Recorder::new(following.followed.log(), options.clone());
-    let (mut days, mut next_id) = (Days::default(), 0);
+    let mut recorder = HistoryRecorder::new(following.followed.log(), options.clone());
+    let (mut days, mut next_id) = (DayHeadings::default(), 0);
     loop {
         recorder = following.followed.read(recorder);
         let events = recorder.take_new_events();
@@ -79,59 +85,59 @@ pub(super) fn follow(
         if following.is_past(last_offset(options.bounds)) {
             break;
         }
-        match following.next()? {
+        match following.next_update()? {
             None => break,
-            Some(News::More { .. }) => recorder.continue_with(following.followed.log()),
-            Some(News::Other(diverged)) => {
-                writeln!(console.err, "kraftlens: {}", cut_words(&diverged))?;
-                options.bounds.from = Some(Moment::Offset(diverged.at));
-                recorder = Recorder::new(following.followed.log(), options.clone());
+            Some(LiveUpdate::Appended { .. }) => recorder.continue_with(following.followed.log()),
+            Some(LiveUpdate::Diverged(diverged)) => {
+                writeln!(console.err, "kraftlens: {}", describe_divergence(&diverged))?;
+                options.bounds.from = Some(Moment::Offset(diverged.offset));
+                recorder = HistoryRecorder::new(following.followed.log(), options.clone());
             }
         }
     }
-    Ok(Outcome::of(following.followed.state().defects()))
+    Ok(Outcome::new(following.followed.state().defects()))
 }
 
-fn page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
-    let (mut page, mut days) = (Page::default(), Days::default());
-    if let (Some(_), Some((first, _)), None) = (log.checkpoint(), history.range, args.from) {
+fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
+    let (mut page, mut days) = (Page::default(), DayHeadings::default());
+    if let (Some(_), Some((first, _)), None) = (log.snapshot(), history.range, args.from) {
         let when = Clock(first.time);
-        let is_older = |batch: Batch<'_>| !batch.in_checkpoint() && batch.header().base_offset < log.apply_from();
+        let is_older = |batch: Batch<'_>| !batch.in_snapshot() && batch.header().base_offset < log.apply_from();
         let note = if log.batches().any(is_older) {
             format!(
                 "What happened before {when} is unknown: no snapshot has the earlier state. The records are still \
                  here: `kraftlens records {} --to {}`",
-                shell_word(&log.path().to_string_lossy()),
+                shell_quote(&log.path().to_string_lossy()),
                 log.apply_from().plus(-1)
             )
         } else {
             format!("The log has no history before {when}.")
         };
-        page.line(note, Tone::Quiet);
+        page.line(note, Tone::Dim);
     }
     if args.intervals {
-        let is_up = |interval: &&Interval| matches!(interval.kind, IntervalKind::Broker { state: BrokerState::Up, .. });
+        let is_up = |interval: &&Interval| matches!(interval.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. });
         for interval in history.intervals.iter().filter(|interval| args.verbose || !is_up(interval)) {
-            let cause = history.cause(interval).filter(|_| interval.is_of_partitions());
+            let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
             let cause = cause.map_or_else(String::new, |cause| format!("; began with: {}", cause.headline()));
             let earlier = if interval.began_earlier { "; began before the log" } else { "" };
-            let text = format!("{} {}{cause}{earlier}", interval.title(), interval.lasted());
-            days.add(interval.start.time, text, interval.severity().and_then(Tone::of), &mut page);
+            let text = format!("{} {}{cause}{earlier}", interval.title(), interval.duration());
+            days.add(interval.start.time, text, interval.severity().and_then(Tone::from_severity), &mut page);
         }
         return page;
     }
     history.events.iter().for_each(|event| add_event(event, 0, args.verbose, &mut days, &mut page));
     if !args.verbose && history.events.iter().any(ClusterEvent::is_fold) {
-        page.gap();
-        page.line("-v unfolds restarts and groups; --intervals lists the outages.", Tone::Quiet);
+        page.blank_line();
+        page.line("-v unfolds restarts and groups; --intervals lists the outages.", Tone::Dim);
     }
     page
 }
 
-fn add_event(event: &ClusterEvent, depth: usize, unfold: bool, days: &mut Days, page: &mut Page) {
+fn add_event(event: &ClusterEvent, depth: usize, unfold: bool, days: &mut DayHeadings, page: &mut Page) {
     let offset = if unfold { format!(" (offset {})", event.start.offset) } else { String::new() };
     let text = format!("{}{}{offset}", "| ".repeat(depth), event.summary());
-    days.add(event.start.time, text, event.severity().and_then(Tone::of), page);
+    days.add(event.start.time, text, event.severity().and_then(Tone::from_severity), page);
     for child in event.children.iter().filter(|_| unfold) {
         add_event(child, depth + 1, unfold, days, page);
     }

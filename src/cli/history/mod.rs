@@ -6,15 +6,15 @@ mod cluster;
 mod object;
 mod rows;
 
-use super::common::Common;
+use super::common::GlobalArgs;
 use super::console::Console;
-use super::outcome::{Answer, Failure, print_notes, usage};
+use super::outcome::{CommandResult, Failure, print_notes, usage};
 use super::selection::SelectionArgs;
-use super::when::{When, when};
-use crate::history::{Bounds, HistoryOptions};
+use super::when::{When, parse_when};
+use crate::history::{HistoryBounds, HistoryOptions};
 use crate::ids::{Offset, Timestamp};
 use crate::log::Moment;
-use crate::model::Query;
+use crate::model::Selector;
 use crate::page::{Page, Row, Tone};
 use crate::text::Clock;
 use clap::{Args, ValueEnum};
@@ -37,14 +37,14 @@ pub(crate) struct HistoryArgs {
     path: PathBuf,
 
     /// An object such as topic:orders: see `kraftlens help objects`
-    object: Option<Query>,
+    object: Option<Selector>,
 
     /// Start here; also last-healthy, or yesterday and -2h before the log ends
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
     from: Option<When>,
 
     /// Stop at this offset or time
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
     to: Option<When>,
 
     #[command(flatten)]
@@ -80,20 +80,20 @@ enum Format {
 }
 
 impl HistoryArgs {
-    fn options(&self, common: &Common) -> Result<HistoryOptions, Failure> {
+    fn options(&self, common: &GlobalArgs) -> Result<HistoryOptions, Failure> {
         let selection = self.selection.parse()?;
-        let at = |when: Option<When>| when.map(|when| when.moment(&self.path, common)).transpose();
-        let (from, to) = (at(self.from)?, at(self.to)?);
+        let resolve = |when: Option<When>| when.map(|when| when.resolve(&self.path, common)).transpose();
+        let (from, to) = (resolve(self.from)?, resolve(self.to)?);
         // Start after these states, not with the record that led to them.
         let from = match (from, self.from) {
             (Some(Moment::Offset(offset)), Some(When::LastHealthy | When::End)) => Some(Moment::Offset(offset.plus(1))),
             (from, _) => from,
         };
-        Ok(HistoryOptions { bounds: Bounds { from, to }, selection, reveal: common.reveal })
+        Ok(HistoryOptions { bounds: HistoryBounds { from, to }, selection, reveal: common.reveal })
     }
 }
 
-pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &HistoryArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.follow && args.format == Format::Json {
         return Err(usage("--follow needs a streaming format: use -o jsonl"));
     }
@@ -108,7 +108,7 @@ pub(crate) fn run(args: &HistoryArgs, common: &Common, console: &mut Console<'_>
 }
 
 /// The offset at which following ends.
-fn last_offset(bounds: Bounds) -> Option<Offset> {
+fn last_offset(bounds: HistoryBounds) -> Option<Offset> {
     match bounds.to {
         Some(Moment::Offset(offset)) => Some(offset),
         _ => None,
@@ -117,11 +117,11 @@ fn last_offset(bounds: Bounds) -> Option<Offset> {
 
 /// Lays out lines under a heading for each day.
 #[derive(Default)]
-struct Days {
+struct DayHeadings {
     current: Option<String>,
 }
 
-impl Days {
+impl DayHeadings {
     fn add(&mut self, time: Timestamp, text: String, tone: Option<Tone>, page: &mut Page) {
         let clock = Clock(time).to_string();
         let (day, clock) = match clock.split_once(' ').filter(|_| time.0 >= 0) {
@@ -129,10 +129,10 @@ impl Days {
             None => ("At an unknown time".to_owned(), ""),
         };
         if self.current.as_ref() != Some(&day) {
-            page.gap();
+            page.blank_line();
             page.line(&day, Tone::Heading);
             self.current = Some(day);
         }
-        page.rows(vec![Row::new(clock, text).toned(tone)]);
+        page.rows(vec![Row::new(clock, text).with_tone(tone)]);
     }
 }

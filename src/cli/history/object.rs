@@ -1,17 +1,17 @@
 //! The history of an object, record by record.
 
 use super::rows::{ChangeRow, RowWriter};
-use super::{Days, Format, HistoryArgs, last_offset};
-use crate::cli::common::Common;
+use super::{DayHeadings, Format, HistoryArgs, last_offset};
+use crate::cli::common::GlobalArgs;
 use crate::cli::console::{Console, Paint};
-use crate::cli::follow::{Following, cut_words};
-use crate::cli::outcome::{Answer, Outcome};
-use crate::history::{Event, EventKind, History, HistoryOptions};
+use crate::cli::follow::{FollowSession, describe_divergence};
+use crate::cli::outcome::{CommandResult, Outcome};
+use crate::history::{HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory};
 use crate::ids::{Offset, Timestamp};
-use crate::image::News;
-use crate::log::{Base, FileKind, Log, LogFile};
-use crate::model::{Id, Kind, Query, Value, near};
-use crate::page::{Page, Tone, WHO, event_summary, event_tone};
+use crate::image::LiveUpdate;
+use crate::log::{BaseSnapshot, FileKind, Log, LogFile};
+use crate::model::{Id, Kind, Selector, Value, suggestions};
+use crate::page::{DELETED_BY_UNKNOWN, Page, Tone, event_summary, event_tone};
 use crate::text::{Clock, Escaped, Thousands, counted};
 use std::collections::HashSet;
 use std::io::{self, Write};
@@ -19,17 +19,18 @@ use std::sync::Arc;
 
 pub(super) fn run(
     args: &HistoryArgs,
-    object: &Query,
+    object: &Selector,
     options: &HistoryOptions,
-    common: &Common,
+    common: &GlobalArgs,
     console: &mut Console<'_>,
-) -> Answer {
-    let log = common.open_from(&args.path, Base::History)?;
-    let mut printer = Printer::new(args, object, options, console);
-    let mut out = HeldOutput { out: &mut *console.out, held: Vec::new(), is_released: args.format != Format::Text };
+) -> CommandResult {
+    let log = common.open_from(&args.path, BaseSnapshot::History)?;
+    let mut printer = EventPrinter::new(args, object, options, console);
+    let mut out =
+        BufferedOutput { out: &mut *console.out, buffer: Vec::new(), is_released: args.format != Format::Text };
     printer.begin(&log, &mut out)?;
     let failed = std::cell::OnceCell::new();
-    let history = History::new(&log, object.clone(), options.bounds, |event: &Event<'_>| {
+    let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
         if failed.get().is_none()
             && let Err(error) = printer.print(event, &mut out)
         {
@@ -39,38 +40,39 @@ pub(super) fn run(
     let Some((state, history)) = history.read(&log, &failed) else {
         return failed.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
     };
-    let is_unknown = history.met() == 0;
-    let hints = if is_unknown { near(object, state.image(), history.names()) } else { Vec::new() };
+    let is_unknown = history.event_count() == 0;
+    let hints = if is_unknown { suggestions(object, state.image(), history.names()) } else { Vec::new() };
     drop(history);
     failed.into_inner().map_or(Ok(()), Err)?;
     common.warnings.add(&state);
     // `history PATH orders-1`: the name is not a topic, but it matches another object.
     let is_name = |hint: &str| match (object, hint.split_once(':')) {
-        (Query::Named(Kind::Topic, name), Some((kind, meant))) => kind != "topic" && meant == &**name,
+        (Selector::Named(Kind::Topic, name), Some((kind, intended))) => kind != "topic" && intended == &**name,
         _ => false,
     };
     if let ([hint], false) = (hints.as_slice(), out.is_released)
         && is_name(hint)
-        && let Ok(meant) = hint.parse::<Query>()
+        && let Ok(intended) = hint.parse::<Selector>()
     {
         writeln!(console.err, "kraftlens: no topic has this name; showing {}", Escaped(hint))?;
-        return run(args, &meant, options, common, console);
+        return run(args, &intended, options, common, console);
     }
     let is_empty = printer.count == 0;
     printer.end(&mut out)?;
     out.release()?;
-    let mut outcome = Outcome::of(state.defects());
-    outcome.defects.extend(common.damage_of_newest(&log)?.beyond(state.defects()));
+    let mut outcome = Outcome::new(state.defects());
+    outcome.defects.extend(common.newest_snapshot_damage(&log)?.without(state.defects()));
     if is_unknown {
         console.out.flush()?;
         writeln!(console.err, "kraftlens: no record mentions this object")?;
         for hint in hints {
             writeln!(console.err, "hint: did you mean {}", Escaped(&hint))?;
         }
-        let is_topic = matches!(object, Query::Named(Kind::Topic, _) | Query::Partition(..));
+        let is_topic = matches!(object, Selector::Named(Kind::Topic, _) | Selector::Partition(..));
         let first = log.segments().first().map(LogFile::kind);
         if is_topic && !matches!(first, Some(FileKind::Segment { base: Offset(0) })) {
-            let command = common.hint(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
+            let command =
+                common.command_line(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
             writeln!(console.err, "hint: a deletion records only the topic id; see `{command}`")?;
         }
         outcome.failed = true;
@@ -83,59 +85,64 @@ pub(super) fn run(
 /// Shows changes as they are made.
 pub(super) fn follow(
     args: &HistoryArgs,
-    object: &Query,
+    object: &Selector,
     options: &HistoryOptions,
-    common: &Common,
+    common: &GlobalArgs,
     console: &mut Console<'_>,
-) -> Answer {
-    let mut following = Following::open(&args.path, common, Base::History)?;
-    let mut printer = Printer::new(args, object, options, console);
+) -> CommandResult {
+    let mut following = FollowSession::open(&args.path, common, BaseSnapshot::History)?;
+    let mut printer = EventPrinter::new(args, object, options, console);
     printer.begin(following.followed.log(), console.out)?;
-    let (mut news, mut met) = (None, 0);
+    let (mut update, mut event_count) = (None, 0);
     loop {
         // After a truncation the whole log is read again, and printed from there on.
         let mut from = Offset(i64::MIN);
-        if let Some(News::Other(diverged)) = &news {
-            from = diverged.at;
+        if let Some(LiveUpdate::Diverged(diverged)) = &update {
+            from = diverged.offset;
             if diverged.is_loss() {
-                printer.print(&Event::of_log(EventKind::Cut, from, cut_words(diverged)), console.out)?;
+                printer.print(
+                    &ObjectEvent::log_event(ObjectEventKind::Truncated, from, describe_divergence(diverged)),
+                    console.out,
+                )?;
             }
         }
         let (log, before) = (Arc::clone(following.followed.log()), following.followed.image().clone());
         let mut written = Ok(());
-        let history = History::new(&log, object.clone(), options.bounds, |event: &Event<'_>| {
+        let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
             if written.is_ok() && event.offset >= from {
                 written = printer.print(event, console.out);
             }
         });
-        let mut history = following.followed.read(match &news {
-            Some(News::More { snapshots, .. }) => history.after(&before, snapshots.clone(), met),
-            _ => history.earlier(),
+        let mut history = following.followed.read(match &update {
+            Some(LiveUpdate::Appended { snapshots, .. }) => {
+                history.resume_from(&before, snapshots.clone(), event_count)
+            }
+            _ => history.emit_pre_snapshot_records(),
         });
-        history.close();
-        met = history.met();
+        history.finish();
+        event_count = history.event_count();
         drop(history);
         written?;
         printer.end_run(console.out)?;
         console.out.flush()?;
-        if met == 0 && news.is_none() {
+        if event_count == 0 && update.is_none() {
             writeln!(console.err, "kraftlens: no record mentions this object yet")?;
         }
-        news = if following.is_past(last_offset(options.bounds)) { None } else { following.next()? };
-        if news.is_none() {
-            return Ok(Outcome::of(following.followed.state().defects()));
+        update = if following.is_past(last_offset(options.bounds)) { None } else { following.next_update()? };
+        if update.is_none() {
+            return Ok(Outcome::new(following.followed.state().defects()));
         }
     }
 }
 
 /// Writes the selected events in the requested format.
-struct Printer<'a> {
+struct EventPrinter<'a> {
     args: &'a HistoryArgs,
     options: &'a HistoryOptions,
     rows: Option<RowWriter>,
     paint: Paint,
     width: Option<usize>,
-    days: Days,
+    days: DayHeadings,
     /// Whether partitions only come along with the object, so that their changes are counted instead of listed.
     folds_partitions: bool,
     run: Option<PartitionRun>,
@@ -146,7 +153,7 @@ struct Printer<'a> {
 
 /// Consecutive events of partitions that share a line.
 struct PartitionRun {
-    kind: EventKind,
+    kind: ObjectEventKind,
     /// The lines of the first events, which are used if there are no more.
     lines: Vec<(Timestamp, String, Option<Tone>)>,
     start: Timestamp,
@@ -158,7 +165,7 @@ struct PartitionRun {
 
 impl PartitionRun {
     /// A longer pause begins a new line.
-    const PAUSE_MS: i64 = 10 * 60_000;
+    const MAX_PAUSE_MS: i64 = 10 * 60_000;
 
     const MAX_LINES: usize = 3;
 
@@ -167,7 +174,7 @@ impl PartitionRun {
             return self.lines;
         }
         let partitions = counted(Thousands(self.partitions.len() as u64), "partition", "partitions");
-        let mut line = format!("{partitions} {}", self.kind.readable());
+        let mut line = format!("{partitions} {}", self.kind.label());
         if self.events > self.partitions.len() as u64 {
             line += &format!(" {} times", Thousands(self.events));
         }
@@ -177,19 +184,19 @@ impl PartitionRun {
         if self.offline > 0 {
             line += &format!("; {} went offline", Thousands(self.offline));
         }
-        vec![(self.start, line, (self.offline > 0).then_some(Tone::Bad))]
+        vec![(self.start, line, (self.offline > 0).then_some(Tone::Error))]
     }
 }
 
-impl<'a> Printer<'a> {
-    fn new(args: &'a HistoryArgs, object: &Query, options: &'a HistoryOptions, console: &Console<'_>) -> Self {
+impl<'a> EventPrinter<'a> {
+    fn new(args: &'a HistoryArgs, object: &Selector, options: &'a HistoryOptions, console: &Console<'_>) -> Self {
         Self {
             args,
             options,
             rows: None,
             paint: console.paint,
             width: console.width(),
-            days: Days::default(),
+            days: DayHeadings::default(),
             folds_partitions: object.can_match(Kind::Topic),
             run: None,
             has_deleted_topic: false,
@@ -202,53 +209,54 @@ impl<'a> Printer<'a> {
             self.rows = Some(RowWriter::begin(self.args.format, log, ChangeRow::COLUMNS, out)?);
             return Ok(());
         }
-        let start = match log.checkpoint().map(LogFile::kind) {
-            Some(FileKind::Checkpoint { end, epoch }) => format!("with snapshot {end}-{epoch}"),
+        let start = match log.snapshot().map(LogFile::kind) {
+            Some(FileKind::Snapshot { end, epoch }) => format!("with snapshot {end}-{epoch}"),
             Some(_) => "with a snapshot".to_owned(),
             None if log.apply_from().0 == 0 => return Ok(()),
             None => format!("at offset {}", log.apply_from()),
         };
-        writeln!(out, "{}", self.paint.text(Tone::Quiet, format!("The history begins {start}.")))
+        writeln!(out, "{}", self.paint.text(Tone::Dim, format!("The history begins {start}.")))
     }
 
-    fn print(&mut self, event: &Event<'_>, out: &mut dyn Write) -> io::Result<()> {
+    fn print(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
         let selection = &self.options.selection;
-        if selection.is_everything() || !event.kind.is_of_object() {
+        if selection.is_everything() || !event.kind.is_object_event() {
             return self.write(event, out);
         }
         let mut selected = event.clone();
         selected.fields.retain(|field| selection.selects_field(&event.about, field));
-        let has_field = selected.fields.iter().any(|field| !field.volatile || selection.ignore.is_empty());
-        let is_whole = event.kind != EventKind::Changed && selection.selects(&event.about);
-        if has_field || is_whole { self.write(&selected, out) } else { Ok(()) }
+        let has_field = selected.fields.iter().any(|field| !field.is_volatile || selection.ignore.is_empty());
+        let is_lifecycle_event = event.kind != ObjectEventKind::Changed && selection.selects(&event.about);
+        if has_field || is_lifecycle_event { self.write(&selected, out) } else { Ok(()) }
     }
 
-    fn write(&mut self, event: &Event<'_>, out: &mut dyn Write) -> io::Result<()> {
-        self.count += u64::from(event.kind.is_of_object());
-        self.has_deleted_topic |= event.kind == EventKind::Removed && event.about.kind == Some(Kind::Topic);
+    fn write(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
+        self.count += u64::from(event.kind.is_object_event());
+        self.has_deleted_topic |= event.kind == ObjectEventKind::Removed && event.about.kind == Some(Kind::Topic);
         let (reveal, mut page) = (self.options.reveal, Page::default());
         if let Some(rows) = &mut self.rows {
             return rows.write(&ChangeRow::new(event, reveal), out);
         }
         if self.args.verbose {
             page.event(event, reveal, true);
-            return self.paint.page(&page, self.width, out);
+            return self.paint.write_page(&page, self.width, out);
         }
-        if event.kind == EventKind::Snapshot {
+        if event.kind == ObjectEventKind::Snapshot {
             return Ok(());
         }
         let line = || format!("{} (offset {})", event_summary(event, reveal), event.offset);
         let partition = event.about.id.as_ref().filter(|id| self.folds_partitions && id.kind() == Kind::Partition);
         let (Some(partition), Some(time)) = (partition, event.time) else {
             self.end_run(out)?;
-            match event.time.filter(|_| event.kind != EventKind::Held) {
+            match event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot) {
                 Some(time) => self.days.add(time, line(), event_tone(event), &mut page),
                 None => page.line(event_summary(event, reveal), event_tone(event)),
             }
-            return self.paint.page(&page, self.width, out);
+            return self.paint.write_page(&page, self.width, out);
         };
-        let continues =
-            |run: &PartitionRun| run.kind == event.kind && time.0.saturating_sub(run.end.0) <= PartitionRun::PAUSE_MS;
+        let continues = |run: &PartitionRun| {
+            run.kind == event.kind && time.0.saturating_sub(run.end.0) <= PartitionRun::MAX_PAUSE_MS
+        };
         if !self.run.as_ref().is_some_and(continues) {
             self.end_run(out)?;
         }
@@ -275,11 +283,11 @@ impl<'a> Printer<'a> {
         let (mut page, kind) = (Page::default(), run.kind);
         for (time, line, tone) in run.into_lines() {
             match kind {
-                EventKind::Held => page.line(line, tone),
+                ObjectEventKind::InSnapshot => page.line(line, tone),
                 _ => self.days.add(time, line, tone, &mut page),
             }
         }
-        self.paint.page(&page, self.width, out)
+        self.paint.write_page(&page, self.width, out)
     }
 
     fn end(mut self, out: &mut dyn Write) -> io::Result<()> {
@@ -287,7 +295,7 @@ impl<'a> Printer<'a> {
         match self.rows {
             Some(rows) => rows.end(std::iter::empty(), out),
             None if self.has_deleted_topic && !self.args.verbose => {
-                writeln!(out, "\n{}", self.paint.text(Tone::Quiet, format!("Who deleted it? {WHO}")))
+                writeln!(out, "\n{}", self.paint.text(Tone::Dim, format!("Who deleted it? {DELETED_BY_UNKNOWN}")))
             }
             None => Ok(()),
         }
@@ -295,28 +303,28 @@ impl<'a> Printer<'a> {
 }
 
 /// Holds text until the whole log is read, so that warnings can come first. Very long output is streamed.
-struct HeldOutput<'a> {
+struct BufferedOutput<'a> {
     out: &'a mut dyn Write,
-    held: Vec<u8>,
+    buffer: Vec<u8>,
     is_released: bool,
 }
 
-impl HeldOutput<'_> {
+impl BufferedOutput<'_> {
     const MAX_BYTES: usize = 16 << 20;
 
     fn release(&mut self) -> io::Result<()> {
         self.is_released = true;
-        self.out.write_all(&std::mem::take(&mut self.held))
+        self.out.write_all(&std::mem::take(&mut self.buffer))
     }
 }
 
-impl Write for HeldOutput<'_> {
+impl Write for BufferedOutput<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.is_released {
             return self.out.write(bytes);
         }
-        self.held.extend_from_slice(bytes);
-        if self.held.len() > Self::MAX_BYTES {
+        self.buffer.extend_from_slice(bytes);
+        if self.buffer.len() > Self::MAX_BYTES {
             self.release()?;
         }
         Ok(bytes.len())

@@ -1,9 +1,9 @@
 //! Events and intervals as rows of JSON and CSV.
 
 use super::Format;
-use crate::cli::json::{ChangedField, Origin, Stream, changed_fields, line};
-use crate::cli::sheet::Csv;
-use crate::history::{ClusterEvent, ClusterEventKind, Event, EventKind, Interval, IntervalKind};
+use crate::cli::json::{ChangedField, JsonStream, OriginJson, changed_fields, write_line};
+use crate::cli::sheet::CsvWriter;
+use crate::history::{ClusterEvent, ClusterEventKind, Interval, IntervalKind, ObjectEvent, ObjectEventKind};
 use crate::ids::{Epoch, Offset, Timestamp};
 use crate::log::Log;
 use crate::model::{ObjectKey, Value};
@@ -121,12 +121,12 @@ pub(super) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 object: event.key(),
                 summary: event.summary(),
                 severity: event.severity(),
-                duration_ms: event.lasted.map(|lasted| lasted.ms),
-                ongoing: event.lasted.is_some_and(|lasted| lasted.ongoing),
-                moved: effects.moved,
+                duration_ms: event.duration.map(|lasted| lasted.ms),
+                ongoing: event.duration.is_some_and(|lasted| lasted.ongoing),
+                moved: effects.leader_changes,
                 offline: effects.offline,
-                offline_ms: effects.offline_for.map(|lasted| lasted.ms),
-                still_offline: effects.offline_for.is_some_and(|lasted| lasted.ongoing),
+                offline_ms: effects.offline_duration.map(|lasted| lasted.ms),
+                still_offline: effects.offline_duration.is_some_and(|lasted| lasted.ongoing),
                 online: effects.online,
                 unclean: effects.unclean,
                 before: update.and_then(|update| update.before.as_ref()),
@@ -204,11 +204,11 @@ impl IntervalRow {
             start_offset: interval.start.offset,
             end: interval.end.time,
             end_offset: interval.end.offset,
-            duration_ms: interval.lasted().ms,
+            duration_ms: interval.duration().ms,
             began_earlier: interval.began_earlier,
             ongoing: interval.ongoing,
             cause: cause.map(ClusterEvent::name),
-            cause_object: cause.and_then(ClusterEvent::object),
+            cause_object: cause.and_then(ClusterEvent::notation),
             summary: interval.title(),
         }
     }
@@ -231,33 +231,33 @@ pub(super) struct ChangeRow<'a> {
     record: Option<&'static str>,
     note: Option<&'a str>,
     #[serde(flatten)]
-    origin: Option<Origin>,
+    origin: Option<OriginJson>,
 }
 
 impl<'a> ChangeRow<'a> {
     pub(super) const COLUMNS: &'static [&'static str] =
         &["time", "offset", "event", "object", "summary", "record", "originEpoch", "originLeader"];
 
-    pub(super) fn new(event: &'a Event<'_>, reveal: bool) -> Self {
+    pub(super) fn new(event: &'a ObjectEvent<'_>, reveal: bool) -> Self {
         Self {
             event: event.kind.name(),
             offset: event.offset,
-            time: event.time.filter(|_| event.kind != EventKind::Held),
+            time: event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot),
             object: event.key(),
             summary: crate::page::event_summary(event, reveal),
             fields: changed_fields(&event.fields, reveal),
             record: event.record,
             note: event.note.as_deref(),
-            origin: event.origin.as_ref().map(|origin| Origin::new(origin, event.leader)),
+            origin: event.origin.as_ref().map(|origin| OriginJson::new(origin, event.leader)),
         }
     }
 }
 
 /// Writes rows in any format but text.
 pub(super) enum RowWriter {
-    Document(Stream),
+    Document(JsonStream),
     Lines,
-    Csv(Csv),
+    Csv(CsvWriter),
 }
 
 impl RowWriter {
@@ -268,24 +268,24 @@ impl RowWriter {
         out: &mut dyn Write,
     ) -> io::Result<Self> {
         match format {
-            Format::Csv => return Csv::new(columns, out).map(Self::Csv),
+            Format::Csv => return CsvWriter::new(columns, out).map(Self::Csv),
             Format::Text | Format::Jsonl => return Ok(Self::Lines),
             Format::Json => {}
         }
-        let snapshot = log.checkpoint().map(|file| Snapshot {
+        let snapshot = log.snapshot().map(|file| Snapshot {
             path: file.path().to_string_lossy().into_owned(),
             offset: file.kind().end().map(|end| end.plus(-1)),
             epoch: file.kind().epoch(),
             time: file.header_time(),
         });
         let path = log.path().to_string_lossy().into_owned();
-        Stream::begin(&Head { path, snapshot, from: log.apply_from() }, "events", out).map(Self::Document)
+        JsonStream::begin(&Head { path, snapshot, from: log.apply_from() }, "events", out).map(Self::Document)
     }
 
     pub(super) fn write(&mut self, row: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
         match self {
             Self::Document(stream) => stream.item(row, out),
-            Self::Lines => line(row, out),
+            Self::Lines => write_line(row, out),
             Self::Csv(csv) => csv.row(row, out),
         }
     }

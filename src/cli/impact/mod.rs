@@ -3,17 +3,17 @@
 mod page;
 mod report;
 
-use super::common::{At, Common};
+use super::common::{AtArg, GlobalArgs};
 use super::console::Console;
-use super::given::server_properties;
+use super::given::read_server_properties;
 use super::json;
-use super::outcome::{Answer, Outcome, usage};
-use super::sheet::Csv;
+use super::outcome::{CommandResult, Outcome, usage};
+use super::sheet::CsvWriter;
 use crate::analysis::EffectiveConfigs;
 use crate::audit;
-use crate::impact::{Gone, NotAPart, Part, Without};
+use crate::impact::{Component, FailedNodes, InvalidComponent, Outage};
 use clap::{Args, ValueEnum};
-use report::Report;
+use report::WhatifAnswer;
 use std::path::PathBuf;
 
 /// Show which brokers can be switched off, and the impact
@@ -36,14 +36,14 @@ pub(crate) struct WhatifArgs {
 
     /// What is switched off or lost [default: each broker in turn]
     #[arg(value_name = "PART,...", value_parser = parts)]
-    parts: Option<Parts>,
+    parts: Option<Components>,
 
     /// A broker's server.properties, for settings that are not in the log
     #[arg(long, value_name = "FILE")]
     server_properties: Option<PathBuf>,
 
     #[command(flatten)]
-    pub(crate) at: At,
+    pub(crate) at: AtArg,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = WhatifFormat::Text)]
@@ -52,16 +52,16 @@ pub(crate) struct WhatifArgs {
 
 /// Parts with commas between them.
 #[derive(Clone, Debug)]
-struct Parts(Vec<Part>);
+struct Components(Vec<Component>);
 
-fn parts(text: &str) -> Result<Parts, NotAPart> {
-    let mut once: Vec<Part> = Vec::new();
-    for part in Part::list(text)? {
-        if !once.contains(&part) {
-            once.push(part);
+fn parts(text: &str) -> Result<Components, InvalidComponent> {
+    let mut unique: Vec<Component> = Vec::new();
+    for part in Component::parse_list(text)? {
+        if !unique.contains(&part) {
+            unique.push(part);
         }
     }
-    Ok(Parts(once))
+    Ok(Components(unique))
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -74,25 +74,27 @@ enum WhatifFormat {
     Csv,
 }
 
-pub(crate) fn run(args: &WhatifArgs, common: &Common, console: &mut Console<'_>) -> Answer {
-    let properties = args.server_properties.as_deref().map(server_properties).transpose()?;
+pub(crate) fn run(args: &WhatifArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
     let audit = audit::read(&common.open(&args.path)?);
     common.warnings.add(&audit.state);
-    let image = audit.judged().image();
-    let configs = EffectiveConfigs::of(image, properties.as_ref());
-    let without = match &args.parts {
-        Some(Parts(parts)) => {
-            let gone = Gone::of(image, parts).map_err(|what| usage(what.to_string()))?;
-            vec![(parts.clone(), Without::of(configs, gone))]
+    let image = audit.effective_state().image();
+    let configs = EffectiveConfigs::new(image, properties.as_ref());
+    let outages = match &args.parts {
+        Some(Components(parts)) => {
+            let gone = FailedNodes::resolve(image, parts).map_err(|error| usage(error.to_string()))?;
+            vec![(parts.clone(), Outage::simulate(configs, gone))]
         }
-        None => Without::each_broker(configs).into_iter().map(|(id, it)| (vec![Part::Node(id)], it)).collect(),
+        None => {
+            Outage::simulate_each_broker(configs).into_iter().map(|(id, it)| (vec![Component::Node(id)], it)).collect()
+        }
     };
-    let report = Report { path: &args.path, audit: &audit, is_of_all: args.parts.is_none(), without };
+    let report = WhatifAnswer { path: &args.path, audit: &audit, is_each_broker: args.parts.is_none(), outages };
     match args.format {
         WhatifFormat::Json => json::print(&report.document(), console)?,
-        WhatifFormat::Jsonl => report.rows().try_for_each(|row| json::line(&row, console.out))?,
+        WhatifFormat::Jsonl => report.rows().try_for_each(|row| json::write_line(&row, console.out))?,
         WhatifFormat::Csv => {
-            let csv = Csv::new(report::CSV_COLUMNS, console.out)?;
+            let csv = CsvWriter::new(report::CSV_COLUMNS, console.out)?;
             report.rows().try_for_each(|row| csv.row(&row, console.out))?;
         }
         WhatifFormat::Text => console.show(&page::page(&report, common))?,

@@ -1,23 +1,23 @@
 //! The page of `whatif`.
 
-use super::report::Report;
-use crate::cli::common::Common;
-use crate::impact::{Harm, Hit, Part, Voters, Without};
+use super::report::WhatifAnswer;
+use crate::cli::common::GlobalArgs;
+use crate::impact::{AffectedPartition, Component, Impact, Outage, QuorumOutcome};
 use crate::page::{Page, Row, Tone};
-use crate::text::{Thousands, Utc, counted, listed};
+use crate::text::{Thousands, Utc, counted, join_and};
 
 /// How many brokers or partitions are shown; JSON has them all.
-const SHOWN: usize = 12;
+const MAX_ROWS: usize = 12;
 
-pub(super) fn page(report: &Report<'_>, common: &Common) -> Page {
+pub(super) fn page(report: &WhatifAnswer<'_>, common: &GlobalArgs) -> Page {
     let mut page = Page::default();
-    match report.without.as_slice() {
-        [(parts, without)] if !report.is_of_all => one(parts, without, &mut page),
-        all => each(all, report, common, &mut page),
+    match report.outages.as_slice() {
+        [(parts, outage)] if !report.is_each_broker => show_outage(parts, outage, &mut page),
+        all => show_each_broker(all, report, common, &mut page),
     }
     if let Some((shutdown, before)) = &report.audit.shutdown {
         let brokers = before.image().cluster().brokers();
-        page.gap();
+        page.blank_line();
         page.line(
             match brokers.values().all(|broker| broker.fenced) {
                 true => "The cluster is shut down, and these files do not have its earlier state.".to_owned(),
@@ -30,171 +30,179 @@ pub(super) fn page(report: &Report<'_>, common: &Common) -> Page {
 }
 
 /// Each broker in turn.
-fn each(all: &[(Vec<Part>, Without<'_>)], report: &Report<'_>, common: &Common, page: &mut Page) {
-    let id = |without: &Without<'_>| without.gone.brokers.first().copied();
+fn show_each_broker(
+    all: &[(Vec<Component>, Outage<'_>)],
+    report: &WhatifAnswer<'_>,
+    common: &GlobalArgs,
+    page: &mut Page,
+) {
+    let id = |outage: &Outage<'_>| outage.failed.brokers.first().copied();
     let is_down = |id: i32| report.is_down(id);
-    let safe = report.safe();
-    let (words, tone) = match safe.as_slice() {
+    let safe = report.safe_brokers();
+    let (text, tone) = match safe.as_slice() {
         _ if all.is_empty() => ("There are no brokers here.".to_owned(), Tone::Heading),
-        [] => ("No broker can be switched off safely.".to_owned(), Tone::Bad),
+        [] => ("No broker can be switched off safely.".to_owned(), Tone::Error),
         [one] => (format!("Broker {one} can be switched off."), Tone::Heading),
         many if many.len() == all.len() => {
             (format!("Any one of the {} brokers can be switched off.", many.len()), Tone::Heading)
         }
-        many => (format!("Brokers {} can be switched off, one at a time.", listed(many)), Tone::Heading),
+        many => (format!("Brokers {} can be switched off, one at a time.", join_and(many)), Tone::Heading),
     };
-    page.line(words, tone);
-    page.gap();
+    page.line(text, tone);
+    page.blank_line();
     let mut rows: Vec<Row> = all
         .iter()
-        .take(SHOWN)
-        .map(|(_, without)| {
-            let id = id(without).unwrap_or_default();
+        .take(MAX_ROWS)
+        .map(|(_, outage)| {
+            let id = id(outage).unwrap_or_default();
             let already = if is_down(id) { "down already; if its disk is lost: " } else { "" };
-            Row::new(format!("broker {id}"), format!("{already}{}", effect(without)))
-                .toned(without.is_harmful().then_some(Tone::Notice))
+            Row::new(format!("broker {id}"), format!("{already}{}", describe_impact(outage)))
+                .with_tone(outage.is_harmful().then_some(Tone::Warning))
         })
         .collect();
-    if let more @ 1.. = all.len().saturating_sub(SHOWN) {
+    if let more @ 1.. = all.len().saturating_sub(MAX_ROWS) {
         rows.push(Row::new("", format!("and {more} more: -o json has them all")));
     }
     if let Some((_, first)) = all.first() {
-        let Voters { all: voters, needed, .. } = &first.voters;
+        let QuorumOutcome { all: voters, majority: needed, .. } = &first.voters;
         let is_spare = voters.len() > *needed;
-        let words = match voters.len() {
+        let text = match voters.len() {
             0 => "unknown: the log names no voters".to_owned(),
-            1 => format!("{}, the only voter: without it no metadata changes", listed(voters)),
-            _ if is_spare => format!("any one of {} can be switched off", listed(voters)),
-            _ => format!("none can be switched off (voters {})", listed(voters)),
+            1 => format!("{}, the only voter: without it no metadata changes", join_and(voters)),
+            _ if is_spare => format!("any one of {} can be switched off", join_and(voters)),
+            _ => format!("none can be switched off (voters {})", join_and(voters)),
         };
-        rows.push(Row::new("controllers", words));
+        rows.push(Row::new("controllers", text));
     }
     page.rows(rows);
-    if let Some(id) = all.iter().find(|(_, it)| !it.hits.is_empty()).and_then(|(_, it)| id(it)) {
-        page.gap();
-        let command = common.hint(&["whatif", &report.path.to_string_lossy(), &id.to_string()]);
-        page.line(format!("`{command}` lists the partitions."), Tone::Quiet);
+    if let Some(id) = all.iter().find(|(_, it)| !it.affected_partitions.is_empty()).and_then(|(_, it)| id(it)) {
+        page.blank_line();
+        let command = common.command_line(&["whatif", &report.path.to_string_lossy(), &id.to_string()]);
+        page.line(format!("`{command}` lists the partitions."), Tone::Dim);
     }
 }
 
 /// The impact in a few words, worst first.
-fn effect(without: &Without<'_>) -> String {
+fn describe_impact(outage: &Outage<'_>) -> String {
     let partitions = [
-        (Harm::Loss, "loses records", "lose records"),
-        (Harm::NoLeader, "goes offline", "go offline"),
+        (Impact::Loss, "loses records", "lose records"),
+        (Impact::NoLeader, "goes offline", "go offline"),
         (
-            Harm::LastCopy,
+            Impact::LastCopy,
             "that is offline loses the replica that it needs",
             "that are offline lose the replicas that they need",
         ),
-        (Harm::UnderMinIsr, "refuses writes with acks=all", "refuse writes with acks=all"),
+        (Impact::UnderMinIsr, "refuses writes with acks=all", "refuse writes with acks=all"),
     ];
-    let partitions = partitions.into_iter().filter_map(|(harm, one, many)| {
-        let count = without.count(harm);
-        let words = counted(Thousands(count), &format!("partition {one}"), &format!("partitions {many}"));
-        (count > 0).then_some(words)
+    let partitions = partitions.into_iter().filter_map(|(impact, one, many)| {
+        let count = outage.count(impact);
+        let text = counted(Thousands(count), &format!("partition {one}"), &format!("partitions {many}"));
+        (count > 0).then_some(text)
     });
-    let quorum = (without.voters.survive() == Some(false)).then(|| "the controllers lose their majority".to_owned());
+    let quorum =
+        (outage.voters.has_majority() == Some(false)).then(|| "the controllers lose their majority".to_owned());
     let all: Vec<String> = partitions.chain(quorum).collect();
-    match (all.as_slice(), without.new_leaders()) {
+    match (all.as_slice(), outage.new_leader_count()) {
         ([], 0) => "nothing stops".to_owned(),
         ([], leaders) => {
             let leaders = counted(Thousands(leaders), "partition gets", "partitions get");
             format!("nothing stops; {leaders} another leader")
         }
-        (all, _) => listed(all),
+        (all, _) => join_and(all),
     }
 }
 
 /// The parts that were named.
-fn one(parts: &[Part], without: &Without<'_>, page: &mut Page) {
-    let tone = if without.is_harmful() { Tone::Bad } else { Tone::Heading };
-    page.line(format!("Without {}: {}.", listed(parts), effect(without)), tone);
-    page.gap();
-    let mut rows: Vec<Row> = without.hits.iter().take(SHOWN).map(|hit| hurt(without, hit)).collect();
-    if let more @ 1.. = without.hits.len().saturating_sub(SHOWN) {
+fn show_outage(parts: &[Component], outage: &Outage<'_>, page: &mut Page) {
+    let tone = if outage.is_harmful() { Tone::Error } else { Tone::Heading };
+    page.line(format!("Without {}: {}.", join_and(parts), describe_impact(outage)), tone);
+    page.blank_line();
+    let mut rows: Vec<Row> =
+        outage.affected_partitions.iter().take(MAX_ROWS).map(|affected| partition_row(outage, affected)).collect();
+    if let more @ 1.. = outage.affected_partitions.len().saturating_sub(MAX_ROWS) {
         rows.push(Row::new("", format!("and {} more: -o json has them all", Thousands(more as u64))));
     }
-    let may_lose = |hit: &Hit<'_>| {
-        let is_open = hit.harm == Harm::NoLeader && !without.unclean.is_known(hit.topic);
-        is_open && !without.chances(hit.topic, hit.partition).candidates.unclean.is_empty()
+    let may_lose = |affected: &AffectedPartition<'_>| {
+        let is_open = affected.impact == Impact::NoLeader && !outage.unclean_elections.is_known(affected.topic);
+        is_open && !outage.predict_election(affected.topic, affected.partition).candidates.unclean.is_empty()
     };
-    if without.hits.iter().take(SHOWN).any(may_lose) {
-        let words = "whether unclean.leader.election.enable is set on the controllers; if so, others lead and records \
+    if outage.affected_partitions.iter().take(MAX_ROWS).any(may_lose) {
+        let text = "whether unclean.leader.election.enable is set on the controllers; if so, others lead and records \
                      are lost: add --server-properties FILE";
-        rows.push(Row::new("unknown", words).toned(Tone::Notice));
+        rows.push(Row::new("unknown", text).with_tone(Tone::Warning));
     }
-    let mut leaders: Vec<(i32, u64)> = without.takes_over.iter().map(|(broker, count)| (*broker, *count)).collect();
+    let mut leaders: Vec<(i32, u64)> =
+        outage.new_leaders_by_broker.iter().map(|(broker, count)| (*broker, *count)).collect();
     leaders.sort_by_key(|(broker, count)| (std::cmp::Reverse(*count), *broker));
     if !leaders.is_empty() {
         let leaders: Vec<String> =
             leaders.iter().map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count))).collect();
-        rows.push(Row::new("new leaders", listed(&leaders)));
+        rows.push(Row::new("new leaders", join_and(&leaders)));
     }
-    rows.push(quorum(&without.voters));
+    rows.push(quorum_row(&outage.voters));
     page.rows(rows);
 }
 
 /// A partition that is harmed.
-fn hurt(without: &Without<'_>, hit: &Hit<'_>) -> Row {
-    let chances = without.chances(hit.topic, hit.partition);
-    let complete = &chances.candidates.awaited;
-    let words = match hit.leader {
-        Some(leader) if hit.harm == Harm::Loss => match complete.as_slice() {
+fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
+    let outcome = outage.predict_election(affected.topic, affected.partition);
+    let complete = &outcome.candidates.inactive;
+    let text = match affected.leader {
+        Some(leader) if affected.impact == Impact::Loss => match complete.as_slice() {
             [] => format!("broker {leader} leads, and may lack records"),
-            others => format!("broker {leader} leads; what only {} had is lost", either(others)),
+            others => format!("broker {leader} leads; what only {} had is lost", format_alternatives(others)),
         },
         Some(leader) => {
-            let (count, min) = (chances.isr.len(), hit.min_isr.0);
+            let (count, min) = (outcome.isr.len(), affected.min_isr.0);
             format!("broker {leader} leads, with {count} in sync; min.insync.replicas is {min}")
         }
         None => {
             let until = match complete.as_slice() {
                 [] => "offline: no replica is known to have all records".to_owned(),
-                others if without.electable(hit, others.len()) < others.len() => {
-                    format!("offline until broker {} is back, whichever stopped last", either(others))
+                others if outage.electable_count(affected, others.len()) < others.len() => {
+                    format!("offline until broker {} is back, whichever stopped last", format_alternatives(others))
                 }
-                others => format!("offline until broker {} is back", either(others)),
+                others => format!("offline until broker {} is back", format_alternatives(others)),
             };
-            match chances.candidates.unclean.as_slice() {
+            match outcome.candidates.unclean.as_slice() {
                 [] => until,
-                others => format!("{until}; broker {} lacks records", either(others)),
+                others => format!("{until}; broker {} lacks records", format_alternatives(others)),
             }
         }
     };
-    let tone = if hit.harm == Harm::UnderMinIsr { Tone::Notice } else { Tone::Bad };
-    Row::new(format!("{}-{}", hit.topic.name(), hit.partition.id()), words).toned(tone)
+    let tone = if affected.impact == Impact::UnderMinIsr { Tone::Warning } else { Tone::Error };
+    Row::new(format!("{}-{}", affected.topic.name(), affected.partition.id()), text).with_tone(tone)
 }
 
 /// Ids of which any will do: `1, 2 or 3`.
-fn either(all: &[i32]) -> String {
-    let words = listed(all);
-    match words.rsplit_once(" and ") {
+fn format_alternatives(all: &[i32]) -> String {
+    let text = join_and(all);
+    match text.rsplit_once(" and ") {
         Some((first, last)) if !last.ends_with(" more") => format!("{first} or {last}"),
-        _ => words,
+        _ => text,
     }
 }
 
-fn quorum(voters: &Voters) -> Row {
-    let (left, all) = (voters.left.len(), counted(voters.all.len(), "voter", "voters"));
-    let counts = format!("{left} of {all} left, {} needed", voters.needed);
-    match voters.survive() {
+fn quorum_row(voters: &QuorumOutcome) -> Row {
+    let (left, all) = (voters.remaining.len(), counted(voters.all.len(), "voter", "voters"));
+    let counts = format!("{left} of {all} left, {} needed", voters.majority);
+    match voters.has_majority() {
         None if voters.all.is_empty() => Row::new("quorum", "unknown: the log names no voters"),
         None => {
-            let unplaced = listed(&voters.unplaced);
-            let first = voters.unplaced.first().copied().unwrap_or_default();
-            let words = format!(
+            let unplaced = join_and(&voters.unknown_rack);
+            let first = voters.unknown_rack.first().copied().unwrap_or_default();
+            let text = format!(
                 "unknown: the metadata has no racks for controllers. If {unplaced} run in that rack, add them: \
                  rack:NAME,controller:{first}"
             );
-            Row::new("quorum", words).toned(Tone::Notice)
+            Row::new("quorum", text).with_tone(Tone::Warning)
         }
         Some(true) if voters.leader_gone == Some(true) => {
             Row::new("quorum", format!("{counts}; it elects a new leader"))
         }
         Some(true) => Row::new("quorum", counts),
         Some(false) => {
-            Row::new("quorum", format!("{counts}: no metadata changes until a majority is back")).toned(Tone::Bad)
+            Row::new("quorum", format!("{counts}: no metadata changes until a majority is back")).with_tone(Tone::Error)
         }
     }
 }

@@ -5,36 +5,36 @@ use crate::analysis::ConfigSource;
 use crate::audit::Audit;
 use crate::diagnosis::PointInTime;
 use crate::evidence::Subject;
-use crate::impact::{Chances, Harm, Hit, Part, Without};
+use crate::impact::{AffectedPartition, Component, ElectionOutcome, Impact, Outage};
 use crate::model::Id;
 use serde::{Serialize, Serializer};
 use std::path::Path;
 
-pub(super) struct Report<'a> {
+pub(super) struct WhatifAnswer<'a> {
     pub(super) path: &'a Path,
     pub(super) audit: &'a Audit,
     /// Whether each broker is tried in turn.
-    pub(super) is_of_all: bool,
-    pub(super) without: Vec<(Vec<Part>, Without<'a>)>,
+    pub(super) is_each_broker: bool,
+    pub(super) outages: Vec<(Vec<Component>, Outage<'a>)>,
 }
 
-impl Report<'_> {
+impl WhatifAnswer<'_> {
     pub(super) fn is_down(&self, broker: i32) -> bool {
-        let brokers = self.audit.judged().image().cluster().brokers();
+        let brokers = self.audit.effective_state().image().cluster().brokers();
         brokers.get(&broker).is_some_and(|broker| broker.fenced)
     }
 
     /// The brokers that run and can be switched off.
-    pub(super) fn safe(&self) -> Vec<i32> {
-        let harmless = self.without.iter().filter(|(_, it)| !it.is_harmful());
-        harmless.filter_map(|(_, it)| it.gone.brokers.first().copied()).filter(|id| !self.is_down(*id)).collect()
+    pub(super) fn safe_brokers(&self) -> Vec<i32> {
+        let harmless = self.outages.iter().filter(|(_, it)| !it.is_harmful());
+        harmless.filter_map(|(_, it)| it.failed.brokers.first().copied()).filter(|id| !self.is_down(*id)).collect()
     }
 
     /// Whether none of the requested parts can safely go. An unknown impact does not count.
     pub(super) fn is_harmful(&self) -> bool {
-        match self.is_of_all {
-            true => !self.without.is_empty() && self.safe().is_empty(),
-            false => self.without.iter().all(|(_, without)| without.is_harmful()),
+        match self.is_each_broker {
+            true => !self.outages.is_empty() && self.safe_brokers().is_empty(),
+            false => self.outages.iter().all(|(_, without)| without.is_harmful()),
         }
     }
 }
@@ -95,12 +95,12 @@ struct VotersReport<'a> {
     leader_gone: Option<bool>,
 }
 
-struct Hits<'a>(&'a Without<'a>);
+struct Hits<'a>(&'a Outage<'a>);
 
 impl Serialize for Hits<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let hits = self.0.hits.iter();
-        serializer.collect_seq(hits.map(|hit| HitReport::of(hit, self.0.chances(hit.topic, hit.partition))))
+        let hits = self.0.affected_partitions.iter();
+        serializer.collect_seq(hits.map(|hit| HitReport::new(hit, self.0.predict_election(hit.topic, hit.partition))))
     }
 }
 
@@ -128,16 +128,16 @@ struct HitReport<'a> {
 }
 
 impl<'a> HitReport<'a> {
-    fn of(hit: &Hit<'a>, chances: Chances) -> Self {
+    fn new(hit: &AffectedPartition<'a>, chances: ElectionOutcome) -> Self {
         Self {
             object: Id::Partition(hit.topic.id(), hit.partition.id()).notation(Some(hit.topic.name())),
             topic: hit.topic.name(),
             partition: hit.partition.id(),
-            harm: match hit.harm {
-                Harm::Loss => "loss",
-                Harm::NoLeader => "no-leader",
-                Harm::LastCopy => "last-copy",
-                Harm::UnderMinIsr => "under-min-isr",
+            harm: match hit.impact {
+                Impact::Loss => "loss",
+                Impact::NoLeader => "no-leader",
+                Impact::LastCopy => "last-copy",
+                Impact::UnderMinIsr => "under-min-isr",
             },
             leader_before: hit.partition.leader().0,
             leader: hit.leader,
@@ -146,35 +146,35 @@ impl<'a> HitReport<'a> {
             min_isr_from: hit.min_isr.1,
             may_lead: chances.candidates.ready,
             with_loss: chances.candidates.unclean,
-            complete: chances.candidates.awaited,
+            complete: chances.candidates.inactive,
         }
     }
 }
 
 impl<'a> AnswerReport<'a> {
-    fn of((parts, without): &'a (Vec<Part>, Without<'a>)) -> Self {
+    fn new((parts, without): &'a (Vec<Component>, Outage<'a>)) -> Self {
         let voters = &without.voters;
         Self {
             without: parts.iter().map(ToString::to_string).collect(),
             gone: GoneReport {
-                brokers: without.gone.brokers.iter().collect(),
-                directories: without.gone.directories.iter().map(ToString::to_string).collect(),
-                controllers: without.gone.controllers.iter().collect(),
+                brokers: without.failed.brokers.iter().collect(),
+                directories: without.failed.directories.iter().map(ToString::to_string).collect(),
+                controllers: without.failed.controllers.iter().collect(),
             },
             touched: without.touched,
-            leaderless_before: without.leaderless_before,
-            loss: without.count(Harm::Loss),
-            no_leader: without.count(Harm::NoLeader),
-            last_copy: without.count(Harm::LastCopy),
-            under_min_isr: without.count(Harm::UnderMinIsr),
-            new_leader: without.new_leaders(),
+            leaderless_before: without.already_offline,
+            loss: without.count(Impact::Loss),
+            no_leader: without.count(Impact::NoLeader),
+            last_copy: without.count(Impact::LastCopy),
+            under_min_isr: without.count(Impact::UnderMinIsr),
+            new_leader: without.new_leader_count(),
             partitions: Hits(without),
             voters: VotersReport {
                 all: &voters.all,
-                left: &voters.left,
-                unplaced: &voters.unplaced,
-                needed: voters.needed,
-                survive: voters.survive(),
+                left: &voters.remaining,
+                unplaced: &voters.unknown_rack,
+                needed: voters.majority,
+                survive: voters.has_majority(),
                 leader_gone: voters.leader_gone,
             },
         }
@@ -192,12 +192,12 @@ struct Row<'a> {
 pub(super) const CSV_COLUMNS: &[&str] =
     &["without", "object", "topic", "partition", "harm", "leaderBefore", "leader", "isr", "minIsr"];
 
-impl Report<'_> {
+impl WhatifAnswer<'_> {
     pub(super) fn rows(&self) -> impl Iterator<Item = impl Serialize> {
-        self.without.iter().flat_map(|(parts, without)| {
-            without.hits.iter().map(|hit| Row {
+        self.outages.iter().flat_map(|(parts, without)| {
+            without.affected_partitions.iter().map(|hit| Row {
                 without: parts.iter().map(ToString::to_string).collect(),
-                partition: HitReport::of(hit, without.chances(hit.topic, hit.partition)),
+                partition: HitReport::new(hit, without.predict_election(hit.topic, hit.partition)),
             })
         })
     }
@@ -205,15 +205,15 @@ impl Report<'_> {
     pub(super) fn document(&self) -> Document<'_> {
         let shutdown = self.audit.shutdown.as_ref();
         Document {
-            copy: Subject::of(self.audit.judged(), self.path),
+            copy: Subject::new(self.audit.effective_state(), self.path),
             shutdown: shutdown.map(|(shutdown, _)| PointInTime { offset: shutdown.offset, time: shutdown.time }),
-            answers: self.without.iter().map(AnswerReport::of).collect(),
+            answers: self.outages.iter().map(AnswerReport::new).collect(),
         }
     }
 }
 
 #[cfg(test)]
 #[test]
-fn the_schema_is_that_of_the_types() {
-    crate::cli::schemas::held::<Document<'static>>("whatif");
+fn schema_matches_types() {
+    crate::cli::schemas::check_schema::<Document<'static>>("whatif");
 }

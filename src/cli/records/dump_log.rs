@@ -1,17 +1,17 @@
 //! `--format dump-log`: the output of kafka-dump-log 4.4.0 with `--cluster-metadata-decoder`, byte for byte.
 //!
-//! Where that tool crashes, this one continues and prints a line starting with [`OURS`], a prefix Kafka never uses.
+//! Where that tool crashes, this one continues and prints a line starting with [`NOTE_PREFIX`], a prefix Kafka never uses.
 // Kafka: DumpLogSegments.
 
-use super::jsonl::Repeats;
-use super::walk::Form;
-use crate::cli::follow::cut_words;
+use super::jsonl::LineCache;
+use super::walk::RecordFormatter;
+use crate::cli::follow::describe_divergence;
 use crate::ids::Offset;
-use crate::log::{Batch, Codec, Diverged, FileKind, LogFile, Record, RecordDefect, RecordFault, TimestampType};
+use crate::log::{Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind, TimestampType};
 use crate::problem::Defect;
-use crate::record::json::{Json, begin_record};
-use crate::record::{ControlFault, ControlRecord, Frame, Plan, Text, dynamic};
-use crate::record_text::{Step, secrecy};
+use crate::record::json::{JsonWriter, begin_record};
+use crate::record::{ControlRecord, ControlRecordError, Frame, JsonTemplate, Text, dynamic};
+use crate::record_text::{RecordContext, secrecy};
 use crate::schema::Schemas;
 use crate::text::{Append as _, Escaped, escape};
 use std::fmt;
@@ -19,51 +19,51 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The prefix of lines that kafka-dump-log does not print.
-const OURS: &str = "kraftlens: ";
+const NOTE_PREFIX: &str = "kraftlens: ";
 
-pub(super) struct DumpLog {
+pub(super) struct DumpLogFormatter {
     reveal: bool,
     /// Whether output goes to a terminal, so that control characters must be escaped.
-    terminal: bool,
+    is_terminal: bool,
     /// Whether kafka-dump-log would have died by now.
-    died: AtomicBool,
+    has_kafka_failed: AtomicBool,
 }
 
-impl DumpLog {
-    pub(super) fn new(reveal: bool, terminal: bool) -> Self {
-        Self { reveal, terminal, died: AtomicBool::new(false) }
+impl DumpLogFormatter {
+    pub(super) fn new(reveal: bool, is_terminal: bool) -> Self {
+        Self { reveal, is_terminal, has_kafka_failed: AtomicBool::new(false) }
     }
 
     /// Reports an error that is fatal to kafka-dump-log. The first one notes that the tool ends there.
-    fn ours(&self, what: impl fmt::Display, out: &mut String) {
-        let end = if self.died.swap(true, Ordering::Relaxed) { "" } else { "; kafka-dump-log ends here" };
-        out.push_str(&format!("{OURS}{what}{end}\n"));
+    fn report_fatal(&self, message: impl fmt::Display, out: &mut String) {
+        let end = if self.has_kafka_failed.swap(true, Ordering::Relaxed) { "" } else { "; kafka-dump-log ends here" };
+        out.push_str(&format!("{NOTE_PREFIX}{message}{end}\n"));
     }
 
-    fn path(&self, path: &Path) -> String {
+    fn display_path(&self, path: &Path) -> String {
         let path = path.to_string_lossy();
-        match self.terminal {
+        match self.is_terminal {
             true => Escaped(&path).to_string(),
             false => path.into_owned(),
         }
     }
 
     /// Appends JSON that may contain input text, escaping it on a terminal.
-    fn json(&self, out: &mut String, write: impl FnOnce(&mut String)) {
-        if self.terminal {
+    fn write_json(&self, out: &mut String, write: impl FnOnce(&mut String)) {
+        if self.is_terminal {
             let mut json = String::new();
             write(&mut json);
-            out.push_str(&visible(&json));
+            out.push_str(&escape_json_for_terminal(&json));
         } else {
             write(out);
         }
     }
 
-    fn data(&self, batch: &Batch<'_>, offset: Offset, value: Option<&[u8]>, out: &mut String) {
+    fn write_payload(&self, batch: &Batch<'_>, offset: Offset, value: Option<&[u8]>, out: &mut String) {
         let value = value.unwrap_or_default();
         out.push_str(" payload: ");
         if let Ok(frame) = Frame::parse(value)
-            && let Some(plan) = Plan::of(&frame)
+            && let Some(plan) = JsonTemplate::for_frame(&frame)
         {
             let before = out.len();
             begin_record(plan.schema, plan.version, out);
@@ -75,11 +75,11 @@ impl DumpLog {
         match crate::record::decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => {
                 let key = record.frame.api_key;
-                if !self.reveal && secrecy::hides_value(batch.is_crc_right(), Some(key), value) {
+                if !self.reveal && secrecy::hides_value(batch.has_valid_crc(), Some(key), value) {
                     out.push_str(secrecy::REDACTED);
                 } else {
-                    let json = Json { exact: false, hide: secrecy::hiding(self.reveal, key) };
-                    self.json(out, |out| json.record(&record, out));
+                    let json = JsonWriter { exact: false, redact: secrecy::redactor(self.reveal, key) };
+                    self.write_json(out, |out| json.record(&record, out));
                 }
             }
             Err(refusal) => out.push_str(&format!("Error at {offset}, skipping. {refusal}")),
@@ -87,11 +87,11 @@ impl DumpLog {
         out.push('\n');
     }
 
-    fn control(&self, record: &Record<'_>, out: &mut String) {
+    fn write_control(&self, record: &Record<'_>, out: &mut String) {
         let (key, value) = (record.key().unwrap_or_default(), record.value().unwrap_or_default());
         let read = crate::record::read_control_with(key, value, &mut ());
         let name = match read.map(|reading| (reading.type_id, reading.record)) {
-            Err(fault) => return self.dead_end(&fault, out),
+            Err(fault) => return self.report_bad_control_record(&fault, out),
             Ok((_, ControlRecord::Abort { coordinator_epoch: n })) => {
                 return out.push_str(&format!(" endTxnMarker: ABORT coordinatorEpoch: {n}\n"));
             }
@@ -110,18 +110,18 @@ impl DumpLog {
         match dynamic::decode_control(Schemas::builtin(), key, value) {
             Ok(Some(control)) => {
                 out.add(" ").add(name).add(" ");
-                self.json(out, |out| Json::default().fields(&control.data, out));
+                self.write_json(out, |out| JsonWriter::default().fields(&control.data, out));
                 out.push('\n');
             }
             Ok(None) => out.push('\n'),
-            Err(fault) => self.dead_end(&fault, out),
+            Err(fault) => self.report_bad_control_record(&fault, out),
         }
     }
 
     /// Reports a control record on which Kafka crashes mid-line.
-    fn dead_end(&self, fault: &ControlFault, out: &mut String) {
+    fn report_bad_control_record(&self, fault: &ControlRecordError, out: &mut String) {
         out.push('\n');
-        self.ours(fault, out);
+        self.report_fatal(fault, out);
     }
 }
 
@@ -130,7 +130,7 @@ fn length(bytes: Option<&[u8]>) -> i64 {
 }
 
 /// Kafka's name for the batch's timestamp type.
-fn time_type(batch: &Batch<'_>) -> &'static str {
+fn timestamp_type_name(batch: &Batch<'_>) -> &'static str {
     match (batch.header().magic, batch.header().timestamp_type()) {
         (0, _) => "NoTimestampType",
         (_, TimestampType::CreateTime) => "CreateTime",
@@ -139,7 +139,7 @@ fn time_type(batch: &Batch<'_>) -> &'static str {
 }
 
 /// Escapes text for a terminal, but keeps backslashes because they are JSON escapes.
-fn visible(text: &str) -> String {
+fn escape_json_for_terminal(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for part in text.split_inclusive('\\') {
         let (plain, slash) = match part.strip_suffix('\\') {
@@ -152,54 +152,54 @@ fn visible(text: &str) -> String {
     out
 }
 
-impl Form for DumpLog {
-    fn fork(&self) -> Box<dyn Form> {
-        Box::new(Self::new(self.reveal, self.terminal))
+impl RecordFormatter for DumpLogFormatter {
+    fn fork(&self) -> Box<dyn RecordFormatter> {
+        Box::new(Self::new(self.reveal, self.is_terminal))
     }
 
     fn file(&mut self, file: &LogFile, out: &mut String) {
         let path = file.path();
-        out.add("Dumping ").add(&self.path(path)).add("\n");
+        out.add("Dumping ").add(&self.display_path(path)).add("\n");
         // Kafka uses the name alone.
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if name == "bootstrap.checkpoint" {
             return out.push_str("KRaft bootstrap snapshot\n");
         }
-        let named = name.strip_suffix(".log").and_then(|stem| stem.split('.').next()?.parse::<i64>().ok());
-        match (named, file.kind()) {
+        let named_offset = name.strip_suffix(".log").and_then(|stem| stem.split('.').next()?.parse::<i64>().ok());
+        match (named_offset, file.kind()) {
             (Some(base), _) => out.push_str(&format!("Log starting offset: {base}\n")),
             (None, FileKind::Segment { base }) => out.push_str(&format!("Log starting offset: {base}\n")),
-            (None, FileKind::Checkpoint { end, epoch }) => {
+            (None, FileKind::Snapshot { end, epoch }) => {
                 out.push_str(&format!("Snapshot end offset: {end}, epoch: {epoch}\n"));
             }
-            (None, FileKind::Bootstrap | FileKind::UnnamedCheckpoint { .. }) => {
-                self.ours("a snapshot whose name has no end offset", out);
+            (None, FileKind::Bootstrap | FileKind::UnnamedSnapshot { .. }) => {
+                self.report_fatal("a snapshot whose name has no end offset", out);
             }
         }
     }
 
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
-        let h = batch.header();
-        if h.magic < 2 {
+        let header = batch.header();
+        if header.magic < 2 {
             // Kafka: the offset of a compressed message is that of its last record.
-            out.push_str(&format!("offset: {}", h.base_offset));
+            out.push_str(&format!("offset: {}", header.base_offset));
         } else {
             out.push_str(&format!(
                 "baseOffset: {} lastOffset: {} count: {} baseSequence: {} lastSequence: {} \
                  producerId: {} producerEpoch: {} partitionLeaderEpoch: {} isTransactional: {} \
                  isControl: {} deleteHorizonMs: ",
-                h.base_offset,
-                h.last_offset(),
-                h.count,
-                h.base_sequence,
-                h.last_sequence(),
-                h.producer_id,
-                h.producer_epoch,
-                h.epoch,
-                h.is_transactional(),
-                h.is_control(),
+                header.base_offset,
+                header.last_offset(),
+                header.count,
+                header.base_sequence,
+                header.last_sequence(),
+                header.producer_id,
+                header.producer_epoch,
+                header.epoch,
+                header.is_transactional(),
+                header.is_control(),
             ));
-            match h.delete_horizon() {
+            match header.delete_horizon() {
                 Some(time) => out.push_str(&format!("OptionalLong[{time}]")),
                 None => out.push_str("OptionalLong.empty"),
             }
@@ -207,33 +207,33 @@ impl Form for DumpLog {
         out.push_str(&format!(
             " position: {} {}: {} size: {} magic: {} compresscodec: {} crc: {} isvalid: {}\n",
             batch.position(),
-            time_type(batch),
-            h.max_timestamp,
-            h.length,
-            h.magic,
-            h.codec(),
-            h.crc,
-            batch.is_crc_right(),
+            timestamp_type_name(batch),
+            header.max_timestamp,
+            header.length,
+            header.magic,
+            header.codec(),
+            header.crc,
+            batch.has_valid_crc(),
         ));
-        if matches!(h.codec(), Codec::Unknown(_)) {
-            self.ours(format_args!("codec {} of the line above", h.codec()), out);
+        if matches!(header.codec(), Codec::Unknown(_)) {
+            self.report_fatal(format_args!("codec {} of the line above", header.codec()), out);
         }
-        if h.magic < 2 {
-            out.push_str(&format!("{OURS}records of magic {} are not read here\n", h.magic));
+        if header.magic < 2 {
+            out.push_str(&format!("{NOTE_PREFIX}records of magic {} are not read here\n", header.magic));
         }
     }
 
-    fn record(&self, step: &Step<'_, '_>, _: &mut Repeats, out: &mut String) {
+    fn record(&self, step: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let (batch, record) = (step.batch, step.record);
-        out.add("| offset: ").number(record.offset().0).add(" ").add(time_type(batch));
+        out.add("| offset: ").number(record.offset().0).add(" ").add(timestamp_type_name(batch));
         out.add(": ").number(record.timestamp().0).add(" keySize: ").number(length(record.key()));
         out.add(" valueSize: ").number(length(record.value())).add(" sequence: ");
         out.number(batch.header().sequence(record.offset_delta())).add(" headerKeys: [");
-        let hidden = !self.reveal && !batch.is_crc_right();
+        let hidden = !self.reveal && !batch.has_valid_crc();
         for (n, (key, _)) in record.headers().enumerate() {
             out.push_str(if n > 0 { "," } else { "" });
             let key = Text::new(key).to_str();
-            match self.terminal {
+            match self.is_terminal {
                 _ if hidden => out.push_str(secrecy::REDACTED),
                 true => out.push_str(&escape(&key)),
                 false => out.push_str(&key),
@@ -241,18 +241,18 @@ impl Form for DumpLog {
         }
         out.push(']');
         match batch.header().is_control() {
-            true => self.control(record, out),
-            false => self.data(batch, record.offset(), record.value(), out),
+            true => self.write_control(record, out),
+            false => self.write_payload(batch, record.offset(), record.value(), out),
         }
     }
 
-    fn fault(&mut self, batch: &Batch<'_>, fault: &RecordFault, out: &mut String) {
-        match fault.what {
+    fn fault(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
+        match fault.kind {
             // Already reported with the batch.
             _ if matches!(batch.header().codec(), Codec::Unknown(_)) => {}
             // The batch may just exceed our size limit, so Kafka might still read it.
-            RecordDefect::NotInflated => out.push_str(&format!("{OURS}{fault}\n")),
-            _ => self.ours(fault, out),
+            RecordErrorKind::NotDecompressed => out.push_str(&format!("{NOTE_PREFIX}{fault}\n")),
+            _ => self.report_fatal(fault, out),
         }
     }
 
@@ -269,13 +269,13 @@ impl Form for DumpLog {
             _ => true,
         };
         if !quiet {
-            self.ours(format_args!("no batch at position {}", file.read_to()), out);
+            self.report_fatal(format_args!("no batch at position {}", file.scanned_to()), out);
         }
-        let name = self.path(file.path().file_name().unwrap_or_default().as_ref());
+        let name = self.display_path(file.path().file_name().unwrap_or_default().as_ref());
         out.push_str(&format!("Found {} invalid bytes at the end of {name}\n", tail.len()));
     }
 
-    fn parted(&mut self, parted: &Diverged, out: &mut String) {
-        out.add(OURS).add(&cut_words(parted)).add("\n");
+    fn diverged(&mut self, diverged: &Divergence, out: &mut String) {
+        out.add(NOTE_PREFIX).add(&describe_divergence(diverged)).add("\n");
     }
 }

@@ -1,10 +1,10 @@
 //! `--follow`: prints records as they are appended.
 
-use super::select::Selection;
-use super::walk::{Growth, Printer, walk_on};
-use crate::cli::follow::Following;
+use super::select::RecordFilter;
+use super::walk::{AppendedBatches, Printer, walk_appended};
+use crate::cli::follow::FollowSession;
 use crate::cli::outcome::Failure;
-use crate::image::{News, NoObserver};
+use crate::image::{LiveUpdate, NoObserver};
 use crate::log::{Log, Moment};
 use crate::problem::Defects;
 use crate::record_text::transactions::Transactions;
@@ -12,59 +12,59 @@ use std::ops::Range;
 use std::sync::Arc;
 
 /// Prints new records until following ends, and returns the defects found.
-pub(super) fn go_on(
-    following: &mut Following,
-    selection: &Selection,
+pub(super) fn follow(
+    session: &mut FollowSession,
+    selection: &RecordFilter,
     mut transactions: Transactions,
-    to: &mut Printer<'_>,
+    printer: &mut Printer<'_>,
 ) -> Result<Defects, Failure> {
     let mut defects = Defects::default();
-    following.followed.read(NoObserver);
-    to.out.flush()?;
+    session.followed.read(NoObserver);
+    printer.out.flush()?;
     let end = match selection.to {
         Some(Moment::Offset(offset)) => Some(offset),
         Some(Moment::Time(_)) | None => None,
     };
-    while !following.is_past(end) {
-        let last = last_file(following.followed.log());
-        let known = following.followed.log().defects().kept().len();
-        let Some(news) = following.next()? else { break };
-        let log = Arc::clone(following.followed.log());
-        let (batches, before, last, known) = match news {
-            News::More { batches, .. } => {
-                let before = following.followed.image().clone();
-                following.followed.read(NoObserver);
-                transactions = transactions.more(within(&log, &batches));
-                (batches, before, last, known)
+    while !session.is_past(end) {
+        let last = last_file(session.followed.log());
+        let defect_count = session.followed.log().defects().stored().len();
+        let Some(update) = session.next_update()? else { break };
+        let log = Arc::clone(session.followed.log());
+        let (batches, before, last, defect_count) = match update {
+            LiveUpdate::Appended { batches, .. } => {
+                let before = session.followed.image().clone();
+                session.followed.read(NoObserver);
+                transactions = transactions.scan_more(batches_in(&log, &batches));
+                (batches, before, last, defect_count)
             }
-            News::Other(parted) => {
-                if parted.is_loss() {
-                    to.say(|form, out| form.parted(&parted, out))?;
+            LiveUpdate::Diverged(divergence) => {
+                if divergence.is_loss() {
+                    printer.emit(|form, out| form.diverged(&divergence, out))?;
                 }
-                following.followed.read(NoObserver);
-                let new = log.batches().filter(|b| !b.in_checkpoint());
-                let new = new.filter(|batch| batch.header().base_offset >= parted.at);
+                session.followed.read(NoObserver);
+                let new = log.batches().filter(|b| !b.in_snapshot());
+                let new = new.filter(|batch| batch.header().base_offset >= divergence.offset);
                 let first = new.map(|batch| batch.index()).next();
                 let batches = first.unwrap_or(log.batch_count())..log.batch_count();
-                transactions = Transactions::default().more(within(&log, &batches));
-                (batches, following.followed.image().clone(), None, 0)
+                transactions = Transactions::default().scan_more(batches_in(&log, &batches));
+                (batches, session.followed.image().clone(), None, 0)
             }
         };
-        let growth = Growth {
+        let appended = AppendedBatches {
             log: &log,
             before: &before,
             batches,
             last,
-            defects: log.defects().kept().get(known..).unwrap_or_default(),
+            defects: log.defects().stored().get(defect_count..).unwrap_or_default(),
         };
-        defects.extend(walk_on(&growth, selection, &transactions, to)?.defects);
-        to.out.flush()?;
+        defects.extend(walk_appended(&appended, selection, &transactions, printer)?.defects);
+        printer.out.flush()?;
     }
-    defects.extend(following.followed.log().defects().clone());
+    defects.extend(session.followed.log().defects().clone());
     Ok(defects)
 }
 
-fn within<'l>(log: &'l Log, batches: &Range<usize>) -> impl Iterator<Item = crate::log::Batch<'l>> {
+fn batches_in<'l>(log: &'l Log, batches: &Range<usize>) -> impl Iterator<Item = crate::log::Batch<'l>> {
     batches.clone().filter_map(|index| log.batch(index))
 }
 

@@ -9,22 +9,22 @@ mod select;
 mod text;
 mod walk;
 
-use super::common::Common;
+use super::common::GlobalArgs;
 use super::console::Console;
-use super::follow::Following;
-use super::outcome::{Answer, Failure, Outcome, usage};
-use super::when::{When, when};
+use super::follow::FollowSession;
+use super::outcome::{CommandResult, Failure, Outcome, usage};
+use super::when::{When, parse_when};
 use crate::ids::Offset;
-use crate::log::{Base, Log, LogFile, Moment};
-use crate::model::Query;
+use crate::log::{BaseSnapshot, Log, LogFile, Moment};
+use crate::model::Selector;
 use crate::record_text::transactions::Transactions;
 use crate::schema::Schemas;
 use crate::text::Escaped;
 use clap::{Args, ValueEnum};
-use select::{Selection, Start};
+use select::{FromArg, RecordFilter};
 use std::path::PathBuf;
 use std::sync::Arc;
-use walk::{Form, Printer};
+use walk::{Printer, RecordFormatter};
 
 /// Print the records of the log, one by one
 ///
@@ -43,8 +43,8 @@ pub(crate) struct RecordsArgs {
     path: PathBuf,
 
     /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = Format::Text)]
-    format: Format,
+    #[arg(short = 'o', long, value_enum, default_value_t = RecordsFormat::Text)]
+    format: RecordsFormat,
 
     /// Only records of these types: TOPIC_RECORD, TopicRecord, topic or 2; LEADER_CHANGE or control:2
     #[arg(long = "type", value_name = "TYPE", value_delimiter = ',')]
@@ -52,14 +52,14 @@ pub(crate) struct RecordsArgs {
 
     /// Only records about this object: see `kraftlens help objects`
     #[arg(long, value_name = "OBJECT")]
-    object: Option<Query>,
+    object: Option<Selector>,
 
     /// Start at this offset or time; `end` with --follow
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = select::start, allow_hyphen_values = true)]
-    from: Option<Start>,
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = select::parse_from, allow_hyphen_values = true)]
+    from: Option<FromArg>,
 
     /// Stop at this offset or time
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = when, allow_hyphen_values = true)]
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
     to: Option<When>,
 
     /// Show the bytes of every field as well
@@ -76,7 +76,7 @@ pub(crate) struct RecordsArgs {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Format {
+enum RecordsFormat {
     /// Readable text; the layout may change
     Text,
     /// One JSON object per batch, record and problem
@@ -88,11 +88,11 @@ enum Format {
 }
 
 impl RecordsArgs {
-    fn selection(&self, schemas: &Schemas, bounds: [Option<Moment>; 2]) -> Result<Selection, Failure> {
+    fn selection(&self, schemas: &Schemas, bounds: [Option<Moment>; 2]) -> Result<RecordFilter, Failure> {
         let [from, to] = bounds;
         let read =
             |text: &String| select::parse_type(text, schemas).map_err(|what| usage(format!("--type {text}: {what}")));
-        Ok(Selection {
+        Ok(RecordFilter {
             types: self.types.iter().map(read).collect::<Result<_, _>>()?,
             object: self.object.clone(),
             from,
@@ -101,77 +101,77 @@ impl RecordsArgs {
     }
 }
 
-pub(crate) fn run(args: &RecordsArgs, common: &Common, console: &mut Console<'_>) -> Answer {
-    if args.from == Some(Start::End) && !args.follow {
+pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    if args.from == Some(FromArg::End) && !args.follow {
         return Err(usage("--from end needs --follow"));
     }
     // Validate the arguments before reading anything.
     args.selection(common.schemas(), [None; 2])?;
-    let follow = || Following::open(&args.path, common, Base::Earliest);
-    let mut following = args.follow.then(follow).transpose()?;
-    let log = match &following {
-        Some(following) => Arc::clone(following.followed.log()),
+    let follow = || FollowSession::open(&args.path, common, BaseSnapshot::Earliest);
+    let mut session = args.follow.then(follow).transpose()?;
+    let log = match &session {
+        Some(session) => Arc::clone(session.followed.log()),
         // An older snapshot precedes the log and has the names of topics deleted since.
-        None => common.open_from(&args.path, Base::Earliest)?,
+        None => common.open_from(&args.path, BaseSnapshot::Earliest)?,
     };
-    let at = |when: Option<When>| when.map(|when| when.moment(&args.path, common)).transpose();
+    let resolve = |when: Option<When>| when.map(|when| when.resolve(&args.path, common)).transpose();
     let from = match args.from {
-        Some(Start::At(when)) => at(Some(when))?,
-        Some(Start::End) => log.log_end().map(Moment::Offset),
+        Some(FromArg::At(when)) => resolve(Some(when))?,
+        Some(FromArg::End) => log.log_end().map(Moment::Offset),
         None => None,
     };
-    let selection = args.selection(common.schemas(), [from, at(args.to)?])?;
+    let selection = args.selection(common.schemas(), [from, resolve(args.to)?])?;
     let files = files(&log);
-    say_what_is_read(&log, &files, console)?;
+    print_sources(&log, &files, console)?;
     let transactions = match args.format {
-        Format::DumpLog => Transactions::default(),
-        Format::Text | Format::Jsonl | Format::Csv => Transactions::of(&log),
+        RecordsFormat::DumpLog => Transactions::default(),
+        RecordsFormat::Text | RecordsFormat::Jsonl | RecordsFormat::Csv => Transactions::scan(&log),
     };
-    let (paint, terminal, reveal) = (console.paint, console.terminal, common.reveal);
-    let form: Box<dyn Form> = match args.format {
-        Format::Text => Box::new(text::Text::new(paint, reveal, args.noops || args.raw, args.raw)),
-        Format::Jsonl => Box::new(jsonl::JsonLines::new(reveal, args.raw)),
-        Format::DumpLog | Format::Csv if args.raw => {
+    let (paint, terminal, reveal) = (console.paint, console.is_terminal, common.reveal);
+    let formatter: Box<dyn RecordFormatter> = match args.format {
+        RecordsFormat::Text => Box::new(text::TextFormatter::new(paint, reveal, args.noops || args.raw, args.raw)),
+        RecordsFormat::Jsonl => Box::new(jsonl::JsonlFormatter::new(reveal, args.raw)),
+        RecordsFormat::DumpLog | RecordsFormat::Csv if args.raw => {
             return Err(usage("--raw works only with -o text and -o jsonl"));
         }
-        Format::Csv => {
+        RecordsFormat::Csv => {
             writeln!(console.out, "{}", csv::HEADER)?;
-            Box::new(csv::Rows { reveal })
+            Box::new(csv::CsvFormatter { reveal })
         }
-        Format::DumpLog => Box::new(dump_log::DumpLog::new(reveal, terminal)),
+        RecordsFormat::DumpLog => Box::new(dump_log::DumpLogFormatter::new(reveal, terminal)),
     };
-    let mut to = Printer { form, out: console.out };
+    let mut printer = Printer { formatter, out: console.out };
     let mut defects = log.defects().clone();
-    let walked = walk::walk(&log, &files, &selection, &transactions, &mut to)?;
-    if let Some(following) = &mut following {
-        defects = follow::go_on(following, &selection, transactions, &mut to)?;
+    let summary = walk::walk(&log, &files, &selection, &transactions, &mut printer)?;
+    if let Some(session) = &mut session {
+        defects = follow::follow(session, &selection, transactions, &mut printer)?;
     }
-    to.say(|form, out| form.finish(out))?;
-    if !selection.is_all() && walked.shown == 0 && following.is_none() {
+    printer.emit(|formatter, out| formatter.finish(out))?;
+    if !selection.is_all() && summary.shown == 0 && session.is_none() {
         let begins = log.batches().next().map_or(Offset(0), |first| first.header().base_offset);
         let begins = if begins.0 > 0 { format!("; the first one here has offset {begins}") } else { String::new() };
         writeln!(console.err, "kraftlens: no record matches{begins}")?;
     }
-    defects.extend(walked.defects);
-    Ok(Outcome::of(&defects))
+    defects.extend(summary.defects);
+    Ok(Outcome::new(&defects))
 }
 
 /// The files to print. The snapshot is included only if the log does not cover it.
 fn files(log: &Log) -> Vec<&LogFile> {
-    let covered = log.folder().is_some()
-        && log.checkpoint().and_then(|file| file.kind().end()).is_some_and(|end| holds_all_below(log, end));
+    let covered = log.dir().is_some()
+        && log.snapshot().and_then(|file| file.kind().end()).is_some_and(|end| covers_offsets_below(log, end));
     let files = if covered { log.segments() } else { log.files() };
     files.iter().collect()
 }
 
 /// Whether applied batches cover every offset in `0..end`.
-fn holds_all_below(log: &Log, end: Offset) -> bool {
+fn covers_offsets_below(log: &Log, end: Offset) -> bool {
     let mut next = Offset(0);
-    for batch in log.batches().filter(|batch| !batch.in_checkpoint()) {
+    for batch in log.batches().filter(|batch| !batch.in_snapshot()) {
         if next >= end {
             break;
         }
-        if !batch.counts() || batch.header().base_offset != next {
+        if !batch.is_applicable() || batch.header().base_offset != next {
             return false;
         }
         next = batch.header().next_offset();
@@ -180,8 +180,8 @@ fn holds_all_below(log: &Log, end: Offset) -> bool {
     end.0 > 0 && next >= end
 }
 
-fn say_what_is_read(log: &Log, files: &[&LogFile], console: &mut Console<'_>) -> std::io::Result<()> {
-    let Some(folder) = log.folder() else {
+fn print_sources(log: &Log, files: &[&LogFile], console: &mut Console<'_>) -> std::io::Result<()> {
+    let Some(dir) = log.dir() else {
         return Ok(());
     };
     let name = |file: &LogFile| {
@@ -189,17 +189,17 @@ fn say_what_is_read(log: &Log, files: &[&LogFile], console: &mut Console<'_>) ->
         name.to_string_lossy().into_owned()
     };
     let names: Vec<_> = files.iter().map(|file| name(file)).collect();
-    let folder = folder.to_string_lossy();
-    let line = format!("{folder}: reading {}", names.join(", "));
+    let dir = dir.to_string_lossy();
+    let line = format!("{dir}: reading {}", names.join(", "));
     writeln!(console.err, "{}", Escaped(&line))?;
-    let unread = log.checkpoint().filter(|checkpoint| files.iter().all(|file| file.path() != checkpoint.path()));
-    if let Some(checkpoint) = unread {
-        let line = format!("ignored: {} (the log has everything up to its end)", name(checkpoint));
+    let unread = log.snapshot().filter(|snapshot| files.iter().all(|file| file.path() != snapshot.path()));
+    if let Some(snapshot) = unread {
+        let line = format!("ignored: {} (the log has everything up to its end)", name(snapshot));
         writeln!(console.err, "{}", Escaped(&line))?;
     }
-    for file in log.passed_over() {
+    for file in log.ignored_files() {
         let name = file.path.file_name().unwrap_or_default().to_string_lossy();
-        let line = format!("ignored: {name} ({})", file.why);
+        let line = format!("ignored: {name} ({})", file.reason);
         writeln!(console.err, "{}", Escaped(&line))?;
     }
     Ok(())

@@ -1,44 +1,44 @@
 //! `--format text`: one human-readable line per batch and per record.
 
-use super::jsonl::Repeats;
+use super::jsonl::LineCache;
 use super::raw;
-use super::walk::Form;
+use super::walk::RecordFormatter;
 use crate::cli::console::{Paint, Tone};
-use crate::cli::follow::cut_words;
+use crate::cli::follow::describe_divergence;
 use crate::ids::{Offset, Timestamp};
-use crate::log::{Batch, Diverged, LogFile, RecordFault, TimestampType};
+use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType};
 use crate::problem::{Code, Defect, Severity};
-use crate::record::{Frame, MetadataRecord, Reading};
-use crate::record_text::{Content, Line, Step};
+use crate::record::{Frame, MetadataRecord, ParsedRecord};
+use crate::record_text::{RecordContent, RecordContext, RecordLine};
 use crate::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
 use std::fmt;
 
-pub(super) struct Text {
+pub(super) struct TextFormatter {
     paint: Paint,
     reveal: bool,
     /// Whether each NoOp record gets its own line.
-    noops: bool,
+    shows_noops: bool,
     /// Whether bytes are shown as well.
     raw: bool,
     /// The line of a NoOp batch, deferred until one of its records is shown, and whether any were folded.
-    waiting: Option<(String, bool)>,
-    run: Option<Run>,
+    deferred_batch: Option<(String, bool)>,
+    run: Option<NoOpRun>,
 }
 
 /// A run of consecutive NoOp records.
-struct Run {
+struct NoOpRun {
     count: u64,
     first: (Offset, Timestamp),
     last: (Offset, Timestamp),
 }
 
-impl Text {
-    pub(super) fn new(paint: Paint, reveal: bool, noops: bool, raw: bool) -> Self {
-        Self { paint, reveal, noops, raw, waiting: None, run: None }
+impl TextFormatter {
+    pub(super) fn new(paint: Paint, reveal: bool, shows_noops: bool, raw: bool) -> Self {
+        Self { paint, reveal, shows_noops, raw, deferred_batch: None, run: None }
     }
 
     /// Writes the line of folded records, if there is one.
-    fn unfold(&mut self, out: &mut String) {
+    fn flush_noops(&mut self, out: &mut String) {
         let Some(run) = self.run.take() else {
             return;
         };
@@ -47,13 +47,13 @@ impl Text {
         let times =
             if begin == end { Rfc3339(begin).to_string() } else { format!("{} to {}", Rfc3339(begin), Rfc3339(end)) };
         let line = format!("NoOp x {}, {offsets}, {times}", Thousands(run.count));
-        out.add(&self.paint.text(Tone::Quiet, line)).add("\n");
+        out.add(&self.paint.text(Tone::Dim, line)).add("\n");
     }
 
     /// Writes the deferred batch line if none of its records were shown or folded.
     fn end_batch(&mut self, out: &mut String) {
-        if let Some((line, false)) = self.waiting.take() {
-            self.unfold(out);
+        if let Some((line, false)) = self.deferred_batch.take() {
+            self.flush_noops(out);
             out.add(&line).add("\n");
         }
     }
@@ -68,7 +68,7 @@ impl Text {
             // Writing into a String cannot fail.
             let _ = fmt::Write::write_fmt(&mut line, part);
         };
-        let inside = if batch.in_checkpoint() { "in file " } else { "" };
+        let inside = if batch.in_snapshot() { "in file " } else { "" };
         let (first, last) = (header.base_offset, header.last_offset());
         if first == last {
             add(format_args!("{inside}offset {first}"));
@@ -103,16 +103,16 @@ impl Text {
         if header.magic != 2 {
             let unread = if header.magic < 2 { " its records are not read" } else { "" };
             let text = format!("magic {}!{unread}", header.magic);
-            add(format_args!("{}", self.paint.text(Tone::Bad, text)));
+            add(format_args!("{}", self.paint.text(Tone::Error, text)));
         }
-        if !batch.is_crc_right() {
+        if !batch.has_valid_crc() {
             let text = format!("CRC wrong! stored {}, computed {}", header.crc, batch.computed_crc());
-            add(format_args!("{}", self.paint.text(Tone::Bad, text)));
+            add(format_args!("{}", self.paint.text(Tone::Error, text)));
         }
-        if batch.is_cut() {
-            add(format_args!("{}", self.paint.text(Tone::Bad, "cut!")));
+        if batch.is_truncated() {
+            add(format_args!("{}", self.paint.text(Tone::Error, "cut!")));
         }
-        match (batch.is_trusted(), batch.counts()) {
+        match (batch.is_trusted(), batch.is_applicable()) {
             (false, true) => add(format_args!("applied anyway")),
             (true, false) => add(format_args!("ignored: Kafka truncates it")),
             _ => {}
@@ -121,67 +121,69 @@ impl Text {
     }
 }
 
-impl Form for Text {
-    fn fork(&self) -> Box<dyn Form> {
-        Box::new(Self::new(self.paint, self.reveal, self.noops, self.raw))
+impl RecordFormatter for TextFormatter {
+    fn fork(&self) -> Box<dyn RecordFormatter> {
+        Box::new(Self::new(self.paint, self.reveal, self.shows_noops, self.raw))
     }
 
     fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
         self.end_batch(out);
         let line = self.batch_line(batch);
-        if !self.noops && is_usual(batch) && holds_only_noops(batch) {
-            self.waiting = Some((line, false));
+        if !self.shows_noops && is_applied_and_trusted(batch) && holds_only_noops(batch) {
+            self.deferred_batch = Some((line, false));
             return;
         }
-        self.unfold(out);
+        self.flush_noops(out);
         out.add(&line).add("\n");
         if self.raw {
             raw::header_text(batch, self.paint, out);
         }
     }
 
-    fn record(&self, step: &Step<'_, '_>, _: &mut Repeats, out: &mut String) {
+    fn record(&self, step: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let last = step.batch.header().last_offset().to_string();
-        let mark = match (step.batch.is_trusted(), step.batch.counts()) {
+        let mark = match (step.batch.is_trusted(), step.batch.is_applicable()) {
             (true, true) => " ",
             (false, true) => "+",
             (false, false) => "?",
             (true, false) => "-",
         };
         let offset = step.record.offset();
-        let line = Line { step, reveal: self.reveal, paint: self.paint, only_value: false };
+        let line = RecordLine { context: step, reveal: self.reveal, highlighter: self.paint, value_only: false };
         out.push_str(&format!("{mark} {offset:>width$}  {line}\n", width = last.len()));
         if self.raw {
             raw::record_text(step, self.reveal, self.paint, out);
         }
     }
 
-    fn is_counted(&self, step: &Step<'_, '_>) -> bool {
-        let is_noop =
-            matches!(step.content, Content::Data(Ok(Reading { record: MetadataRecord::NoOp(_), unknown_tags: 0, .. })));
-        is_noop && !self.noops && is_usual(step.batch) && is_plain(step)
+    fn is_folded(&self, step: &RecordContext<'_, '_>) -> bool {
+        let is_noop = matches!(
+            step.content,
+            RecordContent::Data(Ok(ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tags: 0, .. }))
+        );
+        is_noop && !self.shows_noops && is_applied_and_trusted(step.batch) && is_plain(step)
     }
 
-    fn count(&mut self, offset: Offset, time: Timestamp) {
-        let here = (offset, time);
-        let run = self.run.get_or_insert(Run { count: 0, first: here, last: here });
+    fn fold(&mut self, offset: Offset, time: Timestamp) {
+        let point = (offset, time);
+        let run = self.run.get_or_insert(NoOpRun { count: 0, first: point, last: point });
         run.count = run.count.saturating_add(1);
-        run.last = here;
-        if let Some((_, folded)) = &mut self.waiting {
+        run.last = point;
+        if let Some((_, folded)) = &mut self.deferred_batch {
             *folded = true;
         }
     }
 
     fn before_lines(&mut self, out: &mut String) {
-        self.unfold(out);
-        if let Some((line, _)) = self.waiting.take() {
+        self.flush_noops(out);
+        if let Some((line, _)) = self.deferred_batch.take() {
             out.add(&line).add("\n");
         }
     }
 
-    fn fault(&mut self, _: &Batch<'_>, fault: &RecordFault, out: &mut String) {
+    fn fault(&mut self, _: &Batch<'_>, fault: &RecordError, out: &mut String) {
         self.before_lines(out);
-        out.add(&self.paint.text(Tone::Bad, format_args!("! {fault}"))).add("\n");
+        out.add(&self.paint.text(Tone::Error, format_args!("! {fault}"))).add("\n");
     }
 
     fn defect(&mut self, defect: &Defect, out: &mut String) {
@@ -190,10 +192,10 @@ impl Form for Text {
             return;
         }
         self.end_batch(out);
-        self.unfold(out);
+        self.flush_noops(out);
         let tone = match defect.severity {
-            Severity::Error => Tone::Bad,
-            _ => Tone::Notice,
+            Severity::Error => Tone::Error,
+            _ => Tone::Warning,
         };
         let text = format!("! {}: {} [{}]", defect.severity, defect.summary, defect.code);
         out.add(&self.paint.text(tone, Escaped(&text))).add("\n");
@@ -201,23 +203,23 @@ impl Form for Text {
 
     fn file_end(&mut self, _: &LogFile, _: &[u8], out: &mut String) {
         self.end_batch(out);
-        self.unfold(out);
+        self.flush_noops(out);
     }
 
-    fn parted(&mut self, parted: &Diverged, out: &mut String) {
+    fn diverged(&mut self, diverged: &Divergence, out: &mut String) {
         self.end_batch(out);
-        self.unfold(out);
-        out.add(&self.paint.text(Tone::Notice, format!("! {}", cut_words(parted)))).add("\n");
+        self.flush_noops(out);
+        out.add(&self.paint.text(Tone::Warning, format!("! {}", describe_divergence(diverged)))).add("\n");
     }
 
     fn finish(&mut self, out: &mut String) {
         self.end_batch(out);
-        self.unfold(out);
+        self.flush_noops(out);
     }
 }
 
-fn is_usual(batch: &Batch<'_>) -> bool {
-    batch.is_trusted() && batch.counts()
+fn is_applied_and_trusted(batch: &Batch<'_>) -> bool {
+    batch.is_trusted() && batch.is_applicable()
 }
 
 /// Whether the batch is non-empty and contains only NoOp records.
@@ -228,10 +230,10 @@ fn holds_only_noops(batch: &Batch<'_>) -> bool {
 }
 
 /// Whether a record has nothing but its value.
-fn is_plain(step: &Step<'_, '_>) -> bool {
+fn is_plain(step: &RecordContext<'_, '_>) -> bool {
     step.record.key().is_none()
         && step.record.headers().next().is_none()
         && step.record.attributes() == 0
         && step.record.timestamp_delta() == 0
-        && step.within.is_none()
+        && step.transaction.is_none()
 }

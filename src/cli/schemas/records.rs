@@ -11,7 +11,7 @@ use schemars::JsonSchema;
 #[derive(JsonSchema)]
 #[schemars(title = "kraftlens records -o jsonl")]
 #[serde(tag = "kind", rename_all = "camelCase", rename_all_fields = "camelCase")]
-enum Line {
+enum RecordsLine {
     Batch {
         file: String,
         position: i64,
@@ -159,6 +159,6 @@ struct Bytes {
 }
 
 #[test]
-fn the_schema_matches_the_types() {
-    super::check_file("records", super::generator().into_root_schema_for::<Line>().to_value());
+fn schema_matches_types() {
+    super::check_file("records", super::generator().into_root_schema_for::<RecordsLine>().to_value());
 }

@@ -1,12 +1,12 @@
 //! Tab completion.
 
-use super::words::{self, Word};
-use crate::cli::nodes::Here;
-use crate::tree::{Matching, quote};
+use super::words::{self, Token};
+use crate::cli::nodes::WorkingDir;
+use crate::tree::{Completions, quote};
 use rustyline::completion::{FilenameCompleter, Pair};
 
 /// The most names that are offered; of more, the first and how many there are.
-pub(super) const MOST: usize = 1000;
+pub(super) const MAX_CANDIDATES: usize = 1000;
 
 /// Possible replacements for the end of a line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,7 +18,7 @@ pub(crate) struct Candidates {
 }
 
 /// What is completed.
-pub(super) enum Wanted<'w> {
+pub(super) enum Target<'w> {
     /// A command, by its beginning.
     Command(&'w str),
     Path(&'w str),
@@ -28,32 +28,32 @@ pub(super) enum Wanted<'w> {
 }
 
 /// The place in the line that is completed: words before it, where it begins, and its text.
-pub(super) fn last(words: &[Word], line: &str) -> (Vec<String>, usize, String) {
-    let mut before: Vec<String> = words.iter().map(|word| word.text.clone()).collect();
-    match words.last() {
-        Some(word) if word.open && !ends_outside(line, word) => {
+pub(super) fn split_last(tokens: &[Token], line: &str) -> (Vec<String>, usize, String) {
+    let mut before: Vec<String> = tokens.iter().map(|token| token.text.clone()).collect();
+    match tokens.last() {
+        Some(token) if token.is_open && !ends_after(line, token) => {
             before.pop();
-            (before, word.at, word.text.clone())
+            (before, token.start, token.text.clone())
         }
         _ => (before, line.len(), String::new()),
     }
 }
 
 // A space after a word ends it, unless the word holds it in quotes.
-fn ends_outside(line: &str, word: &Word) -> bool {
-    let typed = line.get(word.at..).unwrap_or_default();
-    typed.ends_with(char::is_whitespace) && !word.text.ends_with(char::is_whitespace)
+fn ends_after(line: &str, token: &Token) -> bool {
+    let typed = line.get(token.start..).unwrap_or_default();
+    typed.ends_with(char::is_whitespace) && !token.text.ends_with(char::is_whitespace)
 }
 
 /// What the last word of a line of these commands is.
-pub(super) fn wanted<'w>(before: &[String], last: &'w str) -> Wanted<'w> {
+pub(super) fn target<'w>(before: &[String], last: &'w str) -> Target<'w> {
     match before {
-        [] => Wanted::Command(last),
-        [man] if man == "man" => Wanted::Command(last),
-        [cd] if cd == "cd" => Wanted::Path(last),
-        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => Wanted::Path(last),
-        [first, ..] if matches!(first.as_str(), "diff" | "compare" | "open") => Wanted::File,
-        _ => Wanted::Nothing,
+        [] => Target::Command(last),
+        [man] if man == "man" => Target::Command(last),
+        [cd] if cd == "cd" => Target::Path(last),
+        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => Target::Path(last),
+        [first, ..] if matches!(first.as_str(), "diff" | "compare" | "open") => Target::File,
+        _ => Target::Nothing,
     }
 }
 
@@ -77,9 +77,9 @@ pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, 
     let Some(command) = command else {
         return Candidates::default();
     };
-    let (operands, awaited) = words::operands(program, before);
-    let mut places = command.get_positionals().filter(|arg| !arg.is_hide_set());
-    let place = places.nth(operands.len());
+    let (operands, pending_flag) = words::operands(program, before);
+    let mut positionals = command.get_positionals().filter(|arg| !arg.is_hide_set());
+    let positional = positionals.nth(operands.len());
     let names: Vec<String> = match last.starts_with("--") {
         true => {
             let all = program.get_arguments().chain(command.get_arguments());
@@ -87,7 +87,7 @@ pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, 
             names.map(|name| format!("--{name}")).collect()
         }
         false => {
-            let values = awaited.or(place).map(clap::Arg::get_possible_values);
+            let values = pending_flag.or(positional).map(clap::Arg::get_possible_values);
             let values = values.into_iter().flatten();
             values.map(|value| value.get_name().to_owned()).collect()
         }
@@ -96,22 +96,22 @@ pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, 
 }
 
 /// Completes a tree path.
-pub(crate) fn entries(here: Here<'_>, path: &str, from: usize) -> Candidates {
-    let (folder, name) = folder(path);
-    let mut nodes = here.tree.find(&here.absolute(folder));
+pub(crate) fn entries(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidates {
+    let (dir, name) = split_dir(path);
+    let mut nodes = cwd.tree.find(&cwd.absolute(dir));
     let node = match (nodes.pop(), nodes.pop()) {
         (Some(node), None) if node.is_directory() => node,
         _ => return Candidates::default(),
     };
-    names(here.tree.matching(&node, &beginning(name), MOST), folder, from, typed)
+    names(cwd.tree.complete(&node, &unquote_prefix(name), MAX_CANDIDATES), dir, from, typed)
 }
 
 /// The names in the typed directory that have this prefix.
-pub(super) fn names(matching: Matching<bool>, folder: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
+pub(super) fn names(matching: Completions<bool>, dir: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
     let single = matching.total == 1;
-    let left = matching.total.saturating_sub(matching.first.len());
+    let omitted = matching.total.saturating_sub(matching.matches.len());
     let mut list: Vec<(String, String)> = matching
-        .first
+        .matches
         .iter()
         .map(|(name, directory)| {
             let end = match (*directory, single) {
@@ -121,12 +121,12 @@ pub(super) fn names(matching: Matching<bool>, folder: &str, from: usize, typed: 
             };
             let mark = if *directory { "/" } else { "" };
             let shown = quote(name);
-            (format!("{shown}{mark}"), format!("{folder}{}{end}", typed(name)))
+            (format!("{shown}{mark}"), format!("{dir}{}{end}", typed(name)))
         })
         .collect();
-    if left > 0 {
-        let shown = format!("... and {left} more");
-        list.push((shown, format!("{folder}{}", matching.common)));
+    if omitted > 0 {
+        let shown = format!("... and {omitted} more");
+        list.push((shown, format!("{dir}{}", matching.common_prefix)));
     }
     Candidates { from, list }
 }
@@ -142,7 +142,7 @@ pub(super) fn typed(name: &str) -> String {
 }
 
 /// A name as a component at Kafka's prompt.
-pub(super) fn typed_for_kafka(name: &str) -> String {
+pub(super) fn escape_for_kafka(name: &str) -> String {
     let mut typed = String::with_capacity(name.len());
     for c in name.chars() {
         if c.is_whitespace() || matches!(c, '\\' | '"' | '\'') {
@@ -154,16 +154,16 @@ pub(super) fn typed_for_kafka(name: &str) -> String {
 }
 
 /// Splits what was typed of a path at its last slash that is in no quotes.
-pub(super) fn folder(path: &str) -> (&str, &str) {
+pub(super) fn split_dir(path: &str) -> (&str, &str) {
     let mut quoted = false;
     let mut escaped = false;
     let mut cut = 0;
-    for (at, c) in path.char_indices() {
+    for (position, c) in path.char_indices() {
         match c {
             _ if escaped => escaped = false,
             '\\' if quoted => escaped = true,
             '"' => quoted = !quoted,
-            '/' if !quoted => cut = at.saturating_add(1),
+            '/' if !quoted => cut = position.saturating_add(1),
             _ => {}
         }
     }
@@ -171,7 +171,7 @@ pub(super) fn folder(path: &str) -> (&str, &str) {
 }
 
 /// What was typed of a component, as it begins a name: without the quotes and backslashes around it.
-pub(super) fn beginning(component: &str) -> String {
+pub(super) fn unquote_prefix(component: &str) -> String {
     let Some(quoted) = component.strip_prefix('"') else {
         return component.to_owned();
     };
@@ -192,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_word_is_what_is_completed() {
+    fn last_token_is_completed() {
         for (line, before, from, text) in [
             ("", 0, 0, ""),
             ("ca", 0, 0, "ca"),
@@ -201,13 +201,13 @@ mod tests {
             ("cat a /image/\"x y", 2, 6, "/image/\"x y"),
             ("cat a  ", 2, 7, ""),
         ] {
-            let (words, at, last) = last(&words::ours(line), line);
-            assert_eq!((words.len(), at, last.as_str()), (before, from, text), "{line}");
+            let (tokens, position, last) = split_last(&words::split_native(line), line);
+            assert_eq!((tokens.len(), position, last.as_str()), (before, from, text), "{line}");
         }
     }
 
     #[test]
-    fn what_a_command_takes_is_completed_behind_it() {
+    fn flags_and_values_are_completed() {
         let program = crate::cli::prompt_command();
         for (line, expected) in [
             ("list pa", "partitions "),
@@ -217,7 +217,7 @@ mod tests {
             ("list topics --where ", ""),
             ("nothing ", ""),
         ] {
-            let (before, from, last) = last(&words::ours(line), line);
+            let (before, from, last) = split_last(&words::split_native(line), line);
             let found = arguments(&program, &before, &last, from);
             let found: Vec<&str> = found.list.iter().map(|(_, typed)| &**typed).collect();
             assert_eq!(found.join("|"), expected, "{line}");
@@ -225,12 +225,12 @@ mod tests {
     }
 
     #[test]
-    fn a_name_with_blanks_is_typed_in_quotes() {
+    fn names_with_spaces_are_quoted() {
         assert_eq!(typed("clientId(a)"), "clientId(a)");
         assert_eq!(typed("clientId(my app)"), "\"clientId(my app)\"");
         assert_eq!(typed("a/b"), "\"a/b\"");
-        assert_eq!(folder("/image/\"a/b"), ("/image/", "\"a/b"));
-        assert_eq!(folder("ima"), ("", "ima"));
-        assert_eq!(beginning("\"a \\\"b"), "a \"b");
+        assert_eq!(split_dir("/image/\"a/b"), ("/image/", "\"a/b"));
+        assert_eq!(split_dir("ima"), ("", "ima"));
+        assert_eq!(unquote_prefix("\"a \\\"b"), "a \"b");
     }
 }

@@ -3,27 +3,27 @@
 //! What it would print on stdout goes to stdout here too, its messages included. Where it stops with an exception
 //! (names that it lists and cannot look up) we continue.
 
-use super::complete::{self, Candidates, Wanted};
-use super::{After, Commands, Said, words};
-use crate::cli::common::Common;
+use super::complete::{self, Candidates, Target};
+use super::{Interpreter, LineResult, LineStatus, words};
+use crate::cli::common::GlobalArgs;
 use crate::cli::console::Console;
 use crate::cli::layout;
-use crate::cli::nodes::kafka_text;
-use crate::cli::outcome::{Answer, Failure, Outcome, usage};
+use crate::cli::nodes::write_kafka_text;
+use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
 use crate::image::State;
 use crate::text::escape;
-use crate::tree::{ShellNode, ShellPlace, ShellTree, Tree, read_as_shell};
+use crate::tree::{ShellEntry, ShellNode, ShellTree, Tree, read_as_shell};
 use std::io;
 use std::path::Path;
 
-/// A command of Kafka's shell (`Commands`).
-struct Command {
+/// A command of Kafka's shell (`Interpreter`).
+struct KafkaCommand {
     name: &'static str,
     /// Whether it is a command of the prompt only.
-    prompt: bool,
-    least: usize,
+    is_prompt_only: bool,
+    min_args: usize,
     /// The most arguments; none when there is no limit.
-    most: Option<usize>,
+    max_args: Option<usize>,
     arguments: &'static str,
     about: &'static str,
 }
@@ -31,16 +31,16 @@ struct Command {
 const fn command(
     name: &'static str,
     prompt: bool,
-    least: usize,
-    most: Option<usize>,
+    min_args: usize,
+    max_args: Option<usize>,
     arguments: &'static str,
     about: &'static str,
-) -> Command {
-    Command { name, prompt, least, most, arguments, about }
+) -> KafkaCommand {
+    KafkaCommand { name, is_prompt_only: prompt, min_args, max_args, arguments, about }
 }
 
 // These descriptions are ours, not copied from Kafka.
-static COMMANDS: [Command; 10] = [
+static COMMANDS: [KafkaCommand; 10] = [
     command("cat", false, 1, None, "NODE...", "print an entry in Kafka's format"),
     command("cd", true, 0, Some(1), "[NODE]", "change directory (default: the root)"),
     command("exit", true, 0, Some(0), "", "exit the shell, like Ctrl-D"),
@@ -53,10 +53,10 @@ static COMMANDS: [Command; 10] = [
     command("tree", false, 1, None, "NODE...", "print entries and their contents recursively"),
 ];
 
-enum Asked {
-    Nothing,
+enum ParsedLine {
+    Empty,
     Run(&'static str, Vec<String>),
-    Help(&'static Command),
+    Help(&'static KafkaCommand),
     /// It is refused, in Kafka's words.
     Refused(String),
 }
@@ -64,14 +64,14 @@ enum Asked {
 /// Kafka's shell over one file.
 pub(super) struct KafkaShell<'a> {
     tree: ShellTree<'a>,
-    at: Vec<String>,
-    prompt: bool,
+    cwd: Vec<String>,
+    is_interactive: bool,
 }
 
 /// Reads the one file that Kafka's shell takes.
-pub(super) fn read(path: &Path, common: &Common) -> Result<State, Failure> {
+pub(super) fn read(path: &Path, common: &GlobalArgs) -> Result<State, Failure> {
     let log = common.open(path)?;
-    if log.folder().is_some() {
+    if log.dir().is_some() {
         return Err(usage(format!(
             "--compat reads one file, as Kafka's shell does; {} is a directory",
             path.display()
@@ -81,118 +81,123 @@ pub(super) fn read(path: &Path, common: &Common) -> Result<State, Failure> {
 }
 
 /// Runs one command on a file.
-pub(crate) fn batch(path: &Path, words: &[String], common: &Common, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run_command(
+    path: &Path,
+    tokens: &[String],
+    common: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let state = read(path, common)?;
     let tree = ShellTree::new(Tree::new(&state, common.secrets()));
     let mut shell = KafkaShell::new(tree, false);
     // Kafka: its own arguments are read by the same rules first, and an option stops it there.
-    if let Some(option) = words.iter().find(|word| is_option(word)) {
+    if let Some(option) = tokens.iter().find(|token| is_option(token)) {
         return Err(usage(format!("Kafka's shell does not accept {option}")));
     }
-    let after = shell.answer(words, &[], console)?;
-    Ok(Outcome { failed: after == After::Failed, ..Outcome::of(state.defects()) })
+    let status = shell.execute(tokens, &[], console)?;
+    Ok(Outcome { failed: status == LineStatus::Failed, ..Outcome::new(state.defects()) })
 }
 
 impl<'a> KafkaShell<'a> {
     pub(super) fn new(tree: ShellTree<'a>, prompt: bool) -> Self {
-        Self { tree, at: Vec::new(), prompt }
+        Self { tree, cwd: Vec::new(), is_interactive: prompt }
     }
 
-    fn answer(&mut self, words: &[String], lines: &[String], console: &mut Console<'_>) -> io::Result<After> {
-        let (name, arguments) = match parse(words, self.prompt) {
-            Asked::Nothing => return Ok(After::Done),
-            Asked::Refused(message) => {
-                kafka_text(&message, console)?;
-                return Ok(After::Failed);
+    fn execute(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> io::Result<LineStatus> {
+        let (name, arguments) = match parse(tokens, self.is_interactive) {
+            ParsedLine::Empty => return Ok(LineStatus::Done),
+            ParsedLine::Refused(message) => {
+                write_kafka_text(&message, console)?;
+                return Ok(LineStatus::Failed);
             }
-            Asked::Help(command) => {
+            ParsedLine::Help(command) => {
                 describe(command, console)?;
-                return Ok(After::Done);
+                return Ok(LineStatus::Done);
             }
-            Asked::Run(name, arguments) => (name, arguments),
+            ParsedLine::Run(name, arguments) => (name, arguments),
         };
         let here = [".".to_owned()];
         let targets: &[String] = if arguments.is_empty() { &here } else { &arguments };
         match name {
             "cat" => self.cat(targets, console),
             "cd" => self.cd(arguments.first().map_or("/", String::as_str), console),
-            "exit" => Ok(After::Exit),
+            "exit" => Ok(LineStatus::Exit),
             "find" => self.find(targets, console),
             "help" => {
                 for command in &COMMANDS {
                     writeln!(console.out, "{:8} {}", command.name, command.about)?;
                 }
-                Ok(After::Done)
+                Ok(LineStatus::Done)
             }
             "history" => history(arguments.first(), lines, console),
             "ls" => self.ls(targets, console),
             "man" => man(arguments.first().map_or("", String::as_str), console),
             "pwd" => {
-                kafka_text(&format!("/{}", self.at.join("/")), console)?;
-                Ok(After::Done)
+                write_kafka_text(&format!("/{}", self.cwd.join("/")), console)?;
+                Ok(LineStatus::Done)
             }
             _ => self.tree(targets, console),
         }
     }
 
     // Kafka: CatCommandHandler.
-    fn cat(&self, targets: &[String], console: &mut Console<'_>) -> io::Result<After> {
-        let mut after = After::Done;
+    fn cat(&self, targets: &[String], console: &mut Console<'_>) -> io::Result<LineStatus> {
+        let mut status = LineStatus::Done;
         for target in targets {
-            let found = self.tree.find(&self.at, target);
+            let found = self.tree.find(&self.cwd, target);
             if found.is_empty() {
-                kafka_text(&format!("cat: {target}: No such file or directory."), console)?;
-                after = After::Failed;
+                write_kafka_text(&format!("cat: {target}: No such file or directory."), console)?;
+                status = LineStatus::Failed;
             }
-            for place in found {
-                if self.tree.is_directory(&place.node) {
-                    kafka_text(&format!("cat: {target}: Is a directory"), console)?;
-                    after = After::Failed;
+            for entry in found {
+                if self.tree.is_directory(&entry.node) {
+                    write_kafka_text(&format!("cat: {target}: Is a directory"), console)?;
+                    status = LineStatus::Failed;
                 } else {
-                    kafka_text(&self.tree.text(&place.node), console)?;
+                    write_kafka_text(&self.tree.text(&entry.node), console)?;
                 }
             }
         }
-        Ok(after)
+        Ok(status)
     }
 
     // Kafka: CdCommandHandler tries every match; the last directory wins.
-    fn cd(&mut self, target: &str, console: &mut Console<'_>) -> io::Result<After> {
-        let mut after = After::Done;
-        let found = self.tree.find(&self.at, target);
+    fn cd(&mut self, target: &str, console: &mut Console<'_>) -> io::Result<LineStatus> {
+        let mut status = LineStatus::Done;
+        let found = self.tree.find(&self.cwd, target);
         if found.is_empty() {
-            kafka_text(&format!("cd: {target}: no such directory."), console)?;
-            after = After::Failed;
+            write_kafka_text(&format!("cd: {target}: no such directory."), console)?;
+            status = LineStatus::Failed;
         }
-        for place in found {
-            if self.tree.is_directory(&place.node) {
-                self.at = place.path;
+        for entry in found {
+            if self.tree.is_directory(&entry.node) {
+                self.cwd = entry.path;
             } else {
-                kafka_text(&format!("cd: {target}: not a directory."), console)?;
-                after = After::Failed;
+                write_kafka_text(&format!("cd: {target}: not a directory."), console)?;
+                status = LineStatus::Failed;
             }
         }
-        Ok(after)
+        Ok(status)
     }
 
     // Kafka: FindCommandHandler: paths begin with the argument as it was typed.
-    fn find(&self, targets: &[String], console: &mut Console<'_>) -> io::Result<After> {
-        let mut after = After::Done;
+    fn find(&self, targets: &[String], console: &mut Console<'_>) -> io::Result<LineStatus> {
+        let mut status = LineStatus::Done;
         for target in targets {
-            let found = self.tree.find(&self.at, target);
+            let found = self.tree.find(&self.cwd, target);
             if found.is_empty() {
-                kafka_text(&format!("find: {target}: no such file or directory."), console)?;
-                after = After::Failed;
+                write_kafka_text(&format!("find: {target}: no such file or directory."), console)?;
+                status = LineStatus::Failed;
             }
-            for place in found {
-                self.paths(&place.node, &mut target.clone(), console)?;
+            for entry in found {
+                self.write_paths(&entry.node, &mut target.clone(), console)?;
             }
         }
-        Ok(after)
+        Ok(status)
     }
 
-    fn paths(&self, node: &ShellNode, path: &mut String, console: &mut Console<'_>) -> io::Result<()> {
-        kafka_text(path, console)?;
+    fn write_paths(&self, node: &ShellNode, path: &mut String, console: &mut Console<'_>) -> io::Result<()> {
+        write_kafka_text(path, console)?;
         let length = path.len();
         for (name, child) in self.tree.children(node) {
             // Kafka: a slash at the end of what was typed is doubled, but for the root's.
@@ -200,31 +205,31 @@ impl<'a> KafkaShell<'a> {
                 path.push('/');
             }
             path.push_str(&name);
-            self.paths(&child, path, console)?;
+            self.write_paths(&child, path, console)?;
             path.truncate(length);
         }
         Ok(())
     }
 
     // Kafka: LsCommandHandler.
-    fn ls(&self, targets: &[String], console: &mut Console<'_>) -> io::Result<After> {
-        let mut after = After::Done;
-        let mut found: Vec<ShellPlace> = Vec::new();
+    fn ls(&self, targets: &[String], console: &mut Console<'_>) -> io::Result<LineStatus> {
+        let mut status = LineStatus::Done;
+        let mut found: Vec<ShellEntry> = Vec::new();
         for target in targets {
-            let places = self.tree.find(&self.at, target);
-            if places.is_empty() {
-                kafka_text(&format!("ls: {target}: no such file or directory."), console)?;
-                after = After::Failed;
+            let entries = self.tree.find(&self.cwd, target);
+            if entries.is_empty() {
+                write_kafka_text(&format!("ls: {target}: no such file or directory."), console)?;
+                status = LineStatus::Failed;
             }
-            found.extend(places);
+            found.extend(entries);
         }
-        let (folders, leaves): (Vec<_>, Vec<_>) = found.iter().partition(|place| self.tree.is_directory(&place.node));
-        let names: Vec<String> = leaves.iter().map(|place| place.name().to_owned()).collect();
-        self.block(&names, console)?;
-        let headings = !leaves.is_empty() || folders.len() > 1;
+        let (dirs, leaves): (Vec<_>, Vec<_>) = found.iter().partition(|entry| self.tree.is_directory(&entry.node));
+        let names: Vec<String> = leaves.iter().map(|entry| entry.name().to_owned()).collect();
+        self.write_names(&names, console)?;
+        let headings = !leaves.is_empty() || dirs.len() > 1;
         let mut first = leaves.is_empty();
-        for folder in folders {
-            let children = self.tree.children(&folder.node);
+        for dir in dirs {
+            let children = self.tree.children(&dir.node);
             // Kafka: an empty directory shows nothing, and yet the next one is no longer the first.
             let is_first = std::mem::take(&mut first);
             if children.is_empty() {
@@ -234,184 +239,184 @@ impl<'a> KafkaShell<'a> {
                 if !is_first {
                     writeln!(console.out)?;
                 }
-                kafka_text(&format!("{}:", folder.name()), console)?;
+                write_kafka_text(&format!("{}:", dir.name()), console)?;
             }
             let names: Vec<String> = children.into_iter().map(|(name, _)| name).collect();
-            self.block(&names, console)?;
+            self.write_names(&names, console)?;
         }
-        Ok(after)
+        Ok(status)
     }
 
-    fn block(&self, names: &[String], console: &mut Console<'_>) -> io::Result<()> {
-        let shown: Vec<_> = if console.terminal {
+    fn write_names(&self, names: &[String], console: &mut Console<'_>) -> io::Result<()> {
+        let shown: Vec<_> = if console.is_terminal {
             names.iter().map(|name| escape(name)).collect()
         } else {
             names.iter().map(|name| name.into()).collect()
         };
-        layout::columns(&shown, console.columns, console.out)
+        layout::write_columns(&shown, console.columns, console.out)
     }
 
     // Kafka: TreeCommandHandler.
-    fn tree(&self, targets: &[String], console: &mut Console<'_>) -> io::Result<After> {
-        let mut after = After::Done;
+    fn tree(&self, targets: &[String], console: &mut Console<'_>) -> io::Result<LineStatus> {
+        let mut status = LineStatus::Done;
         for target in targets {
-            let found = self.tree.find(&self.at, target);
+            let found = self.tree.find(&self.cwd, target);
             if found.is_empty() {
-                kafka_text(&format!("tree: {target}: No such file or directory."), console)?;
-                after = After::Failed;
+                write_kafka_text(&format!("tree: {target}: No such file or directory."), console)?;
+                status = LineStatus::Failed;
             }
-            for place in found {
-                self.below(&place.node, 0, console)?;
+            for entry in found {
+                self.write_subtree(&entry.node, 0, console)?;
             }
         }
-        Ok(after)
+        Ok(status)
     }
 
-    fn below(&self, node: &ShellNode, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
+    fn write_subtree(&self, node: &ShellNode, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
         let blanks = "  ".repeat(depth);
         if *node == ShellNode::Unreachable {
             return Ok(());
         }
         if !self.tree.is_directory(node) {
             for line in self.tree.text(node).split('\n') {
-                kafka_text(&format!("{blanks}{line}"), console)?;
+                write_kafka_text(&format!("{blanks}{line}"), console)?;
             }
             return Ok(());
         }
         for (name, child) in self.tree.children(node) {
-            kafka_text(&format!("{blanks}{name}:"), console)?;
-            self.below(&child, depth.saturating_add(1), console)?;
+            write_kafka_text(&format!("{blanks}{name}:"), console)?;
+            self.write_subtree(&child, depth.saturating_add(1), console)?;
         }
         Ok(())
     }
 }
 
-impl Commands for KafkaShell<'_> {
-    fn words(&self, line: &str) -> Vec<String> {
-        words::texts(words::kafka(line))
+impl Interpreter for KafkaShell<'_> {
+    fn tokens(&self, line: &str) -> Vec<String> {
+        words::texts(words::split_kafka(line))
     }
 
-    fn run(&mut self, words: &[String], lines: &[String], console: &mut Console<'_>) -> Said {
-        Ok(self.answer(words, lines, console)?)
+    fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult {
+        Ok(self.execute(tokens, lines, console)?)
     }
 
-    fn complain(&self, failure: Failure, _: &mut Console<'_>) -> Result<(), Failure> {
+    fn report_failure(&self, failure: Failure, _: &mut Console<'_>) -> Result<(), Failure> {
         Err(failure)
     }
 
     fn complete(&self, line: &str) -> Candidates {
-        let (before, from, last) = complete::last(&words::kafka(line), line);
-        match complete::wanted(&before, &last) {
-            Wanted::Command(prefix) => complete::commands(COMMANDS.iter().map(|c| c.name), prefix, from),
-            Wanted::Path(path) => {
-                let cut = path.rfind('/').map_or(0, |at| at.saturating_add(1));
-                let (folder, name) = path.split_at_checked(cut).unwrap_or((path, ""));
-                let mut places = self.tree.find(&self.at, folder);
-                let node = match (places.pop(), places.pop()) {
-                    (Some(place), None) if self.tree.is_directory(&place.node) => place.node,
+        let (before, from, last) = complete::split_last(&words::split_kafka(line), line);
+        match complete::target(&before, &last) {
+            Target::Command(prefix) => complete::commands(COMMANDS.iter().map(|c| c.name), prefix, from),
+            Target::Path(path) => {
+                let cut = path.rfind('/').map_or(0, |position| position.saturating_add(1));
+                let (dir, name) = path.split_at_checked(cut).unwrap_or((path, ""));
+                let mut entries = self.tree.find(&self.cwd, dir);
+                let node = match (entries.pop(), entries.pop()) {
+                    (Some(entry), None) if self.tree.is_directory(&entry.node) => entry.node,
                     _ => return Candidates::default(),
                 };
-                let matching = self.tree.matching(&node, name, complete::MOST);
-                let folder = complete::typed_for_kafka(folder);
-                complete::names(matching, &folder, from, complete::typed_for_kafka)
+                let matching = self.tree.complete(&node, name, complete::MAX_CANDIDATES);
+                let dir = complete::escape_for_kafka(dir);
+                complete::names(matching, &dir, from, complete::escape_for_kafka)
             }
-            Wanted::File | Wanted::Nothing => Candidates::default(),
+            Target::File | Target::Nothing => Candidates::default(),
         }
     }
 }
 
 // Kafka: argparse4j takes what looks like a negative number as an argument, and a lone hyphen.
-fn is_option(word: &str) -> bool {
-    word.strip_prefix('-').is_some_and(|rest| !rest.is_empty() && rest.parse::<f64>().is_err())
+fn is_option(token: &str) -> bool {
+    token.strip_prefix('-').is_some_and(|rest| !rest.is_empty() && rest.parse::<f64>().is_err())
 }
 
 /// Reads words as `Commands.parseCommand` does.
-fn parse(words: &[String], prompt: bool) -> Asked {
-    let used = words.iter().rposition(|word| !word.is_empty());
-    let words = used.and_then(|last| words.get(..=last)).unwrap_or_default();
-    let Some((typed, arguments)) = words.split_first() else {
-        return Asked::Nothing;
+fn parse(tokens: &[String], prompt: bool) -> ParsedLine {
+    let used = tokens.iter().rposition(|token| !token.is_empty());
+    let tokens = used.and_then(|last| tokens.get(..=last)).unwrap_or_default();
+    let Some((typed, arguments)) = tokens.split_first() else {
+        return ParsedLine::Empty;
     };
     let quoted = |names: &[&str], quote: &str| {
         let quoted: Vec<_> = names.iter().map(|n| format!("{quote}{n}{quote}")).collect();
         quoted.join(", ")
     };
-    let known: Vec<&'static Command> = COMMANDS.iter().filter(|c| prompt || !c.prompt).collect();
-    let names = |commands: &[&Command]| commands.iter().map(|c| c.name).collect::<Vec<_>>();
+    let known: Vec<&'static KafkaCommand> = COMMANDS.iter().filter(|c| prompt || !c.is_prompt_only).collect();
+    let names = |commands: &[&KafkaCommand]| commands.iter().map(|c| c.name).collect::<Vec<_>>();
     let exact = known.iter().find(|command| command.name == typed);
-    let command: &'static Command = match exact {
+    let command: &'static KafkaCommand = match exact {
         Some(command) => command,
         None => {
-            let meant: Vec<&'static Command> = known
+            let candidates: Vec<&'static KafkaCommand> = known
                 .iter()
                 .copied()
                 .filter(|command| !typed.is_empty() && command.name.starts_with(typed.as_str()))
                 .collect();
-            match meant.as_slice() {
+            match candidates.as_slice() {
                 [] => {
                     let choices = quoted(&names(&known), "'");
-                    let what = format!("invalid choice: '{typed}' (choose from {choices})");
-                    return Asked::Refused(what);
+                    let message = format!("invalid choice: '{typed}' (choose from {choices})");
+                    return ParsedLine::Refused(message);
                 }
                 [one] => one,
                 several => {
                     let choices = quoted(&names(several), "");
-                    let what = format!("ambiguous command: {typed} could match {choices}");
-                    return Asked::Refused(what);
+                    let message = format!("ambiguous command: {typed} could match {choices}");
+                    return ParsedLine::Refused(message);
                 }
             }
         }
     };
-    if let Some(option) = arguments.iter().find(|word| is_option(word)) {
+    if let Some(option) = arguments.iter().find(|token| is_option(token)) {
         if matches!(option.as_str(), "-h" | "--help") {
-            return Asked::Help(command);
+            return ParsedLine::Help(command);
         }
-        return Asked::Refused(format!("unrecognized arguments: '{option}'"));
+        return ParsedLine::Refused(format!("unrecognized arguments: '{option}'"));
     }
-    if arguments.len() < command.least {
-        return Asked::Refused("too few arguments".to_owned());
+    if arguments.len() < command.min_args {
+        return ParsedLine::Refused("too few arguments".to_owned());
     }
-    if let Some(extra) = command.most.and_then(|most| arguments.get(most)) {
-        return Asked::Refused(format!("unrecognized arguments: '{extra}'"));
+    if let Some(extra) = command.max_args.and_then(|max_args| arguments.get(max_args)) {
+        return ParsedLine::Refused(format!("unrecognized arguments: '{extra}'"));
     }
     if command.name == "history"
         && let Some(count) = arguments.first()
         && count.parse::<i32>().is_err()
     {
-        return Asked::Refused(format!(
+        return ParsedLine::Refused(format!(
             "argument numEntriesToShow: could not convert '{count}' to Integer (For input string: \
              \"{count}\")"
         ));
     }
     if exact.is_none() {
         let name = command.name;
-        return Asked::Refused(format!("invalid choice: '{typed}': did you mean '{name}'?"));
+        return ParsedLine::Refused(format!("invalid choice: '{typed}': did you mean '{name}'?"));
     }
-    Asked::Run(command.name, arguments.to_vec())
+    ParsedLine::Run(command.name, arguments.to_vec())
 }
 
 // Kafka: HistoryCommandHandler: numbers from 0, the line of this command among them.
-fn history(count: Option<&String>, lines: &[String], console: &mut Console<'_>) -> io::Result<After> {
+fn history(count: Option<&String>, lines: &[String], console: &mut Console<'_>) -> io::Result<LineStatus> {
     let wanted = count.and_then(|count| count.parse::<i32>().ok());
     let wanted = wanted.map_or(usize::MAX, |count| usize::try_from(count).unwrap_or(0));
     let skip = lines.len().saturating_sub(wanted);
     for (number, line) in lines.iter().enumerate().skip(skip) {
-        kafka_text(&format!("{number:5}  {line}"), console)?;
+        write_kafka_text(&format!("{number:5}  {line}"), console)?;
     }
-    Ok(After::Done)
+    Ok(LineStatus::Done)
 }
 
-fn man(name: &str, console: &mut Console<'_>) -> io::Result<After> {
+fn man(name: &str, console: &mut Console<'_>) -> io::Result<LineStatus> {
     let Some(command) = COMMANDS.iter().find(|command| command.name == name) else {
-        let what = format!("man: unknown command {name}. Type help to get a list of commands.");
-        kafka_text(&what, console)?;
-        return Ok(After::Failed);
+        let message = format!("man: unknown command {name}. Type help to get a list of commands.");
+        write_kafka_text(&message, console)?;
+        return Ok(LineStatus::Failed);
     };
     describe(command, console)?;
-    Ok(After::Done)
+    Ok(LineStatus::Done)
 }
 
-fn describe(command: &Command, console: &mut Console<'_>) -> io::Result<()> {
+fn describe(command: &KafkaCommand, console: &mut Console<'_>) -> io::Result<()> {
     let blank = if command.arguments.is_empty() { "" } else { " " };
     writeln!(console.out, "{}: {}", command.name, command.about)?;
     writeln!(console.out)?;

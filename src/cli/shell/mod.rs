@@ -6,15 +6,15 @@ mod ours;
 mod prompt;
 pub(crate) mod words;
 
-use super::common::{At, Common};
+use super::common::{AtArg, GlobalArgs};
 use super::console::Console;
-use super::outcome::{Answer, Failure, Outcome, print_notes, report_damage, usage};
+use super::outcome::{CommandResult, Failure, Outcome, print_notes, report_damage, usage};
 use crate::source::STDIN;
 use crate::tree::{ShellTree, Tree};
 use clap::Args;
 use complete::Candidates;
 use kafka::KafkaShell;
-use ours::OurShell;
+use ours::NativeShell;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -46,29 +46,35 @@ pub(crate) struct ShellArgs {
     compat: bool,
 
     #[command(flatten)]
-    pub(crate) at: At,
+    pub(crate) at: AtArg,
 }
 
 /// Runs ls, cat, find or tree as Kafka's shell does.
-pub(crate) fn batch(path: &Path, name: &str, nodes: &[String], common: &Common, console: &mut Console<'_>) -> Answer {
-    let words: Vec<String> = std::iter::once(name.to_owned()).chain(nodes.iter().cloned()).collect();
-    kafka::batch(path, &words, common, console)
+pub(crate) fn run_compat(
+    path: &Path,
+    name: &str,
+    nodes: &[String],
+    common: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let tokens: Vec<String> = std::iter::once(name.to_owned()).chain(nodes.iter().cloned()).collect();
+    kafka::run_command(path, &tokens, common, console)
 }
 
-pub(crate) fn run(args: &ShellArgs, common: &Common, console: &mut Console<'_>) -> Answer {
+pub(crate) fn run(args: &ShellArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     // With --snapshot every word belongs to the command.
     let (path, first) = match (&args.snapshot, &args.path) {
         (Some(file), first) => (file.as_path(), first.as_ref()),
         (None, Some(path)) => (Path::new(path), None),
         (None, None) => return Err(usage("PATH is missing")),
     };
-    let words = first.map(|word| word.as_os_str()).into_iter().chain(args.words.iter().map(OsString::as_os_str));
-    let words: Vec<String> = words.map(|word| word.to_string_lossy().into_owned()).collect();
-    if words.is_empty() && path == Path::new(STDIN) {
+    let tokens = first.map(|token| token.as_os_str()).into_iter().chain(args.words.iter().map(OsString::as_os_str));
+    let tokens: Vec<String> = tokens.map(|token| token.to_string_lossy().into_owned()).collect();
+    if tokens.is_empty() && path == Path::new(STDIN) {
         return Err(usage("stdin is used for the metadata, so there is no prompt: add a COMMAND"));
     }
-    if args.compat && !words.is_empty() {
-        return kafka::batch(path, &words, common, console);
+    if args.compat && !tokens.is_empty() {
+        return kafka::run_command(path, &tokens, common, console);
     }
     if args.compat {
         let state = kafka::read(path, common)?;
@@ -77,28 +83,28 @@ pub(crate) fn run(args: &ShellArgs, common: &Common, console: &mut Console<'_>) 
         report_damage(state.defects(), console.err);
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
         console.out.flush()?;
-        return prompted(&mut KafkaShell::new(tree, true), common, console);
+        return run_prompt(&mut KafkaShell::new(tree, true), common, console);
     }
     let state = common.read(path)?;
-    let mut shell = OurShell::new(path.to_owned(), common, &state);
-    if words.is_empty() {
+    let mut shell = NativeShell::new(path.to_owned(), common, &state);
+    if tokens.is_empty() {
         print_notes(common, console.err);
         report_damage(state.defects(), console.err);
-        return prompted(&mut shell, common, console);
+        return run_prompt(&mut shell, common, console);
     }
-    let after = shell.run(&words, &[], console)?;
-    Ok(Outcome { failed: after == After::Failed, ..Outcome::of(state.defects()) })
+    let status = shell.run(&tokens, &[], console)?;
+    Ok(Outcome { failed: status == LineStatus::Failed, ..Outcome::new(state.defects()) })
 }
 
 // Damage was reported before the first prompt, so leaving the shell is a success.
-fn prompted(shell: &mut dyn Commands, common: &Common, console: &mut Console<'_>) -> Answer {
+fn run_prompt(shell: &mut dyn Interpreter, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let failed = prompt::run(shell, &common.stop, console)?;
     Ok(Outcome { failed, ..Outcome::default() })
 }
 
 /// What is left to do after a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum After {
+enum LineStatus {
     /// The command succeeded.
     Done,
     /// The command failed; the shell continues.
@@ -107,25 +113,25 @@ enum After {
     Exit,
 }
 
-impl After {
-    fn of(failed: bool) -> Self {
+impl LineStatus {
+    fn from_failed(failed: bool) -> Self {
         if failed { Self::Failed } else { Self::Done }
     }
 }
 
 /// What a line leads to.
-type Said = Result<After, Failure>;
+type LineResult = Result<LineStatus, Failure>;
 
 /// The commands of a prompt.
-trait Commands {
+trait Interpreter {
     /// The words of a line.
-    fn words(&self, line: &str) -> Vec<String>;
+    fn tokens(&self, line: &str) -> Vec<String>;
 
     /// Runs the words of a line. `lines` is what was typed so far, this line included.
-    fn run(&mut self, words: &[String], lines: &[String], console: &mut Console<'_>) -> Said;
+    fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult;
 
     /// Says why a line could not be run, unless that ends the prompt.
-    fn complain(&self, failure: Failure, console: &mut Console<'_>) -> Result<(), Failure>;
+    fn report_failure(&self, failure: Failure, console: &mut Console<'_>) -> Result<(), Failure>;
 
     /// Completes a partly typed line.
     fn complete(&self, line: &str) -> Candidates;

@@ -1,12 +1,12 @@
 //! The commands of our prompt: Kafka's ten, and every command of the command line without its PATH.
 
-use super::complete::{self, Candidates, Wanted};
+use super::complete::{self, Candidates, Target};
 use super::words;
-use super::{After, Commands, Said};
-use crate::cli::common::Common;
+use super::{Interpreter, LineResult, LineStatus};
+use crate::cli::common::GlobalArgs;
 use crate::cli::console::Console;
-use crate::cli::nodes::{Here, complain_of_no_folder};
-use crate::cli::outcome::{Failure, complain, refuse, usage};
+use crate::cli::nodes::{WorkingDir, report_not_directory};
+use crate::cli::outcome::{Failure, print_clap_error, print_error, usage};
 use crate::cli::{self, Cli, Command, cat, find, ls, tree};
 use crate::image::State;
 use crate::text::Escaped;
@@ -17,7 +17,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 /// Commands that exist only at the prompt.
-const PROMPT: [Own; 6] = [
+const BUILTINS: [Builtin; 6] = [
     ("cd", "[NODE]", "Change directory (default: the root)"),
     ("pwd", "", "Print the current directory"),
     ("history", "[COUNT]", "Print the lines typed so far, or the last COUNT"),
@@ -27,23 +27,23 @@ const PROMPT: [Own; 6] = [
 ];
 
 /// Commands that are not available at the prompt.
-const ABSENT: [&str; 5] = ["shell", "help", "completions", "complete", "pages"];
+const UNAVAILABLE: [&str; 5] = ["shell", "help", "completions", "complete", "pages"];
 
 /// Our shell over one state.
-pub(super) struct OurShell<'a> {
+pub(super) struct NativeShell<'a> {
     path: PathBuf,
-    common: &'a Common,
+    common: &'a GlobalArgs,
     state: &'a State,
-    at: String,
+    cwd: String,
     command: clap::Command,
 }
 
 /// A command of the prompt alone: name, arguments, and what it does.
-type Own = (&'static str, &'static str, &'static str);
+type Builtin = (&'static str, &'static str, &'static str);
 
-impl<'a> OurShell<'a> {
-    pub(super) fn new(path: PathBuf, common: &'a Common, state: &'a State) -> Self {
-        Self { path, common, state, at: "/".to_owned(), command: cli::prompt_command() }
+impl<'a> NativeShell<'a> {
+    pub(super) fn new(path: PathBuf, common: &'a GlobalArgs, state: &'a State) -> Self {
+        Self { path, common, state, cwd: "/".to_owned(), command: cli::prompt_command() }
     }
 
     fn tree(&self) -> Tree<'a> {
@@ -52,34 +52,34 @@ impl<'a> OurShell<'a> {
 
     fn names(&self) -> Vec<&str> {
         let all = self.command.get_subcommands().map(clap::Command::get_name);
-        let mut names: Vec<&str> = all.filter(|name| !ABSENT.contains(name)).collect();
-        names.extend(PROMPT.iter().map(|(name, ..)| *name));
+        let mut names: Vec<&str> = all.filter(|name| !UNAVAILABLE.contains(name)).collect();
+        names.extend(BUILTINS.iter().map(|(name, ..)| *name));
         names.sort_unstable();
         names.dedup();
         names
     }
 
-    fn cd(&mut self, target: &str, console: &mut Console<'_>) -> Said {
+    fn cd(&mut self, target: &str, console: &mut Console<'_>) -> LineResult {
         let tree = self.tree();
         let target = [target.to_owned()];
-        let (found, missing) = Here { tree, at: &self.at }.resolve(&target, console);
-        let mut after = After::of(missing);
+        let (found, missing) = WorkingDir { tree, path: &self.cwd }.resolve(&target, console);
+        let mut status = LineStatus::from_failed(missing);
         for node in found.into_iter().flat_map(|(_, nodes)| nodes) {
             let path = tree.path(&node);
             if node.is_directory() {
-                self.at = path;
+                self.cwd = path;
             } else {
-                complain_of_no_folder(&path, console);
-                after = After::Failed;
+                report_not_directory(&path, console);
+                status = LineStatus::Failed;
             }
         }
-        Ok(after)
+        Ok(status)
     }
 
-    fn help(&self, name: Option<&String>, console: &mut Console<'_>) -> Said {
+    fn help(&self, name: Option<&String>, console: &mut Console<'_>) -> LineResult {
         let Some(name) = name else {
             for name in self.names() {
-                let own = PROMPT.iter().find(|(own, ..)| *own == name);
+                let own = BUILTINS.iter().find(|(own, ..)| *own == name);
                 let about = match own {
                     Some((_, _, about)) => (*about).to_owned(),
                     None => {
@@ -91,18 +91,18 @@ impl<'a> OurShell<'a> {
                 writeln!(console.out, "  {name:9}  {about}")?;
             }
             writeln!(console.out, "\nOmit PATH here. Tab completes; `COMMAND --help` explains one.")?;
-            return Ok(After::Done);
+            return Ok(LineStatus::Done);
         };
-        if let Some((name, arguments, about)) = PROMPT.iter().find(|(own, ..)| own == name) {
+        if let Some((name, arguments, about)) = BUILTINS.iter().find(|(own, ..)| own == name) {
             let usage = format!("{name} {arguments}");
             writeln!(console.out, "{about}\n\nUsage: {}", usage.trim_end())?;
-            return Ok(After::Done);
+            return Ok(LineStatus::Done);
         }
         self.command_line(&[name.clone(), "--help".to_owned()], console)
     }
 
-    fn history(&self, words: &[String], lines: &[String], console: &mut Console<'_>) -> Option<Said> {
-        let wanted = match words {
+    fn history(&self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> Option<LineResult> {
+        let wanted = match tokens {
             [_] => usize::MAX,
             [_, count] => count.parse().ok()?,
             _ => return None,
@@ -113,131 +113,131 @@ impl<'a> OurShell<'a> {
                 return Some(Err(error.into()));
             }
         }
-        Some(Ok(After::Done))
+        Some(Ok(LineStatus::Done))
     }
 
     /// A command of the command line, its PATH put in.
-    fn command_line(&self, words: &[String], console: &mut Console<'_>) -> Said {
-        let Some(name) = words.first() else {
-            return Ok(After::Done);
+    fn command_line(&self, tokens: &[String], console: &mut Console<'_>) -> LineResult {
+        let Some(name) = tokens.first() else {
+            return Ok(LineStatus::Done);
         };
         let names = self.names();
         if !names.contains(&name.as_str()) {
-            let near = names.iter().filter(|known| known.starts_with(name.as_str()));
-            let near: Vec<&str> = near.copied().collect();
+            let candidates = names.iter().filter(|known| known.starts_with(name.as_str()));
+            let candidates: Vec<&str> = candidates.copied().collect();
             let _ = writeln!(console.err, "kraftlens: no command {}", Escaped(name));
-            let _ = match near.as_slice() {
+            let _ = match candidates.as_slice() {
                 [] => writeln!(console.err, "hint: `help` lists the commands"),
-                near => writeln!(console.err, "hint: did you mean {}", near.join(" or ")),
+                candidates => writeln!(console.err, "hint: did you mean {}", candidates.join(" or ")),
             };
-            return Ok(After::Failed);
+            return Ok(LineStatus::Failed);
         }
-        let mut args: Vec<OsString> = words.iter().map(OsString::from).collect();
-        if let Some(place) = words::place_of_path(&self.command, words) {
-            args.insert(place, self.path.clone().into_os_string());
+        let mut args: Vec<OsString> = tokens.iter().map(OsString::from).collect();
+        if let Some(index) = words::path_index(&self.command, tokens) {
+            args.insert(index, self.path.clone().into_os_string());
         }
         args.insert(0, "kraftlens".into());
         let matches = self.command.clone().try_get_matches_from(args);
-        let read = matches.and_then(|matches| Cli::from_arg_matches(&matches));
-        let line = match read {
+        let parsed = matches.and_then(|matches| Cli::from_arg_matches(&matches));
+        let line = match parsed {
             Ok(line) => line,
             Err(error) if error.kind() == ErrorKind::DisplayHelp => {
-                let is_long = words.iter().any(|word| word == "--help");
-                let page = cli::help::of(&self.command, name, is_long).unwrap_or_default();
+                let is_long = tokens.iter().any(|token| token == "--help");
+                let page = cli::help::command_help(&self.command, name, is_long).unwrap_or_default();
                 let page = page.replace("Usage: kraftlens ", "Usage: ").replacen(" [PATH]", "", 1);
                 write!(console.out, "{}", page.replacen(" <PATH>", "", 1))?;
-                return Ok(After::Done);
+                return Ok(LineStatus::Done);
             }
             Err(error) => {
-                refuse(&error, name, console.err);
-                return Ok(After::Failed);
+                print_clap_error(&error, name, console.err);
+                return Ok(LineStatus::Failed);
             }
         };
         if line.common.schema.is_some() {
             return Err(usage("--schema can only be given when the shell starts"));
         }
-        let mut common = self.common.with(&line.common);
+        let mut common = self.common.merge(&line.common);
         let own = line.command.as_ref().and_then(Command::at);
-        let own = own.map(|when| when.moment(&self.path, &common)).transpose()?;
-        common.at = own.or(self.common.at).filter(|_| cli::has_moment(name));
+        let own = own.map(|when| when.resolve(&self.path, &common)).transpose()?;
+        common.at = own.or(self.common.at).filter(|_| cli::takes_at(name));
         let other;
-        let state = if common.reads_like(self.common) {
+        let state = if common.reads_same_state(self.common) {
             self.state
         } else {
             other = common.read(&self.path)?;
             &other
         };
-        let here = Here { tree: Tree::new(state, common.secrets()), at: &self.at };
+        let cwd = WorkingDir { tree: Tree::new(state, common.secrets()), path: &self.cwd };
         let failed = match line.command {
-            Some(Command::Ls(args)) if !args.compat => ls::show(&args, here, console)?,
-            Some(Command::Cat(args)) if !args.compat => cat::show(&args, here, console)?,
-            Some(Command::Find(args)) if !args.compat => find::show(&args, here, console)?,
-            Some(Command::Tree(args)) if !args.compat => tree::show(&args, here, console)?,
-            command => cli::answer(command, Vec::new(), &common, console)?.failed,
+            Some(Command::Ls(args)) if !args.compat => ls::show(&args, cwd, console)?,
+            Some(Command::Cat(args)) if !args.compat => cat::show(&args, cwd, console)?,
+            Some(Command::Find(args)) if !args.compat => find::show(&args, cwd, console)?,
+            Some(Command::Tree(args)) if !args.compat => tree::show(&args, cwd, console)?,
+            command => cli::dispatch(command, Vec::new(), &common, console)?.failed,
         };
         cli::outcome::print_notes(&common, console.err);
-        Ok(After::of(failed))
+        Ok(LineStatus::from_failed(failed))
     }
 }
 
-impl Commands for OurShell<'_> {
-    fn words(&self, line: &str) -> Vec<String> {
-        words::of_line(line)
+impl Interpreter for NativeShell<'_> {
+    fn tokens(&self, line: &str) -> Vec<String> {
+        words::tokenize(line)
     }
 
-    fn run(&mut self, words: &[String], lines: &[String], console: &mut Console<'_>) -> Said {
-        let Some((name, arguments)) = words.split_first() else {
-            return Ok(After::Done);
+    fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult {
+        let Some((name, arguments)) = tokens.split_first() else {
+            return Ok(LineStatus::Done);
         };
-        let asks_help = arguments.iter().any(|word| word == "--help" || word == "-h");
-        let own = PROMPT.iter().find(|(own, ..)| own == name);
+        let asks_help = arguments.iter().any(|token| token == "--help" || token == "-h");
+        let own = BUILTINS.iter().find(|(own, ..)| own == name);
         if asks_help && own.is_some() {
             return self.help(Some(name), console);
         }
-        let at_most = |most: usize| match arguments.get(most) {
+        let check_max_args = |max: usize| match arguments.get(max) {
             None => Ok(()),
             Some(extra) => Err(usage(format!("{name} takes no {extra}"))),
         };
         match name.as_str() {
             "cd" => {
-                at_most(1)?;
+                check_max_args(1)?;
                 self.cd(arguments.first().map_or("/", String::as_str), console)
             }
             "pwd" => {
-                at_most(0)?;
-                writeln!(console.out, "{}", self.at)?;
-                Ok(After::Done)
+                check_max_args(0)?;
+                writeln!(console.out, "{}", self.cwd)?;
+                Ok(LineStatus::Done)
             }
             "exit" | "quit" => {
-                at_most(0)?;
-                Ok(After::Exit)
+                check_max_args(0)?;
+                Ok(LineStatus::Exit)
             }
             "help" => {
-                at_most(1)?;
+                check_max_args(1)?;
                 self.help(arguments.first(), console)
             }
             "man" => {
-                at_most(1)?;
+                check_max_args(1)?;
                 match arguments.first() {
                     Some(name) => self.help(Some(name), console),
                     None => Err(usage("man takes the name of a command")),
                 }
             }
-            "history" if PROMPT.iter().any(|(name, ..)| *name == "history") => {
-                match self.history(words, lines, console) {
-                    Some(said) => said,
-                    None if self.command.find_subcommand("history").is_some() => self.command_line(words, console),
+            "history" if BUILTINS.iter().any(|(name, ..)| *name == "history") => {
+                match self.history(tokens, lines, console) {
+                    Some(result) => result,
+                    None if self.command.find_subcommand("history").is_some() => self.command_line(tokens, console),
                     None => Err(usage("history takes a number of lines")),
                 }
             }
-            _ => self.command_line(words, console),
+            _ => self.command_line(tokens, console),
         }
     }
 
-    fn complain(&self, failure: Failure, console: &mut Console<'_>) -> Result<(), Failure> {
+    fn report_failure(&self, failure: Failure, console: &mut Console<'_>) -> Result<(), Failure> {
         match failure {
-            Failure::Cannot(error) => {
-                complain(&error, console.err);
+            Failure::Error(error) => {
+                print_error(&error, console.err);
                 Ok(())
             }
             other => Err(other),
@@ -245,12 +245,12 @@ impl Commands for OurShell<'_> {
     }
 
     fn complete(&self, line: &str) -> Candidates {
-        let (before, from, last) = complete::last(&words::ours(line), line);
-        match complete::wanted(&before, &last) {
-            Wanted::Command(prefix) => complete::commands(self.names().into_iter(), prefix, from),
-            Wanted::Path(path) => complete::entries(Here { tree: self.tree(), at: &self.at }, path, from),
-            Wanted::File => complete::files(line),
-            Wanted::Nothing => complete::arguments(&self.command, &before, &last, from),
+        let (before, from, last) = complete::split_last(&words::split_native(line), line);
+        match complete::target(&before, &last) {
+            Target::Command(prefix) => complete::commands(self.names().into_iter(), prefix, from),
+            Target::Path(path) => complete::entries(WorkingDir { tree: self.tree(), path: &self.cwd }, path, from),
+            Target::File => complete::files(line),
+            Target::Nothing => complete::arguments(&self.command, &before, &last, from),
         }
     }
 }

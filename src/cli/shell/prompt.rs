@@ -1,6 +1,6 @@
 //! The prompt: line editing, completion and history.
 
-use super::{After, Commands};
+use super::{Interpreter, LineStatus};
 use crate::cli::console::Console;
 use crate::cli::kept;
 use crate::cli::outcome::Failure;
@@ -21,48 +21,52 @@ const PROMPT: &str = ">> ";
 
 /// Runs lines until EOF or `exit`. Returns true if a line from non-interactive input failed.
 pub(super) fn run(
-    shell: &mut dyn Commands,
+    shell: &mut dyn Interpreter,
     stop: &Arc<AtomicBool>,
     console: &mut Console<'_>,
 ) -> Result<bool, Failure> {
-    if io::stdin().is_terminal() { at_terminal(shell, stop, console).map(|()| false) } else { piped(shell, console) }
+    if io::stdin().is_terminal() {
+        run_interactive(shell, stop, console).map(|()| false)
+    } else {
+        run_piped(shell, console)
+    }
 }
 
-fn piped(shell: &mut dyn Commands, console: &mut Console<'_>) -> Result<bool, Failure> {
+fn run_piped(shell: &mut dyn Interpreter, console: &mut Console<'_>) -> Result<bool, Failure> {
     let mut lines = Vec::new();
     let mut failed = false;
     for line in io::stdin().lock().lines() {
         // Invalid UTF-8 cannot match anything.
         let Ok(line) = line else { break };
-        let words = shell.words(&line);
+        let tokens = shell.tokens(&line);
         lines.push(line);
-        match step(shell, &words, &lines, console)? {
-            After::Done => {}
-            After::Failed => failed = true,
-            After::Exit => break,
+        match run_line(shell, &tokens, &lines, console)? {
+            LineStatus::Done => {}
+            LineStatus::Failed => failed = true,
+            LineStatus::Exit => break,
         }
         console.out.flush()?;
     }
     Ok(failed)
 }
 
-fn step(
-    shell: &mut dyn Commands,
-    words: &[String],
+fn run_line(
+    shell: &mut dyn Interpreter,
+    tokens: &[String],
     lines: &[String],
     console: &mut Console<'_>,
-) -> Result<After, Failure> {
-    match shell.run(words, lines, console) {
-        Ok(after) => Ok(after),
+) -> Result<LineStatus, Failure> {
+    match shell.run(tokens, lines, console) {
+        Ok(status) => Ok(status),
         Err(failure) => {
-            shell.complain(failure, console)?;
-            Ok(After::Failed)
+            shell.report_failure(failure, console)?;
+            Ok(LineStatus::Failed)
         }
     }
 }
 
-fn at_terminal<'s>(
-    shell: &'s mut (dyn Commands + 's),
+fn run_interactive<'s>(
+    shell: &'s mut (dyn Interpreter + 's),
     stop: &Arc<AtomicBool>,
     console: &mut Console<'_>,
 ) -> Result<(), Failure> {
@@ -72,38 +76,39 @@ fn at_terminal<'s>(
         .auto_add_history(false)
         .build();
     let shell = RefCell::new(shell);
-    let mut editor: Editor<Names<'_, '_>, DefaultHistory> = Editor::with_config(config).map_err(unreadable)?;
-    editor.set_helper(Some(Names { shell: &shell }));
-    let mut kept = Kept::load(&mut editor);
+    let mut editor: Editor<PromptHelper<'_, '_>, DefaultHistory> =
+        Editor::with_config(config).map_err(readline_failure)?;
+    editor.set_helper(Some(PromptHelper { shell: &shell }));
+    let mut history_file = HistoryFile::load(&mut editor);
     catch_interrupts(stop);
     loop {
         let line = match editor.readline(PROMPT) {
             Ok(line) => line,
             Err(ReadlineError::Interrupted) => continue,
             Err(ReadlineError::Eof) => return Ok(()),
-            Err(error) => return Err(unreadable(error)),
+            Err(error) => return Err(readline_failure(error)),
         };
         if line.trim().is_empty() {
             continue;
         }
-        kept.add(&mut editor, &line);
+        history_file.add(&mut editor, &line);
         let lines = lines(&editor);
         console.columns = width();
         stop.store(false, Ordering::Relaxed);
         let mut shell = shell.borrow_mut();
-        let words = shell.words(&line);
-        let mut out = Stoppable { out: &mut *console.out, stop };
-        let mut one = Console {
+        let tokens = shell.tokens(&line);
+        let mut out = InterruptibleWriter { out: &mut *console.out, stop };
+        let mut line_console = Console {
             out: &mut out,
             err: &mut *console.err,
-            terminal: console.terminal,
+            is_terminal: console.is_terminal,
             paint: console.paint,
             columns: console.columns,
         };
-        let after = step(&mut **shell, &words, &lines, &mut one);
+        let status = run_line(&mut **shell, &tokens, &lines, &mut line_console);
         let stopped = stop.swap(false, Ordering::Relaxed);
-        match after {
-            Ok(After::Exit) => return Ok(()),
+        match status {
+            Ok(LineStatus::Exit) => return Ok(()),
             Ok(_) => {}
             Err(Failure::Write(_)) if stopped => {}
             Err(failure) => return Err(failure),
@@ -112,7 +117,7 @@ fn at_terminal<'s>(
     }
 }
 
-fn unreadable(error: ReadlineError) -> Failure {
+fn readline_failure(error: ReadlineError) -> Failure {
     match error {
         ReadlineError::Io(error) => Failure::Write(error),
         other => Failure::Write(io::Error::other(other)),
@@ -120,10 +125,10 @@ fn unreadable(error: ReadlineError) -> Failure {
 }
 
 /// The lines typed so far, the oldest first.
-fn lines(editor: &Editor<Names<'_, '_>, DefaultHistory>) -> Vec<String> {
+fn lines(editor: &Editor<PromptHelper<'_, '_>, DefaultHistory>) -> Vec<String> {
     let history = editor.history();
-    let line = |at| history.get(at, SearchDirection::Forward).ok().flatten();
-    (0..history.len()).filter_map(|at| line(at).map(|found| found.entry.into_owned())).collect()
+    let line = |index| history.get(index, SearchDirection::Forward).ok().flatten();
+    (0..history.len()).filter_map(|index| line(index).map(|found| found.entry.into_owned())).collect()
 }
 
 /// How wide the terminal is now; none for one that cannot place text.
@@ -148,12 +153,12 @@ fn catch_interrupts(stop: &Arc<AtomicBool>) {
 }
 
 /// A writer that fails after Ctrl-C.
-struct Stoppable<'a> {
+struct InterruptibleWriter<'a> {
     out: &'a mut dyn Write,
     stop: &'a AtomicBool,
 }
 
-impl Write for Stoppable<'_> {
+impl Write for InterruptibleWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.stop.load(Ordering::Relaxed) {
             return Err(io::Error::other("stopped"));
@@ -168,36 +173,36 @@ impl Write for Stoppable<'_> {
 
 /// The history file. Errors are ignored: the prompt works without it.
 #[derive(Default)]
-struct Kept {
+struct HistoryFile {
     file: Option<Option<PathBuf>>,
 }
 
-impl Kept {
+impl HistoryFile {
     const NAME: &str = "history";
 
-    fn load(editor: &mut Editor<Names<'_, '_>, DefaultHistory>) -> Self {
-        if let Some(file) = kept::place(Self::NAME) {
+    fn load(editor: &mut Editor<PromptHelper<'_, '_>, DefaultHistory>) -> Self {
+        if let Some(file) = kept::state_path(Self::NAME) {
             let _ = editor.load_history(&file);
         }
         Self::default()
     }
 
-    fn add(&mut self, editor: &mut Editor<Names<'_, '_>, DefaultHistory>, line: &str) {
+    fn add(&mut self, editor: &mut Editor<PromptHelper<'_, '_>, DefaultHistory>, line: &str) {
         if !editor.add_history_entry(line).unwrap_or(false) {
             return;
         }
-        let kept = self.file.get_or_insert_with(|| kept::file(Self::NAME));
-        if kept.as_ref().is_some_and(|file| editor.append_history(file).is_err()) {
-            *kept = None;
+        let history_file = self.file.get_or_insert_with(|| kept::create_state_path(Self::NAME));
+        if history_file.as_ref().is_some_and(|file| editor.append_history(file).is_err()) {
+            *history_file = None;
         }
     }
 }
 
-struct Names<'a, 's> {
-    shell: &'a RefCell<&'s mut (dyn Commands + 's)>,
+struct PromptHelper<'a, 's> {
+    shell: &'a RefCell<&'s mut (dyn Interpreter + 's)>,
 }
 
-impl Completer for Names<'_, '_> {
+impl Completer for PromptHelper<'_, '_> {
     type Candidate = Pair;
 
     fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
@@ -208,9 +213,9 @@ impl Completer for Names<'_, '_> {
     }
 }
 
-impl Hinter for Names<'_, '_> {
+impl Hinter for PromptHelper<'_, '_> {
     type Hint = String;
 }
-impl Highlighter for Names<'_, '_> {}
-impl Validator for Names<'_, '_> {}
-impl Helper for Names<'_, '_> {}
+impl Highlighter for PromptHelper<'_, '_> {}
+impl Validator for PromptHelper<'_, '_> {}
+impl Helper for PromptHelper<'_, '_> {}

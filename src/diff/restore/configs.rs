@@ -1,6 +1,6 @@
 //! Dynamic configs and quotas.
 
-use super::{Command, Difference, FILE, Part, Restore, Step};
+use super::{Difference, FILE_PLACEHOLDER, RestoreCommand, RestorePhase, RestorePlanner, RestoreStep};
 use crate::image::{Entity, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config as defined};
@@ -12,56 +12,56 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 /// An entity as Kafka's tools address it: (type, name) pairs, with `None` for the default.
-pub(super) type Target = Vec<(&'static str, Option<String>)>;
+pub(super) type ConfigTarget = Vec<(&'static str, Option<String>)>;
 
 /// Settings of one target.
 #[derive(Debug, Default)]
-pub(super) struct Keys {
+pub(super) struct ConfigEdits {
     set: BTreeMap<Arc<str>, String>,
     delete: Vec<Arc<str>>,
     /// Whether a value that is set may make Kafka delete records.
     expires_data: bool,
 }
 
-impl Restore<'_> {
-    pub(super) fn config(&mut self, difference: &Difference, resource: &Resource, key: &Arc<str>) {
+impl RestorePlanner<'_> {
+    pub(super) fn restore_config(&mut self, difference: &Difference, resource: &Resource, key: &Arc<str>) {
         let kind = ConfigResourceType(resource.kind);
         if kind == ConfigResourceType::TOPIC && self.before.topics().by_name(&resource.name).is_none() {
             // The topic is new, and deleting it also deletes its configs.
             return;
         }
-        let Some(target) = target(resource) else {
-            return self.note(Part::Configs, difference, "Kafka's tools do not support this resource type");
+        let Some(target) = config_target(resource) else {
+            return self.add_note(RestorePhase::Configs, difference, "Kafka's tools do not support this resource type");
         };
         // Kafka: ConfigCommand.validatePropsKey, and commas separate the keys to delete.
         let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'$' | b'.' | b'_' | b'-');
         if key.is_empty() || !key.bytes().all(plain) {
-            return self.note(Part::Configs, difference, "Kafka's tools do not accept this key");
+            return self.add_note(RestorePhase::Configs, difference, "Kafka's tools do not accept this key");
         }
-        let known = match Scope::of(kind) {
+        let known = match Scope::from_resource_type(kind) {
             Some(Scope::Broker) | None => true,
             Some(scope) => defined(scope, key).is_some_and(|config| config.is_current()),
         };
-        let cannot = match difference.field("value").map(|field| &field.before) {
-            Some(None) => return self.set(Part::Configs, target, key, None),
+        let reason = match difference.field("value").map(|field| &field.before) {
+            Some(None) => return self.add_edit(RestorePhase::Configs, target, key, None),
             Some(Some(Value::Secret(_))) if !self.reveal => "the value is a secret; add --reveal to restore it",
             Some(Some(_)) if !known => "Kafka 4.4 rejects this config as unknown",
             Some(Some(Value::Text(value) | Value::Secret(value))) => {
                 let has_data =
                     kind != ConfigResourceType::TOPIC || self.after.topics().by_name(&resource.name).is_some();
                 if has_data && (key.contains("retention.") || key.ends_with("cleanup.policy")) {
-                    self.settings.entry((Part::Configs, target.clone())).or_default().expires_data = true;
+                    self.settings.entry((RestorePhase::Configs, target.clone())).or_default().expires_data = true;
                 }
-                return self.set(Part::Configs, target, key, Some(value.clone()));
+                return self.add_edit(RestorePhase::Configs, target, key, Some(value.clone()));
             }
             _ => return,
         };
-        self.note(Part::Configs, difference, cannot);
+        self.add_note(RestorePhase::Configs, difference, reason);
     }
 
-    pub(super) fn quota(&mut self, difference: &Difference, entity: &Entity, key: &Arc<str>) {
+    pub(super) fn restore_quota(&mut self, difference: &Difference, entity: &Entity, key: &Arc<str>) {
         let Some(target) = quota_target(entity) else {
-            return self.note(Part::Quotas, difference, "Kafka's tools do not support this entity type");
+            return self.add_note(RestorePhase::Quotas, difference, "Kafka's tools do not support this entity type");
         };
         // Kafka: QuotaConfig of 4.4.0.
         let known: &[&str] = if target.iter().any(|(kind, _)| *kind == "ips") {
@@ -70,28 +70,30 @@ impl Restore<'_> {
             &["consumer_byte_rate", "controller_mutation_rate", "producer_byte_rate", "request_percentage"]
         };
         if !known.contains(&&**key) {
-            return self.note(Part::Quotas, difference, "Kafka 4.4 has no such quota");
+            return self.add_note(RestorePhase::Quotas, difference, "Kafka 4.4 has no such quota");
         }
         match difference.field("value").map(|field| &field.before) {
-            Some(None) => self.set(Part::Quotas, target, key, None),
+            Some(None) => self.add_edit(RestorePhase::Quotas, target, key, None),
             Some(Some(Value::Real(value))) if value.is_finite() => {
-                self.set(Part::Quotas, target, key, Some(JavaDouble(*value).to_string()));
+                self.add_edit(RestorePhase::Quotas, target, key, Some(JavaDouble(*value).to_string()));
             }
-            Some(Some(_)) => self.note(Part::Quotas, difference, "Kafka's tools accept only finite numbers"),
+            Some(Some(_)) => {
+                self.add_note(RestorePhase::Quotas, difference, "Kafka's tools accept only finite numbers")
+            }
             None => {}
         }
     }
 
-    fn set(&mut self, part: Part, target: Target, key: &Arc<str>, value: Option<String>) {
-        let keys = self.settings.entry((part, target)).or_default();
+    fn add_edit(&mut self, phase: RestorePhase, target: ConfigTarget, key: &Arc<str>, value: Option<String>) {
+        let edits = self.settings.entry((phase, target)).or_default();
         match value {
-            Some(value) => drop(keys.set.insert(key.clone(), value)),
-            None => keys.delete.push(key.clone()),
+            Some(value) => drop(edits.set.insert(key.clone(), value)),
+            None => edits.delete.push(key.clone()),
         }
     }
 }
 
-fn target(resource: &Resource) -> Option<Target> {
+fn config_target(resource: &Resource) -> Option<ConfigTarget> {
     let kind = match ConfigResourceType(resource.kind) {
         ConfigResourceType::TOPIC => "topics",
         ConfigResourceType::BROKER => "brokers",
@@ -109,26 +111,29 @@ fn target(resource: &Resource) -> Option<Target> {
     Some(vec![(kind, name)])
 }
 
-pub(super) fn alter(target: &[(&'static str, Option<String>)], Keys { set, delete, expires_data }: &Keys) -> Step {
-    let file = (!set.values().all(|value| is_plain(value))).then(|| properties(set));
+pub(super) fn alter_step(
+    target: &[(&'static str, Option<String>)],
+    ConfigEdits { set, delete, expires_data }: &ConfigEdits,
+) -> RestoreStep {
+    let file = (!set.values().all(|value| fits_add_config(value))).then(|| properties(set));
     let change = ConfigChange {
         entity: target.to_vec(),
         set: set.iter().filter(|_| file.is_none()).map(|(key, value)| (key.to_string(), value.clone())).collect(),
-        set_file: file.as_ref().map(|_| FILE.to_owned()),
+        set_file: file.as_ref().map(|_| FILE_PLACEHOLDER.to_owned()),
         delete: delete.iter().map(ToString::to_string).collect(),
         to_controllers: false,
     };
-    Step::Run(Command {
+    RestoreStep::Run(RestoreCommand {
         admin: AdminCommand::AlterConfigs(change),
         file,
-        destroys: *expires_data || !delete.is_empty(),
+        is_destructive: *expires_data || !delete.is_empty(),
     })
 }
 
 /// Whether `--add-config` preserves a value. It splits at commas and equals signs, strips brackets and trims
 /// whitespace.
 // Kafka: ConfigCommand.parseConfigsToBeAdded.
-fn is_plain(value: &str) -> bool {
+fn fits_add_config(value: &str) -> bool {
     let plain = |b: u8| b.is_ascii_alphanumeric() || b",.-_:;/*+@".contains(&b);
     value.bytes().all(plain) && !value.starts_with(',') && !value.ends_with(',')
 }
@@ -138,11 +143,11 @@ fn properties(set: &BTreeMap<Arc<str>, String>) -> String {
     let mut text = String::new();
     for (key, value) in set {
         let _ = write!(text, "{key}=");
-        for (n, unit) in value.encode_utf16().enumerate() {
+        for (index, unit) in value.encode_utf16().enumerate() {
             // Writing into a String cannot fail.
             let _ = match unit {
                 0x5c => write!(text, "\\\\"),
-                0x20 if n == 0 => write!(text, "\\ "),
+                0x20 if index == 0 => write!(text, "\\ "),
                 0x20..=0x7e => write!(text, "{}", char::from_u32(unit.into()).unwrap_or(' ')),
                 unit => write!(text, "\\u{unit:04x}"),
             };
@@ -153,7 +158,7 @@ fn properties(set: &BTreeMap<Arc<str>, String>) -> String {
 }
 
 // Kafka: ClientQuotaControlManager.validateEntity.
-fn quota_target(entity: &Entity) -> Option<Target> {
+fn quota_target(entity: &Entity) -> Option<ConfigTarget> {
     let mut parts = Vec::new();
     for (kind, name) in entity.parts() {
         let kind = match kind {

@@ -1,6 +1,6 @@
 //! Restore steps for feature levels, brokers, controllers, voters and static configs.
 
-use super::{Difference, Part, Restore, Step, by_hand, former};
+use super::{Difference, RestorePhase, RestorePlanner, RestoreStep, describe_former_values, manual_command};
 use crate::diff::Action;
 use crate::ids::NodeId;
 use crate::image::{KRAFT_VERSION, Voter};
@@ -9,67 +9,77 @@ use crate::kafka::tools::{AdminCommand, FeatureUpdate};
 use crate::model::Value;
 
 fn level(value: &Option<Value>) -> i16 {
-    let level = value.as_ref().and_then(Value::number).unwrap_or(0);
+    let level = value.as_ref().and_then(Value::as_i64).unwrap_or(0);
     i16::try_from(level).unwrap_or(i16::MAX)
 }
 
-impl Restore<'_> {
-    pub(super) fn feature(&mut self, difference: &Difference, name: &str) {
+impl RestorePlanner<'_> {
+    pub(super) fn restore_feature(&mut self, difference: &Difference, name: &str) {
         let Some(field) = difference.field("level") else {
             return;
         };
-        let (had, has) = (level(&field.before), level(&field.after));
-        let update = |direction| Step::run(AdminCommand::UpdateFeatures(direction, vec![(name.to_owned(), had)]));
+        let (old_level, new_level) = (level(&field.before), level(&field.after));
+        let update =
+            |direction| RestoreStep::run(AdminCommand::UpdateFeatures(direction, vec![(name.to_owned(), old_level)]));
         // Kafka: FeatureCommand splits at the equals sign.
         if name.contains('=') || name.is_empty() {
-            self.note(Part::Lost, difference, "Kafka's tools do not accept this name");
-        } else if had > has {
-            self.step(Part::RaisedFeatures, update(FeatureUpdate::Upgrade));
+            self.add_note(RestorePhase::Unrestorable, difference, "Kafka's tools do not accept this name");
+        } else if old_level > new_level {
+            self.add_step(RestorePhase::RaiseFeatures, update(FeatureUpdate::Upgrade));
         } else if name == KRAFT_VERSION {
-            self.note(Part::Lost, difference, format!("level {had}: kraft.version cannot be downgraded"));
+            self.add_note(
+                RestorePhase::Unrestorable,
+                difference,
+                format!("level {old_level}: kraft.version cannot be downgraded"),
+            );
         } else if name == METADATA_VERSION
-            && let Some(blocker) = downgrade_blocker(has, had)
+            && let Some(blocker) = downgrade_blocker(new_level, old_level)
         {
-            self.note(
-                Part::Lost,
+            self.add_note(
+                RestorePhase::Unrestorable,
                 difference,
                 format!(
                     "{}: Kafka refuses to downgrade below {}, which changed metadata",
-                    LevelText(had),
+                    LevelText(old_level),
                     blocker.name
                 ),
             );
         } else {
-            self.step(Part::LoweredFeatures, update(FeatureUpdate::SafeDowngrade));
+            self.add_step(RestorePhase::LowerFeatures, update(FeatureUpdate::SafeDowngrade));
         }
     }
 
-    pub(super) fn broker(&mut self, difference: &Difference, id: i32) {
+    pub(super) fn restore_broker(&mut self, difference: &Difference, id: i32) {
         match difference.action {
             Action::Added => {
-                self.note(
-                    Part::NewNodes,
+                self.add_note(
+                    RestorePhase::UnregisterNodes,
                     difference,
                     "it is new: move its replicas away and stop it before you unregister it",
                 );
-                self.step(Part::NewNodes, Step::destroy(AdminCommand::UnregisterBroker(NodeId(id))));
+                self.add_step(
+                    RestorePhase::UnregisterNodes,
+                    RestoreStep::destructive(AdminCommand::UnregisterBroker(NodeId(id))),
+                );
             }
-            Action::Removed => self.note(Part::Nodes, difference, "start it, and it registers itself"),
+            Action::Removed => {
+                self.add_note(RestorePhase::ManualNodes, difference, "start it, and it registers itself")
+            }
             _ => {
-                if difference.became("fenced") {
-                    self.note(Part::Nodes, difference, "it is fenced: start it");
+                if difference.became_true("fenced") {
+                    self.add_note(RestorePhase::ManualNodes, difference, "it is fenced: start it");
                 }
-                self.registration(difference);
+                self.note_registration(difference);
             }
         }
     }
 
     /// Adds a note for the fields that a node reports itself.
-    fn registration(&mut self, difference: &Difference) {
-        let has_note = |name: &str| name == "decommissioned" || (name == "fenced" && difference.became(name));
-        let former = former(difference, |name| !has_note(name));
+    fn note_registration(&mut self, difference: &Difference) {
+        let has_note = |name: &str| name == "decommissioned" || (name == "fenced" && difference.became_true(name));
+        let former = describe_former_values(difference, |name| !has_note(name));
         if !former.is_empty() {
-            self.note(Part::Nodes, difference, format!("reported by the node itself: {former}"));
+            self.add_note(RestorePhase::ManualNodes, difference, format!("reported by the node itself: {former}"));
         }
     }
 
@@ -77,16 +87,16 @@ impl Restore<'_> {
     fn has_former_voters(&self) -> bool {
         let [before, after] =
             [self.before, self.after].map(|image| image.quorum().voters().map_or(&[][..], |set| &set.voters));
-        let is_left =
+        let is_still_voter =
             |voter: &Voter| after.iter().any(|other| (other.id, other.directory) == (voter.id, voter.directory));
-        !before.is_empty() && before.iter().all(is_left)
+        !before.is_empty() && before.iter().all(is_still_voter)
     }
 
-    pub(super) fn controller(&mut self, difference: &Difference, id: i32) {
+    pub(super) fn restore_controller(&mut self, difference: &Difference, id: i32) {
         match difference.action {
             Action::Added => {
-                self.note(
-                    Part::NewNodes,
+                self.add_note(
+                    RestorePhase::UnregisterNodes,
                     difference,
                     "it is new: stop it before you unregister it, which needs 4.4-IV2 (33)",
                 );
@@ -94,61 +104,70 @@ impl Restore<'_> {
                 let levels = [self.before, self.after].map(|image| image.features().metadata_version());
                 let stays_voter = self.after.quorum().voter_ids().contains(&NodeId(id)) && !self.has_former_voters();
                 if !stays_voter && levels.into_iter().flatten().any(|(level, _)| level >= CONTROLLERS_UNREGISTER) {
-                    self.step(Part::NewNodes, Step::destroy(AdminCommand::UnregisterController(NodeId(id))));
+                    self.add_step(
+                        RestorePhase::UnregisterNodes,
+                        RestoreStep::destructive(AdminCommand::UnregisterController(NodeId(id))),
+                    );
                 }
             }
-            Action::Removed => self.note(Part::Nodes, difference, "start it, and it registers itself"),
+            Action::Removed => {
+                self.add_note(RestorePhase::ManualNodes, difference, "start it, and it registers itself")
+            }
             _ => {
-                if difference.became("decommissioned") {
-                    self.note(Part::Nodes, difference, "it was decommissioned: start it, and it registers itself");
+                if difference.became_true("decommissioned") {
+                    self.add_note(
+                        RestorePhase::ManualNodes,
+                        difference,
+                        "it was decommissioned: start it, and it registers itself",
+                    );
                 } else if difference.field("decommissioned").is_some() {
-                    let command = by_hand(&AdminCommand::DecommissionController(NodeId(id)));
-                    self.note(
-                        Part::Nodes,
+                    let command = manual_command(&AdminCommand::DecommissionController(NodeId(id)));
+                    self.add_note(
+                        RestorePhase::ManualNodes,
                         difference,
                         format!("it was decommissioned before; on patched Kafka run {command}"),
                     );
                 }
-                self.registration(difference);
+                self.note_registration(difference);
             }
         }
     }
 
-    pub(super) fn voter(&mut self, difference: &Difference, id: i32) {
+    pub(super) fn restore_voter(&mut self, difference: &Difference, id: i32) {
         match (difference.action, difference.field("directoryId").and_then(|field| field.after.as_ref())) {
             (Action::Added, Some(Value::Uuid(directory))) => {
                 let remove = AdminCommand::RemoveController(NodeId(id), *directory);
                 if self.has_former_voters() {
-                    self.step(Part::Voters, Step::destroy(remove));
+                    self.add_step(RestorePhase::Voters, RestoreStep::destructive(remove));
                 } else {
-                    let command = by_hand(&remove);
-                    self.note(
-                        Part::Voters,
+                    let command = manual_command(&remove);
+                    self.add_note(
+                        RestorePhase::Voters,
                         difference,
                         format!("it is new; once the former voters are back, run {command}"),
                     );
                 }
             }
             (Action::Removed, _) => {
-                let command = by_hand(&AdminCommand::AddController);
-                self.note(Part::Voters, difference, format!("it was a voter; on that node run {command}"));
+                let command = manual_command(&AdminCommand::AddController);
+                self.add_note(RestorePhase::Voters, difference, format!("it was a voter; on that node run {command}"));
             }
             _ => {
-                let former = former(difference, |_| true);
-                self.note(Part::Voters, difference, format!("set by its configuration and disk: {former}"));
+                let former = describe_former_values(difference, |_| true);
+                self.add_note(RestorePhase::Voters, difference, format!("set by its configuration and disk: {former}"));
             }
         }
     }
 
-    pub(super) fn static_config(&mut self, difference: &Difference, id: i32, key: &str) {
+    pub(super) fn restore_static_config(&mut self, difference: &Difference, id: i32, key: &str) {
         let Some(field) = difference.field("value") else {
             return;
         };
-        let words = match &field.before {
+        let message = match &field.before {
             None => format!("broker {id} did not report it"),
             Some(Value::Null) => format!("not set in the file of broker {id}: {key}"),
             Some(value) => format!("in the file of broker {id}: {key}={}", value.inline()),
         };
-        self.note(Part::Nodes, difference, words);
+        self.add_note(RestorePhase::ManualNodes, difference, message);
     }
 }

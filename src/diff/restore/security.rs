@@ -1,6 +1,6 @@
 //! ACLs, SCRAM credentials, delegation tokens.
 
-use super::{Difference, Part, Restore, Step};
+use super::{Difference, RestorePhase, RestorePlanner, RestoreStep};
 use crate::diff::Action;
 use crate::image::Image;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism};
@@ -8,63 +8,72 @@ use crate::kafka::tools::{AclBinding, AdminCommand, ConfigChange};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 
-impl Restore<'_> {
-    pub(super) fn acl(&mut self, difference: &Difference) {
+impl RestorePlanner<'_> {
+    pub(super) fn restore_acl(&mut self, difference: &Difference) {
         if difference.action == Action::Renumbered {
             return;
         }
-        let had = difference.before.filter(|_| difference.action != Action::Added);
-        let has = difference.after.filter(|_| difference.action != Action::Removed);
-        if let Some(at) = had {
-            self.rule(Part::Acls, difference, acl(self.before, at).map(|acl| Step::run(AdminCommand::AddAcl(acl))));
-        }
-        if let Some(at) = has {
-            self.rule(
-                Part::NewAcls,
+        let old_record = difference.before_record.filter(|_| difference.action != Action::Added);
+        let new_record = difference.after_record.filter(|_| difference.action != Action::Removed);
+        if let Some(record) = old_record {
+            self.add_acl_step(
+                RestorePhase::AddAcls,
                 difference,
-                acl(self.after, at).map(|acl| Step::destroy(AdminCommand::RemoveAcl(acl))),
+                acl_binding(self.before, record).map(|acl| RestoreStep::run(AdminCommand::AddAcl(acl))),
+            );
+        }
+        if let Some(record) = new_record {
+            self.add_acl_step(
+                RestorePhase::RemoveAcls,
+                difference,
+                acl_binding(self.after, record).map(|acl| RestoreStep::destructive(AdminCommand::RemoveAcl(acl))),
             );
         }
     }
 
-    fn rule(&mut self, part: Part, difference: &Difference, command: Result<Step, &'static str>) {
+    fn add_acl_step(
+        &mut self,
+        phase: RestorePhase,
+        difference: &Difference,
+        command: Result<RestoreStep, &'static str>,
+    ) {
         match command {
-            Ok(step) => self.step(part, step),
-            Err(why) => self.note(part, difference, why),
+            Ok(step) => self.add_step(phase, step),
+            Err(reason) => self.add_note(phase, difference, reason),
         }
     }
 
-    pub(super) fn credential(&mut self, difference: &Difference, mechanism: i8, user: &str) {
+    pub(super) fn restore_credential(&mut self, difference: &Difference, mechanism: i8, user: &str) {
         let Some(name) = ScramMechanism(mechanism).name() else {
-            self.note(Part::Lost, difference, "Kafka has no such mechanism");
+            self.add_note(RestorePhase::Unrestorable, difference, "Kafka has no such mechanism");
             return;
         };
-        let (add, blank) = (difference.action == Action::Added, user.is_empty());
-        if add && !blank {
+        let (is_added, is_unnamed) = (difference.action == Action::Added, user.is_empty());
+        if is_added && !is_unnamed {
             let delete = ConfigChange::delete("users", Some(user), name);
-            self.step(Part::Credentials, Step::destroy(AdminCommand::AlterConfigs(delete)));
+            self.add_step(RestorePhase::Credentials, RestoreStep::destructive(AdminCommand::AlterConfigs(delete)));
         } else {
-            self.note(
-                Part::Lost,
+            self.add_note(
+                RestorePhase::Unrestorable,
                 difference,
                 "the password, of which the log has only a hash; set it again with kafka-configs.sh",
             );
         }
     }
 
-    pub(super) fn token(&mut self, difference: &Difference) {
-        let words = match difference.action {
+    pub(super) fn restore_token(&mut self, difference: &Difference) {
+        let message = match difference.action {
             Action::Added => "a new token: expiring it needs its HMAC, which the log does not have",
             _ => "the token: create a new one with kafka-delegation-tokens.sh",
         };
-        self.note(Part::Lost, difference, words);
+        self.add_note(RestorePhase::Unrestorable, difference, message);
     }
 }
 
 /// An ACL as the tool takes it, or why it does not.
-fn acl(image: &Image, at: RecordRef) -> Result<AclBinding, &'static str> {
+fn acl_binding(image: &Image, record: RecordRef) -> Result<AclBinding, &'static str> {
     const UNREADABLE: &str = "an ACL that cannot be read";
-    let Some(MetadataRecord::AccessControlEntry(rule)) = image.records().read(at) else {
+    let Some(MetadataRecord::AccessControlEntry(rule)) = image.records().read(record) else {
         return Err(UNREADABLE);
     };
     let [resource, principal, host] =
@@ -125,7 +134,7 @@ fn operation_name(kind: AclResourceType, operation: AclOperation) -> Option<&'st
         O::TWO_PHASE_COMMIT => "TwoPhaseCommit",
         _ => return None,
     };
-    let on: &[O] = match kind {
+    let supported: &[O] = match kind {
         R::TOPIC => {
             &[O::READ, O::WRITE, O::CREATE, O::DELETE, O::ALTER, O::DESCRIBE, O::DESCRIBE_CONFIGS, O::ALTER_CONFIGS]
         }
@@ -144,5 +153,5 @@ fn operation_name(kind: AclResourceType, operation: AclOperation) -> Option<&'st
         R::USER => &[O::CREATE_TOKENS, O::DESCRIBE_TOKENS],
         _ => &[],
     };
-    on.contains(&operation).then_some(name)
+    supported.contains(&operation).then_some(name)
 }

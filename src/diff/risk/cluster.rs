@@ -1,35 +1,38 @@
 //! Risks from changes to nodes, voters and features.
 
-use super::{Action, Difference, Found, RiskCode as R, Risks, Value};
+use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::image::KRAFT_VERSION;
 use crate::kafka::codes::SecurityProtocol;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use crate::text::{Thousands, counted};
 use std::collections::HashMap;
 
-pub(super) fn broker(difference: &Difference, id: i32, risks: &Risks<'_>, found: &mut Found) {
+pub(super) fn assess_broker(difference: &Difference, id: i32, assessor: &RiskAssessor<'_>, found: &mut RiskList) {
     if difference.action == Action::Removed {
-        let replicas = risks.replicas_after.get_or_init(|| replicas_by_broker(risks));
+        let replicas = assessor.replicas_after.get_or_init(|| replicas_by_broker(assessor));
         if let Some(count) = replicas.get(&id) {
             found.add_with(R::BrokerRemoved, counted(Thousands(*count), "replica", "replicas"));
         }
     } else if difference.action == Action::Changed {
-        found.add_if(difference.became("fenced") || difference.became("inControlledShutdown"), R::BrokerFenced);
+        found.add_if(
+            difference.became_true("fenced") || difference.became_true("inControlledShutdown"),
+            R::BrokerFenced,
+        );
         if let Some(field) = difference.field("logDirs")
             && let (Some(Value::List(before)), Some(Value::List(after))) = (&field.before, &field.after)
         {
             found.add_if(before.iter().any(|id| !after.contains(id)), R::LogDirectoryLost);
         }
         found.add_if(difference.field("rack").is_some(), R::RackChanged);
-        registration(difference, found);
+        assess_registration(difference, found);
     }
 }
 
-fn replicas_by_broker(risks: &Risks<'_>) -> HashMap<i32, u64> {
+fn replicas_by_broker(assessor: &RiskAssessor<'_>) -> HashMap<i32, u64> {
     let mut counts: HashMap<i32, u64> = HashMap::new();
-    let topics = risks.after.topics().iter();
+    let topics = assessor.after.topics().iter();
     for partition in topics.flat_map(|topic| topic.partitions()) {
-        for id in risks.after.partition(partition).replicas.iter() {
+        for id in assessor.after.partition(partition).replicas.iter() {
             let count = counts.entry(id).or_default();
             *count = count.saturating_add(1);
         }
@@ -37,16 +40,16 @@ fn replicas_by_broker(risks: &Risks<'_>) -> HashMap<i32, u64> {
     counts
 }
 
-pub(super) fn controller(difference: &Difference, found: &mut Found) {
+pub(super) fn assess_controller(difference: &Difference, found: &mut RiskList) {
     let was_decommissioned = difference.field("decommissioned").is_some_and(|field| field.before == Some(true.into()));
     found.add_if(difference.action == Action::Removed, R::ControllerRemoved);
-    found.add_if(difference.became("decommissioned"), R::Decommissioned);
+    found.add_if(difference.became_true("decommissioned"), R::Decommissioned);
     found.add_if(difference.action == Action::Changed && was_decommissioned, R::Recommissioned);
-    registration(difference, found);
+    assess_registration(difference, found);
 }
 
 /// The listeners and the release of a broker or controller.
-fn registration(difference: &Difference, found: &mut Found) {
+fn assess_registration(difference: &Difference, found: &mut RiskList) {
     let encrypts = |code| matches!(SecurityProtocol(code), SecurityProtocol::SSL | SecurityProtocol::SASL_SSL);
     let authenticates =
         |code| matches!(SecurityProtocol(code), SecurityProtocol::SASL_PLAINTEXT | SecurityProtocol::SASL_SSL);
@@ -64,11 +67,11 @@ fn registration(difference: &Difference, found: &mut Found) {
     }
 }
 
-pub(super) fn voter(difference: &Difference, risks: &Risks<'_>, found: &mut Found) {
-    let voters = risks.after.quorum().voters();
-    let left = voters.map_or(0, |set| set.voters.len());
-    let majority = left.div_euclid(2).saturating_add(1);
-    let quorum = || format!("a majority is now {majority} of {left}");
+pub(super) fn assess_voter(difference: &Difference, assessor: &RiskAssessor<'_>, found: &mut RiskList) {
+    let voters = assessor.after.quorum().voters();
+    let voter_count = voters.map_or(0, |set| set.voters.len());
+    let majority = voter_count.div_euclid(2).saturating_add(1);
+    let quorum = || format!("a majority is now {majority} of {voter_count}");
     match difference.action {
         Action::Removed => found.add_with(R::VoterRemoved, quorum()),
         Action::Added => found.add_with(R::VoterAdded, quorum()),
@@ -79,20 +82,20 @@ pub(super) fn voter(difference: &Difference, risks: &Risks<'_>, found: &mut Foun
     }
 }
 
-pub(super) fn feature(difference: &Difference, name: &str, found: &mut Found) {
+pub(super) fn assess_feature(difference: &Difference, name: &str, found: &mut RiskList) {
     let Some(field) = difference.field("level") else {
         return;
     };
     // A missing feature has level 0, except metadata.version, which every log has.
     let is_metadata_version = name == METADATA_VERSION;
     let level = |value: &Option<Value>| {
-        let level = value.as_ref().and_then(Value::number);
+        let level = value.as_ref().and_then(Value::as_i64);
         i16::try_from(if is_metadata_version { level? } else { level.unwrap_or(0) }).ok()
     };
     let (Some(before), Some(after)) = (level(&field.before), level(&field.after)) else {
         return;
     };
-    let is_final = name == KRAFT_VERSION || (is_metadata_version && downgrade_blocker(after, before).is_some());
+    let is_irreversible = name == KRAFT_VERSION || (is_metadata_version && downgrade_blocker(after, before).is_some());
     found.add_if(after < before, R::FeatureLowered);
-    found.add_if(after > before && is_final, R::FeatureRaised);
+    found.add_if(after > before && is_irreversible, R::FeatureRaised);
 }

@@ -5,7 +5,7 @@ use crate::text::named;
 named! {
     /// The severity of a risk.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-    pub enum Danger {
+    pub enum RiskLevel {
         /// Data is lost or about to be, or access was widened.
         High = "high",
         /// Something is down or about to be removed, or something that others rely on has changed.
@@ -42,9 +42,9 @@ macro_rules! codes {
                 }
             }
 
-            pub fn danger(self) -> Danger {
+            pub fn danger(self) -> RiskLevel {
                 match self {
-                    $(Self::$variant => Danger::$danger,)*
+                    $(Self::$variant => RiskLevel::$danger,)*
                 }
             }
         }
@@ -115,7 +115,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn codes_are_ordered_by_danger_and_have_names_of_their_own() {
+    fn codes_are_ordered_by_level_and_have_unique_names() {
         assert!(RiskCode::ALL.is_sorted());
         assert!(RiskCode::ALL.is_sorted_by_key(|code| code.danger()));
         let names: BTreeSet<_> = RiskCode::ALL.iter().map(|code| code.name()).collect();

@@ -1,63 +1,66 @@
 //! Risks from changes to dynamic configs, static configs and quotas.
 
-use super::{Action, Difference, Found, RiskCode as R, Risks, Value};
+use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::image::{Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config as defined, definition, topic_synonyms};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-pub(super) fn config(
+pub(super) fn assess_config(
     difference: &Difference,
     resource: &Resource,
     key: &Arc<str>,
-    risks: &Risks<'_>,
-    found: &mut Found,
+    assessor: &RiskAssessor<'_>,
+    found: &mut RiskList,
 ) {
     let kind = ConfigResourceType(resource.kind);
     if kind == ConfigResourceType::TOPIC {
         // Config changes matter only for topics that exist in both states.
-        let lives = |image: &Image| image.topics().by_name(&resource.name).is_some();
-        if !(lives(risks.before) && lives(risks.after)) {
+        let topic_exists = |image: &Image| image.topics().by_name(&resource.name).is_some();
+        if !(topic_exists(assessor.before) && topic_exists(assessor.after)) {
             return;
         }
     }
-    if secret(difference, found) {
+    if assess_secret(difference, found) {
         return;
     }
     let effective = |image: &Image, own: Option<&Value>| match own {
-        Some(value) => Setting { value: value.as_text().map(str::to_owned), own: true },
-        None => Setting { value: inherited(image, resource, key), own: false },
+        Some(value) => EffectiveValue { value: value.as_text().map(str::to_owned), is_explicit: true },
+        None => EffectiveValue { value: inherited_value(image, resource, key), is_explicit: false },
     };
     let Some(field) = difference.field("value") else {
         return;
     };
-    let mut before = effective(risks.before, field.before.as_ref());
+    let mut before = effective(assessor.before, field.before.as_ref());
     // Kafka: a local retention of -2 means the topic's total retention. A broker's default has no single total.
     if let (Some(total), Some(-2)) = (key.strip_prefix("local."), before.number()) {
-        let own =
-            risks.before.configs().get(resource).and_then(|configs| risks.before.config_value(*configs.get(total)?));
-        let value = own.map(String::from).or_else(|| inherited(risks.before, resource, total));
-        before = Setting { value, own: false };
+        let own = assessor
+            .before
+            .configs()
+            .get(resource)
+            .and_then(|configs| assessor.before.config_value(*configs.get(total)?));
+        let value = own.map(String::from).or_else(|| inherited_value(assessor.before, resource, total));
+        before = EffectiveValue { value, is_explicit: false };
     }
-    let after = effective(risks.after, field.after.as_ref());
+    let after = effective(assessor.after, field.after.as_ref());
     // The bare name of `listener.name.LISTENER.KEY`.
     let name = definition(kind, key).map_or(&**key, |definition| definition.name);
-    let shared = (kind == ConfigResourceType::BROKER).then(|| topic_name(name));
-    judge(shared.flatten().unwrap_or(name), &before, &after, found);
+    let topic_key = (kind == ConfigResourceType::BROKER).then(|| topic_config_name(name));
+    assess_value(topic_key.flatten().unwrap_or(name), &before, &after, found);
     if kind == ConfigResourceType::BROKER {
-        security(name, &before, &after, found);
+        assess_security(name, &before, &after, found);
     }
 }
 
 /// The topic config for which a broker config provides the default.
-fn topic_name(broker_name: &str) -> Option<&'static str> {
+fn topic_config_name(broker_name: &str) -> Option<&'static str> {
     topic_synonyms(broker_name).next().map(|config| config.name)
 }
 
-pub(super) fn static_config(difference: &Difference, key: &str, found: &mut Found) {
+pub(super) fn assess_static_config(difference: &Difference, key: &str, found: &mut RiskList) {
     // A key that appears or disappears indicates different software, not necessarily a different value.
-    if difference.action != Action::Changed || secret(difference, found) {
+    if difference.action != Action::Changed || assess_secret(difference, found) {
         return;
     }
     let Some(field) = difference.field("value") else {
@@ -66,24 +69,26 @@ pub(super) fn static_config(difference: &Difference, key: &str, found: &mut Foun
     let kind = ConfigResourceType::BROKER;
     let definition = definition(kind, key);
     let side = |value: Option<&Value>| match value.and_then(Value::as_text) {
-        None => Setting { value: definition.and_then(|d| d.default_value()).map(str::to_owned), own: false },
-        Some(value) => Setting { value: Some(value.to_owned()), own: true },
+        None => {
+            EffectiveValue { value: definition.and_then(|d| d.default_value()).map(str::to_owned), is_explicit: false }
+        }
+        Some(value) => EffectiveValue { value: Some(value.to_owned()), is_explicit: true },
     };
     let (before, after) = (side(field.before.as_ref()), side(field.after.as_ref()));
     let name = definition.map_or(key, |definition| definition.name);
-    judge(topic_name(name).unwrap_or(name), &before, &after, found);
-    security(name, &before, &after, found);
+    assess_value(topic_config_name(name).unwrap_or(name), &before, &after, found);
+    assess_security(name, &before, &after, found);
 }
 
 /// The effective value in one of the two states.
-struct Setting {
+struct EffectiveValue {
     /// None if unknown.
     value: Option<String>,
     /// Whether it is set explicitly rather than inherited.
-    own: bool,
+    is_explicit: bool,
 }
 
-impl Setting {
+impl EffectiveValue {
     fn number(&self) -> Option<i64> {
         self.value.as_deref()?.trim().parse().ok()
     }
@@ -93,7 +98,7 @@ impl Setting {
         value.trim().eq_ignore_ascii_case("true")
     }
 
-    fn parts(&self) -> BTreeSet<&str> {
+    fn list_items(&self) -> BTreeSet<&str> {
         let value = self.value.as_deref().unwrap_or_default();
         let parts = value.split(',').map(str::trim);
         parts.filter(|part| !part.is_empty()).collect()
@@ -102,9 +107,9 @@ impl Setting {
 
 /// The value of a key that a resource does not set: the dynamic cluster-wide default, or else Kafka's default.
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig; static broker configs rank between the two.
-fn inherited(image: &Image, resource: &Resource, key: &str) -> Option<String> {
+fn inherited_value(image: &Image, resource: &Resource, key: &str) -> Option<String> {
     let kind = ConfigResourceType(resource.kind);
-    let scope = Scope::of(kind)?;
+    let scope = Scope::from_resource_type(kind)?;
     let definition = defined(scope, key)?;
     let mut names = vec![key];
     match kind {
@@ -116,29 +121,29 @@ fn inherited(image: &Image, resource: &Resource, key: &str) -> Option<String> {
     let dynamic = image.configs().get(&default).and_then(|configs| {
         // Skip broker synonyms that use a different unit.
         let names = names.iter().filter(|name| !name.ends_with(".hours") && !name.ends_with(".minutes"));
-        let at = names.into_iter().find_map(|name| configs.get(*name))?;
-        image.config_value(*at)
+        let record = names.into_iter().find_map(|name| configs.get(*name))?;
+        image.config_value(*record)
     });
     let value = dynamic.map(|value| value.into_owned());
     value.or_else(|| definition.default_value().map(str::to_owned))
 }
 
 /// Reports a changed secret. Returns whether either value is secret.
-fn secret(difference: &Difference, found: &mut Found) -> bool {
+fn assess_secret(difference: &Difference, found: &mut RiskList) -> bool {
     let Some(field) = difference.field("value") else {
         return false;
     };
-    let is = |value: &Option<Value>| matches!(value, Some(Value::Secret(_)));
-    let is_secret = is(&field.before) || is(&field.after);
+    let holds_secret = |value: &Option<Value>| matches!(value, Some(Value::Secret(_)));
+    let is_secret = holds_secret(&field.before) || holds_secret(&field.after);
     found.add_if(is_secret, R::SecretChanged);
     is_secret
 }
 
 /// Assesses a config change. `name` is the topic config name if there is one, otherwise the broker config name.
-fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
+fn assess_value(name: &str, before: &EffectiveValue, after: &EffectiveValue, found: &mut RiskList) {
     let numbers = before.number().zip(after.number());
     let is_lower = numbers.is_some_and(|(before, after)| after < before);
-    let gains = |policy: &str| after.parts().contains(policy) && !before.parts().contains(policy);
+    let gains = |policy: &str| after.list_items().contains(policy) && !before.list_items().contains(policy);
     let code = match name {
         "min.insync.replicas" if is_lower => R::MinIsrLowered,
         "unclean.leader.election.enable" if after.is_true() && !before.is_true() => R::UncleanElectionEnabled,
@@ -157,7 +162,7 @@ fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     // The difference does not show an inherited value, and a file that the log does not know may override it.
     match [("was", before), ("is", after)]
         .into_iter()
-        .find_map(|(verb, side)| Some((verb, side.value.as_ref().filter(|_| !side.own)?)))
+        .find_map(|(verb, side)| Some((verb, side.value.as_ref().filter(|_| !side.is_explicit)?)))
     {
         Some((verb, value)) => found.add_with(code, format!("the inherited value {verb} {value}")),
         None => found.add(code),
@@ -165,7 +170,7 @@ fn judge(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
 }
 
 /// Assesses a change to a broker security config.
-fn security(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
+fn assess_security(name: &str, before: &EffectiveValue, after: &EffectiveValue, found: &mut RiskList) {
     const AUTHORIZATION: [&str; 4] =
         ["allow.everyone.if.no.acl.found", "authorizer.class.name", "principal.builder.class", "super.users"];
     if AUTHORIZATION.contains(&name) {
@@ -173,7 +178,7 @@ fn security(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     }
     if name == "ssl.client.auth" {
         // Kafka: SslClientAuth.
-        let strength = |setting: &Setting| match setting.value.as_deref().unwrap_or("none") {
+        let strength = |setting: &EffectiveValue| match setting.value.as_deref().unwrap_or("none") {
             "required" => 2,
             "requested" => 1,
             _ => 0,
@@ -188,7 +193,7 @@ fn security(name: &str, before: &Setting, after: &Setting, found: &mut Found) {
     found.add_if(is_security, R::SecurityConfigChanged);
 }
 
-pub(super) fn quota(difference: &Difference, found: &mut Found) {
+pub(super) fn assess_quota(difference: &Difference, found: &mut RiskList) {
     let Some(field) = difference.field("value") else {
         return;
     };

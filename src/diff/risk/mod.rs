@@ -8,7 +8,7 @@ mod configs;
 mod partitions;
 mod security;
 
-pub use code::{Danger, RiskCode};
+pub use code::{RiskCode, RiskLevel};
 
 use super::{Action, Difference};
 use crate::analysis::MinIsr;
@@ -27,7 +27,7 @@ pub struct Risk {
 
 /// Assesses the differences between two states.
 #[derive(Debug)]
-pub struct Risks<'a> {
+pub struct RiskAssessor<'a> {
     before: &'a Image,
     after: &'a Image,
     min_isr_before: OnceLock<MinIsr<'a>>,
@@ -35,8 +35,8 @@ pub struct Risks<'a> {
     replicas_after: OnceLock<HashMap<i32, u64>>,
 }
 
-impl<'a> Risks<'a> {
-    pub fn between(before: &'a State, after: &'a State) -> Self {
+impl<'a> RiskAssessor<'a> {
+    pub fn new(before: &'a State, after: &'a State) -> Self {
         Self {
             before: before.image(),
             after: after.image(),
@@ -47,34 +47,34 @@ impl<'a> Risks<'a> {
     }
 
     fn min_isr_before(&self) -> &MinIsr<'a> {
-        self.min_isr_before.get_or_init(|| MinIsr::of(self.before))
+        self.min_isr_before.get_or_init(|| MinIsr::new(self.before))
     }
 
     fn min_isr_after(&self) -> &MinIsr<'a> {
-        self.min_isr_after.get_or_init(|| MinIsr::of(self.after))
+        self.min_isr_after.get_or_init(|| MinIsr::new(self.after))
     }
 
     /// The known risks of a difference, worst first.
-    pub fn of(&self, difference: &Difference) -> Vec<Risk> {
-        let mut found = Found(Vec::new());
+    pub fn assess(&self, difference: &Difference) -> Vec<Risk> {
+        let mut found = RiskList(Vec::new());
         match &difference.id {
             Id::Topic(_) => {
                 found.add_if(difference.action == Action::Removed, RiskCode::TopicRemoved);
                 // The former topic may still exist, if two share the name.
-                found.add_if(difference.former.is_some(), RiskCode::TopicRecreated);
+                found.add_if(difference.former_id.is_some(), RiskCode::TopicRecreated);
             }
-            Id::Partition(topic, number) => partitions::partition(difference, *topic, *number, self, &mut found),
-            Id::Broker(id) => cluster::broker(difference, *id, self, &mut found),
-            Id::Controller(_) => cluster::controller(difference, &mut found),
-            Id::Voter(_) => cluster::voter(difference, self, &mut found),
-            Id::Feature(name) => cluster::feature(difference, name, &mut found),
+            Id::Partition(topic, number) => partitions::assess_partition(difference, *topic, *number, self, &mut found),
+            Id::Broker(id) => cluster::assess_broker(difference, *id, self, &mut found),
+            Id::Controller(_) => cluster::assess_controller(difference, &mut found),
+            Id::Voter(_) => cluster::assess_voter(difference, self, &mut found),
+            Id::Feature(name) => cluster::assess_feature(difference, name, &mut found),
             Id::ZkMigration => found.add_if(difference.field("state").is_some(), RiskCode::MigrationChanged),
-            Id::ProducerIds => found.add_if(difference.fell("nextProducerId"), RiskCode::ProducerIdsWentBack),
-            Id::Config(resource, key) => configs::config(difference, resource, key, self, &mut found),
-            Id::StaticConfig(_, key) => configs::static_config(difference, key, &mut found),
-            Id::Quota(..) => configs::quota(difference, &mut found),
-            Id::Acl(_) => security::acl(difference, self, &mut found),
-            Id::Scram(mechanism, user) => security::credential(difference, *mechanism, user, self, &mut found),
+            Id::ProducerIds => found.add_if(difference.decreased("nextProducerId"), RiskCode::ProducerIdsWentBack),
+            Id::Config(resource, key) => configs::assess_config(difference, resource, key, self, &mut found),
+            Id::StaticConfig(_, key) => configs::assess_static_config(difference, key, &mut found),
+            Id::Quota(..) => configs::assess_quota(difference, &mut found),
+            Id::Acl(_) => security::assess_acl(difference, self, &mut found),
+            Id::Scram(mechanism, user) => security::assess_credential(difference, *mechanism, user, self, &mut found),
             Id::Token(_) if difference.action == Action::Removed => found.add(RiskCode::TokenRemoved),
             Id::Token(_) => found.add_if(difference.field("owner").is_some(), RiskCode::TokenAdded),
             Id::Provenance | Id::EpochLeader(_) | Id::EffectiveConfig(..) | Id::ConfigDifference(_) => {}
@@ -86,9 +86,9 @@ impl<'a> Risks<'a> {
 }
 
 /// The risks found so far.
-struct Found(Vec<Risk>);
+struct RiskList(Vec<Risk>);
 
-impl Found {
+impl RiskList {
     fn add(&mut self, code: RiskCode) {
         self.add_if(true, code);
     }
@@ -97,15 +97,15 @@ impl Found {
         self.0.extend(applies.then(|| Risk { code, reason: code.reason().to_owned() }));
     }
 
-    fn add_with(&mut self, code: RiskCode, facts: String) {
-        self.0.push(Risk { code, reason: format!("{} ({facts})", code.reason()) });
+    fn add_with(&mut self, code: RiskCode, details: String) {
+        self.0.push(Risk { code, reason: format!("{} ({details})", code.reason()) });
     }
 }
 
 impl Difference {
     /// Whether a numeric field is lower than it was.
-    fn fell(&self, name: &str) -> bool {
-        let number = |value: &Option<Value>| value.as_ref()?.number();
+    fn decreased(&self, name: &str) -> bool {
+        let number = |value: &Option<Value>| value.as_ref()?.as_i64();
         self.field(name)
             .and_then(|field| number(&field.before).zip(number(&field.after)))
             .is_some_and(|(old, new)| new < old)

@@ -1,12 +1,12 @@
 //! Authorization and authentication risks.
 
-use super::{Action, Difference, Found, RiskCode as R, Risks};
+use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
 use crate::image::Image;
 use crate::kafka::codes::AclPermissionType;
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 
-pub(super) fn acl(difference: &Difference, risks: &Risks<'_>, found: &mut Found) {
+pub(super) fn assess_acl(difference: &Difference, assessor: &RiskAssessor<'_>, found: &mut RiskList) {
     if difference.action == Action::Renumbered {
         return;
     }
@@ -14,22 +14,29 @@ pub(super) fn acl(difference: &Difference, risks: &Risks<'_>, found: &mut Found)
         MetadataRecord::AccessControlEntry(rule) => Some(AclPermissionType(rule.permission_type)),
         _ => None,
     };
-    let (old, new) = (permission(risks.before, difference.before), permission(risks.after, difference.after));
+    let (old, new) =
+        (permission(assessor.before, difference.before_record), permission(assessor.after, difference.after_record));
     let (allow, deny) = (Some(AclPermissionType::ALLOW), Some(AclPermissionType::DENY));
     found.add_if(old == deny, R::DenyRemoved);
     found.add_if(new == allow, R::AclOpened);
     found.add_if(old == allow || new == deny, R::AclClosed);
 }
 
-pub(super) fn credential(difference: &Difference, mechanism: i8, user: &str, risks: &Risks<'_>, found: &mut Found) {
+pub(super) fn assess_credential(
+    difference: &Difference,
+    mechanism: i8,
+    user: &str,
+    assessor: &RiskAssessor<'_>,
+    found: &mut RiskList,
+) {
     match difference.action {
         Action::Added => found.add(R::ScramAdded),
         Action::Removed => {
-            let has_weaker = (1..mechanism).any(|code| risks.after.scram().get(&(code, user.into())).is_some());
+            let has_weaker = (1..mechanism).any(|code| assessor.after.scram().get(&(code, user.into())).is_some());
             found.add(if has_weaker { R::ScramWeakened } else { R::ScramRemoved });
         }
         _ => {
-            found.add_if(difference.fell("iterations"), R::ScramWeakened);
+            found.add_if(difference.decreased("iterations"), R::ScramWeakened);
             // Setting a password always generates a new salt.
             found.add_if(
                 ["storedKey", "serverKey", "salt"].iter().any(|name| difference.field(name).is_some()),

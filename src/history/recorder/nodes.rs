@@ -1,26 +1,27 @@
 //! The events and intervals of brokers, controllers and the quorum.
 
-use super::Recorder;
+use super::HistoryRecorder;
 use crate::activity::has_clean_shutdown_file;
 use crate::analysis::RangeForm;
 use crate::history::{
-    BrokerChange, BrokerState, ClusterEventKind, ControllerChange, DecommissionForm, IntervalKind, Point, ReleaseChange,
+    BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, DecommissionForm, IntervalKind, LogPoint,
+    ReleaseChange,
 };
 use crate::ids::{Epoch, NodeId};
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
-use crate::model::{About, Id, Object, Part, TopicNames};
+use crate::model::{Id, Object, ObjectData, Subject, TopicNames};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A shorter silence before an election is the usual time between two records.
-const NO_LEADER_MS: i64 = 2_000;
+const MIN_NO_LEADER_MS: i64 = 2_000;
 /// After this long without a leader, the last known state of the brokers says nothing.
-const UNKNOWN_MS: i64 = 60_000;
+const MIN_UNKNOWN_MS: i64 = 60_000;
 
 #[derive(Debug, Default)]
-pub(super) struct Nodes {
-    brokers: BTreeMap<i32, BrokerLane>,
+pub(super) struct NodeTracker {
+    brokers: BTreeMap<i32, TrackedBroker>,
     leader: Option<Leadership>,
     /// `None` until a record names them.
     voters: Option<BTreeSet<NodeId>>,
@@ -28,12 +29,12 @@ pub(super) struct Nodes {
 }
 
 #[derive(Debug)]
-struct BrokerLane {
-    state: BrokerState,
+struct TrackedBroker {
+    state: BrokerPhase,
     interval: usize,
     has_been_up: bool,
     /// The event that took the broker out of service, whose duration is not known yet.
-    absence: Option<usize>,
+    absence_event: Option<usize>,
 }
 
 #[derive(Debug)]
@@ -43,93 +44,110 @@ struct Leadership {
     election: Option<usize>,
 }
 
-pub(super) fn about_leader(id: Option<NodeId>, epoch: Epoch) -> About<'static> {
-    About { whose: id.map(|id| id.to_string().into()), ..TopicNames::default().about(Id::EpochLeader(epoch)) }
+pub(super) fn about_leader(id: Option<NodeId>, epoch: Epoch) -> Subject<'static> {
+    Subject { owner: id.map(|id| id.to_string().into()), ..TopicNames::default().subject(Id::EpochLeader(epoch)) }
 }
 
-impl Recorder {
-    pub(super) fn broker_changed(&mut self, at: RecordRef, id: i32, before: Option<&Broker>, after: Option<&Broker>) {
-        let lane = self.nodes.brokers.get(&id);
-        let (was, has_been_up) = (lane.map(|lane| lane.state), lane.is_some_and(|lane| lane.has_been_up));
+impl HistoryRecorder {
+    pub(super) fn broker_changed(
+        &mut self,
+        position: RecordRef,
+        id: i32,
+        before: Option<&Broker>,
+        after: Option<&Broker>,
+    ) {
+        let tracked = self.nodes.brokers.get(&id);
+        let (old_state, has_been_up) =
+            (tracked.map(|tracked| tracked.state), tracked.is_some_and(|tracked| tracked.has_been_up));
         let has_registered = before.map(|broker| broker.registration) != after.map(|broker| broker.registration);
         // Kafka: ClusterControlManager.registerBroker. After an upgrade a running broker amends its registration.
         let process = |broker: Option<&Broker>| broker.map(|broker| (broker.incarnation, broker.epoch));
         let has_started = process(before) != process(after);
         let state = after.map(|broker| match (broker.fenced, broker.in_controlled_shutdown) {
-            (false, false) => BrokerState::Up,
-            (false, true) => BrokerState::ShuttingDown,
-            (true, true) => BrokerState::Stopped,
-            (true, false) if self.in_base => BrokerState::Down,
-            (true, false) if has_started || was == Some(BrokerState::Starting) => BrokerState::Starting,
-            (true, false) => BrokerState::Down,
+            (false, false) => BrokerPhase::Up,
+            (false, true) => BrokerPhase::ShuttingDown,
+            (true, true) => BrokerPhase::Stopped,
+            (true, false) if self.is_initial_state => BrokerPhase::Down,
+            (true, false) if has_started || old_state == Some(BrokerPhase::Starting) => BrokerPhase::Starting,
+            (true, false) => BrokerPhase::Down,
         });
         let change = match (before, after, state) {
-            _ if self.in_base => None,
+            _ if self.is_initial_state => None,
             (None, None, _) => Some(BrokerChange::UnregisteredUnknown),
             (None, ..) => Some(BrokerChange::Registered),
             (_, None, _) | (.., None) => Some(BrokerChange::Unregistered),
-            _ if has_started => {
-                Some(if was == Some(BrokerState::Up) { BrokerChange::StartedUncleanly } else { BrokerChange::Started })
-            }
-            (Some(before), Some(after), _) if state == was => {
-                let directories = |broker| self.image.records().registered(broker).map(|view| view.log_dirs.len());
+            _ if has_started => Some(if old_state == Some(BrokerPhase::Up) {
+                BrokerChange::StartedUncleanly
+            } else {
+                BrokerChange::Started
+            }),
+            (Some(before), Some(after), _) if state == old_state => {
+                let directories = |broker| self.image.records().broker_view(broker).map(|view| view.log_dirs.len());
                 (!has_registered && directories(after) < directories(before)).then_some(BrokerChange::DirectoryFailed)
             }
-            (.., Some(BrokerState::Up)) => Some(if has_been_up { BrokerChange::UpAgain } else { BrokerChange::Up }),
-            (.., Some(BrokerState::ShuttingDown)) => Some(BrokerChange::ShuttingDown),
-            (.., Some(BrokerState::Stopped)) => Some(BrokerChange::Stopped),
-            (.., Some(BrokerState::Down | BrokerState::Starting)) => Some(BrokerChange::Down),
+            (.., Some(BrokerPhase::Up)) => Some(if has_been_up { BrokerChange::UpAgain } else { BrokerChange::Up }),
+            (.., Some(BrokerPhase::ShuttingDown)) => Some(BrokerChange::ShuttingDown),
+            (.., Some(BrokerPhase::Stopped)) => Some(BrokerChange::Stopped),
+            (.., Some(BrokerPhase::Down | BrokerPhase::Starting)) => Some(BrokerChange::Down),
         };
         let event = change.map(|change| {
             let sides = before.zip(after).filter(|_| has_registered);
-            let release = sides.and_then(|(old, new)| self.release(Id::Broker(id), [old, new].map(Part::Broker)));
-            let index = self.push(ClusterEventKind::Broker { id, change, release }, at, self.selects(Id::Broker(id)));
-            self.attribute_moves();
+            let release =
+                sides.and_then(|(old, new)| self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker)));
+            let index = self.push_event(
+                ClusterEventKind::Broker { id, change, release },
+                position,
+                self.selects(Id::Broker(id)),
+            );
+            self.attribute_transitions();
             index
         });
-        if state != was {
+        if state != old_state {
             self.enter_state(id, state, event);
         }
     }
 
     /// Ends the broker's interval, and begins the next one with `event`.
-    fn enter_state(&mut self, id: i32, state: Option<BrokerState>, event: Option<usize>) {
+    fn enter_state(&mut self, id: i32, state: Option<BrokerPhase>, event: Option<usize>) {
         let origin = self.origin;
-        let start = event.and_then(|index| self.event(index)).map_or(origin, |event| event.start);
-        let (mut absence, mut has_been_up) = (None, self.in_base || state == Some(BrokerState::Up));
-        if let Some(lane) = self.nodes.brokers.remove(&id) {
-            self.close(lane.interval, start);
-            has_been_up |= lane.has_been_up;
+        let start = event.and_then(|index| self.event_mut(index)).map_or(origin, |event| event.start);
+        let (mut absence_event, mut has_been_up) = (None, self.is_initial_state || state == Some(BrokerPhase::Up));
+        if let Some(tracked) = self.nodes.brokers.remove(&id) {
+            self.close_interval(tracked.interval, start);
+            has_been_up |= tracked.has_been_up;
             // A broker that is starting is still absent.
-            if state == Some(BrokerState::Starting) && lane.state != BrokerState::ShuttingDown {
-                absence = lane.absence;
+            if state == Some(BrokerPhase::Starting) && tracked.state != BrokerPhase::ShuttingDown {
+                absence_event = tracked.absence_event;
             } else {
-                self.set_lasted(lane.absence, start, false);
+                self.set_duration(tracked.absence_event, start, false);
             }
         }
         let Some(state) = state else { return };
-        if !matches!(state, BrokerState::Up | BrokerState::Starting) {
-            absence = event;
+        if !matches!(state, BrokerPhase::Up | BrokerPhase::Starting) {
+            absence_event = event;
         }
-        let interval = self.open(IntervalKind::Broker { id, state }, start);
-        self.nodes.brokers.insert(id, BrokerLane { state, interval, has_been_up, absence });
+        let interval = self.open_interval(IntervalKind::Broker { id, state }, start);
+        self.nodes.brokers.insert(id, TrackedBroker { state, interval, has_been_up, absence_event });
     }
 
     pub(super) fn static_configs_changed(&mut self, before: &Broker, after: &Broker, change: &Change) {
         let records = self.image.records();
         let reports = |broker: &Broker| records.broker(broker.registration)?.static_configs.present();
         // When a broker begins or stops to report its configs, they have not changed.
-        if self.in_base || before.registration == after.registration || reports(before).and(reports(after)).is_none() {
+        if self.is_initial_state
+            || before.registration == after.registration
+            || reports(before).and(reports(after)).is_none()
+        {
             return;
         }
         let keys = self.config_side_effects(after.registration, change);
         if !keys.is_empty() {
-            let index = self.push(ClusterEventKind::StaticConfigs { broker: after.id }, after.registration, true);
+            let index = self.push_event(ClusterEventKind::StaticConfigs { broker: after.id }, after.registration, true);
             self.set_children(index, keys);
         }
     }
 
-    fn release(&self, id: Id, registrations: [Part<'_>; 2]) -> Option<ReleaseChange> {
+    fn release_change(&self, id: Id, registrations: [ObjectData<'_>; 2]) -> Option<ReleaseChange> {
         let [before, after] = registrations.map(|part| {
             let release = Object::new(self.log(), id.clone(), part).get("release")?;
             release.as_text().map(str::to_owned)
@@ -139,28 +157,29 @@ impl Recorder {
 
     fn decommission_form(&self, controller: &Controller) -> Option<DecommissionForm> {
         let record = self.image.records().controller(controller.registration)?;
-        match (controller.mark.is_some(), RangeForm::from_registration(&record)) {
-            (true, RangeForm::Permissive) => Some(DecommissionForm::Both),
-            (true, RangeForm::Kept) => Some(DecommissionForm::Entry),
-            (true, RangeForm::Missing) => Some(DecommissionForm::EntryAlone),
-            (false, RangeForm::Permissive) => Some(DecommissionForm::OpenRanges),
+        match (controller.decommission.is_some(), RangeForm::from_registration(&record)) {
+            (true, RangeForm::Permissive) => Some(DecommissionForm::MarkedAndPermissive),
+            (true, RangeForm::Kept) => Some(DecommissionForm::Marked),
+            (true, RangeForm::Missing) => Some(DecommissionForm::MarkedWithoutRanges),
+            (false, RangeForm::Permissive) => Some(DecommissionForm::PermissiveRanges),
             (false, _) => None,
         }
     }
 
     pub(super) fn controller_changed(
         &mut self,
-        at: RecordRef,
+        position: RecordRef,
         id: i32,
         before: Option<&Controller>,
         after: Option<&Controller>,
     ) {
-        if self.in_base {
+        if self.is_initial_state {
             return;
         }
         let [old_form, form] = [before, after].map(|side| self.decommission_form(side?));
         let release = before.zip(after).filter(|_| form.is_none());
-        let release = release.and_then(|(old, new)| self.release(Id::Controller(id), [old, new].map(Part::Controller)));
+        let release = release
+            .and_then(|(old, new)| self.release_change(Id::Controller(id), [old, new].map(ObjectData::Controller)));
         let change = match (before, after, form) {
             (None, None, _) => ControllerChange::UnregisteredUnknown,
             (_, None, _) => ControllerChange::Unregistered,
@@ -171,19 +190,27 @@ impl Recorder {
             (Some(old), Some(new), _) if old.incarnation == new.incarnation && release.is_none() => return,
             _ => ControllerChange::Restarted,
         };
-        self.attribute_moves();
-        self.push(ClusterEventKind::Controller { id, change, release }, at, self.selects(Id::Controller(id)));
+        self.attribute_transitions();
+        self.push_event(
+            ClusterEventKind::Controller { id, change, release },
+            position,
+            self.selects(Id::Controller(id)),
+        );
     }
 
-    pub(super) fn voters_changed(&mut self, at: RecordRef, voters: BTreeSet<NodeId>) {
+    pub(super) fn voters_changed(&mut self, position: RecordRef, voters: BTreeSet<NodeId>) {
         let before = self.nodes.voters.replace(voters.clone());
         // The first voters are news only to a cluster that begins here.
         let before = before.or_else(|| (self.origin.offset.0 == 0).then(BTreeSet::new));
-        let Some(before) = before.filter(|_| !self.in_base) else { return };
+        let Some(before) = before.filter(|_| !self.is_initial_state) else { return };
         for &NodeId(id) in before.symmetric_difference(&voters) {
             let is_added = voters.contains(&NodeId(id));
             let change = if is_added { ControllerChange::VoterAdded } else { ControllerChange::VoterRemoved };
-            self.push(ClusterEventKind::Controller { id, change, release: None }, at, self.selects(Id::Voter(id)));
+            self.push_event(
+                ClusterEventKind::Controller { id, change, release: None },
+                position,
+                self.selects(Id::Voter(id)),
+            );
         }
     }
 
@@ -194,34 +221,35 @@ impl Recorder {
         if self.nodes.leader.is_none() && !first.header().is_control() {
             let state = self.log().side_files().quorum_state.as_ref();
             let id = state.filter(|state| state.leader_epoch == epoch && state.leader_id.0 >= 0).map(|s| s.leader_id);
-            let interval = self.open(IntervalKind::Leader { id, epoch }, self.origin);
+            let interval = self.open_interval(IntervalKind::Leader { id, epoch }, self.origin);
             self.nodes.leader = Some(Leadership { id, interval, election: None });
         }
     }
 
     pub(super) fn leader_changed(&mut self, new: &EpochLeader) {
-        self.attribute_moves();
-        let (leader, epoch, at) = (new.leader, new.epoch, self.point(new.record));
-        let silent_since = self.previous.filter(|last| self.has_heartbeat && at.since(*last) >= NO_LEADER_MS);
+        self.attribute_transitions();
+        let (leader, epoch, position) = (new.leader, new.epoch, self.point(new.record));
+        let silent_since =
+            self.previous.filter(|last| self.has_heartbeat && position.millis_since(*last) >= MIN_NO_LEADER_MS);
         let old = self.nodes.leader.take();
         if let Some(old) = &old {
-            self.close(old.interval, silent_since.unwrap_or(at));
-            self.set_lasted(old.election, silent_since.unwrap_or(at), false);
+            self.close_interval(old.interval, silent_since.unwrap_or(position));
+            self.set_duration(old.election, silent_since.unwrap_or(position), false);
         }
         let previous = old.and_then(|old| old.id);
         if let Some(last) = silent_since {
-            let is_long = at.since(last) >= UNKNOWN_MS;
+            let is_long = position.millis_since(last) >= MIN_UNKNOWN_MS;
             for kind in [IntervalKind::NoLeader].into_iter().chain(is_long.then_some(IntervalKind::Unknown)) {
-                let interval = self.open(kind, last);
-                self.close(interval, at);
+                let interval = self.open_interval(kind, last);
+                self.close_interval(interval, position);
             }
         }
-        let election = (!self.in_base).then(|| {
-            let silence_ms = silent_since.map(|last| at.since(last));
+        let election = (!self.is_initial_state).then(|| {
+            let silence_ms = silent_since.map(|last| position.millis_since(last));
             let is_selected = self.options.selection.selects(&about_leader(Some(leader), epoch));
-            self.push(ClusterEventKind::Election { leader, epoch, previous, silence_ms }, new.record, is_selected)
+            self.push_event(ClusterEventKind::Election { leader, epoch, previous, silence_ms }, new.record, is_selected)
         });
-        let interval = self.open(IntervalKind::Leader { id: Some(leader), epoch }, at);
+        let interval = self.open_interval(IntervalKind::Leader { id: Some(leader), epoch }, position);
         self.nodes.leader = Some(Leadership { id: Some(leader), interval, election });
         // The log of a static quorum names its voters only here.
         if !self.nodes.has_dynamic_quorum {
@@ -229,22 +257,23 @@ impl Recorder {
         }
     }
 
-    pub(super) fn finish_nodes(&mut self, end: Point) {
-        let Nodes { brokers, leader, .. } = std::mem::take(&mut self.nodes);
+    pub(super) fn finish_nodes(&mut self, end: LogPoint) {
+        let NodeTracker { brokers, leader, .. } = std::mem::take(&mut self.nodes);
         // Kafka: BrokerHeartbeatManager.calculateNextBrokerState fences a stopping broker at once if it leads nothing.
         // Only its own files tell that from a crash.
-        let own = self.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
-        let own = own.filter(|_| has_clean_shutdown_file(self.log())).and_then(|id| brokers.get_key_value(&id.0));
-        if let Some((&id, lane)) = own.filter(|(_, lane)| lane.state == BrokerState::Down)
-            && let Some(fencing) = lane.absence.and_then(|index| self.event(index))
+        let local = self.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
+        let local = local.filter(|_| has_clean_shutdown_file(self.log())).and_then(|id| brokers.get_key_value(&id.0));
+        if let Some((&id, tracked)) = local.filter(|(_, tracked)| tracked.state == BrokerPhase::Down)
+            && let Some(fencing) = tracked.absence_event.and_then(|index| self.event_mut(index))
             && fencing.effects.is_empty()
         {
             fencing.kind = ClusterEventKind::Broker { id, change: BrokerChange::Stopped, release: None };
-            if let Some(interval) = self.intervals.get_mut(lane.interval) {
-                interval.kind = IntervalKind::Broker { id, state: BrokerState::Stopped };
+            if let Some(interval) = self.intervals.get_mut(tracked.interval) {
+                interval.kind = IntervalKind::Broker { id, state: BrokerPhase::Stopped };
             }
         }
-        let events = brokers.into_values().map(|lane| lane.absence).chain(leader.map(|leader| leader.election));
-        events.for_each(|event| self.set_lasted(event, end, true));
+        let events =
+            brokers.into_values().map(|tracked| tracked.absence_event).chain(leader.map(|leader| leader.election));
+        events.for_each(|event| self.set_duration(event, end, true));
     }
 }

@@ -4,46 +4,46 @@
 //! changes that follow from it, but a fencing, unfencing or registration after them
 //! (`ReplicationControlManager.handleBrokerFenced`). So changes wait here until their cause is known.
 
-use super::Recorder;
+use super::HistoryRecorder;
 use crate::history::cluster_event::MAX_NAMES;
-use crate::history::{BrokerChange, ClusterEvent, ClusterEventKind, IntervalKind, Lasted, Point};
+use crate::history::{BrokerChange, ClusterEvent, ClusterEventKind, Elapsed, IntervalKind, LogPoint};
 use crate::ids::{NodeId, Uuid};
 use crate::image::{Change, Partition, Topic};
-use crate::model::{About, FieldChange, Id, Kind};
+use crate::model::{FieldChange, Id, Kind, Subject};
 use crate::record::Text;
 use crate::source::RecordRef;
 use foldhash::HashMap;
 use std::sync::Arc;
 
 /// A cause and its effects are at most this many milliseconds apart.
-const CAUSE_MS: i64 = 2_000;
+const MAX_CAUSE_DELAY_MS: i64 = 2_000;
 /// How many of the latest events are searched for a cause.
 const MAX_CAUSES: usize = 16;
 
 #[derive(Debug, Default)]
-pub(super) struct Partitions {
+pub(super) struct PartitionTracker {
     topics: HashMap<Uuid, Arc<str>>,
     /// The changes whose cause is not known yet, in log order.
-    moves: Vec<Move>,
+    transitions: Vec<PartitionTransition>,
     /// The batch of the first of them.
-    moves_since: Option<Point>,
+    pending_since: Option<LogPoint>,
     /// The offline partitions, each with its index in `outages`.
     offline: HashMap<(Uuid, i32), usize>,
     outages: Vec<Outage>,
-    offline_counts: Vec<(Point, u64)>,
+    offline_counts: Vec<(LogPoint, u64)>,
     /// How many partitions have replicas out of sync.
     out_of_sync: u64,
     /// The lowest such count so far: these have been out of sync since before the log begins.
-    standing: u64,
+    preexisting: u64,
     /// The open intervals for the standing ones, and for those beyond them.
-    standing_interval: Option<usize>,
+    preexisting_interval: Option<usize>,
     out_of_sync_interval: Option<usize>,
 }
 
 /// A notable change of one partition.
 #[derive(Clone, Copy, Debug)]
-struct Move {
-    at: RecordRef,
+struct PartitionTransition {
+    record: RecordRef,
     topic: Uuid,
     partition: i32,
     old_leader: NodeId,
@@ -78,7 +78,7 @@ struct Cause {
 }
 
 impl Cause {
-    fn explains(&self, change: &Move) -> bool {
+    fn explains(&self, change: &PartitionTransition) -> bool {
         use BrokerChange as B;
         let has_new_leader = change.old_leader != change.new_leader;
         match self.change {
@@ -90,10 +90,10 @@ impl Cause {
     }
 }
 
-impl Partitions {
+impl PartitionTracker {
     /// Whether moves have waited for so long that no later record can be their cause.
-    pub(super) fn has_moves_without_cause(&self, now: Point) -> bool {
-        self.moves_since.is_some_and(|first| now.since(first) > CAUSE_MS)
+    pub(super) fn has_expired_transitions(&self, now: LogPoint) -> bool {
+        self.pending_since.is_some_and(|first| now.millis_since(first) > MAX_CAUSE_DELAY_MS)
     }
 
     fn topic_name(&self, topic: Uuid) -> Arc<str> {
@@ -101,11 +101,11 @@ impl Partitions {
     }
 }
 
-impl Recorder {
-    fn about(&self, id: Id) -> About<'_> {
+impl HistoryRecorder {
+    fn about(&self, id: Id) -> Subject<'_> {
         let name = id.topic().and_then(|topic| self.partitions.topics.get(&topic));
         let topic = name.map(|name| Text::new(name.as_bytes()));
-        About { kind: Some(id.kind()), id: Some(id), topic, ..About::default() }
+        Subject { kind: Some(id.kind()), id: Some(id), topic, ..Subject::default() }
     }
 
     fn selects_in_topic(&self, id: Id) -> bool {
@@ -114,55 +114,55 @@ impl Recorder {
 
     /// Which changes of a partition are counted. A selection without partitions still shows what its brokers did to all
     /// of them.
-    fn counted(&self, topic: Uuid, partition: i32) -> CountedFields {
+    fn counted_fields(&self, topic: Uuid, partition: i32) -> CountedFields {
         let selection = &self.options.selection;
         if selection.is_everything() || !selection.can_select(Kind::Partition) {
             return CountedFields { leader: true, isr: true, replicas: true };
         }
         let about = self.about(Id::Partition(topic, partition));
         let [leader, isr, replicas] = ["leader", "isr", "replicas"].map(|name| {
-            let field = FieldChange { name: name.into(), before: None, after: None, volatile: false };
+            let field = FieldChange { name: name.into(), before: None, after: None, is_volatile: false };
             selection.selects_field(&about, &field)
         });
         CountedFields { leader, isr, replicas }
     }
 
-    pub(super) fn topic_created(&mut self, at: RecordRef, topic: &Topic) {
+    pub(super) fn topic_created(&mut self, position: RecordRef, topic: &Topic) {
         self.partitions.topics.insert(topic.id(), topic.name().clone());
-        if !self.in_base {
-            self.attribute_moves();
+        if !self.is_initial_state {
+            self.attribute_transitions();
             let kind = ClusterEventKind::TopicCreated { id: topic.id(), name: topic.name().clone(), partitions: 0 };
-            self.push(kind, at, self.selects_in_topic(Id::Topic(topic.id())));
+            self.push_event(kind, position, self.selects_in_topic(Id::Topic(topic.id())));
         }
     }
 
-    pub(super) fn topic_deleted(&mut self, at: RecordRef, topic: &Topic, change: &Change) {
-        self.attribute_moves();
-        let (id, point) = (topic.id(), self.point(at));
+    pub(super) fn topic_deleted(&mut self, position: RecordRef, topic: &Topic, change: &Change) {
+        self.attribute_transitions();
+        let (id, point) = (topic.id(), self.point(position));
         let mut is_selected = self.selects_in_topic(Id::Topic(id));
         for partition in topic.partitions() {
             is_selected = is_selected || self.selects_in_topic(Id::Partition(id, partition.id()));
             self.end_offline(id, partition.id(), point);
-            if partition.is_under_replicated() && self.counted(id, partition.id()).isr {
-                self.count_out_of_sync(true, false, at);
+            if partition.is_under_replicated() && self.counted_fields(id, partition.id()).isr {
+                self.count_out_of_sync(true, false, position);
             }
         }
-        self.note_offline_count(point);
-        if !self.in_base {
+        self.record_offline_count(point);
+        if !self.is_initial_state {
             let (name, partitions) = (topic.name().clone(), topic.partitions().len() as u64);
-            let index = self.push(ClusterEventKind::TopicDeleted { id, name, partitions }, at, is_selected);
-            self.set_children(index, self.config_side_effects(at, change));
+            let index = self.push_event(ClusterEventKind::TopicDeleted { id, name, partitions }, position, is_selected);
+            self.set_children(index, self.config_side_effects(position, change));
         }
     }
 
     pub(super) fn partitions_created(&mut self, topic: Uuid, partitions: &[Partition]) {
-        let event = (!self.in_base).then(|| self.add_partitions(topic, partitions)).flatten();
+        let event = (!self.is_initial_state).then(|| self.add_partitions(topic, partitions)).flatten();
         for partition in partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated()) {
-            let counted = self.counted(topic, partition.id());
+            let counted = self.counted_fields(topic, partition.id());
             self.count_out_of_sync(false, counted.isr && partition.is_under_replicated(), partition.created());
             if counted.leader && partition.is_offline() {
                 self.begin_offline(topic, partition.id(), event);
-                self.note_offline_count(self.point(partition.created()));
+                self.record_offline_count(self.point(partition.created()));
             }
         }
     }
@@ -170,7 +170,7 @@ impl Recorder {
     /// Counts new partitions under the creation of their topic, or as an event of their own. Returns the event.
     fn add_partitions(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
         use ClusterEventKind::{PartitionsAdded, TopicCreated};
-        self.attribute_moves();
+        self.attribute_transitions();
         let (first, last) = (partitions.first()?.created(), self.point(partitions.last()?.created()));
         let continues = self.last_event().is_some_and(|event| {
             matches!(&event.kind, TopicCreated { id: topic, .. } | PartitionsAdded { id: topic, .. } if *topic == id)
@@ -178,24 +178,24 @@ impl Recorder {
         });
         if !continues {
             let name = self.partitions.topic_name(id);
-            self.push(PartitionsAdded { id, name, partitions: 0 }, first, self.selects_in_topic(Id::Topic(id)));
+            self.push_event(PartitionsAdded { id, name, partitions: 0 }, first, self.selects_in_topic(Id::Topic(id)));
         }
         let has_selected = partitions.iter().any(|new| self.selects_in_topic(Id::Partition(id, new.id())));
         let (event, is_selected) = self.events.last_mut()?;
         if let TopicCreated { partitions: count, .. } | PartitionsAdded { partitions: count, .. } = &mut event.kind {
             *count += partitions.len() as u64;
         }
-        event.cover(last, last);
+        event.extend_to(last, last);
         *is_selected |= has_selected;
         Some(self.events.len() - 1)
     }
 
     pub(super) fn partition_changed(&mut self, topic: Uuid, before: &Partition, after: &Partition) {
-        let counted = self.counted(topic, after.id());
+        let counted = self.counted_fields(topic, after.id());
         let keeps_replicas =
             before.is_reassigning() == after.is_reassigning() && before.replica_count() == after.replica_count();
-        let change = Move {
-            at: after.last(),
+        let change = PartitionTransition {
+            record: after.last(),
             topic,
             partition: after.id(),
             old_leader: if counted.leader { before.leader() } else { after.leader() },
@@ -205,21 +205,21 @@ impl Recorder {
             is_reassigning: (counted.replicas && !keeps_replicas).then_some(after.is_reassigning()),
         };
         if counted.isr {
-            self.count_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.at);
+            self.count_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
         }
         if change.old_leader != change.new_leader || change.has_lost_replica || change.is_reassigning.is_some() {
-            self.partitions.moves.push(change);
-            self.partitions.moves_since = self.partitions.moves_since.or(self.now);
+            self.partitions.transitions.push(change);
+            self.partitions.pending_since = self.partitions.pending_since.or(self.now);
         }
     }
 
     /// Adds each waiting move to the recent broker event that explains it, or else to an event without a cause.
-    pub(super) fn attribute_moves(&mut self) {
-        let since = self.partitions.moves_since.take().unwrap_or(self.origin);
-        let Some(first) = self.partitions.moves.first().map(|first| self.point(first.at)) else { return };
-        let recent = self.events.iter().enumerate().skip(self.taken).rev().take(MAX_CAUSES);
+    pub(super) fn attribute_transitions(&mut self) {
+        let since = self.partitions.pending_since.take().unwrap_or(self.origin);
+        let Some(first) = self.partitions.transitions.first().map(|first| self.point(first.record)) else { return };
+        let recent = self.events.iter().enumerate().skip(self.taken_count).rev().take(MAX_CAUSES);
         let causes = recent.filter_map(|(event, (recent, _))| match recent.kind {
-            _ if since.since(recent.end) > CAUSE_MS => None,
+            _ if since.millis_since(recent.end) > MAX_CAUSE_DELAY_MS => None,
             ClusterEventKind::Broker { change: BrokerChange::ShuttingDown, .. } if recent.start > first => None,
             ClusterEventKind::Broker { id, change, .. } => Some(Cause { event, broker: NodeId(id), change }),
             _ => None,
@@ -227,28 +227,35 @@ impl Recorder {
         let mut causes: Vec<Cause> = causes.collect();
         // The fencing that ends a controlled shutdown finds the work done.
         causes.sort_by_key(|cause| cause.change != BrokerChange::ShuttingDown);
-        let cause_of = |change: &Move| causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event);
-        let mut moves = std::mem::take(&mut self.partitions.moves);
+        let cause_of =
+            |change: &PartitionTransition| causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event);
+        let mut transitions = std::mem::take(&mut self.partitions.transitions);
         let mut without_cause = None;
-        for run in moves.chunk_by(|a, b| cause_of(a) == cause_of(b)) {
+        for run in transitions.chunk_by(|a, b| cause_of(a) == cause_of(b)) {
             let Some((first, last)) = run.first().zip(run.last()) else { continue };
             let event = cause_of(first).unwrap_or_else(|| {
-                *without_cause.get_or_insert_with(|| self.push(ClusterEventKind::Partitions, first.at, false))
+                *without_cause.get_or_insert_with(|| self.push_event(ClusterEventKind::Partitions, first.record, false))
             });
-            self.apply_moves(event, run, self.point(first.at), self.point(last.at));
+            self.apply_transitions(event, run, self.point(first.record), self.point(last.record));
         }
-        moves.clear();
-        self.partitions.moves = moves;
+        transitions.clear();
+        self.partitions.transitions = transitions;
     }
 
-    fn apply_moves(&mut self, index: usize, moves: &[Move], first: Point, last: Point) {
-        let Some(event) = self.event(index) else { return };
-        event.cover(first, last);
+    fn apply_transitions(
+        &mut self,
+        index: usize,
+        transitions: &[PartitionTransition],
+        first: LogPoint,
+        last: LogPoint,
+    ) {
+        let Some(event) = self.event_mut(index) else { return };
+        event.extend_to(first, last);
         let (has_cause, effects) = (event.kind != ClusterEventKind::Partitions, &mut event.effects);
-        for change in moves {
+        for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
                 (false, true) => effects.online += 1,
-                (true, true) if change.old_leader != change.new_leader => effects.moved += 1,
+                (true, true) if change.old_leader != change.new_leader => effects.leader_changes += 1,
                 _ => {}
             }
             effects.unclean += u64::from(change.is_unclean);
@@ -256,27 +263,27 @@ impl Recorder {
             effects.reassigning += u64::from(change.is_reassigning == Some(true));
             effects.reassigned += u64::from(change.is_reassigning == Some(false));
         }
-        for change in moves {
+        for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
                 (true, false) => self.begin_offline(change.topic, change.partition, Some(index)),
                 (false, true) => self.end_offline(change.topic, change.partition, last),
                 _ => {}
             }
         }
-        self.note_offline_count(first);
+        self.record_offline_count(first);
     }
 
     fn begin_offline(&mut self, topic: Uuid, partition: i32, event: Option<usize>) {
         let outages = &self.partitions.outages;
         if !outages.last().is_some_and(|last| last.event == event && last.remaining > 0) {
             let origin = self.origin;
-            let start = event.and_then(|index| self.event(index)).map_or(origin, |event| event.start);
-            let interval = self.open(IntervalKind::Offline { partitions: 0, names: Vec::new() }, start);
+            let start = event.and_then(|index| self.event_mut(index)).map_or(origin, |event| event.start);
+            let interval = self.open_interval(IntervalKind::Offline { partitions: 0, names: Vec::new() }, start);
             self.partitions.outages.push(Outage { event, interval, remaining: 0 });
         }
         let state = &mut self.partitions;
         state.offline.insert((topic, partition), state.outages.len() - 1);
-        let add = |state: &Partitions, count: &mut u64, names: &mut Vec<String>| {
+        let add = |state: &PartitionTracker, count: &mut u64, names: &mut Vec<String>| {
             *count += 1;
             if names.len() < MAX_NAMES {
                 names.push(format!("{}-{partition}", state.topic_name(topic)));
@@ -293,48 +300,49 @@ impl Recorder {
         }
     }
 
-    fn end_offline(&mut self, topic: Uuid, partition: i32, at: Point) {
+    fn end_offline(&mut self, topic: Uuid, partition: i32, position: LogPoint) {
         let index = self.partitions.offline.remove(&(topic, partition));
         let Some(outage) = index.and_then(|index| self.partitions.outages.get_mut(index)) else { return };
         outage.remaining -= 1;
         if let Outage { event, interval, remaining: 0 } = *outage {
-            self.close(interval, at);
-            self.set_offline_for(event, at, false);
+            self.close_interval(interval, position);
+            self.set_offline_duration(event, position, false);
         }
     }
 
-    fn set_offline_for(&mut self, event: Option<usize>, end: Point, ongoing: bool) {
-        if let Some(event) = event.and_then(|index| self.event(index)) {
-            let lasted = Lasted { ms: end.since(event.start), ongoing };
-            event.effects.offline_for = event.effects.offline_for.max(Some(lasted));
+    fn set_offline_duration(&mut self, event: Option<usize>, end: LogPoint, ongoing: bool) {
+        if let Some(event) = event.and_then(|index| self.event_mut(index)) {
+            let duration = Elapsed { ms: end.millis_since(event.start), ongoing };
+            event.effects.offline_duration = event.effects.offline_duration.max(Some(duration));
         }
     }
 
-    fn note_offline_count(&mut self, at: Point) {
+    fn record_offline_count(&mut self, position: LogPoint) {
         let (counts, count) = (&mut self.partitions.offline_counts, self.partitions.offline.len() as u64);
-        counts.pop_if(|(last, _)| *last == at);
+        counts.pop_if(|(last, _)| *last == position);
         if counts.last().map_or(0, |(_, last)| *last) != count {
-            counts.push((at, count));
+            counts.push((position, count));
         }
     }
 
     /// Opens the interval of the partitions that are out of sync where the log begins.
     pub(super) fn begin_partitions(&mut self) {
         let peak = self.partitions.out_of_sync;
-        self.partitions.standing = peak;
-        self.partitions.standing_interval =
-            (peak > 0).then(|| self.open(IntervalKind::OutOfSync { peak }, self.origin));
+        self.partitions.preexisting = peak;
+        self.partitions.preexisting_interval =
+            (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.origin));
     }
 
-    fn count_out_of_sync(&mut self, was: bool, is: bool, at: RecordRef) {
-        let count = (self.partitions.out_of_sync + u64::from(is)).saturating_sub(was.into());
+    fn count_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, position: RecordRef) {
+        let count = (self.partitions.out_of_sync + u64::from(is_out_of_sync)).saturating_sub(was_out_of_sync.into());
         self.partitions.out_of_sync = count;
-        if was == is || self.in_base {
+        if was_out_of_sync == is_out_of_sync || self.is_initial_state {
             return;
         }
-        if count > self.partitions.standing {
+        if count > self.partitions.preexisting {
             let open = self.partitions.out_of_sync_interval;
-            let index = open.unwrap_or_else(|| self.open(IntervalKind::OutOfSync { peak: 0 }, self.point(at)));
+            let index =
+                open.unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.point(position)));
             self.partitions.out_of_sync_interval = Some(index);
             if let Some(IntervalKind::OutOfSync { peak }) = self.intervals.get_mut(index).map(|open| &mut open.kind) {
                 *peak = count.max(*peak);
@@ -342,17 +350,17 @@ impl Recorder {
             return;
         }
         let state = &mut self.partitions;
-        state.standing = count;
-        for index in [state.out_of_sync_interval.take(), state.standing_interval.take_if(|_| count == 0)] {
-            index.into_iter().for_each(|index| self.close(index, self.point(at)));
+        state.preexisting = count;
+        for index in [state.out_of_sync_interval.take(), state.preexisting_interval.take_if(|_| count == 0)] {
+            index.into_iter().for_each(|index| self.close_interval(index, self.point(position)));
         }
     }
 
     /// Returns the number of offline partitions over time.
-    pub(super) fn finish_partitions(&mut self, end: Point) -> Vec<(Point, u64)> {
-        let Partitions { outages, offline_counts, .. } = std::mem::take(&mut self.partitions);
+    pub(super) fn finish_partitions(&mut self, end: LogPoint) -> Vec<(LogPoint, u64)> {
+        let PartitionTracker { outages, offline_counts, .. } = std::mem::take(&mut self.partitions);
         for outage in outages.into_iter().filter(|outage| outage.remaining > 0) {
-            self.set_offline_for(outage.event, end, true);
+            self.set_offline_duration(outage.event, end, true);
         }
         offline_counts
     }

@@ -20,27 +20,27 @@ impl Timeline {
     /// Returns the offset one step away; `None` if there is none in that direction or `progress` cancels.
     pub fn step(&self, from: Offset, stride: Stride, forward: bool, progress: &dyn Progress) -> Option<Offset> {
         let log = self.log()?;
-        let reach = self.reach();
+        let reach = self.available_ranges();
         let ends = reach.iter().flat_map(|reach| [reach.first, reach.last]);
-        let ends = ends.chain(self.last());
-        let in_reach = |offset: &Offset| {
+        let ends = ends.chain(self.last_offset());
+        let is_available = |offset: &Offset| {
             let mut reach = reach.iter();
             reach.any(|reach| reach.first <= *offset && *offset <= reach.last)
         };
         let found = match stride {
             Stride::Snapshot => {
-                let snapshots = log.checkpoint_ends().into_iter();
+                let snapshots = log.snapshot_ends().into_iter();
                 let snapshots = snapshots.map(|(end, _)| end.plus(-1));
-                nearest(from, forward, snapshots.filter(in_reach))
+                nearest(from, forward, snapshots.filter(is_available))
             }
-            _ => record(log, from, stride, forward, progress)?,
+            _ => find_next_record(log, from, stride, forward, progress)?,
         };
         // The start and end of an available range are always valid stops.
         let edge = match forward {
             true => nearest(from, true, ends),
             false => nearest(from, false, reach.iter().flat_map(|r| [r.first, r.last])),
         };
-        match (found.filter(in_reach), edge) {
+        match (found.filter(is_available), edge) {
             (Some(found), Some(edge)) if forward => Some(found.min(edge)),
             (Some(found), Some(edge)) => Some(found.max(edge)),
             (found, edge) => found.or(edge),
@@ -58,28 +58,34 @@ fn nearest(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -
 
 /// Finds the next record other than a NoOpRecord, or the end of the next batch that has one. Returns `Some(None)` if
 /// there is none, and `None` if cancelled.
-fn record(log: &Log, from: Offset, stride: Stride, forward: bool, progress: &dyn Progress) -> Option<Option<Offset>> {
+fn find_next_record(
+    log: &Log,
+    from: Offset,
+    stride: Stride,
+    forward: bool,
+    progress: &dyn Progress,
+) -> Option<Option<Offset>> {
     let first = log.segments().first().map(|file| file.batches().start);
     let first = first.unwrap_or(log.batch_count());
-    let (beyond, _) = log.within(from);
-    let stops = |batch: Batch<'_>| match stride {
-        Stride::Record => telling(batch)
+    let (beyond, _) = log.split_batches_at(from);
+    let find_stop = |batch: Batch<'_>| match stride {
+        Stride::Record => non_noop_records(batch)
             .map(|record| record.offset())
-            .filter(|at| if forward { *at > from } else { *at < from })
+            .filter(|offset| if forward { *offset > from } else { *offset < from })
             .reduce(|a, b| if forward { a.min(b) } else { a.max(b) }),
         _ => {
             let last = batch.header().last_offset();
             let beyond = if forward { last > from } else { last < from };
-            (beyond && telling(batch).next().is_some()).then_some(last)
+            (beyond && non_noop_records(batch).next().is_some()).then_some(last)
         }
     };
     let search = |batches: &mut dyn Iterator<Item = usize>| {
-        for place in batches {
-            let found = log.batch(place).filter(Batch::counts).and_then(stops);
+        for index in batches {
+            let found = log.batch(index).filter(Batch::is_applicable).and_then(find_stop);
             if found.is_some() {
                 return Some(found);
             }
-            if !progress.go_on(0) {
+            if !progress.advance(0) {
                 return None;
             }
         }
@@ -92,15 +98,15 @@ fn record(log: &Log, from: Offset, stride: Stride, forward: bool, progress: &dyn
 }
 
 /// The first offset of the stride that ends at a moment.
-pub(super) fn begin(log: &Log, end: Offset, stride: Stride) -> Offset {
-    match (stride, log.batch_with(end)) {
+pub(super) fn stride_start(log: &Log, end: Offset, stride: Stride) -> Offset {
+    match (stride, log.batch_at_offset(end)) {
         (Stride::Batch, Some(batch)) => batch.header().base_offset,
         _ => end,
     }
 }
 
 /// The records of a batch, except NoOpRecords.
-fn telling(batch: Batch<'_>) -> impl Iterator<Item = Record<'_>> {
+fn non_noop_records(batch: Batch<'_>) -> impl Iterator<Item = Record<'_>> {
     let control = batch.header().is_control();
     let records = batch.records().filter_map(Result::ok);
     records.filter(move |record| {

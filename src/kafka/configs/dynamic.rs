@@ -6,7 +6,7 @@ use super::{Scope, config, definition, valid_values};
 use crate::kafka::codes::ConfigResourceType;
 
 /// Keys that can be set as a cluster-wide default, sorted.
-const FOR_ALL: &[&str] = &[
+const CLUSTER_WIDE_KEYS: &[&str] = &[
     "background.threads",
     "compression.gzip.level",
     "compression.lz4.level",
@@ -83,7 +83,7 @@ const FOR_ALL: &[&str] = &[
 ];
 
 /// Keys that only take effect when set per broker, sorted.
-const FOR_ONE: &[&str] = &[
+const PER_BROKER_KEYS: &[&str] = &[
     "cordoned.log.dirs",
     "listener.security.protocol.map",
     "listeners",
@@ -125,7 +125,7 @@ const FOR_ONE: &[&str] = &[
 
 /// The per-broker keys that also need a listener prefix.
 // Kafka: DynamicBrokerConfig.DYNAMIC_SECURITY_CONFIGS.
-const FOR_A_LISTENER: &[&str] = &[
+const PER_LISTENER_KEYS: &[&str] = &[
     "ssl.key.password",
     "ssl.keystore.certificate.chain",
     "ssl.keystore.key",
@@ -140,21 +140,22 @@ const FOR_A_LISTENER: &[&str] = &[
 
 /// Returns why a broker of the newest release ignores a per-broker or cluster-wide dynamic config, or `None` if it
 /// accepts it. Unknown keys accept any value.
-pub fn ignored(key: &str, value: &str, for_all: bool) -> Option<String> {
-    let bare = config(Scope::Broker, key).filter(|definition| definition.is_current());
-    let of_listener = key.starts_with("listener.name.");
-    let one = FOR_ONE.binary_search(&key).is_ok();
-    if bare.is_some() && !one && FOR_ALL.binary_search(&key).is_err() {
+pub fn ignore_reason(key: &str, value: &str, is_cluster_wide: bool) -> Option<String> {
+    let exact_definition = config(Scope::Broker, key).filter(|definition| definition.is_current());
+    let has_listener_prefix = key.starts_with("listener.name.");
+    let is_per_broker = PER_BROKER_KEYS.binary_search(&key).is_ok();
+    if exact_definition.is_some() && !is_per_broker && CLUSTER_WIDE_KEYS.binary_search(&key).is_err() {
         return Some("it is read from the configuration file only".to_owned());
     }
-    if FOR_A_LISTENER.contains(&key) {
+    if PER_LISTENER_KEYS.contains(&key) {
         return Some("it has to be set for a listener, as listener.name.LISTENER.KEY".to_owned());
     }
     let bare_name = definition(ConfigResourceType::BROKER, key).map_or(key, |definition| definition.name);
-    if for_all && (one || (of_listener && FOR_ONE.binary_search(&bare_name).is_ok())) {
+    if is_cluster_wide && (is_per_broker || (has_listener_prefix && PER_BROKER_KEYS.binary_search(&bare_name).is_ok()))
+    {
         return Some("it has to be set per broker".to_owned());
     }
-    valid_values::dynamic_refusal(bare?, value)
+    valid_values::dynamic_value_error(exact_definition?, value)
 }
 
 #[cfg(test)]
@@ -163,8 +164,8 @@ mod tests {
 
     // Expected results come from starting 4.4.0 brokers with these configs.
     #[test]
-    fn configs_are_ignored_as_by_a_broker() {
-        for (key, value, for_all, taken) in [
+    fn ignored_configs_match_real_broker() {
+        for (key, value, is_cluster_wide, is_accepted) in [
             // "contains invalid values ..., these configs will be ignored".
             ("num.io.threads", "abc", true, false),
             ("num.io.threads", "-1", true, false),
@@ -190,13 +191,13 @@ mod tests {
             ("some.unknown", "x", true, true),
             ("log.message.format.version", "2.8", true, true),
         ] {
-            let found = ignored(key, value, for_all);
-            assert_eq!(found.is_none(), taken, "{key}={value}: {found:?}");
+            let found = ignore_reason(key, value, is_cluster_wide);
+            assert_eq!(found.is_none(), is_accepted, "{key}={value}: {found:?}");
         }
     }
 
     #[test]
     fn names_are_sorted() {
-        assert!(FOR_ALL.is_sorted() && FOR_ONE.is_sorted());
+        assert!(CLUSTER_WIDE_KEYS.is_sorted() && PER_BROKER_KEYS.is_sorted());
     }
 }

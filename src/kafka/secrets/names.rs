@@ -1,7 +1,7 @@
 //! Names that suggest a secret, used for undefined config keys and for names inside values.
 
 /// Matched anywhere in a name, ignoring separators such as dots, hyphens and underscores.
-const TELLING: [&str; 13] = [
+const SENSITIVE_SUBSTRINGS: [&str; 13] = [
     "password",
     "passwd",
     "passphrase",
@@ -19,41 +19,41 @@ const TELLING: [&str; 13] = [
 ];
 
 /// Matched only as a whole word: `db.pass`, not `bypass`.
-const WORDS: [&str; 7] = ["pass", "pw", "psk", "cred", "creds", "jwk", "jwks"];
+const SENSITIVE_TOKENS: [&str; 7] = ["pass", "pw", "psk", "cred", "creds", "jwk", "jwks"];
 
 /// Whether a name suggests a secret. A name with invalid UTF-8 (U+FFFD) also does, since that could hide a sensitive
 /// word.
-pub(super) fn tells(name: &str) -> bool {
+pub(super) fn is_sensitive(name: &str) -> bool {
     let joined: String = name.chars().filter(|c| c.is_alphanumeric()).collect();
     let joined = joined.to_lowercase();
     name.contains(char::REPLACEMENT_CHARACTER)
-        || TELLING.iter().any(|word| joined.contains(word))
-        || words(name).any(|word| WORDS.iter().any(|telling| word.eq_ignore_ascii_case(telling)))
+        || SENSITIVE_SUBSTRINGS.iter().any(|token| joined.contains(token))
+        || tokens(name).any(|token| SENSITIVE_TOKENS.iter().any(|sensitive| token.eq_ignore_ascii_case(sensitive)))
 }
 
 /// Whether the last of several words is "key": `tls.key`, `accountKey`, not `monkey` or `key`.
 pub(super) fn ends_in_key(name: &str) -> bool {
-    let mut last = words(name).filter(|word| !word.is_empty());
-    last.next().is_some() && last.last().is_some_and(|word| word.eq_ignore_ascii_case("key"))
+    let mut last = tokens(name).filter(|token| !token.is_empty());
+    last.next().is_some() && last.last().is_some_and(|token| token.eq_ignore_ascii_case("key"))
 }
 
 /// The words of a name: `db.userPass` has three.
-fn words(name: &str) -> impl Iterator<Item = &str> {
+fn tokens(name: &str) -> impl Iterator<Item = &str> {
     name.split(|c: char| !c.is_alphanumeric()).flat_map(|part| {
         let mut rest = part;
         std::iter::from_fn(move || {
             if rest.is_empty() {
                 return None;
             }
-            let mut before = false;
-            let end = rest.char_indices().find_map(|(at, c)| {
-                let begins = before && c.is_uppercase();
-                before = c.is_lowercase();
-                begins.then_some(at)
+            let mut after_lowercase = false;
+            let end = rest.char_indices().find_map(|(index, c)| {
+                let begins = after_lowercase && c.is_uppercase();
+                after_lowercase = c.is_lowercase();
+                begins.then_some(index)
             });
-            let (word, left) = rest.split_at(end.unwrap_or(rest.len()));
-            rest = left;
-            Some(word)
+            let (token, remainder) = rest.split_at(end.unwrap_or(rest.len()));
+            rest = remainder;
+            Some(token)
         })
     })
 }
@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_taken_apart_as_people_write_them() {
+    fn sensitive_names_are_detected_in_any_style() {
         for name in [
             "db.pwd",
             "passwd",
@@ -76,10 +76,10 @@ mod tests {
             "ssl.key.pass.phrase",
             "my.jwks",
         ] {
-            assert!(tells(name), "{name}");
+            assert!(is_sensitive(name), "{name}");
         }
         for name in ["bypass", "compass.x", "passive", "num.threads", "key", ""] {
-            assert!(!tells(name), "{name}");
+            assert!(!is_sensitive(name), "{name}");
         }
         assert!(ends_in_key("tls.key") && ends_in_key("accountKey") && ends_in_key("A_KEY"));
         assert!(!ends_in_key("monkey") && !ends_in_key("key") && !ends_in_key("key.x"));

@@ -3,50 +3,50 @@
 use super::names;
 
 /// Well-known prefixes of keys and tokens: PEM, JSON web tokens, and keys of cloud and code hosting providers.
-const KNOWN: [&str; 6] = ["-----BEGIN ", "eyJ", "AKIA", "ASIA", "ghp_", "glpat-"];
+const SECRET_PREFIXES: [&str; 6] = ["-----BEGIN ", "eyJ", "AKIA", "ASIA", "ghp_", "glpat-"];
 
 /// Whether a value looks like it contains a secret.
 pub(super) fn has_secret(value: &str) -> bool {
-    KNOWN.iter().any(|start| value.contains(start))
-        || has_user_of_address(value)
+    SECRET_PREFIXES.iter().any(|start| value.contains(start))
+        || has_url_userinfo(value)
         || has_authorization(value)
-        || has_telling_pair(value)
+        || has_sensitive_pair(value)
 }
 
 /// `https://user:password@host`. Nothing else that Kafka knows has an `@` in an address.
-fn has_user_of_address(value: &str) -> bool {
-    let mut behind = value.split("://").skip(1);
-    behind.any(|rest| rest.split(char::is_whitespace).next().unwrap_or(rest).contains('@'))
+fn has_url_userinfo(value: &str) -> bool {
+    let mut after_scheme = value.split("://").skip(1);
+    after_scheme.any(|rest| rest.split(char::is_whitespace).next().unwrap_or(rest).contains('@'))
 }
 
 /// `Bearer TOKEN`, `Basic BASE64`: what follows the scheme of an Authorization header.
 fn has_authorization(value: &str) -> bool {
-    let mut words = value.split(|c: char| c.is_whitespace() || "\"':=,;".contains(c));
-    let scheme = |word: &str| ["bearer", "basic"].iter().any(|s| word.eq_ignore_ascii_case(s));
-    words.any(scheme) && words.any(|word| !word.is_empty())
+    let mut tokens = value.split(|c: char| c.is_whitespace() || "\"':=,;".contains(c));
+    let scheme = |token: &str| ["bearer", "basic"].iter().any(|s| token.eq_ignore_ascii_case(s));
+    tokens.any(scheme) && tokens.any(|token| !token.is_empty())
 }
 
 /// `password=...` as in options of a JVM, a login module or an address; `"password": ...` as in JSON and
 /// headers; `--password ...`.
-fn has_telling_pair(value: &str) -> bool {
-    let in_name = |c: char| c.is_alphanumeric() || "._-".contains(c);
-    value.match_indices(['=', ':', ' ']).any(|(at, joint)| {
-        let (before, after) = value.split_at(at);
-        let after = after.strip_prefix(joint).unwrap_or_default();
-        let bare = match joint {
+fn has_sensitive_pair(value: &str) -> bool {
+    let is_name_char = |c: char| c.is_alphanumeric() || "._-".contains(c);
+    value.match_indices(['=', ':', ' ']).any(|(index, separator)| {
+        let (before, after) = value.split_at(index);
+        let after = after.strip_prefix(separator).unwrap_or_default();
+        let bare = match separator {
             " " => before,
             _ => before.trim_end_matches([' ', '"', '\'', '\\']),
         };
-        let (_, name) = bare.split_at(bare.trim_end_matches(in_name).len());
-        let joins = match joint {
+        let (_, name) = bare.split_at(bare.trim_end_matches(is_name_char).len());
+        let is_assignment = match separator {
             "=" => true,
             // Not `PRIVATE:SASL_SSL`, which names a listener, nor the port of a host.
             ":" => bare.len() < before.len() || after.starts_with(' '),
             _ => name.starts_with('-'),
         };
-        joins
+        is_assignment
             && !after.trim().is_empty()
-            && (names::tells(name) || names::ends_in_key(name) || name.eq_ignore_ascii_case("authorization"))
+            && (names::is_sensitive(name) || names::ends_in_key(name) || name.eq_ignore_ascii_case("authorization"))
     })
 }
 
@@ -56,7 +56,7 @@ mod tests {
     use crate::kafka::configs::{self, Type};
 
     #[test]
-    fn secrets_are_told_by_their_form() {
+    fn secret_values_are_detected() {
         for value in [
             "https://user:hunter2@host/x",
             "a, jdbc:postgresql://u:p@db:5432/x",

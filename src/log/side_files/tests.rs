@@ -2,46 +2,46 @@
 
 use super::*;
 
-fn at(name: &str) -> Arc<Path> {
+fn path(name: &str) -> Arc<Path> {
     Path::new(name).into()
 }
 
 #[test]
-fn identities_of_both_versions() {
-    let old = meta_properties(at("m"), b"broker.id=7\n").unwrap();
+fn meta_properties_parse_in_both_versions() {
+    let old = parse_meta_properties(path("m"), b"broker.id=7\n").unwrap();
     assert_eq!((old.version, old.node_id, old.cluster_id), (0, Some(NodeId(7)), None));
     let new = b"version=1\nnode.id=3\ncluster.id=c\ndirectory.id=AAAAAAAAAAAAAAAAAAAAAg\n";
-    let new = meta_properties(at("m"), new).unwrap();
+    let new = parse_meta_properties(path("m"), new).unwrap();
     assert_eq!((new.node_id, new.cluster_id.as_deref()), (Some(NodeId(3)), Some("c")));
     assert_eq!(new.directory_id, Some(Uuid::LOST));
     for bad in ["version=2\n", "version=1\ncluster.id=c\n", "version=1\nnode.id=3\n", "version=x", "", "#\n"] {
-        assert!(meta_properties(at("m"), bad.as_bytes()).is_err(), "{bad}");
+        assert!(parse_meta_properties(path("m"), bad.as_bytes()).is_err(), "{bad}");
     }
 }
 
 #[test]
-fn quorum_states_of_both_versions() {
+fn quorum_state_parses_in_both_versions() {
     let v0 = br#"{"clusterId":"","leaderId":1,"leaderEpoch":4,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0}"#;
-    let v0 = quorum_state(at("q"), v0).unwrap();
+    let v0 = parse_quorum_state(path("q"), v0).unwrap();
     assert_eq!(v0.current_voters, Some(vec![NodeId(1), NodeId(2)]));
     assert_eq!((v0.leader_id, v0.leader_epoch, v0.voted_id), (NodeId(1), Epoch(4), NodeId(-1)));
     let v1 =
         br#"{"leaderId":1,"leaderEpoch":1,"votedId":2,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAg","data_version":1}"#;
-    let v1 = quorum_state(at("q"), v1).unwrap();
+    let v1 = parse_quorum_state(path("q"), v1).unwrap();
     assert_eq!((v1.voted_directory_id, v1.current_voters), (Some(Uuid::LOST), None));
     for bad in ["", "{}", r#"{"data_version":2}"#, r#"{"data_version":0,"leaderId":5000000000}"#] {
-        assert!(quorum_state(at("q"), bad.as_bytes()).is_err(), "{bad}");
+        assert!(parse_quorum_state(path("q"), bad.as_bytes()).is_err(), "{bad}");
     }
 }
 
 /// Each case was checked by starting a 4.4.0 controller on it.
 #[test]
-fn quorum_states_have_every_field_of_their_version() {
+fn quorum_state_requires_every_field() {
     let fields = [
         r#""clusterId":"","leaderId":1,"leaderEpoch":4,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":0"#,
         r#""leaderId":1,"leaderEpoch":1,"votedId":2,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAg","data_version":1"#,
     ];
-    let read = |text: &str| quorum_state(at("q"), text.as_bytes());
+    let read = |text: &str| parse_quorum_state(path("q"), text.as_bytes());
     for all in fields.map(|fields| fields.split(',').collect::<Vec<_>>()) {
         for without in 0..all.len() {
             let mut less = all.clone();
@@ -65,8 +65,8 @@ fn quorum_states_have_every_field_of_their_version() {
 
 /// Each case was checked by starting a 4.4.0 controller on it.
 #[test]
-fn partitions_have_a_topic_id_that_stands_for_one() {
-    let read = |text: &str| partition_metadata(at("p"), text.as_bytes()).map(|p| p.topic_id);
+fn partition_metadata_requires_valid_topic_id() {
+    let read = |text: &str| parse_partition_metadata(path("p"), text.as_bytes()).map(|p| p.topic_id);
     let id = "SLv6ZqGcT4a0qgAT-nhGQQ";
     for good in [
         format!("version: 0\ntopic_id: {id}"),
@@ -90,8 +90,8 @@ fn partitions_have_a_topic_id_that_stands_for_one() {
 }
 
 #[test]
-fn leader_epochs_rise() {
-    let read = |text: &str| leader_epochs(at("l"), text.as_bytes()).map(|l| l.entries);
+fn leader_epochs_parse_like_kafka() {
+    let read = |text: &str| parse_leader_epochs(path("l"), text.as_bytes()).map(|l| l.entries);
     assert_eq!(read(""), Ok(vec![]));
     assert_eq!(read("0\n0\n"), Ok(vec![]));
     let two = vec![(Epoch(1), Offset(0)), (Epoch(3), Offset(9))];
@@ -121,8 +121,8 @@ fn leader_epochs_rise() {
 
 #[test]
 fn zeroed_leader_epochs_are_reported_like_other_zeroed_files() {
-    let fault = |bytes: &[u8]| leader_epochs(Path::new("").into(), bytes).err();
-    assert_eq!(fault(&[0; 25]), written(&[0]).err());
+    let error = |bytes: &[u8]| parse_leader_epochs(Path::new("").into(), bytes).err();
+    assert_eq!(error(&[0; 25]), reject_blank(&[0]).err());
     // Kafka accepts an empty one.
-    assert_eq!(fault(&[]), None);
+    assert_eq!(error(&[]), None);
 }

@@ -7,61 +7,61 @@ fn flipped(byte: usize, bit: u8) -> Log {
     let mut bytes: Vec<u8> = (0..5).flat_map(|n| batch(n, 1, &[NO_OP])).collect();
     let size = batch(0, 1, &[NO_OP]).len();
     bytes[2 * size + byte] ^= bit;
-    of_segment(bytes)
+    open_segment(bytes)
 }
 
 #[test]
-fn a_batch_with_a_wrong_number_is_one_defect_and_loses_nothing() {
+fn wrong_base_offset_is_one_defect_without_loss() {
     // Offset 2 becomes 3, 0, and 2^40 + 2: the last byte, and one in the middle.
-    for (byte, bit, says, kafka) in [
+    for (byte, bit, offset, kafka) in [
         (7, 1, 3, "opens the log"),
         (7, 2, 0, "opens the log"),
         (2, 1, (1 << 40) + 2, "refuses to start"),
         (0, 128, i64::MIN + 2, "refuses to start"),
     ] {
         let log = flipped(byte, bit);
-        let defect = only(&log);
-        assert_eq!(defect.code, Code::MisnumberedBatch, "{says}");
-        assert_eq!(defect.place.offset, Some(Offset(says)));
+        let defect = only_defect(&log);
+        assert_eq!(defect.code, Code::MisnumberedBatch, "{offset}");
+        assert_eq!(defect.location.offset, Some(Offset(offset)));
         assert_eq!(defect.expected.as_deref(), Some("2"));
         assert_eq!(defect.lost, None);
-        assert!(defect.kafka.unwrap().contains(kafka), "{says}");
+        assert!(defect.kafka.unwrap().contains(kafka), "{offset}");
     }
 }
 
 #[test]
-fn the_first_batch_of_a_segment_may_have_a_wrong_number_too() {
+fn wrong_base_offset_is_detected_in_first_batch() {
     let mut later = segment(6, 1);
     later[7] ^= 1;
     for log in [
-        of_segment([batch(1, 1, &[NO_OP]), batch(1, 1, &[NO_OP])].concat()),
-        Folder::new().segment(0, segment(0, 1)).segment(6, later).open(),
+        open_segment([batch(1, 1, &[NO_OP]), batch(1, 1, &[NO_OP])].concat()),
+        TestDir::new().segment(0, segment(0, 1)).segment(6, later).open(),
     ] {
-        assert_eq!(only(&log).code, Code::MisnumberedBatch);
+        assert_eq!(only_defect(&log).code, Code::MisnumberedBatch);
     }
     // A renamed segment is not a misnumbered batch.
-    let renamed = Folder::new().segment(0, segment(2, 1)).open();
+    let renamed = TestDir::new().segment(0, segment(2, 1)).open();
     assert_eq!(codes(&renamed), [Code::NameMismatch]);
 }
 
 #[test]
-fn a_batch_with_a_wrong_epoch_is_named_and_not_the_next_one() {
-    let defect = only(&flipped(15, 4));
-    assert_eq!(defect.code, Code::EpochFalls);
-    assert_eq!(defect.place.offset, Some(Offset(2)));
+fn wrong_epoch_blames_outlier_batch() {
+    let defect = only_defect(&flipped(15, 4));
+    assert_eq!(defect.code, Code::EpochDecreases);
+    assert_eq!(defect.location.offset, Some(Offset(2)));
     assert_eq!(defect.found.as_deref(), Some("5"));
     assert!(defect.kafka.unwrap().contains("treats 5"));
     // An epoch that spans several batches is considered real.
     let two = [batch(1, 5, &[NO_OP]), batch(2, 5, &[NO_OP]), batch(3, 1, &[NO_OP])];
-    let falls = only(&of_segment([batch(0, 1, &[NO_OP]), two.concat()].concat()));
-    assert_eq!(falls.place.offset, Some(Offset(3)));
+    let falls = only_defect(&open_segment([batch(0, 1, &[NO_OP]), two.concat()].concat()));
+    assert_eq!(falls.location.offset, Some(Offset(3)));
 }
 
 #[test]
-fn what_a_bad_batch_held_is_told_by_its_neighbours() {
+fn lost_range_is_inferred_from_neighbors() {
     // The last offset delta, and the record count.
     for byte in [26, 60] {
-        let defect = only(&flipped(byte, 16));
+        let defect = only_defect(&flipped(byte, 16));
         assert_eq!(defect.code, Code::CrcMismatch);
         let lost = defect.lost.unwrap();
         assert_eq!(lost.records, Some(1), "byte {byte}");
@@ -70,12 +70,12 @@ fn what_a_bad_batch_held_is_told_by_its_neighbours() {
 }
 
 #[test]
-fn what_stands_behind_a_footer_does_not_make_a_checkpoint_incomplete() {
-    let zeros = [checkpoint(1).finish(), vec![0; 512]].concat();
-    let other = [checkpoint(1).finish(), b"something else, and enough of it".to_vec()].concat();
+fn bytes_after_footer_leave_snapshot_complete() {
+    let zeros = [snapshot(1).finish(), vec![0; 512]].concat();
+    let other = [snapshot(1).finish(), b"something else, and enough of it".to_vec()].concat();
     for (bytes, code) in [(zeros, Code::ZeroTail), (other, Code::NotABatch)] {
-        let log = Folder::new().checkpoint(6, 1, bytes).segment(6, segment(6, 1)).open();
-        assert_eq!(only(&log).code, code);
-        assert!(log.checkpoint().is_some());
+        let log = TestDir::new().snapshot(6, 1, bytes).segment(6, segment(6, 1)).open();
+        assert_eq!(only_defect(&log).code, code);
+        assert!(log.snapshot().is_some());
     }
 }

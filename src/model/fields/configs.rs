@@ -1,12 +1,12 @@
 //! Fields of dynamic, static and effective configs, quotas and producer ids.
 
-use super::{Field, Type as T};
-use crate::analysis::{Agreement, ChainLink, ConfigSource, KeyComparison, Setting, ValueGroup};
+use super::{Field, FieldType as T};
+use crate::analysis::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
 use crate::image::Entity;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets;
-use crate::model::{Derived, Id, Object, Part, Sink, entity_name};
+use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, entity_name};
 use crate::record::{MetadataRecord, Text};
 use std::borrow::Cow;
 
@@ -31,14 +31,14 @@ const VALUE_TYPE: Field = Field::new(
     "",
     "the type that Kafka gives its values; null for a key that no release defines",
 )
-.follow(|o, to| to.put(definition(o).map(|known| known.kind.name())));
+.compute(|o, to| to.put(definition(o).map(|known| known.kind.name())));
 
 const DEFAULT: Field = Field::new("default", T::Text, "", "Kafka's default; empty for an empty list or text")
     .usual()
-    .follow(|o, to| to.put(definition(o).and_then(Config::default_value)));
+    .compute(|o, to| to.put(definition(o).and_then(Config::default_value)));
 
 const DIFFERS: Field =
-    Field::new("differs", T::Bool, "", "the value is not the default; null for a key that no release defines").follow(
+    Field::new("differs", T::Bool, "", "the value is not the default; null for a key that no release defines").compute(
         |o, to| {
             let differs = definition(o).map(|known| match value(o) {
                 // No secret has a default.
@@ -50,11 +50,11 @@ const DIFFERS: Field =
         },
     );
 
-const FIRST: Field = Field::new("firstRelease", T::Text, "", "first release since 3.3 that defines it")
-    .follow(|o, to| to.put(definition(o).map(|known| known.first)));
+const FIRST_RELEASE: Field = Field::new("firstRelease", T::Text, "", "first release since 3.3 that defines it")
+    .compute(|o, to| to.put(definition(o).map(|known| known.first)));
 
-const LAST: Field = Field::new("lastRelease", T::Text, "", "last release up to 4.4 that defines it")
-    .follow(|o, to| to.put(definition(o).map(|known| known.last)));
+const LAST_RELEASE: Field = Field::new("lastRelease", T::Text, "", "last release up to 4.4 that defines it")
+    .compute(|o, to| to.put(definition(o).map(|known| known.last)));
 
 pub(in crate::model) static CONFIG: &[Field] = &[
     Field::new("type", T::Text, "", "TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS or GROUP")
@@ -75,15 +75,15 @@ pub(in crate::model) static CONFIG: &[Field] = &[
             _ => to.null(),
         }),
     NAME,
-    Field::new("value", T::Text, "", "its value").usual().read(own_value),
+    Field::new("value", T::Text, "", "its value").usual().read(write_value),
     VALUE_TYPE,
     DEFAULT,
     DIFFERS,
-    FIRST,
-    LAST,
-    Field::new("dropped", T::Bool, "", "Kafka 4.2 and later drop it when they load the record").follow(|o, to| {
+    FIRST_RELEASE,
+    LAST_RELEASE,
+    Field::new("dropped", T::Bool, "", "Kafka 4.2 and later drop it when they load the record").compute(|o, to| {
         to.put(match o.id() {
-            Id::Config(resource, key) => Some(!configs::kept_on_replay(ConfigResourceType(resource.kind), key)),
+            Id::Config(resource, key) => Some(!configs::survives_replay(ConfigResourceType(resource.kind), key)),
             _ => None,
         });
     }),
@@ -92,12 +92,12 @@ pub(in crate::model) static CONFIG: &[Field] = &[
 pub(in crate::model) static STATIC_CONFIG: &[Field] = &[
     BROKER,
     NAME,
-    Field::new("value", T::Text, "", "its value; null when it is sensitive or not set").usual().read(own_value),
+    Field::new("value", T::Text, "", "its value; null when it is sensitive or not set").usual().read(write_value),
     VALUE_TYPE,
     DEFAULT,
     DIFFERS,
-    FIRST,
-    LAST,
+    FIRST_RELEASE,
+    LAST_RELEASE,
 ];
 
 pub(in crate::model) static EFFECTIVE_CONFIG: &[Field] = &[
@@ -105,20 +105,20 @@ pub(in crate::model) static EFFECTIVE_CONFIG: &[Field] = &[
     NAME,
     Field::new("value", T::Text, "", "the value in force")
         .usual()
-        .derive(|o, d, to| link_value(in_force(o, d).as_ref(), d, to)),
+        .derive(|o, d, to| write_link_value(in_force(o, d).as_ref(), d, to)),
     Field::new("source", T::Text, "", "where that is set: broker, cluster-default, broker-static, file or default")
         .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
         .usual()
         .derive(|o, d, to| to.put(in_force(o, d).map(|link| link.source.name()))),
     Field::new("dynamic", T::Text, "", "the dynamic config of this broker")
         .usual()
-        .derive(|o, d, to| link_value(chain(o, d).first(), d, to)),
+        .derive(|o, d, to| write_link_value(chain(o, d).first(), d, to)),
     Field::new("clusterDefault", T::Text, "", "the dynamic config of all brokers")
         .usual()
-        .derive(|o, d, to| link_value(chain(o, d).get(1), d, to)),
+        .derive(|o, d, to| write_link_value(chain(o, d).get(1), d, to)),
     Field::new("static", T::Text, "", "the value that the broker reported, or the one in its file")
         .usual()
-        .derive(|o, d, to| link_value(chain(o, d).get(2), d, to)),
+        .derive(|o, d, to| write_link_value(chain(o, d).get(2), d, to)),
     DEFAULT,
     Field::new("staticFile", T::Text, "", "its file from --server-properties; null if it reported the key").derive(
         |o, d, to| match (o.id(), chain(o, d).get(2)) {
@@ -137,22 +137,22 @@ pub(in crate::model) static CONFIG_DIFFERENCE: &[Field] = &[
         .derive(|o, d, to| to.put(comparison(o, d).and_then(|key| key.groups().first().map(ToString::to_string)))),
     Field::new("others", T::Texts, "", "the other values, and their brokers")
         .usual()
-        .derive(|o, d, to| to.all(others(o, d).iter().map(ToString::to_string))),
+        .derive(|o, d, to| to.all(minority_groups(o, d).iter().map(ToString::to_string))),
     Field::new("inForce", T::Text, "", "what the brokers run with, and what overrides the static values")
         .usual()
-        .derive(|o, d, to| to.put(comparison(o, d).as_ref().map(KeyComparison::describe_in_force))),
+        .derive(|o, d, to| to.put(comparison(o, d).as_ref().map(KeyComparison::describe_effective))),
     Field::new("since", T::Time, "", "when the last of the other brokers changed to its value, if the log shows it")
         .usual()
         .derive(|o, d, to| {
             let Id::ConfigDifference(key) = o.id() else { return to.null() };
-            let brokers = others(o, d).into_iter().flat_map(|group| group.brokers);
+            let brokers = minority_groups(o, d).into_iter().flat_map(|group| group.brokers);
             let changes = brokers.filter_map(|broker| d.node_history().static_config_change(broker, key));
             to.put(changes.filter(|(since, _)| since.is_exact).map(|(since, _)| since.time).max());
         }),
     Field::new("differs", T::Bool, "", "the brokers run with different values")
-        .derive(|o, d, to| to.put(comparison(o, d).map(|key| key.agreement == Agreement::Differs))),
+        .derive(|o, d, to| to.put(comparison(o, d).map(|key| key.agreement == ConfigAgreement::Differs))),
     Field::new("brokers", T::Numbers, "broker ids", "the brokers with other values")
-        .derive(|o, d, to| to.all(others(o, d).into_iter().flat_map(|group| group.brokers))),
+        .derive(|o, d, to| to.all(minority_groups(o, d).into_iter().flat_map(|group| group.brokers))),
 ];
 
 pub(in crate::model) static QUOTA: &[Field] = &[
@@ -161,12 +161,12 @@ pub(in crate::model) static QUOTA: &[Field] = &[
         .identity()
         .read(|o, to| to.put(entity(o).map(entity_name))),
     Field::new("user", T::Text, "", "the user; null when it is for every user or names none")
-        .follow(|o, to| to.put(entity(o).and_then(|e| e.part("user")).flatten())),
+        .compute(|o, to| to.put(entity(o).and_then(|e| e.part("user")).flatten())),
     Field::new("clientId", T::Text, "", "the client id; null when it is for every client or names none")
-        .follow(|o, to| to.put(entity(o).and_then(|e| e.part("client-id")).flatten())),
+        .compute(|o, to| to.put(entity(o).and_then(|e| e.part("client-id")).flatten())),
     Field::new("ip", T::Text, "", "the address; null when it is for every address or names none")
-        .follow(|o, to| to.put(entity(o).and_then(|e| e.part("ip")).flatten())),
-    Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").follow(|o, to| {
+        .compute(|o, to| to.put(entity(o).and_then(|e| e.part("ip")).flatten())),
+    Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").compute(|o, to| {
         let defaults = entity(o).into_iter().flat_map(Entity::parts).filter(|(_, name)| name.is_none());
         to.all(defaults.map(|(kind, _)| kind));
     }),
@@ -178,23 +178,24 @@ pub(in crate::model) static QUOTA: &[Field] = &[
         "bytes per second, percent of a thread, or operations per second",
     )
     .usual()
-    .read(|o, to| match o.part() {
-        Part::Quota(value, _) => to.put(value),
+    .read(|o, to| match o.data() {
+        ObjectData::Quota(value, _) => to.put(value),
         _ => to.null(),
     }),
 ];
 
 pub(in crate::model) static PRODUCER_IDS: &[Field] =
     &[Field::new("nextProducerId", T::Number, "producer id", "the first id of the next block").usual().read(
-        |o, to| match o.part() {
-            Part::ProducerIds(next, _) => to.put(next),
+        |o, to| match o.data() {
+            ObjectData::ProducerIds(next, _) => to.put(next),
             _ => to.null(),
         },
     )];
 
 /// The value of a dynamic or static config, and whether it is a secret.
 fn value<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
-    let vouched = |secret: bool| secret || object.set_by().is_none_or(|at| !object.records().has_valid_crc(at));
+    let must_hide =
+        |secret: bool| secret || object.set_by().is_none_or(|record| !object.records().has_valid_crc(record));
     match object.id() {
         Id::Config(resource, key) => {
             let Some(MetadataRecord::Config(record)) = object.record() else {
@@ -202,28 +203,28 @@ fn value<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
             };
             let value = record.value?.to_str();
             let secret = secrets::is_secret_config(ConfigResourceType(resource.kind), key, &value);
-            Some((value, vouched(secret)))
+            Some((value, must_hide(secret)))
         }
         Id::StaticConfig(_, key) => {
             let all = object.broker()?.registration.static_configs.present()?;
-            let is_it =
+            let is_key =
                 |name: &Text<'_>| name.bytes() == key.as_bytes() || (!name.is_valid() && name.to_str() == **key);
-            let value = all.iter().find(|config| is_it(&config.name))?.value?.to_str();
+            let value = all.iter().find(|config| is_key(&config.name))?.value?.to_str();
             let secret = secrets::is_secret_static_config(key, &value);
-            Some((value, vouched(secret)))
+            Some((value, must_hide(secret)))
         }
         _ => None,
     }
 }
 
-fn own_value(object: &Object<'_>, to: &mut dyn Sink) {
+fn write_value(object: &Object<'_>, to: &mut dyn ValueSink) {
     match value(object) {
-        Some((value, secret)) => guarded(&value, secret, to),
+        Some((value, secret)) => write_text_or_secret(&value, secret, to),
         None => to.null(),
     }
 }
 
-fn guarded(value: &str, secret: bool, to: &mut dyn Sink) {
+fn write_text_or_secret(value: &str, secret: bool, to: &mut dyn ValueSink) {
     match secret {
         true => to.secret(value),
         false => to.text(value),
@@ -238,25 +239,27 @@ fn definition(object: &Object<'_>) -> Option<&'static Config> {
     }
 }
 
-fn chain(object: &Object<'_>, derived: &Derived<'_>) -> Vec<ChainLink> {
+fn chain(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ConfigLayer> {
     match object.id() {
-        Id::EffectiveConfig(broker, key) => derived.configs().chain(*broker, key).into(),
+        Id::EffectiveConfig(broker, key) => derived.configs().layers(*broker, key).into(),
         _ => Vec::new(),
     }
 }
 
-fn in_force(object: &Object<'_>, derived: &Derived<'_>) -> Option<ChainLink> {
-    chain(object, derived).into_iter().find(|link| link.in_force)
+fn in_force(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<ConfigLayer> {
+    chain(object, derived).into_iter().find(|link| link.is_effective)
 }
 
-fn link_value(link: Option<&ChainLink>, derived: &Derived<'_>, to: &mut dyn Sink) {
+fn write_link_value(link: Option<&ConfigLayer>, derived: &DerivedState<'_>, to: &mut dyn ValueSink) {
     match link.and_then(|link| link.setting.as_ref()) {
-        Some(setting @ Setting { value: Some(value), .. }) => guarded(value, derived.configs().is_secret(setting), to),
+        Some(setting @ Setting { value: Some(value), .. }) => {
+            write_text_or_secret(value, derived.configs().is_secret(setting), to)
+        }
         _ => to.null(),
     }
 }
 
-fn comparison(object: &Object<'_>, derived: &Derived<'_>) -> Option<KeyComparison> {
+fn comparison(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<KeyComparison> {
     match object.id() {
         Id::ConfigDifference(key) => Some(derived.configs().compare(key.clone())),
         _ => None,
@@ -264,7 +267,7 @@ fn comparison(object: &Object<'_>, derived: &Derived<'_>) -> Option<KeyCompariso
 }
 
 /// The values of a key other than the most common one.
-fn others(object: &Object<'_>, derived: &Derived<'_>) -> Vec<ValueGroup> {
+fn minority_groups(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ValueGroup> {
     comparison(object, derived).iter().flat_map(|key| key.groups().iter().skip(1)).cloned().collect()
 }
 

@@ -1,20 +1,20 @@
 //! Fields of features.
 
-use super::{Field, Type as T};
+use super::{Field, FieldType as T};
 use crate::image::{KRAFT_VERSION, METADATA_VERSION, QuorumKind};
 use crate::kafka::levels;
-use crate::model::{Id, Object, Part};
+use crate::model::{Id, Object, ObjectData};
 
 pub(in crate::model) static FEATURE: &[Field] = &[
     Field::new("name", T::Text, "", "its name").usual().identity().read(|o, to| to.put(feature(o))),
-    Field::new("level", T::Number, "level", "its finalized level").usual().read(|o, to| match o.part() {
-        Part::Level(level, _) => to.put(level),
+    Field::new("level", T::Number, "level", "its finalized level").usual().read(|o, to| match o.data() {
+        ObjectData::Level(level, _) => to.put(level),
         _ => to.null(),
     }),
     Field::new("levelName", T::Text, "", "Kafka's name of a metadata.version; what a kraft.version means")
         .usual()
         .derive(|o, d, to| {
-            let Part::Level(level, _) = o.part() else {
+            let ObjectData::Level(level, _) = o.data() else {
                 return to.null();
             };
             match (feature(o), level) {
@@ -27,12 +27,12 @@ pub(in crate::model) static FEATURE: &[Field] = &[
                 _ => to.null(),
             }
         }),
-    Field::new("neededRelease", T::Text, "", "first release with this metadata.version").usual().follow(|o, to| {
-        let level = match (o.part(), feature(o)) {
-            (Part::Level(level, _), Some(METADATA_VERSION)) => level,
+    Field::new("neededRelease", T::Text, "", "first release with this metadata.version").usual().compute(|o, to| {
+        let level = match (o.data(), feature(o)) {
+            (ObjectData::Level(level, _), Some(METADATA_VERSION)) => level,
             _ => None,
         };
-        to.put(level.and_then(levels::readers).map(|(first, _)| first.to_string()));
+        to.put(level.and_then(levels::releases_reading).map(|(first, _)| first.to_string()));
     }),
 ];
 

@@ -8,7 +8,7 @@ pub(super) mod quorum;
 pub(super) mod security;
 pub(super) mod topics;
 
-use super::{Derived, Keep, Object, Part, Sink, Value};
+use super::{DerivedState, Object, ObjectData, Value, ValueBuilder, ValueSink};
 use crate::ids::Uuid;
 use crate::image::{BrokerList, Directories, Partition};
 use crate::problem::{Defect, Problem};
@@ -18,7 +18,7 @@ use std::fmt;
 named! {
     /// The type of a field's values. Every type is nullable.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum Type {
+    pub enum FieldType {
         /// An integer.
         Number = "number",
         /// A floating-point number.
@@ -44,7 +44,7 @@ named! {
     }
 }
 
-impl Type {
+impl FieldType {
     /// The element type, if this is a list type.
     pub fn element(self) -> Option<Self> {
         match self {
@@ -56,7 +56,7 @@ impl Type {
     }
 
     /// Whether the type is numeric, and so right-aligned in tables.
-    pub fn is_amount(self) -> bool {
+    pub fn is_numeric(self) -> bool {
         matches!(self, Self::Number | Self::Real | Self::Size)
     }
 }
@@ -65,11 +65,11 @@ impl Type {
 pub struct Field {
     /// Camel-case, the same in JSON, `--where`, `--only`, tables and `cat`.
     pub name: &'static str,
-    pub kind: Type,
+    pub value_type: FieldType,
     /// What the number counts or identifies; empty if the type implies it.
     pub unit: &'static str,
     /// One line of help.
-    pub about: &'static str,
+    pub description: &'static str,
     /// Whether tables show it by default.
     pub usual: bool,
     /// Whether it changes on its own in normal operation, like epochs and incarnation ids.
@@ -77,17 +77,17 @@ pub struct Field {
     /// Whether it identifies the object, and so is equal on both sides of a diff.
     pub identity: bool,
     /// Whether all partitions of a topic have the same value.
-    pub of_topic: bool,
+    pub same_per_topic: bool,
     /// Whether all objects last set by the same snapshot have the same value.
-    pub of_snapshot: bool,
-    follows: bool,
+    pub same_per_snapshot: bool,
+    computed: bool,
     values: fn() -> Vec<&'static str>,
-    get: Get,
+    getter: Getter,
 }
 
 /// How a field's value is obtained.
 #[derive(Clone, Copy)]
-enum Get {
+enum Getter {
     /// A number stored in the partition. No record is decoded, so filtering millions of partitions is fast.
     Packed(fn(&Partition) -> Option<i64>),
     /// A count stored in the partition, as fast as `Packed`.
@@ -97,30 +97,35 @@ enum Get {
     /// A partition's directories.
     Directories,
     /// Read from the object's own records.
-    Read(fn(&Object<'_>, &mut dyn Sink)),
+    Read(fn(&Object<'_>, &mut dyn ValueSink)),
     /// Read from a defect, without the log.
-    Defect(fn(&Defect, &mut dyn Sink)),
+    Defect(fn(&Defect, &mut dyn ValueSink)),
     /// Read from what a diagnosis adds to a defect, without the log.
-    Problem(fn(&Problem, &mut dyn Sink)),
+    Problem(fn(&Problem, &mut dyn ValueSink)),
     /// Derived from the whole state. Never compared.
-    Derive(for<'a> fn(&Object<'a>, &Derived<'a>, &mut dyn Sink)),
+    Derive(for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)),
 }
 
 impl Field {
-    pub(super) const fn new(name: &'static str, kind: Type, unit: &'static str, about: &'static str) -> Self {
+    pub(super) const fn new(
+        name: &'static str,
+        kind: FieldType,
+        unit: &'static str,
+        description: &'static str,
+    ) -> Self {
         Self {
             name,
-            kind,
+            value_type: kind,
             unit,
-            about,
+            description,
             usual: false,
             volatile: false,
             identity: false,
-            of_topic: false,
-            of_snapshot: false,
-            follows: false,
+            same_per_topic: false,
+            same_per_snapshot: false,
+            computed: false,
             values: Vec::new,
-            get: Get::Read(|_, to| to.null()),
+            getter: Getter::Read(|_, sink| sink.null()),
         }
     }
 
@@ -139,13 +144,13 @@ impl Field {
         self
     }
 
-    pub(super) const fn of_topic(mut self) -> Self {
-        self.of_topic = true;
+    pub(super) const fn same_per_topic(mut self) -> Self {
+        self.same_per_topic = true;
         self
     }
 
-    pub(super) const fn of_snapshot(mut self) -> Self {
-        self.of_snapshot = true;
+    pub(super) const fn same_per_snapshot(mut self) -> Self {
+        self.same_per_snapshot = true;
         self
     }
 
@@ -156,53 +161,53 @@ impl Field {
     }
 
     /// Marks the field as derived from the object's other fields, which excludes it from diffs.
-    pub(super) const fn follows(mut self) -> Self {
-        self.follows = true;
+    pub(super) const fn computed(mut self) -> Self {
+        self.computed = true;
         self
     }
 
     pub(super) const fn packed(mut self, get: fn(&Partition) -> Option<i64>) -> Self {
-        self.get = Get::Packed(get);
+        self.getter = Getter::Packed(get);
         self
     }
 
     pub(super) const fn counted(mut self, get: fn(&Partition) -> usize) -> Self {
-        self.get = Get::Counted(get);
+        self.getter = Getter::Counted(get);
         self
     }
 
     pub(super) const fn brokers(mut self, list: BrokerList) -> Self {
-        self.get = Get::Brokers(list);
+        self.getter = Getter::Brokers(list);
         self
     }
 
     pub(super) const fn directories(mut self) -> Self {
-        self.get = Get::Directories;
+        self.getter = Getter::Directories;
         self
     }
 
-    pub(super) const fn defect(mut self, get: fn(&Defect, &mut dyn Sink)) -> Self {
-        self.get = Get::Defect(get);
+    pub(super) const fn defect(mut self, get: fn(&Defect, &mut dyn ValueSink)) -> Self {
+        self.getter = Getter::Defect(get);
         self
     }
 
-    pub(super) const fn problem(mut self, get: fn(&Problem, &mut dyn Sink)) -> Self {
-        self.get = Get::Problem(get);
+    pub(super) const fn problem(mut self, get: fn(&Problem, &mut dyn ValueSink)) -> Self {
+        self.getter = Getter::Problem(get);
         self
     }
 
-    pub(super) const fn read(mut self, get: fn(&Object<'_>, &mut dyn Sink)) -> Self {
-        self.get = Get::Read(get);
+    pub(super) const fn read(mut self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
+        self.getter = Getter::Read(get);
         self
     }
 
     /// Sets a getter for a value that is derived from the object's own records and excluded from diffs.
-    pub(super) const fn follow(self, get: fn(&Object<'_>, &mut dyn Sink)) -> Self {
-        self.read(get).follows()
+    pub(super) const fn compute(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
+        self.read(get).computed()
     }
 
-    pub(super) const fn derive(mut self, get: for<'a> fn(&Object<'a>, &Derived<'a>, &mut dyn Sink)) -> Self {
-        self.get = Get::Derive(get);
+    pub(super) const fn derive(mut self, get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)) -> Self {
+        self.getter = Getter::Derive(get);
         self
     }
 
@@ -212,66 +217,68 @@ impl Field {
     }
 
     /// Whether the value consists of named subfields.
-    pub fn has_parts(&self) -> bool {
-        matches!(self.kind, Type::Endpoints | Type::Ranges)
+    pub fn has_subfields(&self) -> bool {
+        matches!(self.value_type, FieldType::Endpoints | FieldType::Ranges)
     }
 
     /// Whether it is derived from other fields or from the whole state.
     pub fn is_derived(&self) -> bool {
-        self.follows || matches!(self.get, Get::Derive(_))
+        self.computed || matches!(self.getter, Getter::Derive(_))
     }
 
     /// Writes the value, or null if it depends on the whole state and `derived` is `None`.
     #[inline(always)]
-    pub fn write<'a>(&self, object: &Object<'a>, derived: Option<&Derived<'a>>, to: &mut dyn Sink) {
-        match self.get {
-            Get::Packed(get) => to.put(object.partition().and_then(get)),
-            Get::Counted(get) => to.put(object.partition().map(get)),
-            Get::Brokers(list) => to.put(object.view().map(|view| view.list(list))),
-            Get::Directories => to.all(directories(object).map(topics::Directory)),
-            Get::Read(get) => get(object, to),
-            Get::Defect(_) | Get::Problem(_) => match object.part() {
-                Part::Problem(defect, problem) => self.write_problem(defect, problem, to),
-                _ => to.null(),
+    pub fn write<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>, sink: &mut dyn ValueSink) {
+        match self.getter {
+            Getter::Packed(get) => sink.put(object.partition().and_then(get)),
+            Getter::Counted(get) => sink.put(object.partition().map(get)),
+            Getter::Brokers(list) => sink.put(object.partition_view().map(|view| view.list(list))),
+            Getter::Directories => sink.all(directories(object).map(topics::DirectoryId)),
+            Getter::Read(get) => get(object, sink),
+            Getter::Defect(_) | Getter::Problem(_) => match object.data() {
+                ObjectData::Problem(defect, problem) => self.write_problem(defect, problem, sink),
+                _ => sink.null(),
             },
-            Get::Derive(get) => match derived {
-                Some(derived) => get(object, derived, to),
-                None => to.null(),
+            Getter::Derive(get) => match derived {
+                Some(derived) => get(object, derived, sink),
+                None => sink.null(),
             },
         }
     }
 
     /// Writes a field of a defect or problem, or null if it requires the log.
-    pub(super) fn write_problem(&self, defect: &Defect, problem: Option<&Problem>, to: &mut dyn Sink) {
-        match (self.get, problem) {
-            (Get::Defect(get), _) => get(defect, to),
-            (Get::Problem(get), Some(problem)) => get(problem, to),
-            _ => to.null(),
+    pub(super) fn write_problem(&self, defect: &Defect, problem: Option<&Problem>, sink: &mut dyn ValueSink) {
+        match (self.getter, problem) {
+            (Getter::Defect(get), _) => get(defect, sink),
+            (Getter::Problem(get), Some(problem)) => get(problem, sink),
+            _ => sink.null(),
         }
     }
 
-    pub fn value<'a>(&self, object: &Object<'a>, derived: Option<&Derived<'a>>) -> Value {
-        let mut kept = Keep::default();
-        self.write(object, derived, &mut kept);
-        kept.value()
+    pub fn value<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>) -> Value {
+        let mut builder = ValueBuilder::default();
+        self.write(object, derived, &mut builder);
+        builder.finish()
     }
 
     /// A fast equality check that builds no values. False means different or unknown.
     pub(super) fn is_same(&self, one: &Object<'_>, other: &Object<'_>) -> bool {
-        match self.get {
-            Get::Packed(get) => one.partition().and_then(get) == other.partition().and_then(get),
-            Get::Brokers(list) => one.view().map(|view| view.list(list)) == other.view().map(|view| view.list(list)),
-            Get::Directories => directories(one).eq(directories(other)),
+        match self.getter {
+            Getter::Packed(get) => one.partition().and_then(get) == other.partition().and_then(get),
+            Getter::Brokers(list) => {
+                one.partition_view().map(|view| view.list(list)) == other.partition_view().map(|view| view.list(list))
+            }
+            Getter::Directories => directories(one).eq(directories(other)),
             _ => false,
         }
     }
 
     /// Fast path for integers. Returns `Some(None)` for null, and `None` if the field has no fast path.
     #[inline]
-    pub fn whole(&self, object: &Object<'_>) -> Option<Option<i64>> {
-        match self.get {
-            Get::Packed(get) => Some(object.partition().and_then(get)),
-            Get::Counted(get) => Some(object.partition().map(|p| i64::try_from(get(p)).unwrap_or(i64::MAX))),
+    pub fn packed_int(&self, object: &Object<'_>) -> Option<Option<i64>> {
+        match self.getter {
+            Getter::Packed(get) => Some(object.partition().and_then(get)),
+            Getter::Counted(get) => Some(object.partition().map(|p| i64::try_from(get(p)).unwrap_or(i64::MAX))),
             _ => None,
         }
     }
@@ -279,7 +286,7 @@ impl Field {
     /// Whether the list contains `broker`, without building the list. `None` if the field is not a broker list.
     #[inline]
     pub fn has_broker(&self, object: &Object<'_>, broker: i64) -> Option<bool> {
-        let Get::Brokers(list) = self.get else {
+        let Getter::Brokers(list) = self.getter else {
             return None;
         };
         let partition = object.partition()?;
@@ -289,7 +296,7 @@ impl Field {
 }
 
 fn directories<'a>(object: &Object<'a>) -> impl Iterator<Item = Uuid> + use<'a> {
-    object.view().map_or(Directories::Migrating(0), |view| view.directories).iter()
+    object.partition_view().map_or(Directories::Migrating(0), |view| view.directories).iter()
 }
 
 impl fmt::Debug for Field {

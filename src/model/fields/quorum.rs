@@ -1,21 +1,21 @@
 //! Fields of voters, epoch leaders, the ZooKeeper migration and the provenance.
 
-use super::{Field, Type as T};
+use super::{Field, FieldType as T};
 use crate::image::{EpochLeader, Voter};
 use crate::kafka::codes::ZkMigrationState;
-use crate::model::{Id, Object, Part, Value};
+use crate::model::{Id, Object, ObjectData, Value};
 
 pub(in crate::model) static PROVENANCE: &[Field] = &[
-    Field::new("offset", T::Number, "offset", "the last record").usual().volatile().read(|o, to| match o.part() {
-        Part::Provenance(p) => to.put(p.offset),
+    Field::new("offset", T::Number, "offset", "the last record").usual().volatile().read(|o, to| match o.data() {
+        ObjectData::Provenance(p) => to.put(p.offset),
         _ => to.null(),
     }),
-    Field::new("epoch", T::Number, "epoch", "its leader epoch").usual().volatile().read(|o, to| match o.part() {
-        Part::Provenance(p) => to.put(p.epoch),
+    Field::new("epoch", T::Number, "epoch", "its leader epoch").usual().volatile().read(|o, to| match o.data() {
+        ObjectData::Provenance(p) => to.put(p.epoch),
         _ => to.null(),
     }),
-    Field::new("time", T::Time, "", "its time").usual().volatile().read(|o, to| match o.part() {
-        Part::Provenance(p) => to.put(p.time),
+    Field::new("time", T::Time, "", "its time").usual().volatile().read(|o, to| match o.data() {
+        ObjectData::Provenance(p) => to.put(p.time),
         _ => to.null(),
     }),
 ];
@@ -24,10 +24,10 @@ pub(in crate::model) static VOTER: &[Field] = &[
     Field::new("id", T::Number, "controller id", "its node.id").usual().identity().read(|o, to| to.put(voter_id(o))),
     Field::new("source", T::Text, "", "voters-record if the quorum is dynamic, else leader-change or quorum-state")
         .usual()
-        .follow(|o, to| {
-            to.put(match o.part() {
-                Part::StaticVoter(Some(_)) => "leader-change",
-                Part::StaticVoter(None) => "quorum-state",
+        .compute(|o, to| {
+            to.put(match o.data() {
+                ObjectData::StaticVoter(Some(_)) => "leader-change",
+                ObjectData::StaticVoter(None) => "quorum-state",
                 _ => "voters-record",
             });
         }),
@@ -51,7 +51,7 @@ pub(in crate::model) static VOTER: &[Field] = &[
     }),
     Field::new("decommissioned", T::Bool, "", "that controller was decommissioned").usual().derive(|o, d, to| {
         let controllers = d.state().image().cluster().controllers();
-        to.put(voter_id(o).map(|id| controllers.get(&id).is_some_and(|c| c.mark.is_some())));
+        to.put(voter_id(o).map(|id| controllers.get(&id).is_some_and(|c| c.decommission.is_some())));
     }),
 ];
 
@@ -71,10 +71,10 @@ pub(in crate::model) static EPOCH_LEADER: &[Field] = &[
         .read(|o, to| to.all(leader(o).into_iter().flat_map(|leader| leader.granting.iter().copied()))),
     Field::new("startOffset", T::Number, "offset", "its first record")
         .usual()
-        .follow(|o, to| to.put(o.origin().map(|origin| origin.offset))),
+        .compute(|o, to| to.put(o.origin().map(|origin| origin.offset))),
     Field::new("startTime", T::Time, "", "when it began")
         .usual()
-        .follow(|o, to| to.put(o.origin().map(|origin| origin.time))),
+        .compute(|o, to| to.put(o.origin().map(|origin| origin.time))),
 ];
 
 pub(in crate::model) static ZK_MIGRATION: &[Field] = &[
@@ -82,14 +82,14 @@ pub(in crate::model) static ZK_MIGRATION: &[Field] = &[
         .one_of(ZkMigrationState::names)
         .usual()
         .read(|o, to| {
-            to.put(match o.part() {
-                Part::ZkMigration(code, _) => Some(ZkMigrationState(code).readable().to_string()),
+            to.put(match o.data() {
+                ObjectData::ZkMigration(code, _) => Some(ZkMigrationState(code).readable().to_string()),
                 _ => None,
             });
         }),
-    Field::new("code", T::Number, "", "its code; Kafka 3.4 swapped 1 and 2").follow(|o, to| {
-        to.put(match o.part() {
-            Part::ZkMigration(code, _) => Some(code),
+    Field::new("code", T::Number, "", "its code; Kafka 3.4 swapped 1 and 2").compute(|o, to| {
+        to.put(match o.data() {
+            ObjectData::ZkMigration(code, _) => Some(code),
             _ => None,
         });
     }),
@@ -103,15 +103,15 @@ fn voter_id(object: &Object<'_>) -> Option<i32> {
 }
 
 fn voter<'a>(object: &Object<'a>) -> Option<&'a Voter> {
-    match object.part() {
-        Part::Voter(voter, _) => Some(voter),
+    match object.data() {
+        ObjectData::Voter(voter, _) => Some(voter),
         _ => None,
     }
 }
 
 fn leader<'a>(object: &Object<'a>) -> Option<&'a EpochLeader> {
-    match object.part() {
-        Part::EpochLeader(leader) => Some(leader),
+    match object.data() {
+        ObjectData::EpochLeader(leader) => Some(leader),
         _ => None,
     }
 }

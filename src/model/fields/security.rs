@@ -1,9 +1,9 @@
 //! Fields of ACLs, SCRAM credentials and delegation tokens.
 
-use super::{Field, Type as T};
+use super::{Field, FieldType as T};
 use crate::ids::Timestamp;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism};
-use crate::model::{Id, Object, Sink};
+use crate::model::{Id, Object, ValueSink};
 use crate::record::{
     AccessControlEntryRecord, DelegationTokenRecord, FeatureLevelRecord, Frame, MetadataRecord,
     UserScramCredentialRecord,
@@ -58,13 +58,13 @@ pub(in crate::model) static SCRAM: &[Field] = &[
         .read(|o, to| to.put(scram(o).map(|r| r.iterations))),
     Field::new("setAt", T::Time, "", "when the password was set; null if only a snapshot has it")
         .usual()
-        .follow(|o, to| to.put(o.origin().filter(|origin| !origin.in_checkpoint).map(|origin| origin.time))),
+        .compute(|o, to| to.put(o.origin().filter(|origin| !origin.in_snapshot).map(|origin| origin.time))),
     Field::new("setWith", T::Text, "", "format (kafka-storage.sh, whose later runs change nothing) or alter")
         .usual()
-        .follow(|o, to| to.put(is_from_format(o).map(|is_format| if is_format { "format" } else { "alter" }))),
-    Field::new("salt", T::Text, "", "secret").read(|o, to| secret(scram(o).map(|r| r.salt), to)),
-    Field::new("storedKey", T::Text, "", "secret").read(|o, to| secret(scram(o).map(|r| r.stored_key), to)),
-    Field::new("serverKey", T::Text, "", "secret").read(|o, to| secret(scram(o).map(|r| r.server_key), to)),
+        .compute(|o, to| to.put(is_from_format(o).map(|is_format| if is_format { "format" } else { "alter" }))),
+    Field::new("salt", T::Text, "", "secret").read(|o, to| write_secret(scram(o).map(|r| r.salt), to)),
+    Field::new("storedKey", T::Text, "", "secret").read(|o, to| write_secret(scram(o).map(|r| r.stored_key), to)),
+    Field::new("serverKey", T::Text, "", "secret").read(|o, to| write_secret(scram(o).map(|r| r.server_key), to)),
 ];
 
 pub(in crate::model) static TOKEN: &[Field] = &[
@@ -113,7 +113,7 @@ fn scram<'o, 'a>(object: &'o Object<'a>) -> Option<&'o UserScramCredentialRecord
 
 /// Whether the record is one of the bootstrap records, the only batch that has both a feature level and a credential.
 fn is_from_format(object: &Object<'_>) -> Option<bool> {
-    let batch = object.log().batch_of(object.set_by()?).filter(|batch| !batch.in_checkpoint())?;
+    let batch = object.log().record_batch(object.set_by()?).filter(|batch| !batch.in_snapshot())?;
     let frames = batch.records().map_while(Result::ok).filter_map(|record| Frame::parse(record.value()?).ok());
     // The levels come first, after the start of the transaction.
     Some(frames.take(2).any(|frame| frame.api_key == FeatureLevelRecord::API_KEY))
@@ -126,7 +126,7 @@ fn token<'o, 'a>(object: &'o Object<'a>) -> Option<&'o DelegationTokenRecord<'a>
     }
 }
 
-fn secret(bytes: Option<&[u8]>, to: &mut dyn Sink) {
+fn write_secret(bytes: Option<&[u8]>, to: &mut dyn ValueSink) {
     match bytes {
         Some(bytes) => to.secret(&Hex(bytes).to_string()),
         None => to.null(),

@@ -1,10 +1,10 @@
 //! Fields of topics and partitions.
 
-use super::{Field, Type as T};
+use super::{Field, FieldType as T};
 use crate::analysis::ConfigSource;
 use crate::image::{BrokerList, Partition, Resource, Topic};
 use crate::kafka::codes::{ConfigResourceType, MirrorState};
-use crate::model::{Derived, Object, Part, Put, Sink, Value};
+use crate::model::{DerivedState, Object, ObjectData, Value, ValueSink, WriteValue};
 use std::borrow::Cow;
 
 pub(in crate::model) static TOPIC: &[Field] = &[
@@ -16,7 +16,7 @@ pub(in crate::model) static TOPIC: &[Field] = &[
         .read(|o, to| to.put(mirror(o).map(|(_, state)| state.to_string()))),
     Field::new("partitions", T::Number, "partitions", "how many partitions it has")
         .usual()
-        .follow(|o, to| to.put(o.topic().map(|t| t.partitions().len()))),
+        .compute(|o, to| to.put(o.topic().map(|t| t.partitions().len()))),
     Field::new(
         "replicationFactor",
         T::Number,
@@ -24,25 +24,25 @@ pub(in crate::model) static TOPIC: &[Field] = &[
         "replicas of its first partition, as kafka-topics.sh reports it",
     )
     .usual()
-    .follow(|o, to| to.put(o.topic().and_then(|t| t.partitions().first()).map(Partition::replica_count))),
+    .compute(|o, to| to.put(o.topic().and_then(|t| t.partitions().first()).map(Partition::replica_count))),
     Field::new("replicaCount", T::Number, "replicas", "replicas of all its partitions together")
-        .follow(|o, to| to.put(o.topic().map(|t| t.partitions().iter().map(Partition::replica_count).sum::<usize>()))),
+        .compute(|o, to| to.put(o.topic().map(|t| t.partitions().iter().map(Partition::replica_count).sum::<usize>()))),
     Field::new("offline", T::Number, "partitions", "partitions without a leader")
         .usual()
-        .follow(|o, to| count(o, to, Partition::is_offline)),
+        .compute(|o, to| write_count(o, to, Partition::is_offline)),
     Field::new("underReplicated", T::Number, "partitions", "partitions with fewer in-sync replicas than replicas")
         .usual()
-        .follow(|o, to| count(o, to, Partition::is_under_replicated)),
+        .compute(|o, to| write_count(o, to, Partition::is_under_replicated)),
     Field::new("underMinIsr", T::Number, "partitions", "partitions that are offline or below min.insync.replicas")
         .usual()
         .derive(|o, d, to| {
             let topic = o.topic();
-            let of_topic = topic.and_then(|t| d.min_isr().of_topic(t));
-            count(o, to, |p| is_under(p, d.min_isr().resolve(of_topic, p.leader().0).0));
+            let topic_override = topic.and_then(|t| d.min_isr().topic_override(t));
+            write_count(o, to, |p| is_under_min_isr(p, d.min_isr().resolve(topic_override, p.leader().0).0));
         }),
     Field::new("reassigning", T::Number, "partitions", "partitions that are being reassigned")
         .usual()
-        .follow(|o, to| count(o, to, Partition::is_reassigning)),
+        .compute(|o, to| write_count(o, to, Partition::is_reassigning)),
     Field::new("configs", T::Number, "keys", "dynamic configs of the topic").derive(|o, d, to| {
         let configs = o.topic().map(|topic| {
             let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
@@ -51,16 +51,19 @@ pub(in crate::model) static TOPIC: &[Field] = &[
         to.put(configs);
     }),
     Field::new("nameTaken", T::Bool, "", "another topic has its name, and this one is only found by id")
-        .derive(|o, d, to| to.put(o.topic().map(|topic| !d.state().image().topics().is_named(topic)))),
+        .derive(|o, d, to| to.put(o.topic().map(|topic| !d.state().image().topics().is_reachable_by_name(topic)))),
 ];
 
 pub(in crate::model) static PARTITION: &[Field] = &[
     Field::new("topic", T::Text, "", "name of its topic")
         .usual()
-        .of_topic()
+        .same_per_topic()
         .identity()
         .read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
-    Field::new("topicId", T::Id, "", "id of its topic").of_topic().identity().read(|o, to| to.put(o.id().topic())),
+    Field::new("topicId", T::Id, "", "id of its topic")
+        .same_per_topic()
+        .identity()
+        .read(|o, to| to.put(o.id().topic())),
     Field::new("partition", T::Number, "number", "its number in the topic")
         .usual()
         .identity()
@@ -92,14 +95,14 @@ pub(in crate::model) static PARTITION: &[Field] = &[
         .volatile()
         .packed(|p| Some(p.partition_epoch().0.into())),
     Field::new("leaderSince", T::Time, "", "when its leader last changed; null in JSON if only a snapshot shows it")
-        .of_snapshot()
-        .derive(|o, d, to| to.put(d.since(o, |o| Some(o.partition()?.leader_record())))),
+        .same_per_snapshot()
+        .derive(|o, d, to| to.put(d.written_at(o, |o| Some(o.partition()?.leader_record())))),
     Field::new("replicaCount", T::Number, "replicas", "how many replicas it has")
         .counted(Partition::replica_count)
-        .follows(),
+        .computed(),
     Field::new("isrCount", T::Number, "replicas", "how many replicas are in sync")
         .counted(Partition::isr_count)
-        .follows(),
+        .computed(),
     Field::new("minIsr", T::Number, "replicas", "the effective min.insync.replicas")
         .usual()
         .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, _)| min))),
@@ -112,57 +115,57 @@ pub(in crate::model) static PARTITION: &[Field] = &[
     .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
     .derive(|o, d, to| to.put(min_isr(o, d).map(|(_, source, _)| source.name()))),
     Field::new("offline", T::Bool, "", "it has no leader")
-        .follow(|o, to| to.put(o.partition().map(Partition::is_offline))),
+        .compute(|o, to| to.put(o.partition().map(Partition::is_offline))),
     Field::new("leaderNotLive", T::Bool, "", "its leader is fenced or not registered")
         .derive(|o, d, to| to.put(o.partition().map(|p| !p.is_offline() && !d.is_live(p.leader().0)))),
     Field::new("underReplicated", T::Bool, "", "fewer in-sync replicas than replicas, not counting those being added")
-        .follow(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
+        .compute(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
     Field::new("underMinIsr", T::Bool, "", "offline, or fewer in-sync replicas than minIsr")
-        .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| is_under(p, min)))),
+        .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| is_under_min_isr(p, min)))),
     Field::new("atMinIsr", T::Bool, "", "exactly minIsr in-sync replicas")
-        .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| isr(p) == min))),
+        .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| isr_count(p) == min))),
     Field::new("preferredLeader", T::Number, "broker id", "its first replica")
-        .follow(|o, to| to.put(o.view().and_then(|v| v.replicas.first()))),
+        .compute(|o, to| to.put(o.partition_view().and_then(|v| v.replicas.first()))),
     Field::new("notPreferredLeader", T::Bool, "", "its first replica does not lead it")
-        .follow(|o, to| to.put(o.partition().map(|p| !p.has_preferred_leader()))),
+        .compute(|o, to| to.put(o.partition().map(|p| !p.has_preferred_leader()))),
     Field::new("reassigning", T::Bool, "", "replicas are being added or removed")
-        .follow(|o, to| to.put(o.partition().map(Partition::is_reassigning))),
+        .compute(|o, to| to.put(o.partition().map(Partition::is_reassigning))),
 ];
 
 /// The id of a log directory.
-pub(super) struct Directory(pub(super) crate::ids::Uuid);
+pub(super) struct DirectoryId(pub(super) crate::ids::Uuid);
 
-impl Put for Directory {
-    fn put(self, to: &mut dyn Sink) {
+impl WriteValue for DirectoryId {
+    fn put(self, to: &mut dyn ValueSink) {
         to.scalar(&Value::Directory(self.0));
     }
 }
 
 fn mirror<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, MirrorState)> {
-    let record = match object.part() {
-        Part::Topic(topic) => topic.mirror(),
-        Part::Mirror(record) => record,
+    let record = match object.data() {
+        ObjectData::Topic(topic) => topic.mirror(),
+        ObjectData::Mirror(record) => record,
         _ => None,
     };
     object.records().mirror(record?)
 }
 
-fn count(object: &Object<'_>, to: &mut dyn Sink, what: impl Fn(&Partition) -> bool) {
-    to.put(object.topic().map(|topic| topic.partitions().iter().filter(|p| what(p)).count()));
+fn write_count(object: &Object<'_>, to: &mut dyn ValueSink, predicate: impl Fn(&Partition) -> bool) {
+    to.put(object.topic().map(|topic| topic.partitions().iter().filter(|p| predicate(p)).count()));
 }
 
-fn isr(partition: &Partition) -> i32 {
+fn isr_count(partition: &Partition) -> i32 {
     i32::try_from(partition.isr_count()).unwrap_or(i32::MAX)
 }
 
-fn is_under(partition: &Partition, min: i32) -> bool {
-    partition.is_offline() || isr(partition) < min
+fn is_under_min_isr(partition: &Partition, min: i32) -> bool {
+    partition.is_offline() || isr_count(partition) < min
 }
 
 #[inline(always)]
-fn min_isr<'a>(object: &Object<'a>, derived: &Derived<'a>) -> Option<(i32, ConfigSource, &'a Partition)> {
+fn min_isr<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<(i32, ConfigSource, &'a Partition)> {
     let (topic, partition) = (object.topic()?, object.partition()?);
-    let of_topic = *object.min_isr.get_or_init(|| derived.min_isr().of_topic(topic));
-    let (min, source) = derived.min_isr().resolve(of_topic, partition.leader().0);
+    let topic_override = *object.min_isr.get_or_init(|| derived.min_isr().topic_override(topic));
+    let (min, source) = derived.min_isr().resolve(topic_override, partition.leader().0);
     Some((min, source, partition))
 }

@@ -1,14 +1,14 @@
 //! Walks a record's bytes according to its schema.
 
 use super::{List, Struct, Value};
-use crate::bytes::{Cursor, Fault, Malformed, Read};
-use crate::record::value::{MAX_STRING, Text};
+use crate::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
+use crate::record::value::{MAX_STRING_BYTES, Text};
 use crate::schema::{self, Record, Type};
 use std::ops::Range;
 
 /// What counts as well-formed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::record) enum Rules {
+pub(in crate::record) enum Strictness {
     /// All declared sizes must match.
     Strict,
     /// What Kafka's generated readers accept: known tagged fields are read by type whatever their size.
@@ -16,7 +16,7 @@ pub(in crate::record) enum Rules {
 }
 
 /// A tagged field.
-pub(super) struct Tagged {
+pub(super) struct TaggedField {
     pub(super) tag: u32,
     pub(super) span: Range<usize>,
     /// Whether the schema has it.
@@ -27,119 +27,132 @@ pub(super) struct Tagged {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Reader {
     pub(super) version: i16,
-    pub(super) highest: i16,
-    pub(super) rules: Rules,
+    pub(super) highest_version: i16,
+    pub(super) strictness: Strictness,
 }
 
 impl Reader {
-    pub(super) fn new(schema: &Record, version: i16, rules: Rules) -> Self {
+    pub(super) fn new(schema: &Record, version: i16, strictness: Strictness) -> Self {
         // Kafka: a version that is negative as a short behaves like version 0.
-        Self { version: version.max(0), highest: schema.versions.highest(), rules }
+        Self { version: version.max(0), highest_version: schema.versions.highest(), strictness }
     }
 
     /// Reads a compact length or count: an unsigned varint of the length plus one, or 0 for null.
-    pub(super) fn compact_length(self, cursor: &mut Cursor<'_>) -> Read<Option<u32>> {
+    pub(super) fn compact_length(self, cursor: &mut Cursor<'_>) -> CursorResult<Option<u32>> {
         let length = crate::record::value::compact_length(cursor)?;
         // Kafka: a length that is negative as an int is null too.
-        Ok(length.filter(|&n| self.rules == Rules::Strict || i32::try_from(n).is_ok()))
+        Ok(length.filter(|&n| self.strictness == Strictness::Strict || i32::try_from(n).is_ok()))
     }
 
     /// Reads a struct and moves past it.
-    pub(super) fn structure<'a>(
+    pub(super) fn read_struct<'a>(
         self,
         layout: &'a schema::Struct,
         cursor: &mut Cursor<'a>,
         value: &'a [u8],
-    ) -> Read<Struct<'a>> {
+    ) -> CursorResult<Struct<'a>> {
         let start = cursor.position();
         for field in &layout.fields {
             if field.versions.contains(self.version) && !field.is_tagged(self.version) {
-                self.field(field, cursor, value)?;
+                self.read_field(field, cursor, value)?;
             }
         }
-        let tags_at = cursor.position();
-        self.tags(layout, cursor, value, true, &mut |_| {})?;
+        let tags_start = cursor.position();
+        self.read_tags(layout, cursor, value, true, &mut |_| {})?;
         let end = cursor.position();
-        Ok(Struct { layout, reader: self, value, start, tags_at, end })
+        Ok(Struct { layout, reader: self, value, start, tags_start, end })
     }
 
     /// Walks a section of tagged fields. If `check` is set, also validates their values.
-    pub(super) fn tags<'a>(
+    pub(super) fn read_tags<'a>(
         self,
         layout: &'a schema::Struct,
         cursor: &mut Cursor<'a>,
         value: &'a [u8],
-        check: bool,
-        visit: &mut dyn FnMut(Tagged),
-    ) -> Read<()> {
-        let at = cursor.position();
+        validate: bool,
+        visit: &mut dyn FnMut(TaggedField),
+    ) -> CursorResult<()> {
+        let position = cursor.position();
         let count = cursor.uvarint()?;
-        let least = u64::from(count).saturating_mul(2);
-        if least > cursor.left() as u64 {
-            let what = Fault::Short { wanted: least, left: cursor.left() as u64 };
-            return Err(Malformed { at, what });
+        let min_bytes = u64::from(count).saturating_mul(2);
+        if min_bytes > cursor.remaining() as u64 {
+            let what = CursorErrorKind::UnexpectedEnd { wanted: min_bytes, left: cursor.remaining() as u64 };
+            return Err(CursorError { position, kind: what });
         }
         for _ in 0..count {
             let tag = cursor.uvarint()?;
             let size = cursor.uvarint()?;
             let start = cursor.position();
             let known = layout.tagged(tag);
-            if known.is_none() || self.rules == Rules::Strict {
+            if known.is_none() || self.strictness == Strictness::Strict {
                 cursor.take(size as usize)?;
             }
             let Some((_, field)) = known else {
-                visit(Tagged { tag, span: start..cursor.position(), is_known: false });
+                visit(TaggedField { tag, span: start..cursor.position(), is_known: false });
                 continue;
             };
             if !field.is_tagged(self.version) {
-                return Err(Malformed { at: start, what: Fault::TagNotInVersion(tag) });
+                return Err(CursorError { position: start, kind: CursorErrorKind::TagNotInVersion(tag) });
             }
-            if self.rules == Rules::Kafka {
-                self.field(field, cursor, value)?;
-            } else if check {
-                self.whole(field, tag, &mut Cursor::at(cursor.since(0), start), value)?;
+            if self.strictness == Strictness::Kafka {
+                self.read_field(field, cursor, value)?;
+            } else if validate {
+                self.check_tagged_value(field, tag, &mut Cursor::at(cursor.bytes_since(0), start), value)?;
             }
-            visit(Tagged { tag, span: start..cursor.position(), is_known: true });
+            visit(TaggedField { tag, span: start..cursor.position(), is_known: true });
         }
         Ok(())
     }
 
     /// Checks a tagged value, which must fill its size.
-    fn whole<'a>(self, field: &'a schema::Field, tag: u32, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<()> {
-        let (at, size) = (cursor.position(), cursor.left());
-        let wrong = |used: u64| {
+    fn check_tagged_value<'a>(
+        self,
+        field: &'a schema::Field,
+        tag: u32,
+        cursor: &mut Cursor<'a>,
+        value: &'a [u8],
+    ) -> CursorResult<()> {
+        let (position, size) = (cursor.position(), cursor.remaining());
+        let size_error = |used: u64| {
             let size = u32::try_from(size).unwrap_or(u32::MAX);
-            Malformed { at, what: Fault::TagSize { tag, size, used } }
+            CursorError { position, kind: CursorErrorKind::TagSize { tag, size, used } }
         };
-        match self.field(field, cursor, value) {
-            Ok(_) if cursor.left() == 0 => Ok(()),
-            Ok(_) => Err(wrong(size.saturating_sub(cursor.left()) as u64)),
-            Err(Malformed { what: Fault::Short { wanted, left }, .. }) => {
-                Err(wrong((size as u64).saturating_sub(left).saturating_add(wanted)))
+        match self.read_field(field, cursor, value) {
+            Ok(_) if cursor.remaining() == 0 => Ok(()),
+            Ok(_) => Err(size_error(size.saturating_sub(cursor.remaining()) as u64)),
+            Err(CursorError { kind: CursorErrorKind::UnexpectedEnd { wanted, left }, .. }) => {
+                Err(size_error((size as u64).saturating_sub(left).saturating_add(wanted)))
             }
-            Err(fault) => Err(fault),
+            Err(error) => Err(error),
         }
     }
 
-    pub(super) fn field<'a>(
+    pub(super) fn read_field<'a>(
         self,
         field: &'a schema::Field,
         cursor: &mut Cursor<'a>,
         value: &'a [u8],
-    ) -> Read<Value<'a>> {
-        let at = cursor.position();
+    ) -> CursorResult<Value<'a>> {
+        let position = cursor.position();
         // Kafka: a nullable struct is preceded by a byte that is negative for null.
         if matches!(field.kind, Type::Struct(_)) && field.nullable.contains(self.version) && cursor.i8()? < 0 {
             return Ok(Value::Null);
         }
-        match self.value(&field.kind, cursor, value)? {
-            Value::Null if !field.nullable.contains(self.version) => Err(Malformed { at, what: Fault::Null }),
+        match self.read_value(&field.kind, cursor, value)? {
+            Value::Null if !field.nullable.contains(self.version) => {
+                Err(CursorError { position, kind: CursorErrorKind::Null })
+            }
             read => Ok(read),
         }
     }
 
     /// Reads a value and moves past it.
-    pub(super) fn value<'a>(self, kind: &'a Type, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<Value<'a>> {
+    pub(super) fn read_value<'a>(
+        self,
+        kind: &'a Type,
+        cursor: &mut Cursor<'a>,
+        value: &'a [u8],
+    ) -> CursorResult<Value<'a>> {
         Ok(match kind {
             Type::Bool => Value::Bool(cursor.u8()? != 0),
             Type::Int8 => Value::Int(cursor.i8()?.into()),
@@ -150,69 +163,91 @@ impl Reader {
             Type::Int64 => Value::Int(cursor.i64()?),
             Type::Float64 => Value::Float(cursor.f64()?),
             Type::Uuid => Value::Uuid(cursor.uuid()?),
-            Type::String => self.text(cursor)?,
-            Type::Bytes => self.bytes(cursor)?,
-            Type::Array(item) => self.list(item, cursor, value)?.map_or(Value::Null, Value::Array),
-            Type::Struct(layout) => self.nested(layout, cursor, value)?,
+            Type::String => self.read_text(cursor)?,
+            Type::Bytes => self.read_bytes(cursor)?,
+            Type::Array(item) => self.read_list(item, cursor, value)?.map_or(Value::Null, Value::Array),
+            Type::Struct(layout) => self.read_nested(layout, cursor, value)?,
         })
     }
 
-    fn text<'a>(self, cursor: &mut Cursor<'a>) -> Read<Value<'a>> {
-        let at = cursor.position();
+    fn read_text<'a>(self, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
+        let position = cursor.position();
         let Some(length) = self.compact_length(cursor)? else {
             return Ok(Value::Null);
         };
-        if length > MAX_STRING {
-            return Err(Malformed { at, what: Fault::LongString(length) });
+        if length > MAX_STRING_BYTES {
+            return Err(CursorError { position, kind: CursorErrorKind::LongString(length) });
         }
         Ok(Value::Text(Text::new(cursor.take(length as usize)?)))
     }
 
-    fn bytes<'a>(self, cursor: &mut Cursor<'a>) -> Read<Value<'a>> {
+    fn read_bytes<'a>(self, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
         let Some(length) = self.compact_length(cursor)? else {
             return Ok(Value::Null);
         };
         Ok(Value::Bytes(cursor.take(length as usize)?))
     }
 
-    pub(super) fn list<'a>(self, item: &'a Type, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<Option<List<'a>>> {
-        let at = cursor.position();
+    pub(super) fn read_list<'a>(
+        self,
+        item: &'a Type,
+        cursor: &mut Cursor<'a>,
+        value: &'a [u8],
+    ) -> CursorResult<Option<List<'a>>> {
+        let position = cursor.position();
         let Some(len) = self.compact_length(cursor)? else {
             return Ok(None);
         };
         let start = cursor.position();
         match fixed_size(item) {
             Some(size) => _ = cursor.take((len as usize).saturating_mul(size))?,
-            None => self.items(len, at, item, cursor, value)?,
+            None => self.skip_items(len, position, item, cursor, value)?,
         }
         Ok(Some(List { item, reader: self, value, start, len }))
     }
 
     /// Moves past the items of a list that begins at `at`, checking each.
-    fn items<'a>(self, len: u32, at: usize, item: &'a Type, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<()> {
+    fn skip_items<'a>(
+        self,
+        len: u32,
+        position: usize,
+        item: &'a Type,
+        cursor: &mut Cursor<'a>,
+        value: &'a [u8],
+    ) -> CursorResult<()> {
         // Every item takes at least one byte, so the remaining input bounds the loop.
-        if len as usize > cursor.left() {
-            let what = Fault::Short { wanted: len.into(), left: cursor.left() as u64 };
-            return Err(Malformed { at, what });
+        if len as usize > cursor.remaining() {
+            let what = CursorErrorKind::UnexpectedEnd { wanted: len.into(), left: cursor.remaining() as u64 };
+            return Err(CursorError { position, kind: what });
         }
         for _ in 0..len {
-            self.item(item, cursor, value)?;
+            self.read_item(item, cursor, value)?;
         }
         Ok(())
     }
 
-    fn nested<'a>(self, layout: &'a schema::Struct, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<Value<'a>> {
+    fn read_nested<'a>(
+        self,
+        layout: &'a schema::Struct,
+        cursor: &mut Cursor<'a>,
+        value: &'a [u8],
+    ) -> CursorResult<Value<'a>> {
         // Kafka: only nested structs refuse a version that their schema does not know.
-        if self.version > self.highest {
-            return Err(cursor.fault(Fault::Version(self.version)));
+        if self.version > self.highest_version {
+            return Err(cursor.error(CursorErrorKind::Version(self.version)));
         }
-        self.structure(layout, cursor, value).map(Value::Struct)
+        self.read_struct(layout, cursor, value).map(Value::Struct)
     }
 
-    pub(super) fn item<'a>(self, kind: &'a Type, cursor: &mut Cursor<'a>, value: &'a [u8]) -> Read<Value<'a>> {
-        let at = cursor.position();
-        match self.value(kind, cursor, value)? {
-            Value::Null => Err(Malformed { at, what: Fault::Null }),
+    pub(super) fn read_item<'a>(
+        self,
+        kind: &'a Type,
+        cursor: &mut Cursor<'a>,
+        value: &'a [u8],
+    ) -> CursorResult<Value<'a>> {
+        let position = cursor.position();
+        match self.read_value(kind, cursor, value)? {
+            Value::Null => Err(CursorError { position, kind: CursorErrorKind::Null }),
             read => Ok(read),
         }
     }

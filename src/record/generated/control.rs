@@ -3,10 +3,10 @@
 
 #![allow(unused_variables, reason = "generated")]
 
-use crate::bytes::{Cursor, Read};
+use crate::bytes::{Cursor, CursorResult};
 use crate::ids::Uuid;
-use crate::record::tags::{TagWalk, Tags};
-use crate::record::value::{self, Array, Field, Spans, Text, Wire};
+use crate::record::tags::{TagReader, Tags};
+use crate::record::value::{self, Array, Field, SpanSink, Text, Wire};
 
 /// `LeaderChangeMessage`: type 2, versions 0-1.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -29,12 +29,12 @@ impl<'a> LeaderChangeMessage<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let version = value::field(cursor, layout, spans, "Version")?;
         let leader_id = value::field(cursor, layout, spans, "LeaderId")?;
         let voters = value::field(cursor, layout, spans, "Voters")?;
         let granting_voters = value::field(cursor, layout, spans, "GrantingVoters")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { version, leader_id, voters, granting_voters, unknown_tags })
@@ -43,7 +43,7 @@ impl<'a> LeaderChangeMessage<'a> {
 
 impl<'a> Wire<'a> for LeaderChangeMessage<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -72,14 +72,14 @@ impl<'a> LeaderChangeVoter<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let voter_id = value::field(cursor, layout, spans, "VoterId")?;
         let voter_directory_id = if layout >= 1 {
             Field::Present(value::field(cursor, layout, spans, "VoterDirectoryId")?)
         } else {
             Field::NotInVersion(Uuid::ZERO)
         };
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { voter_id, voter_directory_id, unknown_tags })
@@ -88,7 +88,7 @@ impl<'a> LeaderChangeVoter<'a> {
 
 impl<'a> Wire<'a> for LeaderChangeVoter<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -110,10 +110,10 @@ impl<'a> SnapshotHeaderRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let version = value::field(cursor, layout, spans, "Version")?;
         let last_contained_log_timestamp = value::field(cursor, layout, spans, "LastContainedLogTimestamp")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { version, last_contained_log_timestamp, unknown_tags })
@@ -122,7 +122,7 @@ impl<'a> SnapshotHeaderRecord<'a> {
 
 impl<'a> Wire<'a> for SnapshotHeaderRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -149,9 +149,9 @@ impl<'a> SnapshotFooterRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let version = value::field(cursor, layout, spans, "Version")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { version, unknown_tags })
@@ -160,7 +160,7 @@ impl<'a> SnapshotFooterRecord<'a> {
 
 impl<'a> Wire<'a> for SnapshotFooterRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -189,10 +189,10 @@ impl<'a> KRaftVersionRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let version = value::field(cursor, layout, spans, "Version")?;
         let kraft_version = value::field(cursor, layout, spans, "KRaftVersion")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { version, kraft_version, unknown_tags })
@@ -201,7 +201,7 @@ impl<'a> KRaftVersionRecord<'a> {
 
 impl<'a> Wire<'a> for KRaftVersionRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -230,10 +230,10 @@ impl<'a> VotersRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let version = value::field(cursor, layout, spans, "Version")?;
         let voters = value::field(cursor, layout, spans, "Voters")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { version, voters, unknown_tags })
@@ -242,7 +242,7 @@ impl<'a> VotersRecord<'a> {
 
 impl<'a> Wire<'a> for VotersRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -275,12 +275,12 @@ impl<'a> Voter<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let voter_id = value::field(cursor, layout, spans, "VoterId")?;
         let voter_directory_id = value::field(cursor, layout, spans, "VoterDirectoryId")?;
         let endpoints = value::field(cursor, layout, spans, "Endpoints")?;
         let kraft_version_feature = value::field(cursor, layout, spans, "KRaftVersionFeature")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { voter_id, voter_directory_id, endpoints, kraft_version_feature, unknown_tags })
@@ -289,7 +289,7 @@ impl<'a> Voter<'a> {
 
 impl<'a> Wire<'a> for Voter<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -313,11 +313,11 @@ impl<'a> VoterEndpoint<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let host = value::field(cursor, layout, spans, "Host")?;
         let port = value::field(cursor, layout, spans, "Port")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { name, host, port, unknown_tags })
@@ -326,7 +326,7 @@ impl<'a> VoterEndpoint<'a> {
 
 impl<'a> Wire<'a> for VoterEndpoint<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -348,10 +348,10 @@ impl<'a> KRaftVersionFeature<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let min_supported_version = value::field(cursor, layout, spans, "MinSupportedVersion")?;
         let max_supported_version = value::field(cursor, layout, spans, "MaxSupportedVersion")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { min_supported_version, max_supported_version, unknown_tags })
@@ -360,7 +360,7 @@ impl<'a> KRaftVersionFeature<'a> {
 
 impl<'a> Wire<'a> for KRaftVersionFeature<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }

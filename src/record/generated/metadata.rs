@@ -3,11 +3,11 @@
 
 #![allow(unused_variables, reason = "generated")]
 
-use crate::bytes::{Cursor, Read};
+use crate::bytes::{Cursor, CursorResult};
 use crate::ids::Uuid;
-use crate::record::tags::{TagWalk, Tags};
-use crate::record::value::{self, Array, Field, Spans, Text, Wire};
-use crate::record::{Frame, Reading, Unread, read_body};
+use crate::record::tags::{TagReader, Tags};
+use crate::record::value::{self, Array, Field, SpanSink, Text, Wire};
+use crate::record::{Frame, ParseError, ParsedRecord, read_body};
 
 /// `RegisterBrokerRecord`: apiKey 0, versions 0-5.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -46,7 +46,7 @@ impl<'a> RegisterBrokerRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let broker_id = value::field(cursor, layout, spans, "BrokerId")?;
         let is_migrating_zk_broker = if layout >= 2 {
             Field::Present(value::field(cursor, layout, spans, "IsMigratingZkBroker")?)
@@ -68,7 +68,7 @@ impl<'a> RegisterBrokerRecord<'a> {
         let mut cordoned_log_dirs = if layout >= 4 { Field::Default(None) } else { Field::NotInVersion(None) };
         let mut static_configs =
             if layout >= 5 { Field::Default(Array::EMPTY) } else { Field::NotInVersion(Array::EMPTY) };
-        let mut tags = TagWalk::new(cursor, 0b111)?;
+        let mut tags = TagReader::new(cursor, 0b111)?;
         while let Some(tag) = tags.next(cursor, spans)? {
             match tag.number {
                 0 if layout >= 3 => log_dirs = Field::Present(tag.read(layout, spans, "LogDirs")?),
@@ -98,7 +98,7 @@ impl<'a> RegisterBrokerRecord<'a> {
 
 impl<'a> Wire<'a> for RegisterBrokerRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -131,12 +131,12 @@ impl<'a> BrokerEndpoint<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let host = value::field(cursor, layout, spans, "Host")?;
         let port = value::field(cursor, layout, spans, "Port")?;
         let security_protocol = value::field(cursor, layout, spans, "SecurityProtocol")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { name, host, port, security_protocol, unknown_tags })
@@ -145,7 +145,7 @@ impl<'a> BrokerEndpoint<'a> {
 
 impl<'a> Wire<'a> for BrokerEndpoint<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -169,11 +169,11 @@ impl<'a> BrokerFeature<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let min_supported_version = value::field(cursor, layout, spans, "MinSupportedVersion")?;
         let max_supported_version = value::field(cursor, layout, spans, "MaxSupportedVersion")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { name, min_supported_version, max_supported_version, unknown_tags })
@@ -182,7 +182,7 @@ impl<'a> BrokerFeature<'a> {
 
 impl<'a> Wire<'a> for BrokerFeature<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -204,10 +204,10 @@ impl<'a> BrokerStaticConfig<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let value = value::field(cursor, layout, spans, "Value")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { name, value, unknown_tags })
@@ -216,7 +216,7 @@ impl<'a> BrokerStaticConfig<'a> {
 
 impl<'a> Wire<'a> for BrokerStaticConfig<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -238,10 +238,10 @@ impl<'a> UnregisterBrokerRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let broker_id = value::field(cursor, layout, spans, "BrokerId")?;
         let broker_epoch = value::field(cursor, layout, spans, "BrokerEpoch")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { broker_id, broker_epoch, unknown_tags })
@@ -250,7 +250,7 @@ impl<'a> UnregisterBrokerRecord<'a> {
 
 impl<'a> Wire<'a> for UnregisterBrokerRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -279,10 +279,10 @@ impl<'a> TopicRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let topic_id = value::field(cursor, layout, spans, "TopicId")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { name, topic_id, unknown_tags })
@@ -291,7 +291,7 @@ impl<'a> TopicRecord<'a> {
 
 impl<'a> Wire<'a> for TopicRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -342,7 +342,7 @@ impl<'a> PartitionRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline(always)]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let partition_id = value::field(cursor, layout, spans, "PartitionId")?;
         let topic_id = value::field(cursor, layout, spans, "TopicId")?;
         let replicas = value::field(cursor, layout, spans, "Replicas")?;
@@ -360,7 +360,7 @@ impl<'a> PartitionRecord<'a> {
         };
         let mut eligible_leader_replicas = if layout >= 2 { Field::Default(None) } else { Field::NotInVersion(None) };
         let mut last_known_elr = if layout >= 2 { Field::Default(None) } else { Field::NotInVersion(None) };
-        let mut tags = TagWalk::new(cursor, 0b111)?;
+        let mut tags = TagReader::new(cursor, 0b111)?;
         while let Some(tag) = tags.next(cursor, spans)? {
             match tag.number {
                 0 => leader_recovery_state = Field::Present(tag.read(layout, spans, "LeaderRecoveryState")?),
@@ -393,7 +393,7 @@ impl<'a> PartitionRecord<'a> {
 
 impl<'a> Wire<'a> for PartitionRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -426,12 +426,12 @@ impl<'a> ConfigRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let resource_type = value::field(cursor, layout, spans, "ResourceType")?;
         let resource_name = value::field(cursor, layout, spans, "ResourceName")?;
         let name = value::field(cursor, layout, spans, "Name")?;
         let value = value::field(cursor, layout, spans, "Value")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { resource_type, resource_name, name, value, unknown_tags })
@@ -440,7 +440,7 @@ impl<'a> ConfigRecord<'a> {
 
 impl<'a> Wire<'a> for ConfigRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -489,7 +489,7 @@ impl<'a> PartitionChangeRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline(always)]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let partition_id = value::field(cursor, layout, spans, "PartitionId")?;
         let topic_id = value::field(cursor, layout, spans, "TopicId")?;
         let mut isr = Field::Default(None);
@@ -502,7 +502,7 @@ impl<'a> PartitionChangeRecord<'a> {
         let mut eligible_leader_replicas = if layout >= 2 { Field::Default(None) } else { Field::NotInVersion(None) };
         let mut last_known_elr = if layout >= 2 { Field::Default(None) } else { Field::NotInVersion(None) };
         let mut leader_epoch = if layout >= 3 { Field::Default(-1) } else { Field::NotInVersion(-1) };
-        let mut tags = TagWalk::new(cursor, 0b1111111111)?;
+        let mut tags = TagReader::new(cursor, 0b1111111111)?;
         while let Some(tag) = tags.next(cursor, spans)? {
             match tag.number {
                 0 => isr = Field::Present(tag.read(layout, spans, "Isr")?),
@@ -541,7 +541,7 @@ impl<'a> PartitionChangeRecord<'a> {
 
 impl<'a> Wire<'a> for PartitionChangeRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -580,7 +580,7 @@ impl<'a> AccessControlRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let resource_type = value::field(cursor, layout, spans, "ResourceType")?;
         let resource_name = value::field(cursor, layout, spans, "ResourceName")?;
         let pattern_type = value::field(cursor, layout, spans, "PatternType")?;
@@ -588,7 +588,7 @@ impl<'a> AccessControlRecord<'a> {
         let host = value::field(cursor, layout, spans, "Host")?;
         let operation = value::field(cursor, layout, spans, "Operation")?;
         let permission_type = value::field(cursor, layout, spans, "PermissionType")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self {
@@ -606,7 +606,7 @@ impl<'a> AccessControlRecord<'a> {
 
 impl<'a> Wire<'a> for AccessControlRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -635,10 +635,10 @@ impl<'a> FenceBrokerRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let id = value::field(cursor, layout, spans, "Id")?;
         let epoch = value::field(cursor, layout, spans, "Epoch")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { id, epoch, unknown_tags })
@@ -647,7 +647,7 @@ impl<'a> FenceBrokerRecord<'a> {
 
 impl<'a> Wire<'a> for FenceBrokerRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -676,10 +676,10 @@ impl<'a> UnfenceBrokerRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let id = value::field(cursor, layout, spans, "Id")?;
         let epoch = value::field(cursor, layout, spans, "Epoch")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { id, epoch, unknown_tags })
@@ -688,7 +688,7 @@ impl<'a> UnfenceBrokerRecord<'a> {
 
 impl<'a> Wire<'a> for UnfenceBrokerRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -715,9 +715,9 @@ impl<'a> RemoveTopicRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let topic_id = value::field(cursor, layout, spans, "TopicId")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { topic_id, unknown_tags })
@@ -726,7 +726,7 @@ impl<'a> RemoveTopicRecord<'a> {
 
 impl<'a> Wire<'a> for RemoveTopicRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -765,7 +765,7 @@ impl<'a> DelegationTokenRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let owner = value::field(cursor, layout, spans, "Owner")?;
         let requester = value::field(cursor, layout, spans, "Requester")?;
         let renewers = value::field(cursor, layout, spans, "Renewers")?;
@@ -773,7 +773,7 @@ impl<'a> DelegationTokenRecord<'a> {
         let max_timestamp = value::field(cursor, layout, spans, "MaxTimestamp")?;
         let expiration_timestamp = value::field(cursor, layout, spans, "ExpirationTimestamp")?;
         let token_id = value::field(cursor, layout, spans, "TokenId")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self {
@@ -791,7 +791,7 @@ impl<'a> DelegationTokenRecord<'a> {
 
 impl<'a> Wire<'a> for DelegationTokenRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -828,14 +828,14 @@ impl<'a> UserScramCredentialRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let mechanism = value::field(cursor, layout, spans, "Mechanism")?;
         let salt = value::field(cursor, layout, spans, "Salt")?;
         let stored_key = value::field(cursor, layout, spans, "StoredKey")?;
         let server_key = value::field(cursor, layout, spans, "ServerKey")?;
         let iterations = value::field(cursor, layout, spans, "Iterations")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { name, mechanism, salt, stored_key, server_key, iterations, unknown_tags })
@@ -844,7 +844,7 @@ impl<'a> UserScramCredentialRecord<'a> {
 
 impl<'a> Wire<'a> for UserScramCredentialRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -873,10 +873,10 @@ impl<'a> FeatureLevelRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let feature_level = value::field(cursor, layout, spans, "FeatureLevel")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { name, feature_level, unknown_tags })
@@ -885,7 +885,7 @@ impl<'a> FeatureLevelRecord<'a> {
 
 impl<'a> Wire<'a> for FeatureLevelRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -918,12 +918,12 @@ impl<'a> ClientQuotaRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let entity = value::field(cursor, layout, spans, "Entity")?;
         let key = value::field(cursor, layout, spans, "Key")?;
         let value = value::field(cursor, layout, spans, "Value")?;
         let remove = value::field(cursor, layout, spans, "Remove")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { entity, key, value, remove, unknown_tags })
@@ -932,7 +932,7 @@ impl<'a> ClientQuotaRecord<'a> {
 
 impl<'a> Wire<'a> for ClientQuotaRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -961,10 +961,10 @@ impl<'a> EntityData<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let entity_type = value::field(cursor, layout, spans, "EntityType")?;
         let entity_name = value::field(cursor, layout, spans, "EntityName")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { entity_type, entity_name, unknown_tags })
@@ -973,7 +973,7 @@ impl<'a> EntityData<'a> {
 
 impl<'a> Wire<'a> for EntityData<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -997,11 +997,11 @@ impl<'a> ProducerIdsRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let broker_id = value::field(cursor, layout, spans, "BrokerId")?;
         let broker_epoch = value::field(cursor, layout, spans, "BrokerEpoch")?;
         let next_producer_id = value::field(cursor, layout, spans, "NextProducerId")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { broker_id, broker_epoch, next_producer_id, unknown_tags })
@@ -1010,7 +1010,7 @@ impl<'a> ProducerIdsRecord<'a> {
 
 impl<'a> Wire<'a> for ProducerIdsRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1047,14 +1047,14 @@ impl<'a> BrokerRegistrationChangeRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let broker_id = value::field(cursor, layout, spans, "BrokerId")?;
         let broker_epoch = value::field(cursor, layout, spans, "BrokerEpoch")?;
         let mut fenced = Field::Default(0);
         let mut in_controlled_shutdown = if layout >= 1 { Field::Default(0) } else { Field::NotInVersion(0) };
         let mut log_dirs = if layout >= 2 { Field::Default(Array::EMPTY) } else { Field::NotInVersion(Array::EMPTY) };
         let mut cordoned_log_dirs = if layout >= 3 { Field::Default(None) } else { Field::NotInVersion(None) };
-        let mut tags = TagWalk::new(cursor, 0b1111)?;
+        let mut tags = TagReader::new(cursor, 0b1111)?;
         while let Some(tag) = tags.next(cursor, spans)? {
             match tag.number {
                 0 => fenced = Field::Present(tag.read(layout, spans, "Fenced")?),
@@ -1073,7 +1073,7 @@ impl<'a> BrokerRegistrationChangeRecord<'a> {
 
 impl<'a> Wire<'a> for BrokerRegistrationChangeRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1114,7 +1114,7 @@ impl<'a> AccessControlEntryRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let id = value::field(cursor, layout, spans, "Id")?;
         let resource_type = value::field(cursor, layout, spans, "ResourceType")?;
         let resource_name = value::field(cursor, layout, spans, "ResourceName")?;
@@ -1123,7 +1123,7 @@ impl<'a> AccessControlEntryRecord<'a> {
         let host = value::field(cursor, layout, spans, "Host")?;
         let operation = value::field(cursor, layout, spans, "Operation")?;
         let permission_type = value::field(cursor, layout, spans, "PermissionType")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self {
@@ -1142,7 +1142,7 @@ impl<'a> AccessControlEntryRecord<'a> {
 
 impl<'a> Wire<'a> for AccessControlEntryRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1169,9 +1169,9 @@ impl<'a> RemoveAccessControlEntryRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let id = value::field(cursor, layout, spans, "Id")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { id, unknown_tags })
@@ -1180,7 +1180,7 @@ impl<'a> RemoveAccessControlEntryRecord<'a> {
 
 impl<'a> Wire<'a> for RemoveAccessControlEntryRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1205,8 +1205,8 @@ impl<'a> NoOpRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { unknown_tags })
@@ -1215,7 +1215,7 @@ impl<'a> NoOpRecord<'a> {
 
 impl<'a> Wire<'a> for NoOpRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1242,9 +1242,9 @@ impl<'a> ZkMigrationStateRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let zk_migration_state = value::field(cursor, layout, spans, "ZkMigrationState")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { zk_migration_state, unknown_tags })
@@ -1253,7 +1253,7 @@ impl<'a> ZkMigrationStateRecord<'a> {
 
 impl<'a> Wire<'a> for ZkMigrationStateRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1282,10 +1282,10 @@ impl<'a> RemoveUserScramCredentialRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let mechanism = value::field(cursor, layout, spans, "Mechanism")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { name, mechanism, unknown_tags })
@@ -1294,7 +1294,7 @@ impl<'a> RemoveUserScramCredentialRecord<'a> {
 
 impl<'a> Wire<'a> for RemoveUserScramCredentialRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1321,9 +1321,9 @@ impl<'a> BeginTransactionRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let mut name = Field::Default(None);
-        let mut tags = TagWalk::new(cursor, 0b1)?;
+        let mut tags = TagReader::new(cursor, 0b1)?;
         while let Some(tag) = tags.next(cursor, spans)? {
             match tag.number {
                 0 => name = Field::Present(tag.read(layout, spans, "Name")?),
@@ -1337,7 +1337,7 @@ impl<'a> BeginTransactionRecord<'a> {
 
 impl<'a> Wire<'a> for BeginTransactionRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1362,8 +1362,8 @@ impl<'a> EndTransactionRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { unknown_tags })
@@ -1372,7 +1372,7 @@ impl<'a> EndTransactionRecord<'a> {
 
 impl<'a> Wire<'a> for EndTransactionRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1399,9 +1399,9 @@ impl<'a> AbortTransactionRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let mut reason = Field::Default(None);
-        let mut tags = TagWalk::new(cursor, 0b1)?;
+        let mut tags = TagReader::new(cursor, 0b1)?;
         while let Some(tag) = tags.next(cursor, spans)? {
             match tag.number {
                 0 => reason = Field::Present(tag.read(layout, spans, "Reason")?),
@@ -1415,7 +1415,7 @@ impl<'a> AbortTransactionRecord<'a> {
 
 impl<'a> Wire<'a> for AbortTransactionRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1442,9 +1442,9 @@ impl<'a> RemoveDelegationTokenRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let token_id = value::field(cursor, layout, spans, "TokenId")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { token_id, unknown_tags })
@@ -1453,7 +1453,7 @@ impl<'a> RemoveDelegationTokenRecord<'a> {
 
 impl<'a> Wire<'a> for RemoveDelegationTokenRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1488,13 +1488,13 @@ impl<'a> RegisterControllerRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let controller_id = value::field(cursor, layout, spans, "ControllerId")?;
         let incarnation_id = value::field(cursor, layout, spans, "IncarnationId")?;
         let zk_migration_ready = value::field(cursor, layout, spans, "ZkMigrationReady")?;
         let end_points = value::field(cursor, layout, spans, "EndPoints")?;
         let features = value::field(cursor, layout, spans, "Features")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { controller_id, incarnation_id, zk_migration_ready, end_points, features, unknown_tags })
@@ -1503,7 +1503,7 @@ impl<'a> RegisterControllerRecord<'a> {
 
 impl<'a> Wire<'a> for RegisterControllerRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1536,12 +1536,12 @@ impl<'a> ControllerEndpoint<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let host = value::field(cursor, layout, spans, "Host")?;
         let port = value::field(cursor, layout, spans, "Port")?;
         let security_protocol = value::field(cursor, layout, spans, "SecurityProtocol")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { name, host, port, security_protocol, unknown_tags })
@@ -1550,7 +1550,7 @@ impl<'a> ControllerEndpoint<'a> {
 
 impl<'a> Wire<'a> for ControllerEndpoint<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1574,11 +1574,11 @@ impl<'a> ControllerFeature<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let min_supported_version = value::field(cursor, layout, spans, "MinSupportedVersion")?;
         let max_supported_version = value::field(cursor, layout, spans, "MaxSupportedVersion")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { name, min_supported_version, max_supported_version, unknown_tags })
@@ -1587,7 +1587,7 @@ impl<'a> ControllerFeature<'a> {
 
 impl<'a> Wire<'a> for ControllerFeature<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1607,9 +1607,9 @@ impl<'a> ClearElrRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let topic_name = value::field(cursor, layout, spans, "TopicName")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { topic_name, unknown_tags })
@@ -1618,7 +1618,7 @@ impl<'a> ClearElrRecord<'a> {
 
 impl<'a> Wire<'a> for ClearElrRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1645,9 +1645,9 @@ impl<'a> UnregisterControllerRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let controller_id = value::field(cursor, layout, spans, "ControllerId")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { controller_id, unknown_tags })
@@ -1656,7 +1656,7 @@ impl<'a> UnregisterControllerRecord<'a> {
 
 impl<'a> Wire<'a> for UnregisterControllerRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1687,11 +1687,11 @@ impl<'a> MirrorTopicStateChangeRecord<'a> {
     /// # Errors
     /// When the bytes are not one.
     #[inline]
-    pub fn decode<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let topic_name = value::field(cursor, layout, spans, "TopicName")?;
         let mirror_name = value::field(cursor, layout, spans, "MirrorName")?;
         let desired_state = value::field(cursor, layout, spans, "DesiredState")?;
-        let mut tags = TagWalk::new(cursor, 0b0)?;
+        let mut tags = TagReader::new(cursor, 0b0)?;
         tags.skip_unknown(cursor, spans)?;
         let unknown_tags = tags.finish(cursor);
         Ok(Self { topic_name, mirror_name, desired_state, unknown_tags })
@@ -1700,7 +1700,7 @@ impl<'a> MirrorTopicStateChangeRecord<'a> {
 
 impl<'a> Wire<'a> for MirrorTopicStateChangeRecord<'a> {
     #[inline(always)]
-    fn read<S: Spans>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> Read<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         Self::decode(cursor, layout, spans)
     }
 }
@@ -1779,11 +1779,11 @@ pub enum MetadataRecord<'a> {
 impl<'a> MetadataRecord<'a> {
     /// Reads the body of a framed record.
     #[inline]
-    pub(in crate::record) fn read<S: Spans>(
+    pub(in crate::record) fn read<S: SpanSink>(
         frame: Frame<'a>,
         value: &'a [u8],
         spans: &mut S,
-    ) -> Result<Reading<'a>, Unread<'a>> {
+    ) -> Result<ParsedRecord<'a>, ParseError<'a>> {
         let version = frame.version;
         match frame.api_key {
             RegisterBrokerRecord::API_KEY if version <= RegisterBrokerRecord::HIGHEST_VERSION => {
@@ -1871,8 +1871,8 @@ impl<'a> MetadataRecord<'a> {
             MirrorTopicStateChangeRecord::API_KEY if version <= MirrorTopicStateChangeRecord::HIGHEST_VERSION => {
                 read_body(frame, value, spans, Self::MirrorTopicStateChange)
             }
-            key if Self::knows(key) => Err(Unread::UnknownVersion(frame)),
-            _ => Err(Unread::UnknownType(frame)),
+            key if Self::knows(key) => Err(ParseError::UnknownVersion(frame)),
+            _ => Err(ParseError::UnknownType(frame)),
         }
     }
 

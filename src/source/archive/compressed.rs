@@ -1,6 +1,6 @@
 //! Streaming gzip and zstd decompression.
 
-use super::tar::{Plain, Stream};
+use super::tar::{CountingReader, TarInput};
 use flate2::bufread::GzDecoder;
 use std::io::{self, BufRead, Read};
 use zstd::stream::read::Decoder as ZstdDecoder;
@@ -36,8 +36,8 @@ impl Compression {
 pub(super) struct Decompressor<R: BufRead> {
     compression: Compression,
     /// The input between two frames.
-    input: Option<Plain<R>>,
-    frame: Option<Frame<Plain<R>>>,
+    input: Option<CountingReader<R>>,
+    frame: Option<Frame<CountingReader<R>>>,
     position: u64,
 }
 
@@ -48,7 +48,7 @@ enum Frame<R> {
 
 impl<R: BufRead> Decompressor<R> {
     pub(super) fn new(compression: Compression, input: R) -> Self {
-        Self { compression, input: Some(Plain::new(input)), frame: None, position: 0 }
+        Self { compression, input: Some(CountingReader::new(input)), frame: None, position: 0 }
     }
 }
 
@@ -83,7 +83,7 @@ impl<R: BufRead> Read for Decompressor<R> {
     }
 }
 
-impl<R: BufRead> Stream for Decompressor<R> {
+impl<R: BufRead> TarInput for Decompressor<R> {
     fn skip(&mut self, bytes: u64) -> io::Result<u64> {
         io::copy(&mut self.by_ref().take(bytes), &mut io::sink())
     }
@@ -94,7 +94,7 @@ impl<R: BufRead> Stream for Decompressor<R> {
 
     fn finish(&mut self, _: u64) -> io::Result<()> {
         /// An upper bound on trailing padding.
-        const FILLING: u64 = 1 << 20;
-        self.skip(FILLING).map(drop)
+        const MAX_PADDING: u64 = 1 << 20;
+        self.skip(MAX_PADDING).map(drop)
     }
 }

@@ -1,39 +1,39 @@
 //! Reads tar members sequentially, from a file or a decompressing stream.
 
-use super::index::inner;
-use super::keep::{Piece, Taker};
-use crate::source::Access;
+use super::index::resolve_inside;
+use super::keep::{Chunk, ChunkConsumer};
+use crate::source::FilePermissions;
 use std::io::{self, BufRead, Read};
 use std::path::{Path, PathBuf};
 use tar::{EntryType, GnuExtSparseHeader, GnuSparseHeader, Header, PaxExtensions};
 
-const BLOCK: u64 = 512;
+const BLOCK_SIZE: u64 = 512;
 /// The tape record size. The last record is padded with zeros.
-const RECORD: u64 = 20 * BLOCK;
+const RECORD_SIZE: u64 = 20 * BLOCK_SIZE;
 /// The chunk size for reading a member.
-pub(super) const PIECE: usize = 64 << 10;
+pub(super) const CHUNK_SIZE: usize = 64 << 10;
 /// The longest name: no system has longer paths.
-const LONGEST_NAME: usize = 4 << 10;
+const MAX_NAME_BYTES: usize = 4 << 10;
 /// The longest extended header that is read.
-const LONGEST: u64 = 64 << 10;
+const MAX_EXTENSION_BYTES: u64 = 64 << 10;
 /// The most pieces that a sparse member may have.
-const PIECES: usize = 10_000;
+const MAX_SPARSE_REGIONS: usize = 10_000;
 
 /// The message for a tar that is truncated between members.
-const CUT_AT_END: &str = "it is truncated: its last blocks are missing";
+const TRUNCATED_AT_END: &str = "it is truncated: its last blocks are missing";
 
 /// Where a tar is read from.
-pub(super) trait Stream: Read {
+pub(super) trait TarInput: Read {
     /// Skips up to `bytes` bytes and returns the number skipped.
     fn skip(&mut self, bytes: u64) -> io::Result<u64>;
     /// The read position in the archive file.
     fn position(&self) -> u64;
     /// Consumes the last record's `filling` bytes of padding and runs any end-of-stream checks.
-    fn finish(&mut self, filling: u64) -> io::Result<()>;
+    fn finish(&mut self, padding: u64) -> io::Result<()>;
 }
 
 #[derive(Debug)]
-pub(super) enum Kind {
+pub(super) enum TarEntryKind {
     Directory,
     File,
     /// A link to another member.
@@ -42,68 +42,68 @@ pub(super) enum Kind {
         symbolic: bool,
     },
     /// Something that cannot be read, and why.
-    Refused(String),
+    Unreadable(String),
     /// An entry without content, such as a directory.
-    Nothing,
+    Ignored,
 }
 
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct TarEntry {
     /// Where its content begins in the tar.
-    pub(super) content: u64,
+    pub(super) content_position: u64,
     /// Its path below the root of the archive.
     pub(super) name: PathBuf,
-    pub(super) kind: Kind,
+    pub(super) kind: TarEntryKind,
     /// The file size in bytes.
     pub(super) size: u64,
-    pub(super) access: Option<Access>,
+    pub(super) permissions: Option<FilePermissions>,
     /// Offset and length of each stored region of a sparse file.
-    pub(super) pieces: Option<Vec<(u64, u64)>>,
+    pub(super) regions: Option<Vec<(u64, u64)>>,
 }
 
 /// Something wrong with a tar.
 #[derive(Debug)]
-pub(super) struct Fault {
+pub(super) struct ArchiveDamage {
     /// The position in the archive file.
     pub(super) position: u64,
-    pub(super) what: String,
+    pub(super) message: String,
 }
 
 /// Reads members.
-pub(super) struct Tar<S> {
+pub(super) struct TarReader<S> {
     stream: S,
     /// Tar bytes consumed so far.
-    at: u64,
+    consumed: u64,
     /// Unread content bytes of the current member, which `padding` follows.
-    content: u64,
+    unread_content: u64,
     padding: u64,
     /// The maximum number of bytes to read.
-    most: u64,
+    max_bytes: u64,
 }
 
 /// Extended header attributes for the next member.
 #[derive(Default)]
-struct Extended {
+struct ExtendedHeader {
     name: Option<Vec<u8>>,
     /// The real name of a sparse file, whose regular name field is a placeholder.
     sparse_name: Option<Vec<u8>>,
     link: Option<Vec<u8>>,
     size: Option<u64>,
     /// The real size of a sparse file. `sparse_form` is its format version.
-    sparse: Option<u64>,
-    sparse_form: Option<(u64, u64)>,
+    sparse_size: Option<u64>,
+    sparse_version: Option<(u64, u64)>,
 }
 
 /// Whether a block is a member header with a valid checksum.
-pub(super) fn is_header(block: &[u8; BLOCK as usize]) -> bool {
+pub(super) fn is_header(block: &[u8; BLOCK_SIZE as usize]) -> bool {
     let header = Header::from_byte_slice(block);
     let Ok(stored) = header.cksum() else {
         return false;
     };
     let field = 148..156;
-    let bytes = block.iter().enumerate().map(|(at, byte)| {
+    let bytes = block.iter().enumerate().map(|(position, byte)| {
         // The checksum treats its own field as spaces.
-        if field.contains(&at) { b' ' } else { *byte }
+        if field.contains(&position) { b' ' } else { *byte }
     });
     let unsigned = bytes.clone().map(u32::from).fold(0, u32::wrapping_add);
     // Some old writers summed signed bytes.
@@ -112,10 +112,10 @@ pub(super) fn is_header(block: &[u8; BLOCK as usize]) -> bool {
     block.first().is_some_and(|b| *b != 0) && (stored == unsigned || stored == signed)
 }
 
-impl<S: Stream> Tar<S> {
+impl<S: TarInput> TarReader<S> {
     /// Creates a reader that consumes at most `most` bytes.
-    pub(super) fn new(stream: S, most: u64) -> Self {
-        Self { stream, at: 0, content: 0, padding: 0, most }
+    pub(super) fn new(stream: S, max_bytes: u64) -> Self {
+        Self { stream, consumed: 0, unread_content: 0, padding: 0, max_bytes }
     }
 
     /// The read position in the archive file.
@@ -123,89 +123,89 @@ impl<S: Stream> Tar<S> {
         self.stream.position()
     }
 
-    fn fault(&self, what: impl Into<String>) -> Fault {
-        Fault { position: self.stream.position(), what: what.into() }
+    fn damage(&self, message: impl Into<String>) -> ArchiveDamage {
+        ArchiveDamage { position: self.stream.position(), message: message.into() }
     }
 
     /// Returns the next member. Damage is reported to `tell` and skipped where possible.
-    pub(super) fn next(&mut self, tell: &mut dyn FnMut(Fault)) -> Option<Entry> {
-        let found = self.find(tell);
+    pub(super) fn next(&mut self, report: &mut dyn FnMut(ArchiveDamage)) -> Option<TarEntry> {
+        let found = self.find_next(report);
         found.unwrap_or_else(|error| {
-            tell(self.fault(error.to_string()));
+            report(self.damage(error.to_string()));
             None
         })
     }
 
-    fn find(&mut self, tell: &mut dyn FnMut(Fault)) -> io::Result<Option<Entry>> {
-        let mut extended = Extended::default();
-        let mut astray = false;
+    fn find_next(&mut self, report: &mut dyn FnMut(ArchiveDamage)) -> io::Result<Option<TarEntry>> {
+        let mut extended = ExtendedHeader::default();
+        let mut is_resyncing = false;
         loop {
-            let left = self.content.saturating_add(self.padding);
-            if self.at.saturating_add(left) > self.most {
-                let most = self.most >> 30;
-                tell(self.fault(format!("only the first {most} GiB are read")));
+            let left = self.unread_content.saturating_add(self.padding);
+            if self.consumed.saturating_add(left) > self.max_bytes {
+                let max_bytes = self.max_bytes >> 30;
+                report(self.damage(format!("only the first {max_bytes} GiB are read")));
                 return Ok(None);
             }
-            let passed = self.stream.skip(left)?;
-            self.at = self.at.saturating_add(passed);
-            if passed < left {
-                tell(self.fault(match self.content.saturating_sub(passed) {
-                    0 => CUT_AT_END.to_owned(),
+            let skipped = self.stream.skip(left)?;
+            self.consumed = self.consumed.saturating_add(skipped);
+            if skipped < left {
+                report(self.damage(match self.unread_content.saturating_sub(skipped) {
+                    0 => TRUNCATED_AT_END.to_owned(),
                     missing => format!("it is truncated: {missing} bytes of its last member are missing"),
                 }));
                 return Ok(None);
             }
-            (self.content, self.padding) = (0, 0);
-            let mut block = [0; BLOCK as usize];
+            (self.unread_content, self.padding) = (0, 0);
+            let mut block = [0; BLOCK_SIZE as usize];
             let read = fill(&mut self.stream, &mut block)?;
-            self.at = self.at.saturating_add(read as u64);
+            self.consumed = self.consumed.saturating_add(read as u64);
             if read < block.len() {
-                if !astray {
-                    tell(self.fault(CUT_AT_END));
+                if !is_resyncing {
+                    report(self.damage(TRUNCATED_AT_END));
                 }
                 return Ok(None);
             }
-            if block.iter().all(|b| *b == 0) && !astray {
+            if block.iter().all(|b| *b == 0) && !is_resyncing {
                 return Ok(None);
             }
             let header = Header::from_byte_slice(&block);
             let size = header.entry_size();
             let (true, Ok(size)) = (is_header(&block), size) else {
-                if !astray {
-                    tell(self.fault("a member header is missing: the data up to the next header is lost"));
+                if !is_resyncing {
+                    report(self.damage("a member header is missing: the data up to the next header is lost"));
                 }
-                astray = true;
-                extended = Extended::default();
+                is_resyncing = true;
+                extended = ExtendedHeader::default();
                 continue;
             };
-            astray = false;
-            self.hold(size);
+            is_resyncing = false;
+            self.expect_content(size);
             match header.entry_type() {
-                EntryType::GNULongName => extended.name = self.text(size, tell)?,
-                EntryType::GNULongLink => extended.link = self.text(size, tell)?,
-                EntryType::XHeader => self.attributes(size, &mut extended, tell)?,
+                EntryType::GNULongName => extended.name = self.read_long_name(size, report)?,
+                EntryType::GNULongLink => extended.link = self.read_long_name(size, report)?,
+                EntryType::XHeader => self.read_pax_attributes(size, &mut extended, report)?,
                 EntryType::XGlobalHeader => {}
                 _ => {
-                    if let Some(entry) = self.entry(header, extended, tell)? {
+                    if let Some(entry) = self.parse_entry(header, extended, report)? {
                         return Ok(Some(entry));
                     }
-                    extended = Extended::default();
+                    extended = ExtendedHeader::default();
                 }
             }
         }
     }
 
     /// Expects `content` bytes next, padded to a whole block.
-    fn hold(&mut self, content: u64) {
-        self.content = content;
-        let blocks = content.div_ceil(BLOCK);
-        self.padding = blocks.saturating_mul(BLOCK).saturating_sub(content);
+    fn expect_content(&mut self, content: u64) {
+        self.unread_content = content;
+        let blocks = content.div_ceil(BLOCK_SIZE);
+        self.padding = blocks.saturating_mul(BLOCK_SIZE).saturating_sub(content);
     }
 
     /// Reads an extended header; `None` if it is too long.
-    fn extension(&mut self, size: u64, tell: &mut dyn FnMut(Fault)) -> io::Result<Option<Vec<u8>>> {
-        if size > LONGEST {
-            tell(self.fault(format!("a name or attributes of {size} bytes")));
+    fn read_extension(&mut self, size: u64, report: &mut dyn FnMut(ArchiveDamage)) -> io::Result<Option<Vec<u8>>> {
+        if size > MAX_EXTENSION_BYTES {
+            report(self.damage(format!("a name or attributes of {size} bytes")));
             return Ok(None);
         }
         let mut bytes = Vec::new();
@@ -213,8 +213,8 @@ impl<S: Stream> Tar<S> {
         Ok(Some(bytes))
     }
 
-    fn text(&mut self, size: u64, tell: &mut dyn FnMut(Fault)) -> io::Result<Option<Vec<u8>>> {
-        let mut bytes = self.extension(size, tell)?;
+    fn read_long_name(&mut self, size: u64, report: &mut dyn FnMut(ArchiveDamage)) -> io::Result<Option<Vec<u8>>> {
+        let mut bytes = self.read_extension(size, report)?;
         if let Some(bytes) = &mut bytes
             && let Some(end) = bytes.iter().position(|b| *b == 0)
         {
@@ -223,8 +223,13 @@ impl<S: Stream> Tar<S> {
         Ok(bytes)
     }
 
-    fn attributes(&mut self, size: u64, extended: &mut Extended, tell: &mut dyn FnMut(Fault)) -> io::Result<()> {
-        let bytes = self.extension(size, tell)?.unwrap_or_default();
+    fn read_pax_attributes(
+        &mut self,
+        size: u64,
+        extended: &mut ExtendedHeader,
+        report: &mut dyn FnMut(ArchiveDamage),
+    ) -> io::Result<()> {
+        let bytes = self.read_extension(size, report)?.unwrap_or_default();
         let (mut major, mut minor) = (None, 0);
         for attribute in PaxExtensions::new(&bytes).filter_map(Result::ok) {
             let value = attribute.value_bytes();
@@ -234,77 +239,83 @@ impl<S: Stream> Tar<S> {
                 b"GNU.sparse.name" => extended.sparse_name = Some(value.into()),
                 b"linkpath" => extended.link = Some(value.into()),
                 b"size" => extended.size = number(),
-                b"GNU.sparse.realsize" | b"GNU.sparse.size" => extended.sparse = number(),
+                b"GNU.sparse.realsize" | b"GNU.sparse.size" => extended.sparse_size = number(),
                 b"GNU.sparse.major" => major = number(),
                 b"GNU.sparse.minor" => minor = number().unwrap_or(0),
                 b"GNU.sparse.map" | b"GNU.sparse.numblocks" => major = major.or(Some(0)),
                 _ => {}
             }
         }
-        extended.sparse_form = major.map(|major| (major, minor));
+        extended.sparse_version = major.map(|major| (major, minor));
         Ok(())
     }
 
-    fn entry(&mut self, header: &Header, extended: Extended, tell: &mut dyn FnMut(Fault)) -> io::Result<Option<Entry>> {
+    fn parse_entry(
+        &mut self,
+        header: &Header,
+        extended: ExtendedHeader,
+        report: &mut dyn FnMut(ArchiveDamage),
+    ) -> io::Result<Option<TarEntry>> {
         // A size beyond 8 GiB does not fit the field, and then is in the attributes.
-        let stored = extended.size.unwrap_or(self.content);
-        self.hold(stored);
+        let stored = extended.size.unwrap_or(self.unread_content);
+        self.expect_content(stored);
         let path = extended.sparse_name.or(extended.name);
         let path = path.unwrap_or_else(|| header.path_bytes().into_owned());
         let id = |id: io::Result<u64>| u32::try_from(id.ok()?).ok();
-        let access =
-            || Some(Access { uid: id(header.uid())?, gid: id(header.gid())?, mode: header.mode().ok()? & 0o7777 });
-        let mut entry = Entry {
-            content: self.at,
+        let permissions = || {
+            Some(FilePermissions { uid: id(header.uid())?, gid: id(header.gid())?, mode: header.mode().ok()? & 0o7777 })
+        };
+        let mut entry = TarEntry {
+            content_position: self.consumed,
             name: PathBuf::new(),
-            kind: Kind::File,
+            kind: TarEntryKind::File,
             size: stored,
-            access: access(),
-            pieces: None,
+            permissions: permissions(),
+            regions: None,
         };
         match header.entry_type() {
             EntryType::Symlink | EntryType::Link => {
                 let link = extended.link;
                 let link = link.or_else(|| Some(header.link_name_bytes()?.into_owned()));
-                entry.kind = Kind::Link {
-                    target: path_of(&link.unwrap_or_default()),
+                entry.kind = TarEntryKind::Link {
+                    target: path_from_bytes(&link.unwrap_or_default()),
                     symbolic: header.entry_type() == EntryType::Symlink,
                 };
                 // Some writers give a hard link its target's size, but it has no content.
-                self.hold(0);
+                self.expect_content(0);
             }
-            EntryType::GNUSparse => self.old_sparse(header, &mut entry)?,
+            EntryType::GNUSparse => self.read_gnu_sparse_map(header, &mut entry)?,
             EntryType::Block | EntryType::Char | EntryType::Fifo => {
-                entry.kind = Kind::Refused("it is not a regular file".to_owned());
-                self.hold(0);
+                entry.kind = TarEntryKind::Unreadable("it is not a regular file".to_owned());
+                self.expect_content(0);
             }
             EntryType::Directory => {
-                entry.kind = Kind::Directory;
-                self.hold(0);
+                entry.kind = TarEntryKind::Directory;
+                self.expect_content(0);
             }
             // GNU extensions: volume labels, multi-volume continuations and directory listings.
-            kind if b"VMDN".contains(&kind.as_byte()) => entry.kind = Kind::Nothing,
+            kind if b"VMDN".contains(&kind.as_byte()) => entry.kind = TarEntryKind::Ignored,
             // Old tars mark directories only by a trailing slash.
-            EntryType::Regular if path.ends_with(b"/") => entry.kind = Kind::Directory,
-            _ => match extended.sparse_form {
+            EntryType::Regular if path.ends_with(b"/") => entry.kind = TarEntryKind::Directory,
+            _ => match extended.sparse_version {
                 None => {}
-                Some((1, 0)) => self.sparse(extended.sparse, &mut entry)?,
+                Some((1, 0)) => self.read_pax_sparse_map(extended.sparse_size, &mut entry)?,
                 Some((major, minor)) => {
-                    let words = format!(
+                    let message = format!(
                         "a sparse file in the form {major}.{minor}, which is not read: pack it without \
                          --sparse"
                     );
-                    entry.kind = Kind::Refused(words);
+                    entry.kind = TarEntryKind::Unreadable(message);
                 }
             },
         }
-        if path.len() > LONGEST_NAME {
-            tell(self.fault(format!("a member with a name of {} bytes", path.len())));
+        if path.len() > MAX_NAME_BYTES {
+            report(self.damage(format!("a member with a name of {} bytes", path.len())));
             return Ok(None);
         }
-        let Some(name) = inner(Path::new(""), &path_of(&path)) else {
-            if matches!(entry.kind, Kind::File) {
-                tell(self.fault("a member without a name"));
+        let Some(name) = resolve_inside(Path::new(""), &path_from_bytes(&path)) else {
+            if matches!(entry.kind, TarEntryKind::File) {
+                report(self.damage("a member without a name"));
             }
             return Ok(None);
         };
@@ -313,20 +324,20 @@ impl<S: Stream> Tar<S> {
     }
 
     /// Reads an old-style GNU sparse map, stored in the header and the blocks after it.
-    fn old_sparse(&mut self, header: &Header, entry: &mut Entry) -> io::Result<()> {
+    fn read_gnu_sparse_map(&mut self, header: &Header, entry: &mut TarEntry) -> io::Result<()> {
         let Some(gnu) = header.as_gnu() else {
-            entry.kind = Kind::Refused("a sparse file without a sparse map".to_owned());
+            entry.kind = TarEntryKind::Unreadable("a sparse file without a sparse map".to_owned());
             return Ok(());
         };
-        let mut pieces = Vec::new();
-        let mut whole = true;
+        let mut regions = Vec::new();
+        let mut is_complete = true;
         let mut take = |list: &[GnuSparseHeader]| {
-            for piece in list.iter().filter(|piece| !piece.is_empty()) {
-                match (piece.offset(), piece.length()) {
-                    (Ok(offset), Ok(length)) if pieces.len() < PIECES => {
-                        pieces.push((offset, length));
+            for region in list.iter().filter(|region| !region.is_empty()) {
+                match (region.offset(), region.length()) {
+                    (Ok(offset), Ok(length)) if regions.len() < MAX_SPARSE_REGIONS => {
+                        regions.push((offset, length));
                     }
-                    _ => whole = false,
+                    _ => is_complete = false,
                 }
             }
         };
@@ -334,26 +345,26 @@ impl<S: Stream> Tar<S> {
         let mut more = gnu.is_extended();
         while more {
             let mut block = GnuExtSparseHeader::new();
-            if fill(&mut self.stream, block.as_mut_bytes())? < BLOCK as usize {
+            if fill(&mut self.stream, block.as_mut_bytes())? < BLOCK_SIZE as usize {
                 return Err(io::ErrorKind::UnexpectedEof.into());
             }
-            self.at = self.at.saturating_add(BLOCK);
+            self.consumed = self.consumed.saturating_add(BLOCK_SIZE);
             take(block.sparse());
             more = block.is_extended();
         }
-        entry.content = self.at;
-        let size = gnu.real_size().ok().filter(|_| whole);
-        set_pieces(entry, size, pieces, self.content);
+        entry.content_position = self.consumed;
+        let size = gnu.real_size().ok().filter(|_| is_complete);
+        set_sparse_regions(entry, size, regions, self.unread_content);
         Ok(())
     }
 
     /// Reads a format 1.0 sparse map, stored as text before the content.
-    fn sparse(&mut self, size: Option<u64>, entry: &mut Entry) -> io::Result<()> {
+    fn read_pax_sparse_map(&mut self, size: Option<u64>, entry: &mut TarEntry) -> io::Result<()> {
         let mut numbers = Vec::new();
         let mut wanted = 1usize;
         let mut digits = String::new();
-        'blocks: while numbers.len() < wanted && self.content >= BLOCK {
-            let mut block = [0; BLOCK as usize];
+        'blocks: while numbers.len() < wanted && self.unread_content >= BLOCK_SIZE {
+            let mut block = [0; BLOCK_SIZE as usize];
             self.read_exact(&mut block)?;
             for byte in block {
                 match byte {
@@ -365,7 +376,7 @@ impl<S: Stream> Tar<S> {
                         digits.clear();
                         if numbers.is_empty() {
                             let count = usize::try_from(number).unwrap_or(usize::MAX);
-                            if count > PIECES {
+                            if count > MAX_SPARSE_REGIONS {
                                 break 'blocks;
                             }
                             wanted = count.saturating_mul(2).saturating_add(1);
@@ -379,71 +390,71 @@ impl<S: Stream> Tar<S> {
                 }
             }
         }
-        entry.content = self.at;
-        let whole = numbers.len() == wanted;
-        let pieces = numbers.get(1..).unwrap_or_default().chunks_exact(2);
-        let pieces = pieces.filter_map(|pair| Some((*pair.first()?, *pair.get(1)?)));
-        set_pieces(entry, size.filter(|_| whole), pieces.collect(), self.content);
+        entry.content_position = self.consumed;
+        let is_complete = numbers.len() == wanted;
+        let regions = numbers.get(1..).unwrap_or_default().chunks_exact(2);
+        let regions = regions.filter_map(|pair| Some((*pair.first()?, *pair.get(1)?)));
+        set_sparse_regions(entry, size.filter(|_| is_complete), regions.collect(), self.unread_content);
         Ok(())
     }
 
     /// Consumes the padding of the last record.
-    pub(super) fn finish(&mut self, tell: &mut dyn FnMut(Fault)) {
-        let filling = self.at.next_multiple_of(RECORD).saturating_sub(self.at);
-        if let Err(error) = self.stream.finish(filling) {
-            tell(self.fault(error.to_string()));
+    pub(super) fn finish(&mut self, report: &mut dyn FnMut(ArchiveDamage)) {
+        let padding = self.consumed.next_multiple_of(RECORD_SIZE).saturating_sub(self.consumed);
+        if let Err(error) = self.stream.finish(padding) {
+            report(self.damage(error.to_string()));
         }
     }
 
     /// Feeds the current member's content to `each` until it returns false, skipping sparse holes. Returns a
     /// description of any damage.
-    pub(super) fn content(&mut self, entry: &Entry, each: &mut Taker<'_>) -> Option<String> {
-        let whole = [(0, entry.size)];
-        let mut room = vec![0; PIECE.min(usize::try_from(entry.size).unwrap_or(PIECE))];
-        for &(offset, length) in entry.pieces.as_deref().unwrap_or(&whole) {
-            let (mut at, end) = (offset, offset.saturating_add(length));
-            while at < end {
-                let left = usize::try_from(end.saturating_sub(at)).unwrap_or(PIECE);
-                let wanted = left.min(room.len());
-                let piece = room.get_mut(..wanted).unwrap_or_default();
-                let (read, error) = salvage(self, piece);
-                let bytes = piece.get(..read).unwrap_or_default();
-                if read > 0 && !each(Piece { bytes, at, read: self.position() }) {
+    pub(super) fn read_content(&mut self, entry: &TarEntry, consume: &mut ChunkConsumer<'_>) -> Option<String> {
+        let single_region = [(0, entry.size)];
+        let mut buffer = vec![0; CHUNK_SIZE.min(usize::try_from(entry.size).unwrap_or(CHUNK_SIZE))];
+        for &(offset, length) in entry.regions.as_deref().unwrap_or(&single_region) {
+            let (mut position, end) = (offset, offset.saturating_add(length));
+            while position < end {
+                let left = usize::try_from(end.saturating_sub(position)).unwrap_or(CHUNK_SIZE);
+                let wanted = left.min(buffer.len());
+                let region = buffer.get_mut(..wanted).unwrap_or_default();
+                let (read, error) = fill_until_error(self, region);
+                let bytes = region.get(..read).unwrap_or_default();
+                if read > 0 && !consume(Chunk { bytes, position, archive_position: self.position() }) {
                     return None;
                 }
-                at = at.saturating_add(read as u64);
+                position = position.saturating_add(read as u64);
                 if let Some(error) = error {
                     return Some(error.to_string());
                 }
                 if read < wanted {
-                    let missing = end.saturating_sub(at);
+                    let missing = end.saturating_sub(position);
                     return Some(format!("the archive is truncated: {missing} bytes are missing"));
                 }
             }
         }
         // It may end with a hole.
-        each(Piece { bytes: &[], at: entry.size, read: self.position() });
+        consume(Chunk { bytes: &[], position: entry.size, archive_position: self.position() });
         None
     }
 }
 
 /// Reads the current member's content.
-impl<S: Stream> Read for Tar<S> {
+impl<S: TarInput> Read for TarReader<S> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        let most = usize::try_from(self.content).unwrap_or(usize::MAX);
-        let budget = out.len().min(most);
+        let max_bytes = usize::try_from(self.unread_content).unwrap_or(usize::MAX);
+        let budget = out.len().min(max_bytes);
         let read = self.stream.read(out.get_mut(..budget).unwrap_or_default())?;
-        self.content = self.content.saturating_sub(read as u64);
-        self.at = self.at.saturating_add(read as u64);
+        self.unread_content = self.unread_content.saturating_sub(read as u64);
+        self.consumed = self.consumed.saturating_add(read as u64);
         Ok(read)
     }
 }
 
 /// Accepts a sparse map if its regions are ascending, in bounds, and add up to the stored size.
-fn set_pieces(entry: &mut Entry, size: Option<u64>, pieces: Vec<(u64, u64)>, stored: u64) {
+fn set_sparse_regions(entry: &mut TarEntry, size: Option<u64>, regions: Vec<(u64, u64)>, stored: u64) {
     let mut end = Some(0u64);
     let mut sum = 0u64;
-    for &(offset, length) in &pieces {
+    for &(offset, length) in &regions {
         end = end.filter(|end| offset >= *end);
         end = end.and_then(|_| offset.checked_add(length));
         sum = sum.saturating_add(length);
@@ -451,23 +462,23 @@ fn set_pieces(entry: &mut Entry, size: Option<u64>, pieces: Vec<(u64, u64)>, sto
     match (size, end) {
         (Some(size), Some(end)) if end <= size && sum == stored => {
             entry.size = size;
-            entry.pieces = Some(pieces);
+            entry.regions = Some(regions);
         }
         _ => {
-            let words = "a sparse file whose map does not match its content";
-            entry.kind = Kind::Refused(words.to_owned());
+            let message = "a sparse file whose map does not match its content";
+            entry.kind = TarEntryKind::Unreadable(message.to_owned());
         }
     }
 }
 
 /// Reads until a buffer is full or the stream ends.
 fn fill(stream: &mut impl Read, out: &mut [u8]) -> io::Result<usize> {
-    let (filled, error) = salvage(stream, out);
+    let (filled, error) = fill_until_error(stream, out);
     error.map_or(Ok(filled), Err)
 }
 
 /// Like [`fill`], but also returns how much was read before an error.
-pub(super) fn salvage(stream: &mut impl Read, out: &mut [u8]) -> (usize, Option<io::Error>) {
+pub(super) fn fill_until_error(stream: &mut impl Read, out: &mut [u8]) -> (usize, Option<io::Error>) {
     let mut filled = 0usize;
     while let Some(rest) = out.get_mut(filled..).filter(|rest| !rest.is_empty()) {
         match stream.read(rest) {
@@ -481,45 +492,45 @@ pub(super) fn salvage(stream: &mut impl Read, out: &mut [u8]) -> (usize, Option<
 }
 
 /// A pass-through reader that counts bytes.
-pub(super) struct Plain<R> {
-    from: R,
-    passed: u64,
+pub(super) struct CountingReader<R> {
+    inner: R,
+    count: u64,
 }
 
-impl<R> Plain<R> {
-    pub(super) fn new(from: R) -> Self {
-        Self { from, passed: 0 }
+impl<R> CountingReader<R> {
+    pub(super) fn new(inner: R) -> Self {
+        Self { inner, count: 0 }
     }
 }
 
-impl<R: BufRead> BufRead for Plain<R> {
+impl<R: BufRead> BufRead for CountingReader<R> {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
-        self.from.fill_buf()
+        self.inner.fill_buf()
     }
 
     fn consume(&mut self, bytes: usize) {
-        self.from.consume(bytes);
-        self.passed = self.passed.saturating_add(bytes as u64);
+        self.inner.consume(bytes);
+        self.count = self.count.saturating_add(bytes as u64);
     }
 }
 
-impl<R: BufRead> Read for Plain<R> {
+impl<R: BufRead> Read for CountingReader<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        let read = self.from.read(out)?;
-        self.passed = self.passed.saturating_add(read as u64);
+        let read = self.inner.read(out)?;
+        self.count = self.count.saturating_add(read as u64);
         Ok(read)
     }
 }
 
-impl<R: BufRead> Stream for Plain<R> {
+impl<R: BufRead> TarInput for CountingReader<R> {
     fn skip(&mut self, bytes: u64) -> io::Result<u64> {
         let mut left = bytes;
         while left > 0 {
-            let there = self.fill_buf()?.len();
-            if there == 0 {
+            let available = self.fill_buf()?.len();
+            if available == 0 {
                 break;
             }
-            let skipped = there.min(usize::try_from(left).unwrap_or(usize::MAX));
+            let skipped = available.min(usize::try_from(left).unwrap_or(usize::MAX));
             self.consume(skipped);
             left = left.saturating_sub(skipped as u64);
         }
@@ -527,16 +538,16 @@ impl<R: BufRead> Stream for Plain<R> {
     }
 
     fn position(&self) -> u64 {
-        self.passed
+        self.count
     }
 
-    fn finish(&mut self, filling: u64) -> io::Result<()> {
-        self.skip(filling).map(drop)
+    fn finish(&mut self, padding: u64) -> io::Result<()> {
+        self.skip(padding).map(drop)
     }
 }
 
 #[cfg(unix)]
-fn path_of(bytes: &[u8]) -> PathBuf {
+fn path_from_bytes(bytes: &[u8]) -> PathBuf {
     use std::os::unix::ffi::OsStrExt as _;
     std::ffi::OsStr::from_bytes(bytes).into()
 }

@@ -1,6 +1,6 @@
 //! Reads zip members from the central directory.
 
-use super::tar::Fault;
+use super::tar::ArchiveDamage;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use flate2::{Compression, Crc};
 use rawzip::{CompressionMethod, ErrorKind, ZipArchive};
@@ -8,18 +8,18 @@ use std::io::Read as _;
 use std::ops::Range;
 
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct ZipEntry {
     /// Its path as stored in the zip.
     pub(super) name: String,
     /// The file size in bytes.
     pub(super) size: u64,
     /// Its stored data, or why it is unreadable.
-    pub(super) data: Result<Packed, String>,
+    pub(super) data: Result<StoredData, String>,
 }
 
 /// The location and compression of a member's data.
 #[derive(Clone, Debug)]
-pub(super) struct Packed {
+pub(super) struct StoredData {
     pub(super) range: Range<usize>,
     deflated: bool,
     /// The expected CRC.
@@ -27,9 +27,13 @@ pub(super) struct Packed {
 }
 
 /// Calls `each` for every member until it returns false, and `tell` for every fault.
-pub(super) fn entries(bytes: &[u8], tell: &mut dyn FnMut(Fault), each: &mut dyn FnMut(Entry) -> bool) {
+pub(super) fn for_each_entry(
+    bytes: &[u8],
+    report: &mut dyn FnMut(ArchiveDamage),
+    consume: &mut dyn FnMut(ZipEntry) -> bool,
+) {
     match ZipArchive::from_slice(bytes) {
-        Ok(zip) => listed(&zip, tell, each),
+        Ok(zip) => read_directory(&zip, report, consume),
         Err(error) => {
             let what = match error.kind() {
                 ErrorKind::MissingEndOfCentralDirectory => {
@@ -38,12 +42,16 @@ pub(super) fn entries(bytes: &[u8], tell: &mut dyn FnMut(Fault), each: &mut dyn 
                 _ => format!("its directory cannot be parsed ({error})"),
             };
             let position = error.eocd_offset().unwrap_or(bytes.len() as u64);
-            tell(Fault { position, what });
+            report(ArchiveDamage { position, message: what });
         }
     }
 }
 
-fn listed(zip: &rawzip::ZipSliceArchive<&[u8]>, tell: &mut dyn FnMut(Fault), each: &mut dyn FnMut(Entry) -> bool) {
+fn read_directory(
+    zip: &rawzip::ZipSliceArchive<&[u8]>,
+    report: &mut dyn FnMut(ArchiveDamage),
+    consume: &mut dyn FnMut(ZipEntry) -> bool,
+) {
     let mut entries = zip.entries();
     let mut seen = 0u64;
     loop {
@@ -53,7 +61,7 @@ fn listed(zip: &rawzip::ZipSliceArchive<&[u8]>, tell: &mut dyn FnMut(Fault), eac
             Err(error) => {
                 let what = format!("its directory cannot be parsed after {seen} members ({error})");
                 let position = zip.directory_offset();
-                return tell(Fault { position, what });
+                return report(ArchiveDamage { position, message: what });
             }
         };
         seen = seen.saturating_add(1);
@@ -71,32 +79,33 @@ fn listed(zip: &rawzip::ZipSliceArchive<&[u8]>, tell: &mut dyn FnMut(Fault), eac
             Err(format!("it is compressed by method {number} ({name}); stored and deflated members are read"))
         } else {
             match zip.get_entry(header.wayfinder()) {
-                Ok(entry) => packed(entry.compressed_data_range(), method, header.crc32()),
+                Ok(entry) => stored_data(entry.compressed_data_range(), method, header.crc32()),
                 Err(error) => Err(format!("its local header cannot be parsed ({error})")),
             }
         };
-        let entry = Entry { name: text(header.file_path().as_bytes()), size: header.uncompressed_size_hint(), data };
-        if !each(entry) {
+        let entry =
+            ZipEntry { name: decode_name(header.file_path().as_bytes()), size: header.uncompressed_size_hint(), data };
+        if !consume(entry) {
             return;
         }
     }
     if seen != zip.entries_hint() {
-        let announced = zip.entries_hint();
-        tell(Fault {
+        let declared = zip.entries_hint();
+        report(ArchiveDamage {
             position: zip.eocd_offset(),
-            what: format!("{announced} members are declared, but its directory lists {seen}"),
+            message: format!("{declared} members are declared, but its directory lists {seen}"),
         });
     }
 }
 
-fn packed((start, end): (u64, u64), method: CompressionMethod, crc: u32) -> Result<Packed, String> {
-    let place = |n: u64| usize::try_from(n).map_err(|e| e.to_string());
-    Ok(Packed { range: place(start)?..place(end)?, deflated: method == CompressionMethod::DEFLATE, crc })
+fn stored_data((start, end): (u64, u64), method: CompressionMethod, crc: u32) -> Result<StoredData, String> {
+    let to_usize = |n: u64| usize::try_from(n).map_err(|e| e.to_string());
+    Ok(StoredData { range: to_usize(start)?..to_usize(end)?, deflated: method == CompressionMethod::DEFLATE, crc })
 }
 
-impl Packed {
+impl StoredData {
     /// Deflates bytes into a buffer of their own.
-    pub(super) fn of(plain: &[u8]) -> (Vec<u8>, Self) {
+    pub(super) fn deflate(plain: &[u8]) -> (Vec<u8>, Self) {
         let mut crc = Crc::new();
         crc.update(plain);
         let mut packed = Vec::new();
@@ -112,19 +121,19 @@ impl Packed {
     }
 
     /// Decompresses at most `limit` bytes, and describes any damage.
-    pub(super) fn expand(&self, bytes: &[u8], size: u64, limit: u64) -> (Vec<u8>, Option<String>) {
+    pub(super) fn decompress(&self, bytes: &[u8], size: u64, limit: u64) -> (Vec<u8>, Option<String>) {
         let mut out = Vec::new();
         let stored = bytes.get(self.range.clone()).unwrap_or_default();
-        let most = size.min(limit);
-        let reserve = usize::try_from(most).unwrap_or(usize::MAX);
+        let max_size = size.min(limit);
+        let reserve = usize::try_from(max_size).unwrap_or(usize::MAX);
         // Deflate expands at most about a thousandfold, so do not preallocate for a larger declared size.
         if reserve <= stored.len().saturating_mul(1100) && out.try_reserve_exact(reserve).is_err() {
             return (out, Some("it does not fit into memory".to_owned()));
         }
         let mut decoder = DeflateDecoder::new(stored);
-        let read = decoder.by_ref().take(most).read_to_end(&mut out);
+        let read = decoder.by_ref().take(max_size).read_to_end(&mut out);
         let got = out.len() as u64;
-        let fault = match read {
+        let damage = match read {
             Err(error) => Some(format!("it cannot be decompressed ({error})")),
             // Only the beginning was wanted.
             Ok(_) if limit < size => None,
@@ -135,13 +144,13 @@ impl Packed {
             Ok(_) if decoder.read(&mut [0]).is_ok_and(|n| n > 0) => {
                 Some("it expands to more bytes than declared".to_owned())
             }
-            Ok(_) => self.check(&out),
+            Ok(_) => self.check_crc(&out),
         };
-        (out, fault)
+        (out, damage)
     }
 
     /// Verifies the CRC and returns a message on failure.
-    pub(super) fn check(&self, bytes: &[u8]) -> Option<String> {
+    pub(super) fn check_crc(&self, bytes: &[u8]) -> Option<String> {
         let stored = self.crc;
         let mut crc = Crc::new();
         crc.update(bytes);
@@ -154,7 +163,7 @@ impl Packed {
 
 /// Decodes a member name. Old programs use various code pages, so invalid UTF-8 is replaced. Some Windows programs use
 /// backslashes as separators.
-fn text(bytes: &[u8]) -> String {
+fn decode_name(bytes: &[u8]) -> String {
     let name = String::from_utf8_lossy(bytes).into_owned();
     if name.contains('/') { name } else { name.replace('\\', "/") }
 }

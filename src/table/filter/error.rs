@@ -18,12 +18,12 @@ pub struct FilterError {
 
 impl FilterError {
     /// Returns the filter, escaped for a terminal, and a line of carets aligned under the error.
-    pub fn pointer(&self) -> (String, String) {
+    pub fn underline(&self) -> (String, String) {
         let part = |range: Range<usize>| escape(self.text.get(range).unwrap_or_default());
         let before = display_width(&part(0..self.span.start));
-        let marked = display_width(&part(self.span.clone())).max(1);
-        let marks = format!("{:before$}{}", "", "^".repeat(marked));
-        (escape(&self.text).into_owned(), marks)
+        let caret_count = display_width(&part(self.span.clone())).max(1);
+        let carets = format!("{:before$}{}", "", "^".repeat(caret_count));
+        (escape(&self.text).into_owned(), carets)
     }
 }
 
@@ -36,13 +36,13 @@ impl fmt::Display for FilterError {
 impl std::error::Error for FilterError {}
 
 /// A `FilterError` without the filter text.
-pub(super) struct Wrong {
+pub(super) struct ParseError {
     pub(super) message: String,
     pub(super) span: Range<usize>,
     pub(super) hint: Option<String>,
 }
 
-impl Wrong {
+impl ParseError {
     pub(super) fn new(span: Range<usize>, message: impl Into<String>) -> Self {
         Self { message: message.into(), span, hint: None }
     }
@@ -52,7 +52,7 @@ impl Wrong {
         self
     }
 
-    pub(super) fn within(self, text: &str) -> FilterError {
+    pub(super) fn into_filter_error(self, text: &str) -> FilterError {
         FilterError { message: self.message, text: text.to_owned(), span: self.span, hint: self.hint }
     }
 }

@@ -1,6 +1,6 @@
 //! The filter lexer.
 
-use super::error::Wrong;
+use super::error::ParseError;
 use std::ops::Range;
 
 /// A token and its byte range in the input.
@@ -17,28 +17,29 @@ pub(super) enum TokenKind {
     /// A quoted value.
     Quoted(String),
     /// `(`, `)`, `,` or an operator.
-    Mark(&'static str),
+    Symbol(&'static str),
     End,
 }
 
 /// Each operator must come before its own prefixes.
-const MARKS: [&str; 14] = ["==", "=~", "!=", "!~", "<=", ">=", "<>", "=", "<", ">", "~", "(", ")", ","];
+const SYMBOLS: [&str; 14] = ["==", "=~", "!=", "!~", "<=", ">=", "<>", "=", "<", ">", "~", "(", ")", ","];
 
 /// Splits `text` into tokens. The last one is always `End`.
-pub(super) fn tokens(text: &str) -> Result<Vec<Token>, Wrong> {
+pub(super) fn tokenize(text: &str) -> Result<Vec<Token>, ParseError> {
     let mut tokens = Vec::new();
-    let mut at = 0usize;
-    while let Some(rest) = text.get(at..)
+    let mut position = 0usize;
+    while let Some(rest) = text.get(position..)
         && let Some(first) = rest.chars().next()
     {
         let (kind, length) = if first.is_whitespace() {
-            at = at.saturating_add(first.len_utf8());
+            position = position.saturating_add(first.len_utf8());
             continue;
-        } else if let Some(mark) = MARKS.iter().find(|mark| rest.starts_with(**mark)) {
-            (TokenKind::Mark(mark), mark.len())
+        } else if let Some(symbol) = SYMBOLS.iter().find(|symbol| rest.starts_with(**symbol)) {
+            (TokenKind::Symbol(symbol), symbol.len())
         } else if matches!(first, '"' | '\'') {
-            quoted(rest, first)
-                .ok_or_else(|| Wrong::new(at..text.len(), "unclosed quote").hint(format!("add the closing {first}")))?
+            quoted(rest, first).ok_or_else(|| {
+                ParseError::new(position..text.len(), "unclosed quote").hint(format!("add the closing {first}"))
+            })?
         } else {
             // Commas inside braces belong to a glob: orders-{a,b}.
             let mut is_in_braces = false;
@@ -49,16 +50,18 @@ pub(super) fn tokens(text: &str) -> Result<Vec<Token>, Wrong> {
             match rest.find(ends) {
                 // A lone exclamation mark.
                 Some(0) => {
-                    let end = at.saturating_add(first.len_utf8());
-                    return Err(Wrong::new(at..end, format!("{first} is not an operator")).hint("use not, != or !~"));
+                    let end = position.saturating_add(first.len_utf8());
+                    return Err(
+                        ParseError::new(position..end, format!("{first} is not an operator")).hint("use not, != or !~")
+                    );
                 }
                 Some(length) => (word(rest, length), length),
                 None => (word(rest, rest.len()), rest.len()),
             }
         };
-        let end = at.saturating_add(length);
-        tokens.push(Token { kind, span: at..end });
-        at = end;
+        let end = position.saturating_add(length);
+        tokens.push(Token { kind, span: position..end });
+        position = end;
     }
     tokens.push(Token { kind: TokenKind::End, span: text.len()..text.len() });
     Ok(tokens)
@@ -73,9 +76,9 @@ fn word(rest: &str, length: usize) -> TokenKind {
 fn quoted(rest: &str, quote: char) -> Option<(TokenKind, usize)> {
     let mut value = String::new();
     let mut chars = rest.char_indices().skip(1);
-    while let Some((at, c)) = chars.next() {
+    while let Some((position, c)) = chars.next() {
         if c == quote {
-            return Some((TokenKind::Quoted(value), at.saturating_add(1)));
+            return Some((TokenKind::Quoted(value), position.saturating_add(1)));
         }
         if c != '\\' || quote == '\'' {
             value.push(c);

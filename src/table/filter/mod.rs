@@ -25,7 +25,7 @@ pub use error::FilterError;
 
 use super::order::value_order;
 use super::rows::Table;
-use crate::model::{Field, Form, Kind, Object, Value};
+use crate::model::{Field, Kind, Object, Value, ValueFormat};
 use crate::text::Pattern;
 use std::cmp::Ordering;
 
@@ -48,35 +48,35 @@ impl Filter {
     pub fn containing(text: &str, kind: Kind) -> Self {
         let fields = searched_fields(kind);
         if let Some(glob) = Pattern::new(text) {
-            let matches = |field| Expression::Test(Test::Matches(field, Matcher::Glob(glob.clone())));
+            let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Glob(glob.clone())));
             return Self(Expression::Any(fields.into_iter().map(matches).collect()));
         }
         let one_partition = text.rsplit_once('-').filter(|_| kind == Kind::Partition).and_then(|(topic, number)| {
             let number = Operand::Literal(number.parse::<i32>().ok()?.into());
             let partition = Operand::Field(kind.field("partition").ok()?);
             Some(Expression::All(vec![
-                Expression::Test(Test::Has(fields.clone(), Part::ending(topic))),
-                Expression::Test(Test::Compare(partition, Comparison::Equal, number)),
+                Expression::Predicate(Predicate::Search(fields.clone(), Substring::suffix(topic))),
+                Expression::Predicate(Predicate::Compare(partition, Comparison::Equal, number)),
             ]))
         });
-        let anywhere = Expression::Test(Test::Has(fields, Part::new(text)));
+        let anywhere = Expression::Predicate(Predicate::Search(fields, Substring::new(text)));
         Self(Expression::Any([anywhere].into_iter().chain(one_partition).collect()))
     }
 
     /// A search for a regular expression, in the same columns as [`Filter::containing`].
     pub fn matching(regex: &regex::Regex, kind: Kind) -> Self {
-        let matches = |field| Expression::Test(Test::Matches(field, Matcher::Regex(regex.clone())));
+        let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Regex(regex.clone())));
         Self(Expression::Any(searched_fields(kind).into_iter().map(matches).collect()))
     }
 
     /// The result of the filters for all partitions of `object`'s topic, or `None` if it depends on the partition.
-    pub(super) fn keep_alike<'a>(filters: &[Self], table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
-        all_of(filters.iter().map(|filter| filter.0.holds_alike(table, object)))
+    pub(super) fn matches_topic<'a>(filters: &[Self], table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
+        and_all(filters.iter().map(|filter| filter.0.eval_for_topic(table, object)))
     }
 
     /// Whether a row is kept.
-    pub fn keeps<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
-        self.0.holds(table, object)
+    pub fn matches<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
+        self.0.eval(table, object)
     }
 }
 
@@ -103,34 +103,34 @@ enum Expression {
     All(Vec<Self>),
     Any(Vec<Self>),
     Not(Box<Self>),
-    Test(Test),
+    Predicate(Predicate),
 }
 
 #[derive(Debug)]
-enum Test {
-    Is(&'static Field),
+enum Predicate {
+    IsTrue(&'static Field),
     Compare(Operand, Comparison, Operand),
     OneOf(Operand, Vec<Value>),
-    Holds(&'static Field, Operand),
+    Contains(&'static Field, Operand),
     Matches(&'static Field, Matcher),
     /// A substring search in any of these fields.
-    Has(Vec<&'static Field>, Part),
+    Search(Vec<&'static Field>, Substring),
 }
 
 /// A substring to search for.
 #[derive(Debug)]
-struct Part {
+struct Substring {
     text: String,
-    any_case: bool,
+    ignore_case: bool,
     at_end: bool,
 }
 
-impl Part {
+impl Substring {
     fn new(text: &str) -> Self {
-        Self { text: text.to_owned(), any_case: !text.contains(char::is_uppercase), at_end: false }
+        Self { text: text.to_owned(), ignore_case: !text.contains(char::is_uppercase), at_end: false }
     }
 
-    fn ending(text: &str) -> Self {
+    fn suffix(text: &str) -> Self {
         Self { at_end: true, ..Self::new(text) }
     }
 
@@ -139,7 +139,7 @@ impl Part {
         if wanted.is_empty() {
             return true;
         }
-        let same = |part: &[u8]| match self.any_case {
+        let same = |part: &[u8]| match self.ignore_case {
             true => part.eq_ignore_ascii_case(wanted),
             false => part == wanted,
         };
@@ -161,22 +161,22 @@ enum Operand {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Comparison {
     Equal,
-    Unequal,
+    NotEqual,
     Less,
-    AtMost,
+    LessOrEqual,
     Greater,
-    AtLeast,
+    GreaterOrEqual,
 }
 
 #[derive(Debug)]
 enum Matcher {
     Glob(Pattern),
-    Name(String),
+    Exact(String),
     Regex(regex::Regex),
 }
 
 /// Three-valued AND, where `None` means unknown.
-fn all_of(parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
+fn and_all(parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
     let mut all = Some(true);
     for part in parts {
         match part {
@@ -190,53 +190,53 @@ fn all_of(parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
 
 impl Expression {
     /// The result for all partitions of `object`'s topic, or `None` if it depends on the partition.
-    fn holds_alike<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
+    fn eval_for_topic<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
         match self {
-            Self::All(parts) => all_of(parts.iter().map(|part| part.holds_alike(table, object))),
+            Self::All(parts) => and_all(parts.iter().map(|part| part.eval_for_topic(table, object))),
             Self::Any(parts) => {
-                let not = |part: &Self| part.holds_alike(table, object).map(|holds| !holds);
-                all_of(parts.iter().map(not)).map(|none| !none)
+                let not = |part: &Self| part.eval_for_topic(table, object).map(|eval| !eval);
+                and_all(parts.iter().map(not)).map(|none| !none)
             }
-            Self::Not(part) => part.holds_alike(table, object).map(|holds| !holds),
-            Self::Test(test) => test.is_of_topic().then(|| test.holds(table, object)),
+            Self::Not(part) => part.eval_for_topic(table, object).map(|eval| !eval),
+            Self::Predicate(predicate) => predicate.is_same_per_topic().then(|| predicate.eval(table, object)),
         }
     }
 
-    fn holds<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
+    fn eval<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
         match self {
-            Self::All(parts) => parts.iter().all(|part| part.holds(table, object)),
-            Self::Any(parts) => parts.iter().any(|part| part.holds(table, object)),
-            Self::Not(part) => !part.holds(table, object),
-            Self::Test(test) => test.holds(table, object),
+            Self::All(parts) => parts.iter().all(|part| part.eval(table, object)),
+            Self::Any(parts) => parts.iter().any(|part| part.eval(table, object)),
+            Self::Not(part) => !part.eval(table, object),
+            Self::Predicate(predicate) => predicate.eval(table, object),
         }
     }
 }
 
-impl Test {
-    fn is_of_topic(&self) -> bool {
+impl Predicate {
+    fn is_same_per_topic(&self) -> bool {
         match self {
-            Self::Is(field) | Self::Matches(field, _) => field.of_topic,
-            Self::Compare(left, _, right) => left.is_of_topic() && right.is_of_topic(),
-            Self::OneOf(operand, _) => operand.is_of_topic(),
-            Self::Holds(field, operand) => field.of_topic && operand.is_of_topic(),
-            Self::Has(fields, _) => fields.iter().all(|field| field.of_topic),
+            Self::IsTrue(field) | Self::Matches(field, _) => field.same_per_topic,
+            Self::Compare(left, _, right) => left.is_same_per_topic() && right.is_same_per_topic(),
+            Self::OneOf(operand, _) => operand.is_same_per_topic(),
+            Self::Contains(field, operand) => field.same_per_topic && operand.is_same_per_topic(),
+            Self::Search(fields, _) => fields.iter().all(|field| field.same_per_topic),
         }
     }
 
-    fn holds<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
+    fn eval<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
         match self {
-            Self::Is(field) => table.value(field, object) == Value::Bool(true),
-            Self::Compare(left, comparison, right) => match (left.whole(object), right.whole(object)) {
+            Self::IsTrue(field) => table.value(field, object) == Value::Bool(true),
+            Self::Compare(left, comparison, right) => match (left.packed_int(object), right.packed_int(object)) {
                 // Fast path: most filters on large tables compare integers.
-                (Some(left), Some(right)) => comparison.holds_for(left, right),
-                _ => comparison.holds(&left.value(table, object), &right.value(table, object)),
+                (Some(left), Some(right)) => comparison.eval_ints(left, right),
+                _ => comparison.eval(&left.value(table, object), &right.value(table, object)),
             },
             Self::OneOf(operand, values) => {
                 let value = operand.value(table, object);
                 values.iter().any(|v| equal(v, &value))
             }
-            Self::Holds(field, operand) => {
-                if let Some(Some(number)) = operand.whole(object)
+            Self::Contains(field, operand) => {
+                if let Some(Some(number)) = operand.packed_int(object)
                     && let Some(has) = field.has_broker(object, number)
                 {
                     return has;
@@ -253,26 +253,26 @@ impl Test {
                 Value::Null => false,
                 value => matcher.matches(&value),
             },
-            Self::Has(fields, part) => fields.iter().any(|field| match table.value(field, object) {
+            Self::Search(fields, part) => fields.iter().any(|field| match table.value(field, object) {
                 Value::Text(text) => part.is_in(&text),
-                value => part.is_in(&value.written(Form::Cell)),
+                value => part.is_in(&value.format(ValueFormat::Cell)),
             }),
         }
     }
 }
 
 impl Operand {
-    fn is_of_topic(&self) -> bool {
+    fn is_same_per_topic(&self) -> bool {
         match self {
-            Self::Field(field) | Self::Length(field) => field.of_topic,
+            Self::Field(field) | Self::Length(field) => field.same_per_topic,
             Self::Literal(_) => true,
         }
     }
 
     /// Fast path for integers. Returns `Some(None)` for null, and `None` if there is no fast path.
-    fn whole(&self, object: &Object<'_>) -> Option<Option<i64>> {
+    fn packed_int(&self, object: &Object<'_>) -> Option<Option<i64>> {
         match self {
-            Self::Field(field) => field.whole(object),
+            Self::Field(field) => field.packed_int(object),
             Self::Literal(Value::Int(number)) => Some(Some(*number)),
             Self::Literal(Value::Null) => Some(None),
             Self::Length(_) | Self::Literal(_) => None,
@@ -292,37 +292,37 @@ impl Operand {
 }
 
 impl Comparison {
-    fn holds(self, left: &Value, right: &Value) -> bool {
+    fn eval(self, left: &Value, right: &Value) -> bool {
         match self {
             Self::Equal => return equal(left, right),
-            Self::Unequal => return !equal(left, right),
+            Self::NotEqual => return !equal(left, right),
             _ => {}
         }
         match (left, right) {
             (Value::Null, _) | (_, Value::Null) => false,
-            (Value::Text(left), Value::Text(right)) => text_order(left, right).is_some_and(|order| self.fits(order)),
-            _ => self.fits(value_order(left, right)),
+            (Value::Text(left), Value::Text(right)) => text_order(left, right).is_some_and(|order| self.accepts(order)),
+            _ => self.accepts(value_order(left, right)),
         }
     }
 
     /// Like `holds`, but for integers. `None` means null.
-    fn holds_for(self, left: Option<i64>, right: Option<i64>) -> bool {
+    fn eval_ints(self, left: Option<i64>, right: Option<i64>) -> bool {
         match (self, left, right) {
             (Self::Equal, ..) => left == right,
-            (Self::Unequal, ..) => left != right,
-            (_, Some(left), Some(right)) => self.fits(left.cmp(&right)),
+            (Self::NotEqual, ..) => left != right,
+            (_, Some(left), Some(right)) => self.accepts(left.cmp(&right)),
             _ => false,
         }
     }
 
-    fn fits(self, order: Ordering) -> bool {
+    fn accepts(self, order: Ordering) -> bool {
         match self {
             Self::Equal => order == Ordering::Equal,
-            Self::Unequal => order != Ordering::Equal,
+            Self::NotEqual => order != Ordering::Equal,
             Self::Less => order == Ordering::Less,
-            Self::AtMost => order != Ordering::Greater,
+            Self::LessOrEqual => order != Ordering::Greater,
             Self::Greater => order == Ordering::Greater,
-            Self::AtLeast => order != Ordering::Less,
+            Self::GreaterOrEqual => order != Ordering::Less,
         }
     }
 }
@@ -361,7 +361,7 @@ impl Matcher {
     fn matches_text(&self, text: &str) -> bool {
         match self {
             Self::Glob(pattern) => pattern.matches(text),
-            Self::Name(name) => name == text,
+            Self::Exact(name) => name == text,
             Self::Regex(regex) => regex.is_match(text),
         }
     }

@@ -2,7 +2,7 @@
 
 use super::Filter;
 use crate::image::State;
-use crate::log::{Log, Options};
+use crate::log::{Log, LogOptions};
 use crate::model::Kind;
 use crate::table::{Table, select};
 use std::path::Path;
@@ -10,20 +10,20 @@ use std::sync::Arc;
 
 fn sample(name: &str) -> State {
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots");
-    let log = Log::open(&samples.join(name), &Options::default()).unwrap();
+    let log = Log::open(&samples.join(name), &LogOptions::default()).unwrap();
     State::read(Arc::new(log))
 }
 
 /// The values of a field in the rows that a filter keeps.
-fn kept(state: &State, kind: Kind, field: &str, filter: &str) -> Vec<String> {
+fn selected(state: &State, kind: Kind, field: &str, filter: &str) -> Vec<String> {
     let table = Table::new(state, kind, false);
     let field = kind.field(field).unwrap();
     let rows = select(&table, table.rows(), &[Filter::parse(filter, kind).unwrap()], &|_| true).unwrap();
-    rows.iter().map(|row| table.value(field, table.cursor().at(*row).unwrap()).inline()).collect()
+    rows.iter().map(|row| table.value(field, table.cursor().seek(*row).unwrap()).inline()).collect()
 }
 
 #[test]
-fn every_operator_does_what_it_says() {
+fn each_operator_selects_expected_brokers() {
     let state = sample("static-configs");
     for (filter, ids) in [
         ("id = 3", "3"),
@@ -74,38 +74,38 @@ fn every_operator_does_what_it_says() {
         ("id = id", "1 2 3 4 5"),
         ("id > leads and epoch >= id", "1 2 3 4 5"),
     ] {
-        let found = kept(&state, Kind::Broker, "id", filter).join(" ");
+        let found = selected(&state, Kind::Broker, "id", filter).join(" ");
         assert_eq!(found, ids, "{filter}");
     }
 }
 
 #[test]
-fn lists_and_ids_are_looked_into() {
+fn lists_and_ids_can_be_searched() {
     let state = sample("kafka-4.4.0-dynamic/controller-3001");
-    let all = kept(&state, Kind::Partition, "replicas", "partition >= 0");
+    let all = selected(&state, Kind::Partition, "replicas", "partition >= 0");
     let with_3 = all.iter().filter(|list| list.split(", ").any(|id| id == "3"));
     let with_3: Vec<_> = with_3.cloned().collect();
     assert!(!with_3.is_empty() && with_3.len() < all.len());
     for filter in ["3 in replicas", "replicas contains 3", "not (3 not in replicas)"] {
-        let found = kept(&state, Kind::Partition, "replicas", filter);
+        let found = selected(&state, Kind::Partition, "replicas", filter);
         assert_eq!(found, with_3, "{filter}");
     }
-    let exact = kept(&state, Kind::Partition, "replicas", "replicas = (3, 2, 1)");
+    let exact = selected(&state, Kind::Partition, "replicas", "replicas = (3, 2, 1)");
     assert!(!exact.is_empty() && exact.iter().all(|list| list == "3, 2, 1"));
     let first = "preferredLeader in replicas and preferredLeader not in removingReplicas";
-    let led = kept(&state, Kind::Partition, "replicas", first);
+    let led = selected(&state, Kind::Partition, "replicas", first);
     assert_eq!(led.len(), all.len());
     let id = "topicId = Kw2VS5wuTUquOQK7Rq2PBQ and directories contains LOST";
-    assert_eq!(kept(&state, Kind::Partition, "topic", id), [""; 0]);
+    assert_eq!(selected(&state, Kind::Partition, "topic", id), [""; 0]);
     let id = "topicId = Kw2VS5wuTUquOQK7Rq2PBQ and partition = 0";
-    assert_eq!(kept(&state, Kind::Partition, "topic", id), ["orders"]);
+    assert_eq!(selected(&state, Kind::Partition, "topic", id), ["orders"]);
 }
 
 /// Every displayed form of null also works in filters.
 #[test]
-fn nothing_has_several_names() {
+fn every_displayed_form_of_null_is_accepted() {
     let state = sample("kafka-4.4.0-dynamic/controller-3001");
-    let count = |filter: &str| kept(&state, Kind::Partition, "partition", filter).len();
+    let count = |filter: &str| selected(&state, Kind::Partition, "partition", filter).len();
     for filter in [
         "leader is null",
         "leader is none",
@@ -130,7 +130,7 @@ fn nothing_has_several_names() {
 }
 
 #[test]
-fn mistakes_are_pointed_at() {
+fn errors_have_message_and_span() {
     for (filter, wrong, message) in [
         ("ledaer = 3", "ledaer", "partitions have no field ledaer"),
         ("offline and ledaer = 3", "ledaer", "partitions have no field ledaer"),
@@ -166,14 +166,14 @@ fn mistakes_are_pointed_at() {
     }
     let error = Filter::parse("offline and ledaer = 3", Kind::Partition).unwrap_err();
     assert_eq!(error.hint.as_deref(), Some("did you mean leader"));
-    let (text, marks) = error.pointer();
+    let (text, carets) = error.underline();
     assert_eq!(text, "offline and ledaer = 3");
-    assert_eq!(marks, "            ^^^^^^");
+    assert_eq!(carets, "            ^^^^^^");
 }
 
 /// The carets line up with the error even after wide or escaped characters.
 #[test]
-fn a_value_that_a_field_never_has_is_an_error() {
+fn unknown_enum_value_is_rejected() {
     for filter in ["status = down", "status != down", "status in (fenced, down)", "status ~ down"] {
         assert!(Filter::parse(filter, Kind::Broker).unwrap_err().hint.unwrap().contains("fenced"), "{filter}");
     }
@@ -183,11 +183,11 @@ fn a_value_that_a_field_never_has_is_an_error() {
 }
 
 #[test]
-fn marks_are_placed_by_width() {
+fn carets_align_by_display_width() {
     let error = Filter::parse("topic = '日本\u{1b}' and x = 1", Kind::Partition).unwrap_err();
-    let (text, marks) = error.pointer();
+    let (text, carets) = error.underline();
     assert_eq!(text, "topic = '日本\\x1b' and x = 1");
-    assert_eq!(marks, "                       ^");
+    assert_eq!(carets, "                       ^");
 }
 
 #[test]
@@ -271,7 +271,7 @@ fn random_texts_never_panic() {
             Ok(_) => read += 1,
             Err(error) => {
                 assert!(text.get(error.span.clone()).is_some(), "{text:?} {error:?}");
-                let _ = error.pointer();
+                let _ = error.underline();
             }
         }
     }

@@ -1,14 +1,14 @@
 //! The history of an object, newest first, read from the earliest available state.
 
-use crate::history::{Bounds, Event, EventKind, History};
-use crate::log::Base;
-use crate::model::Query;
+use crate::history::{HistoryBounds, ObjectEvent, ObjectEventKind, ObjectHistory};
+use crate::log::BaseSnapshot;
+use crate::model::Selector;
 use crate::page::{Page, Row, Tone, event_summary, event_tone};
 use crate::text::Thousands;
 use crate::tree::Secrets;
 use crate::tui::views::event_time;
-use crate::tui::work::Watch;
-use crate::tui::world::World;
+use crate::tui::work::TaskProgress;
+use crate::tui::world::Context;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -16,34 +16,34 @@ use std::sync::Arc;
 const MAX_LISTED: usize = 2000;
 
 /// Each change links to its record. None if canceled.
-pub(super) fn load(query: Query, world: &World, watch: &Watch) -> Option<Page> {
-    let here = world.state.image().log();
-    let log = Arc::new(here.again(None, Base::History).unwrap_or_else(|_| here.up_to(None)));
+pub(super) fn load(query: Selector, context: &Context, progress: &TaskProgress) -> Option<Page> {
+    let own_log = context.state.image().log();
+    let log = Arc::new(own_log.reopen(None, BaseSnapshot::History).unwrap_or_else(|_| own_log.up_to(None)));
     let (mut events, mut omitted) = (VecDeque::new(), 0);
-    let history = History::new(&log, query, Bounds::default(), |event: &Event<'_>| {
-        if event.kind == EventKind::Snapshot {
+    let history = ObjectHistory::new(&log, query, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
+        if event.kind == ObjectEventKind::Snapshot {
             return;
         }
         if events.len() >= MAX_LISTED {
             events.pop_front();
             omitted += 1;
         }
-        let is_in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_checkpoint);
-        let time = event.time.filter(|_| is_in_log).map(|time| event_time(time, world.here.time));
-        let row = Row::new(time.unwrap_or_default(), event_summary(event, world.secrets == Secrets::Revealed));
+        let is_in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_snapshot);
+        let time = event.time.filter(|_| is_in_log).map(|time| event_time(time, context.moment.time));
+        let row = Row::new(time.unwrap_or_default(), event_summary(event, context.secrets == Secrets::Revealed));
         events.push_back(Row {
-            leads_to: is_in_log.then(|| format!("@{}", event.offset)),
-            ..row.toned(event_tone(event))
+            link: is_in_log.then(|| format!("@{}", event.offset)),
+            ..row.with_tone(event_tone(event))
         });
     });
-    drop(history.alone().read(&log, watch)?);
+    drop(history.skip_unselected_partitions().read(&log, progress)?);
     let mut page = Page::default();
     if events.is_empty() {
-        page.line("No record mentions it.", Tone::Quiet);
+        page.line("No record mentions it.", Tone::Dim);
     }
     page.rows(events.into_iter().rev().collect());
     if omitted > 0 {
-        page.line(format!("`kraftlens history` lists {} earlier changes too.", Thousands(omitted)), Tone::Quiet);
+        page.line(format!("`kraftlens history` lists {} earlier changes too.", Thousands(omitted)), Tone::Dim);
     }
     Some(page)
 }

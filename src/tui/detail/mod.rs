@@ -8,18 +8,18 @@ use super::keys::Command;
 use super::pager::Pager;
 use super::pen::Canvas;
 use super::theme;
-use super::views::{Object, Step, Target};
+use super::views::{Response, Selection, Target};
 use super::work::{Task, take_result};
-use super::world::World;
+use super::world::Context;
 use crate::ids::Offset;
-use crate::model::{Query, TopicNames};
+use crate::model::{Selector, TopicNames};
 use crate::page::{Page, Tone};
 use crate::record::Text;
-use crate::record_text::look;
+use crate::record_text::with_record;
 use crate::source::RecordRef;
 use crate::text::escape;
 use crate::tree::Node;
-use bytes::Bytes;
+use bytes::HexView;
 
 /// What the pane shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -33,8 +33,8 @@ pub(super) enum Section {
 }
 
 #[derive(Debug)]
-pub(super) struct Detail {
-    pub(super) object: Object,
+pub(super) struct DetailPane {
+    pub(super) object: Selection,
     /// Its path, escaped.
     pub(super) path: String,
     /// The record that set it.
@@ -47,18 +47,18 @@ pub(super) struct Detail {
     /// The offset of the record that set it, if that was found there.
     pub(super) set_at: Option<Offset>,
     pager: Pager,
-    bytes: Option<Bytes>,
+    bytes: Option<HexView>,
     had_focus: bool,
 }
 
-impl Detail {
-    pub(super) fn new(object: Object, world: &World) -> Self {
+impl DetailPane {
+    pub(super) fn new(object: Selection, context: &Context) -> Self {
         let (path, record) = match &object {
-            Object::Node(node) => (world.tree().path(node), world.tree().record(node)),
-            Object::About(about) => (about.path.clone(), about.record),
-            Object::Record(at) => match world.state.image().log().origin(*at) {
-                Some(origin) if !origin.in_checkpoint => (format!("offset {}", origin.offset), Some(*at)),
-                _ => (format!("a record of a snapshot, at byte {}", at.position()), Some(*at)),
+            Selection::Node(node) => (context.tree().path(node), context.tree().record(node)),
+            Selection::Custom(about) => (about.path.clone(), about.record),
+            Selection::Record(record_ref) => match context.state.image().log().origin(*record_ref) {
+                Some(origin) if !origin.in_snapshot => (format!("offset {}", origin.offset), Some(*record_ref)),
+                _ => (format!("a record of a snapshot, at byte {}", record_ref.position()), Some(*record_ref)),
             },
         };
         let path = escape(&path).into_owned();
@@ -77,38 +77,40 @@ impl Detail {
     }
 
     /// The escaped text for the clipboard: the selected value while the pane has the focus, else the summary.
-    pub(super) fn text(&self, focused: bool, world: &World) -> String {
+    pub(super) fn text(&self, focused: bool, context: &Context) -> String {
         let node_value = match &self.object {
-            Object::Node(node @ Node::Object(_)) => world.tree().object(node).and_then(|object| object.get("value")),
+            Selection::Node(node @ Node::Object(_)) => {
+                context.tree().object(node).and_then(|object| object.get("value"))
+            }
             _ => None,
         };
-        let revealed = node_value.map(|value| if world.tree().reveals() { value.revealed() } else { value });
+        let revealed = node_value.map(|value| if context.tree().reveals_secrets() { value.revealed() } else { value });
         let selected = self.pager.selected_value().filter(|_| focused);
         selected
             .or_else(|| revealed.map(|value| escape(&value.inline()).into_owned()))
-            .unwrap_or_else(|| Pager::new(summary::describe(&self.object, false, world)).text())
+            .unwrap_or_else(|| Pager::new(summary::describe(&self.object, false, context)).text())
     }
 
     /// The equivalent command without PATH, if there is one.
-    pub(super) fn command_line(&self, world: &World) -> Option<Vec<String>> {
+    pub(super) fn command_line(&self, context: &Context) -> Option<Vec<String>> {
         let arguments = match (self.section?, &self.object) {
-            (Section::History, _) => vec!["history".to_owned(), self.subject(world)?],
-            (Section::Bytes, _) | (_, Object::Record(_)) => {
+            (Section::History, _) => vec!["history".to_owned(), self.subject(context)?],
+            (Section::Bytes, _) | (_, Selection::Record(_)) => {
                 // All records of a snapshot share one offset.
-                let origin = world.state.image().log().origin(self.record?).filter(|origin| !origin.in_checkpoint)?;
+                let origin = context.state.image().log().origin(self.record?).filter(|origin| !origin.in_snapshot)?;
                 let offset = origin.offset.to_string();
                 let raw = (self.section == Some(Section::Bytes)).then_some("--raw");
                 ["records", "--from", &offset, "--to", &offset].into_iter().chain(raw).map(str::to_owned).collect()
             }
-            (_, Object::Node(node)) => vec!["cat".to_owned(), world.tree().path(node)],
-            (_, Object::About(_)) => return None,
+            (_, Selection::Node(node)) => vec!["cat".to_owned(), context.tree().path(node)],
+            (_, Selection::Custom(_)) => return None,
         };
         Some(arguments)
     }
 
     pub(super) fn title(&self) -> String {
         let name = match (self.section.unwrap_or_default(), &self.object) {
-            (Section::Summary | Section::AllFields, Object::About(about)) => &escape(&about.title),
+            (Section::Summary | Section::AllFields, Selection::Custom(about)) => &escape(&about.title),
             (Section::Summary, _) => "Details",
             (Section::AllFields, _) => "All fields",
             (Section::History, _) => "History",
@@ -130,24 +132,25 @@ impl Detail {
     }
 
     /// The first line on the screen, and how many there are.
-    pub(super) fn extent(&self) -> (usize, usize) {
+    pub(super) fn scroll_extent(&self) -> (usize, usize) {
         (self.pager.list.top(), self.pager.list.len())
     }
 
     /// Loads a section in the background if it is not the current one, and fits it to the pane.
-    pub(super) fn update(&mut self, section: Section, focused: bool, world: &World, size: (usize, usize)) {
+    pub(super) fn update(&mut self, section: Section, focused: bool, context: &Context, size: (usize, usize)) {
         if self.section.replace(section) != Some(section) {
             (self.pager, self.bytes, self.task, self.had_focus) = (Pager::default(), None, None, false);
             self.refining = None;
-            self.load(section, world);
+            self.load(section, context);
         }
         if let Some(page) = take_result(&mut self.task) {
             self.pager = Pager::new(page);
-            if let (Object::Node(node), Section::Summary | Section::AllFields) = (&self.object, section)
-                && world.state.image().log().has_older_history()
+            if let (Selection::Node(node), Section::Summary | Section::AllFields) = (&self.object, section)
+                && context.state.image().log().has_older_history()
             {
-                let (node, all, shared) = (node.clone(), section == Section::AllFields, world.clone());
-                self.refining = Some(world.work.start(move |watch| summary::refine(&node, all, &shared, watch)));
+                let (node, all, shared) = (node.clone(), section == Section::AllFields, context.clone());
+                self.refining =
+                    Some(context.executor.spawn(move |progress| summary::refine(&node, all, &shared, progress)));
             }
         }
         if let Some((page, set_at)) = take_result(&mut self.refining) {
@@ -164,42 +167,42 @@ impl Detail {
         }
     }
 
-    fn load(&mut self, section: Section, world: &World) {
-        let (object, shared) = (self.object.clone(), world.clone());
+    fn load(&mut self, section: Section, context: &Context) {
+        let (object, shared) = (self.object.clone(), context.clone());
         let missing = match (section, self.record) {
             (Section::Summary | Section::AllFields, _) => {
                 let all = section == Section::AllFields;
-                self.task = Some(world.work.start(move |_| Some(summary::describe(&object, all, &shared))));
+                self.task = Some(context.executor.spawn(move |_| Some(summary::describe(&object, all, &shared))));
                 return;
             }
-            (Section::History, _) => match self.subject(world).and_then(|subject| parse_query(&subject)) {
+            (Section::History, _) => match self.subject(context).and_then(|subject| parse_query(&subject)) {
                 Some(query) => {
-                    self.task = Some(world.work.start(move |watch| history::load(query, &shared, watch)));
+                    self.task = Some(context.executor.spawn(move |progress| history::load(query, &shared, progress)));
                     return;
                 }
                 None => "It has no history: select a single object.",
             },
-            (Section::Bytes, Some(at)) => {
-                self.bytes = Bytes::of(&world.state, at, world.secrets);
+            (Section::Bytes, Some(record_ref)) => {
+                self.bytes = HexView::load(&context.state, record_ref, context.secrets);
                 "Too large to show here: see `kraftlens records --raw`."
             }
             (Section::Bytes, None) => "It has no record: select something inside it.",
         };
         let mut page = Page::default();
-        page.line(missing, Tone::Quiet);
+        page.line(missing, Tone::Dim);
         self.pager = Pager::new(page);
     }
 
     /// The object whose history is shown, as `kraftlens history` takes it.
-    fn subject(&self, world: &World) -> Option<String> {
+    fn subject(&self, context: &Context) -> Option<String> {
         let subject = match &self.object {
-            Object::Node(node) => world.tree().path(node),
-            Object::About(about) => about.path.clone(),
-            Object::Record(at) => {
-                let names = TopicNames::of(world.state.image());
-                look(world.state.image().log(), *at, &names, |step| match &step.about().id {
-                    Some(id) => id.path(step.about().topic.map(Text::to_str).as_deref()),
-                    None => step.about().query(),
+            Selection::Node(node) => context.tree().path(node),
+            Selection::Custom(about) => about.path.clone(),
+            Selection::Record(record_ref) => {
+                let names = TopicNames::from_image(context.state.image());
+                with_record(context.state.image().log(), *record_ref, &names, |step| match &step.subject().id {
+                    Some(id) => id.path(step.subject().topic.map(Text::to_str).as_deref()),
+                    None => step.subject().notation(),
                 })?
             }
         };
@@ -207,27 +210,27 @@ impl Detail {
     }
 
     /// Handles a command; None if it does not apply.
-    pub(super) fn act(&mut self, command: Command, height: usize) -> Option<Step> {
+    pub(super) fn handle(&mut self, command: Command, height: usize) -> Option<Response> {
         match &mut self.bytes {
-            Some(bytes) if command == Command::Open => Some(Step::Go(Target::Record(bytes.record()))),
-            Some(bytes) => bytes.act(command, height).then_some(Step::Stay),
-            None => self.pager.act(command, height),
+            Some(bytes) if command == Command::Open => Some(Response::Go(Target::Record(bytes.record()))),
+            Some(bytes) => bytes.handle(command, height).then_some(Response::Handled),
+            None => self.pager.handle(command, height),
         }
     }
 
     /// A click, in columns and lines from the top left.
-    pub(super) fn click(&mut self, at: (usize, usize), double: bool) -> Option<Step> {
+    pub(super) fn click(&mut self, position: (usize, usize), double: bool) -> Option<Response> {
         self.had_focus = true;
         if let Some(bytes) = &mut self.bytes {
-            bytes.click(at);
+            bytes.click(position);
             return None;
         }
-        (self.pager.list.select_line(at.1) && double).then(|| self.act(Command::Open, 1))?
+        (self.pager.list.select_line(position.1) && double).then(|| self.handle(Command::Open, 1))?
     }
 
     pub(super) fn scroll(&mut self, by: isize, height: usize) {
         match &mut self.bytes {
-            Some(bytes) => drop(bytes.act(if by < 0 { Command::Up } else { Command::Down }, height)),
+            Some(bytes) => drop(bytes.handle(if by < 0 { Command::Up } else { Command::Down }, height)),
             None => self.pager.list.scroll(by, height),
         }
     }
@@ -241,6 +244,6 @@ impl Detail {
     }
 }
 
-fn parse_query(subject: &str) -> Option<Query> {
-    if subject.starts_with('/') { Some(Query::path(subject)) } else { subject.parse().ok() }
+fn parse_query(subject: &str) -> Option<Selector> {
+    if subject.starts_with('/') { Some(Selector::from_path(subject)) } else { subject.parse().ok() }
 }

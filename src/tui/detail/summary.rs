@@ -1,31 +1,36 @@
 //! The page that describes the selection: that of `kraftlens cat`, with links to related objects.
 
-use super::bytes::Bytes;
+use super::bytes::HexView;
 use crate::ids::Offset;
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::{Derived, Id, origin_fields};
+use crate::model::{DerivedState, Id, origin_fields};
 use crate::page::{Page, Row, Tone, details};
 use crate::text::Thousands;
 use crate::tree::{Node, TopicsBy, Tree};
-use crate::tui::views::Object;
+use crate::tui::views::Selection;
 use crate::tui::views::overview::broker_state;
-use crate::tui::work::Watch;
-use crate::tui::world::World;
+use crate::tui::work::TaskProgress;
+use crate::tui::world::Context;
 
 /// The most entries of a directory that are listed.
 const MAX_CHILDREN: usize = 100;
 
 /// `all` adds the empty and derived fields, and the position of the record.
-pub(super) fn describe(object: &Object, all: bool, world: &World) -> Page {
-    let at = match object {
-        Object::About(about) => return about.page.clone(),
-        Object::Node(node) => {
-            return describe_node(node, all, &Derived::with_files(&world.state, &world.input.server_properties), world);
+pub(super) fn describe(object: &Selection, all: bool, context: &Context) -> Page {
+    let record = match object {
+        Selection::Custom(about) => return about.page.clone(),
+        Selection::Node(node) => {
+            return describe_node(
+                node,
+                all,
+                &DerivedState::with_files(&context.state, &context.input.server_properties),
+                context,
+            );
         }
-        Object::Record(at) => *at,
+        Selection::Record(record) => *record,
     };
-    let mut fields = Bytes::facts(&world.state, at, world.secrets).unwrap_or_default();
-    if let Some(origin) = origin_fields(world.state.image(), at).filter(|_| all) {
+    let mut fields = HexView::decode_fields(&context.state, record, context.secrets).unwrap_or_default();
+    if let Some(origin) = origin_fields(context.state.image(), record).filter(|_| all) {
         fields.add("position", origin);
     }
     let mut page = Page::default();
@@ -36,48 +41,53 @@ pub(super) fn describe(object: &Object, all: bool, world: &World) -> Page {
 }
 
 /// The same with the times of records before the snapshot, and the offset that last set the node. None if canceled.
-pub(super) fn refine(node: &Node, all: bool, world: &World, watch: &Watch) -> Option<(Page, Option<Offset>)> {
-    world.with_history(watch, |derived| {
+pub(super) fn refine(
+    node: &Node,
+    all: bool,
+    context: &Context,
+    progress: &TaskProgress,
+) -> Option<(Page, Option<Offset>)> {
+    context.with_history(progress, |derived| {
         let object = node.object().and_then(|id| derived.object(id));
-        let since = object.and_then(|object| derived.since(&object, |object| object.set_by()));
-        (describe_node(node, all, derived, world), since.filter(|since| since.is_exact).map(|since| since.offset))
+        let since = object.and_then(|object| derived.written_at(&object, |object| object.set_by()));
+        (describe_node(node, all, derived, context), since.filter(|since| since.is_exact).map(|since| since.offset))
     })
 }
 
-fn describe_node(node: &Node, all: bool, derived: &Derived<'_>, world: &World) -> Page {
-    let (tree, mut page) = (Tree::new(derived.state(), world.secrets), Page::default());
+fn describe_node(node: &Node, all: bool, derived: &DerivedState<'_>, context: &Context) -> Page {
+    let (tree, mut page) = (Tree::new(derived.state(), context.secrets), Page::default());
     if node.object().is_none() && node.is_directory() {
-        let found = tree.matching(node, "", MAX_CHILDREN);
-        let children = found.first.iter().filter_map(|(name, _)| Some((name, tree.child(node, name)?)));
+        let found = tree.complete(node, "", MAX_CHILDREN);
+        let children = found.matches.iter().filter_map(|(name, _)| Some((name, tree.child(node, name)?)));
         page.rows(
             children
-                .map(|(name, child)| Row::new(name, tree.note(&child).words).leading_to(tree.path(&child)))
+                .map(|(name, child)| Row::new(name, tree.annotation(&child).text).with_link(tree.path(&child)))
                 .collect(),
         );
-        match found.total - found.first.len() {
-            0 if found.total == 0 => page.line("It is empty.", Tone::Quiet),
+        match found.total - found.matches.len() {
+            0 if found.total == 0 => page.line("It is empty.", Tone::Dim),
             0 => {}
-            more => page.line(format!("and {} more", Thousands(more as u64)), Tone::Quiet),
+            more => page.line(format!("and {} more", Thousands(more as u64)), Tone::Dim),
         }
         return page;
     }
-    if let Some(why) = tree.why_offline(node) {
-        page.line(format!("Offline: {why}."), if world.is_stopped() { Tone::Quiet } else { Tone::Bad });
+    if let Some(why) = tree.offline_reason(node) {
+        page.line(format!("Offline: {why}."), if context.is_stopped() { Tone::Dim } else { Tone::Error });
     }
     page.append(details(&tree, node, derived, all));
-    let related = related(node, world).into_iter().filter(|(_, node)| tree.object(node).is_some());
-    page.gap();
-    page.rows(related.map(|(row, node)| row.leading_to(tree.path(&world.by_name(node)))).collect());
+    let related = related(node, context).into_iter().filter(|(_, node)| tree.object(node).is_some());
+    page.blank_line();
+    page.rows(related.map(|(row, node)| row.with_link(tree.path(&context.by_name(node)))).collect());
     page
 }
 
 /// The topic and brokers that a node belongs to.
-fn related(node: &Node, world: &World) -> Vec<(Row, Node)> {
-    let image = world.state.image();
+fn related(node: &Node, context: &Context) -> Vec<(Row, Node)> {
+    let image = context.state.image();
     let topic_row =
         |topic: &crate::image::Topic| (Row::new("topic", &**topic.name()), Node::Topic(TopicsBy::Id, topic.id()));
     let broker_row = |id: i32| {
-        let (_, state) = broker_state(image.cluster().brokers().get(&id)?, world);
+        let (_, state) = broker_state(image.cluster().brokers().get(&id)?, context);
         Some((Row::new(format!("broker {id}"), state), Node::Object(Id::Broker(id))))
     };
     match node {

@@ -2,11 +2,11 @@
 
 use crate::text::{display_width, escape};
 use crate::tui::browser::Browser;
-use crate::tui::fit::cut_start;
+use crate::tui::fit::truncate_start;
 use crate::tui::keys::{Command, binding};
 use crate::tui::layout::Layout;
 use crate::tui::model::{Mode, Model};
-use crate::tui::pen::Pen;
+use crate::tui::pen::LineWriter;
 use crate::tui::theme;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -18,14 +18,14 @@ const MAX_LINES: usize = 6;
 
 /// Whether a line above the prompt is taken.
 pub(super) fn has_hint(model: &Model) -> bool {
-    matches!(model.mode, Mode::GoTo { hint: Some(_), .. })
+    matches!(model.mode, Mode::Prompt { hint: Some(_), .. })
 }
 
 /// Returns the column of the cursor when something is typed.
 pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut Buffer) -> Option<u16> {
     let (prompt, message) = match &model.mode {
         Mode::Filter { line } => (Some(("/", line)), browser.view().map(|view| view.filter_hint())),
-        Mode::GoTo { line, hint, .. } => (Some((":", line)), hint.clone()),
+        Mode::Prompt { line, hint, .. } => (Some((":", line)), hint.clone()),
         Mode::Panes | Mode::Help { .. } | Mode::Sort { .. } => (None, model.message.clone()),
     };
     if let Some(message) = message.filter(|message| !message.is_empty()) {
@@ -38,18 +38,18 @@ pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &m
             .style(theme::TITLE)
             .render(area, buffer);
     }
-    let mut pen = Pen::new(buffer, layout.keys);
+    let mut pen = LineWriter::new(buffer, layout.keys);
     let Some((sign, line)) = prompt else {
-        for (_, key, word) in hints(browser, layout.keys.width) {
+        for (_, key, label) in hints(browser, layout.keys.width) {
             pen.write(&format!(" {key}"), theme::ACCENT);
-            pen.write(&format!(" {word} "), theme::TEXT);
+            pen.write(&format!(" {label} "), theme::TEXT);
         }
         return None;
     };
     // The line scrolls to keep the cursor visible.
     let before: String = line.value().chars().take(line.cursor()).collect();
     pen.write(sign, theme::ACCENT);
-    pen.write(&cut_start(&escape(&before), pen.left() - 1), theme::TEXT);
+    pen.write(&truncate_start(&escape(&before), pen.remaining() - 1), theme::TEXT);
     let cursor = pen.x;
     pen.write(&escape(line.value().get(before.len()..)?), theme::TEXT);
     Some(cursor)
@@ -58,28 +58,28 @@ pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &m
 /// A command, its key, and what it does.
 type Hint = (Command, String, &'static str);
 
-fn hint_width((_, key, word): &Hint) -> usize {
-    display_width(key) + word.len() + 3
+fn hint_width((_, key, label): &Hint) -> usize {
+    display_width(key) + label.len() + 3
 }
 
 /// As many of the available commands as fit, followed by the permanent ones.
 fn hints(browser: &Browser, width: u16) -> Vec<Hint> {
     let hint = |command: Command| {
         let binding = binding(command)?;
-        let word = match command {
+        let label = match command {
             Command::Close if browser.can_close() => "close",
             Command::Open => browser.open_label(),
-            _ => binding.word,
+            _ => binding.label,
         };
-        Some((command, binding.keys.first()?.to_string(), word))
+        Some((command, binding.keys.first()?.to_string(), label))
     };
     let last: Vec<Hint> = [Command::GoTo, Command::Help, Command::Close].into_iter().filter_map(hint).collect();
-    let mut left = usize::from(width).saturating_sub(last.iter().map(hint_width).sum());
+    let mut remaining = usize::from(width).saturating_sub(last.iter().map(hint_width).sum());
     let mut shown = Vec::new();
-    for hint in browser.offers().into_iter().filter_map(hint) {
-        match left.checked_sub(hint_width(&hint)) {
+    for hint in browser.commands().into_iter().filter_map(hint) {
+        match remaining.checked_sub(hint_width(&hint)) {
             Some(_) if shown.contains(&hint) => continue,
-            Some(rest) => left = rest,
+            Some(rest) => remaining = rest,
             None => break,
         }
         shown.push(hint);
@@ -90,9 +90,9 @@ fn hints(browser: &Browser, width: u16) -> Vec<Hint> {
 /// The command whose hint is at a column.
 pub(in crate::tui) fn command_at(browser: &Browser, width: u16, column: u16) -> Option<Command> {
     let mut end = 0;
-    let is_there = |hint: &Hint| {
+    let is_hit = |hint: &Hint| {
         end += hint_width(hint);
         usize::from(column) < end
     };
-    hints(browser, width).into_iter().find(is_there).map(|(command, ..)| command)
+    hints(browser, width).into_iter().find(is_hit).map(|(command, ..)| command)
 }

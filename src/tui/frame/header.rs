@@ -12,17 +12,17 @@ use crate::text::{Clock, counted, display_width, escape};
 use crate::tui::browser::Browser;
 use crate::tui::file_name;
 use crate::tui::layout::Layout;
-use crate::tui::pen::Pen;
+use crate::tui::pen::LineWriter;
 use crate::tui::theme::{self, Status};
-use crate::tui::views::{TABS, VIEWS, ViewId, rounded};
-use crate::tui::world::World;
+use crate::tui::views::{TAB_COUNT, VIEWS, ViewId, round_duration};
+use crate::tui::world::Context;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Modifier, Style};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Tabs, Widget as _};
 
 pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, buffer: &mut Buffer) {
-    let mut pen = Pen::new(buffer, layout.header);
+    let mut pen = LineWriter::new(buffer, layout.header);
     for (text, style) in verdict(browser).iter().rev() {
         pen.write_right(&format!(" {text} "), *style);
     }
@@ -31,13 +31,13 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
     }
     // Drop a part rather than truncate it.
     for (index, (part, style)) in subject(&browser.world, now).iter().enumerate() {
-        if index > 0 && display_width(part) + 3 > pen.left() {
+        if index > 0 && display_width(part) + 3 > pen.remaining() {
             break;
         }
         pen.write(if index == 0 { " " } else { " · " }, theme::DIM);
         pen.write(part, *style);
     }
-    let current = VIEWS.iter().take(TABS).position(|entry| Some(entry.id) == browser.current());
+    let current = VIEWS.iter().take(TAB_COUNT).position(|entry| Some(entry.id) == browser.current());
     let tabs = Tabs::new(titles(browser.current(), layout.tabs.width)).select(current).padding("", "").divider("");
     tabs.highlight_style(theme::selection(Status::Plain, theme::PaneFocus::Own)).render(layout.tabs, buffer);
 }
@@ -69,36 +69,37 @@ fn verdict(browser: &Browser) -> Vec<(String, Style)> {
 }
 
 /// What is shown, most important first, escaped.
-fn subject(world: &World, now: Option<Timestamp>) -> Vec<(String, Style)> {
-    let log = world.state.image().log();
+fn subject(context: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
+    let log = context.state.image().log();
     let meta = log.side_files().meta_properties.as_ref();
     let mut parts = match log.trust() {
         Trust::Checked => Vec::new(),
         Trust::Untrusted => vec![("UNTRUSTED".to_owned(), Status::Warning.symbol_style())],
         Trust::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
     };
-    parts.push((file_name(world.input.paths.first().map_or(log.path(), |path| path)), theme::TITLE));
-    if let Some(time) = world.here.time.filter(|time| time.0 >= 0) {
-        parts.push((format!("{} UTC", Clock(time)), if world.here.is_end { theme::TEXT } else { theme::ACCENT }));
+    parts.push((file_name(context.input.paths.first().map_or(log.path(), |path| path)), theme::TITLE));
+    if let Some(time) = context.moment.time.filter(|time| time.0 >= 0) {
+        parts.push((format!("{} UTC", Clock(time)), if context.moment.is_end { theme::TEXT } else { theme::ACCENT }));
     }
     let node = meta.and_then(|meta| meta.node_id).map(|id| format!("node {id}"));
-    let copies = world.input.copies.len();
-    parts.extend(match world.copy_index() {
+    let copies = context.input.copies.len();
+    parts.extend(match context.copy_index() {
         Some(0) => Some((format!("{}, newest of {copies}", node.as_deref().unwrap_or("copy")), theme::TEXT)),
         Some(index) => {
             Some((format!("{}, copy {} of {copies}", node.as_deref().unwrap_or("older"), index + 1), theme::ACCENT))
         }
         None => node.map(|node| (node, theme::TEXT)),
     });
-    let age = now.zip(world.here.time).filter(|(_, time)| time.0 >= 0).map(|(now, time)| now.0.saturating_sub(time.0));
-    parts.extend(age.filter(|age| *age >= 1000).map(|age| (format!("{} ago", rounded(age)), theme::DIM)));
+    let age =
+        now.zip(context.moment.time).filter(|(_, time)| time.0 >= 0).map(|(now, time)| now.0.saturating_sub(time.0));
+    parts.extend(age.filter(|age| *age >= 1000).map(|age| (format!("{} ago", round_duration(age)), theme::DIM)));
     parts.into_iter().map(|(part, style)| (escape(&part).into_owned(), style)).collect()
 }
 
 /// The tabs with their padding: as spacious as fits. On a narrow screen only the current one has a name.
 fn titles(current: Option<ViewId>, width: u16) -> Vec<Line<'static>> {
     let with = |[before, between, after]: [&str; 3], all_named: bool| -> Vec<Line<'static>> {
-        let tabs = VIEWS.iter().take(TABS).zip(1..).map(|(entry, number)| {
+        let tabs = VIEWS.iter().take(TAB_COUNT).zip(1..).map(|(entry, number)| {
             let name =
                 if all_named || Some(entry.id) == current { format!("{between}{}", entry.name) } else { String::new() };
             Line::from_iter([Span::styled(format!("{before}{number}"), theme::ACCENT), Span::raw(name + after)])
@@ -127,11 +128,11 @@ mod tests {
 
     /// Whatever the width, each main view can be seen and clicked; at 80 columns all have their names.
     #[test]
-    fn every_view_has_its_place_on_every_screen() {
+    fn every_tab_fits_at_every_width() {
         let at_80 = titles(Some(ViewId::Overview), 80);
         assert!(at_80.iter().zip(VIEWS).all(|(title, entry)| title.to_string().contains(entry.name)), "{at_80:?}");
         for width in MIN_WIDTH..200 {
-            for entry in VIEWS.iter().take(TABS) {
+            for entry in VIEWS.iter().take(TAB_COUNT) {
                 let mut column = 0;
                 for (title, tab) in titles(Some(entry.id), width).iter().zip(VIEWS) {
                     assert_eq!(tab_at(Some(entry.id), width, column), Some(tab.id), "{width}");

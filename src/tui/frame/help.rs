@@ -22,8 +22,15 @@ const SYMBOLS: [(Status, &str); 5] = [
 ];
 
 /// Commands that work in every view.
-const EVERYWHERE: [Command; 7] =
-    [Command::GoTo, Command::Healthy, Command::Mark, Command::Diff, Command::ShellLine, Command::Back, Command::Close];
+const EVERYWHERE: [Command; 7] = [
+    Command::GoTo,
+    Command::LastHealthy,
+    Command::Mark,
+    Command::Diff,
+    Command::ShowCommandLine,
+    Command::Back,
+    Command::Close,
+];
 
 fn lines(model: &Model) -> Vec<Line<'static>> {
     let room = usize::from(model.size.0.min(MAX_WIDTH)).saturating_sub(KEYS_WIDTH + 3);
@@ -48,7 +55,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
         return lines;
     }
     let mut commands = match &model.content {
-        Content::Ready(browser) => browser.offers(),
+        Content::Ready(browser) => browser.commands(),
         Content::Loading(_) => Vec::new(),
     };
     commands.extend(EVERYWHERE);

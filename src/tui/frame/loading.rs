@@ -1,17 +1,17 @@
 //! The loading screen.
 
 use crate::text::escape;
-use crate::tui::model::Reading;
+use crate::tui::model::LoadingState;
 use crate::tui::theme;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Rect};
 use ratatui::widgets::{LineGauge, Widget as _};
 
-pub(super) fn draw(reading: &Reading, area: Rect, buffer: &mut Buffer) {
-    let paths: Vec<_> = reading.paths.iter().map(|path| escape(&path.to_string_lossy()).into_owned()).collect();
+pub(super) fn draw(loading: &LoadingState, area: Rect, buffer: &mut Buffer) {
+    let paths: Vec<_> = loading.paths.iter().map(|path| escape(&path.to_string_lossy()).into_owned()).collect();
     let block = super::block(false).title(format!(" {} ", paths.join(" "))).title_bottom(" q quit ");
     // The bytes are checked before anything is counted, which takes the shorter part of the time.
-    let percent = reading.watch.percent();
+    let percent = loading.progress.percent();
     let label = if percent == 0 { " reading … ".to_owned() } else { format!(" reading … {percent}% ") };
     let gauge = LineGauge::default().block(block).label(label).ratio(percent as f64 / 100.0).filled_symbol("━");
     let area = area.centered(Constraint::Max(80), Constraint::Length(3));

@@ -7,10 +7,10 @@ mod loading;
 pub(super) mod time;
 
 use super::browser::Browser;
-use super::fit::{cut, cut_start};
-use super::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, inside};
+use super::fit::{truncate_end, truncate_start};
+use super::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
 use super::model::{Content, Focus, Mode, Model};
-use super::pen::{Canvas, Pen};
+use super::pen::{Canvas, LineWriter};
 use super::theme::{self, PaneFocus, Theme};
 use crate::text::display_width;
 use ratatui::Frame;
@@ -33,7 +33,7 @@ pub(super) fn draw(model: &Model, theme: Theme, frame: &mut Frame<'_>) {
 pub(super) fn paint(model: &Model, buffer: &mut Buffer) -> Option<(u16, u16)> {
     let area = buffer.area;
     if area.width < MIN_WIDTH || area.height < MIN_HEIGHT {
-        Pen::new(buffer, area).write("terminal too small", theme::TEXT);
+        LineWriter::new(buffer, area).write("terminal too small", theme::TEXT);
         return None;
     }
     let cursor = match &model.content {
@@ -59,7 +59,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
         let focused = is_active && browser.focus == Focus::View;
         let name = if screen.panels.len() == 1 { browser.breadcrumbs() } else { view.title() };
         let mut summary = view.summary(&browser.world).map(|summary| format!(": {summary}")).unwrap_or_default();
-        match view.busy() {
+        match view.progress() {
             Some(percent @ 1..) => summary += &format!(" … {percent}%"),
             Some(0) if !view.has_rows() => summary += " …",
             _ => {}
@@ -68,7 +68,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
         let path =
             browser.detail.as_ref().filter(|_| is_active && layout.detail.is_empty() && screen.panels.len() == 1);
         draw_border((&name, &summary), path.map_or("", |detail| &detail.path), focused, *area, buffer);
-        if !inside(*area).is_empty() {
+        if !content_area(*area).is_empty() {
             let focus = if focused {
                 PaneFocus::Own
             } else if is_active {
@@ -76,9 +76,9 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
             } else {
                 PaneFocus::None
             };
-            view.draw(&browser.world, &mut Canvas { buffer, area: inside(*area), focus });
+            view.draw(&browser.world, &mut Canvas { buffer, area: content_area(*area), focus });
             let list = view.list();
-            draw_scrollbar(list.top(), list.len(), list.page(inside(*area).height.into()), *area, buffer);
+            draw_scrollbar(list.top(), list.len(), list.page(content_area(*area).height.into()), *area, buffer);
         }
     }
     let (area, focused) = (layout.detail, browser.focus == Focus::Detail);
@@ -87,11 +87,11 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
             draw_border((&detail.title(), ""), &detail.path, focused, area, buffer);
             detail.draw(&mut Canvas {
                 buffer,
-                area: inside(area),
+                area: content_area(area),
                 focus: if focused { PaneFocus::Own } else { PaneFocus::None },
             });
-            let (top, len) = detail.extent();
-            draw_scrollbar(top, len, inside(area).height.into(), area, buffer);
+            let (top, len) = detail.scroll_extent();
+            draw_scrollbar(top, len, content_area(area).height.into(), area, buffer);
         }
         _ => draw_border(("Details", ""), "", false, area, buffer),
     }
@@ -100,8 +100,8 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
     }
     let above = Rect { height: layout.keys.y - layout.body.y - u16::from(footer::has_hint(model)), ..layout.body };
     match &model.mode {
-        Mode::GoTo { .. } => {
-            let (lines, selected) = model.finder.lines(&browser.world);
+        Mode::Prompt { .. } => {
+            let (lines, selected) = model.search.lines(&browser.world);
             draw_menu("Go to", lines, selected, above, buffer);
         }
         Mode::Sort { columns, list } => {
@@ -125,8 +125,8 @@ pub(super) fn block(focused: bool) -> Block<'static> {
 fn draw_border((name, summary): (&str, &str), path: &str, focused: bool, area: Rect, buffer: &mut Buffer) {
     let room = usize::from(area.width).saturating_sub(4);
     // Long breadcrumbs give way to the summary, but keep their end.
-    let name = cut_start(name, room.saturating_sub(display_width(summary)).max(room / 2));
-    let summary = cut(summary, room - display_width(&name));
+    let name = truncate_start(name, room.saturating_sub(display_width(summary)).max(room / 2));
+    let summary = truncate_end(summary, room - display_width(&name));
     let plain = |style: ratatui::style::Style| style.remove_modifier(ratatui::style::Modifier::DIM);
     let title =
         [Span::styled(format!(" {name}"), plain(theme::TITLE)), Span::styled(summary + " ", plain(theme::TEXT))];
@@ -134,7 +134,7 @@ fn draw_border((name, summary): (&str, &str), path: &str, focused: bool, area: R
     if area.height == 1 {
         block = block.borders(Borders::TOP);
     } else if !path.is_empty() {
-        block = block.title_bottom(format!(" {} ", cut_start(path, room)));
+        block = block.title_bottom(format!(" {} ", truncate_start(path, room)));
     }
     block.render(area, buffer);
 }

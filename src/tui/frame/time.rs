@@ -9,7 +9,7 @@ use crate::ids::Offset;
 use crate::text::{Thousands, counted};
 use crate::tui::browser::Browser;
 use crate::tui::changes::describe;
-use crate::tui::pen::Pen;
+use crate::tui::pen::LineWriter;
 use crate::tui::theme;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -21,67 +21,67 @@ fn track_area(bar: Rect) -> Rect {
 }
 
 /// The offset at a position of the track.
-pub(in crate::tui) fn offset_at(browser: &Browser, bar: Rect, at: Position) -> Option<Offset> {
-    let track = Some(track_area(bar)).filter(|track| track.contains(at))?;
+pub(in crate::tui) fn offset_at(browser: &Browser, bar: Rect, position: Position) -> Option<Offset> {
+    let track = Some(track_area(bar)).filter(|track| track.contains(position))?;
     let (first, last) = browser.time.span;
-    let share = f64::from((at.x - track.x).saturating_sub(1)) / f64::from(track.width - 3);
+    let share = f64::from((position.x - track.x).saturating_sub(1)) / f64::from(track.width - 3);
     Some(first.plus((share * last.0.saturating_sub(first.0) as f64) as i64).min(last))
 }
 
 pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
-    let here = &browser.time.here;
-    let what = area.bottom().saturating_sub(1);
+    let moment = &browser.time.moment;
+    let last_row = area.bottom().saturating_sub(1);
     if area.height > 1 {
-        let mut pen = Pen::new(buffer, area);
-        let mark = browser.world.mark.as_ref().map(|mark| mark.here.offset);
+        let mut pen = LineWriter::new(buffer, area);
+        let mark = browser.world.mark.as_ref().map(|mark| mark.moment.offset);
         if let width @ 1.. = track_area(area).width {
-            pen.write_right(&track(browser.time.span, here.offset, mark, width.into()), theme::ACCENT);
+            pen.write_right(&track(browser.time.span, moment.offset, mark, width.into()), theme::ACCENT);
         }
-        pen.write(&format!(" {}", here.describe()), theme::ACCENT);
-        if let Some(leader) = here.leader {
+        pen.write(&format!(" {}", moment.describe()), theme::ACCENT);
+        if let Some(leader) = moment.leader {
             pen.write(&format!(" · led by {leader}"), theme::TEXT);
         }
-        pen.write(if here.is_end { " · the end" } else { "" }, theme::TEXT);
+        pen.write(if moment.is_end { " · the end" } else { "" }, theme::TEXT);
         if let Some(mark) = mark {
             let mark = format!(" · mark at {}", Thousands(mark.0.unsigned_abs()));
             pen.write(&mark, theme::ACCENT);
         }
     }
-    let mut pen = Pen::at(buffer, area, what);
+    let mut pen = LineWriter::at_row(buffer, area, last_row);
     pen.skip(1);
-    if let Some(percent) = browser.time.busy() {
+    if let Some(percent) = browser.time.progress() {
         pen.write(&format!("loading … {percent}%  Esc: cancel"), theme::TITLE);
         return;
     }
     if area.height == 1 {
-        pen.write(&format!("{}: ", here.offset), theme::TITLE);
+        pen.write(&format!("{}: ", moment.offset), theme::TITLE);
     }
     draw_change(browser, &mut pen);
 }
 
-fn draw_change(browser: &Browser, pen: &mut Pen<'_>) {
-    let here = &browser.time.here;
+fn draw_change(browser: &Browser, pen: &mut LineWriter<'_>) {
+    let moment = &browser.time.moment;
     if let Some(following) = &browser.time.following {
         let changes = counted(Thousands(following.changes as u64), "change", "changes");
-        let words =
+        let message =
             format!("following · {changes} since offset {}", Thousands(following.since.offset.0.unsigned_abs()));
-        pen.write(&format!("{words}  "), theme::GOOD);
+        pen.write(&format!("{message}  "), theme::GOOD);
     }
-    let Some(first) = &here.first else {
+    let Some(first) = &moment.first_change else {
         if browser.time.following.is_some() {
             return;
         }
-        let words = match here.record {
-            Some(record) if here.is_pending => {
+        let message = match moment.record {
+            Some(record) if moment.is_pending => {
                 format!("{record}: pending until its transaction ends")
             }
             Some(record) => format!("nothing changes at this offset ({record})"),
             None => "state from a snapshot: the log has no earlier records".to_owned(),
         };
-        pen.write(&words, theme::DIM);
+        pen.write(&message, theme::DIM);
         return;
     };
-    let more = here.all.saturating_sub(1);
+    let more = moment.change_count.saturating_sub(1);
     if more > 0 {
         let more = format!("  and {} more: D", Thousands(more as u64));
         pen.write_right(&more, theme::DIM);
@@ -89,26 +89,26 @@ fn draw_change(browser: &Browser, pen: &mut Pen<'_>) {
     let [object, message] = describe(first, browser.world.secrets);
     pen.write(&object, theme::CHANGED);
     pen.write(&format!("  {message}"), theme::TEXT);
-    if let Some(record) = here.record
-        && record.len().saturating_add(2) <= pen.left()
+    if let Some(record) = moment.record
+        && record.len().saturating_add(2) <= pen.remaining()
     {
         pen.write_right(record, theme::DIM);
     }
 }
 
 /// `├────●──┼─┤`: a place between the first and the last offset, and a mark.
-fn track(span: (Offset, Offset), here: Offset, mark: Option<Offset>, width: usize) -> String {
+fn track(span: (Offset, Offset), moment: Offset, mark: Option<Offset>, width: usize) -> String {
     let inside = width.saturating_sub(3);
-    let place = |offset: Offset| {
+    let column_of = |offset: Offset| {
         let length = span.1.0.saturating_sub(span.0.0).max(1).unsigned_abs();
-        let gone = offset.0.saturating_sub(span.0.0).max(0).unsigned_abs();
-        let gone = u128::from(gone.min(length)).saturating_mul(inside as u128);
-        let column = gone.checked_div(length.into()).unwrap_or(0);
+        let elapsed = offset.0.saturating_sub(span.0.0).max(0).unsigned_abs();
+        let elapsed = u128::from(elapsed.min(length)).saturating_mul(inside as u128);
+        let column = elapsed.checked_div(length.into()).unwrap_or(0);
         usize::try_from(column).unwrap_or(0)
     };
-    let (here, mark) = (place(here), mark.map(place));
+    let (moment, mark) = (column_of(moment), mark.map(column_of));
     let line = (0..=inside).map(|column| match column {
-        _ if column == here => '●',
+        _ if column == moment => '●',
         _ if Some(column) == mark => '┼',
         _ => '─',
     });
@@ -120,9 +120,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_track_shows_place_and_mark() {
+    fn track_shows_position_and_mark() {
         let track =
-            |here, mark: Option<i64>| super::track((Offset(10), Offset(110)), Offset(here), mark.map(Offset), 13);
+            |moment, mark: Option<i64>| super::track((Offset(10), Offset(110)), Offset(moment), mark.map(Offset), 13);
         assert_eq!(track(10, None), "├●──────────┤");
         assert_eq!(track(110, Some(60)), "├─────┼────●┤");
         assert_eq!(track(999, Some(-1)), "├┼─────────●┤");

@@ -1,41 +1,41 @@
 //! Names that would act on a terminal, or take other room than they seem to.
 
-use super::{keys, new, screen};
+use super::{keys, loading_model, screen};
 use crate::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::image::State;
-use crate::log::writer::{CheckpointWriter, checkpoint_name};
-use crate::log::{Log, Options};
+use crate::log::writer::{SnapshotWriter, snapshot_name};
+use crate::log::{Log, LogOptions};
 use crate::record::record;
 use crate::tui::model::Action;
-use crate::tui::world::Loaded;
+use crate::tui::world::LoadedState;
 use std::sync::Arc;
 
 const NAMES: [&str; 4] = ["\x1b[2J", "日本語", "a\u{202e}b", "e\u{301}\n"];
 
 fn state() -> State {
-    let folder = tempfile::tempdir().unwrap();
-    let mut writer = CheckpointWriter::new(Epoch(1), Timestamp(1), Timestamp(1), &[]);
+    let dir = tempfile::tempdir().unwrap();
+    let mut writer = SnapshotWriter::new(Epoch(1), Timestamp(1), Timestamp(1), &[]);
     for (n, name) in (1u8..).zip(NAMES) {
         let id = Uuid([n; 16]);
         let topic = record("TopicRecord", 0).set("Name", name);
         writer.push(&topic.set("TopicId", id).to_bytes().unwrap());
         let partition = record("PartitionRecord", 0).set("TopicId", id);
-        let ids = || crate::record::Owned::from(vec![1]);
+        let ids = || crate::record::OwnedValue::from(vec![1]);
         let partition = partition.set("Replicas", ids()).set("Isr", ids());
         writer.push(&partition.set("Leader", 1).to_bytes().unwrap());
         let config = record("ConfigRecord", 0).set("ResourceType", 2i8).set("ResourceName", name);
         let config = config.set("Name", name).set("Value", name);
         writer.push(&config.to_bytes().unwrap());
     }
-    let path = folder.path().join(checkpoint_name(Offset(9), Epoch(1)));
+    let path = dir.path().join(snapshot_name(Offset(9), Epoch(1)));
     std::fs::write(&path, writer.finish()).unwrap();
-    State::read(Arc::new(Log::open(&path, &Options::default()).unwrap()))
+    State::read(Arc::new(Log::open(&path, &LogOptions::default()).unwrap()))
 }
 
 #[test]
-fn names_cannot_act_on_the_terminal_nor_break_columns() {
-    let mut model = new((100, 30));
-    let loaded = Loaded::new(Arc::new(state()));
+fn hostile_names_are_escaped_and_aligned() {
+    let mut model = loading_model((100, 30));
+    let loaded = LoadedState::new(Arc::new(state()));
     model.update(Action::Loaded(Box::new(Ok(loaded))));
     for text in [
         "1",
@@ -71,8 +71,8 @@ fn names_cannot_act_on_the_terminal_nor_break_columns() {
     // The columns after a wide name begin where those after a narrow one do.
     let terminal = screen(&model);
     let buffer = terminal.backend().buffer();
-    let at = |row: u16| (0..100).find(|x| *x > 12 && buffer[(*x, row)].symbol() == "1");
-    let columns: Vec<_> = (4..8).map(at).collect();
+    let column_of = |row: u16| (0..100).find(|x| *x > 12 && buffer[(*x, row)].symbol() == "1");
+    let columns: Vec<_> = (4..8).map(column_of).collect();
     assert!(columns.iter().all(|column| column.is_some()), "{shown}");
     assert!(columns.windows(2).all(|pair| pair[0] == pair[1]), "{shown}");
 }

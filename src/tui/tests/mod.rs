@@ -12,13 +12,13 @@ mod typed;
 mod views;
 
 use super::browser::Browser;
-use super::headless::{self, keys_of};
+use super::headless::{self, parse_keys};
 use super::keys::{self, Group, Key};
-use super::model::{Action, Content, Effect, Focus, Mode, Model, Reading};
+use super::model::{Action, Content, Effect, Focus, LoadingState, Mode, Model};
 use super::theme::Theme;
-use super::work::{Watch, Work};
-use super::world::{Loaded, Settings};
-use super::{Stage, frame};
+use super::work::{Executor, TaskProgress};
+use super::world::{LoadedState, Settings};
+use super::{ScriptRunner, frame};
 use crate::tree::Secrets;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -28,32 +28,32 @@ use std::path::Path;
 
 const DEMO: &str = "sample-snapshots/demo";
 const DYNAMIC: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
-const MARKED: &str = "sample-snapshots/marked-controllers/option-a-and-g";
+const DECOMMISSIONED: &str = "sample-snapshots/marked-controllers/option-a-and-g";
 const STATIC: &str = "sample-snapshots/static-configs";
 
 /// A sample, by its path in the package: tests run there, and screens show the path.
-fn sample(path: &str) -> Loaded {
+fn sample(path: &str) -> LoadedState {
     headless::load(Path::new(path)).unwrap()
 }
 
 fn settings(secrets: Secrets) -> Settings {
-    Settings { secrets, may_reveal: secrets == Secrets::Revealed, ..headless::settings(Work::Inline) }
+    Settings { secrets, may_reveal: secrets == Secrets::Revealed, ..headless::settings(Executor::Inline) }
 }
 
-fn new(size: (u16, u16)) -> Model {
-    Model::new(Reading::default(), settings(Secrets::Masked), size)
+fn loading_model(size: (u16, u16)) -> Model {
+    Model::new(LoadingState::default(), settings(Secrets::Masked), size)
 }
 
 /// The first screen of a sample.
-fn started(path: &str, size: (u16, u16)) -> Model {
-    let mut model = new(size);
+fn open_overview(path: &str, size: (u16, u16)) -> Model {
+    let mut model = loading_model(size);
     model.update(Action::Loaded(Box::new(Ok(sample(path)))));
     model
 }
 
 /// The tree of a sample.
-fn opened(path: &str, size: (u16, u16)) -> Model {
-    let mut model = started(path, size);
+fn open_tree(path: &str, size: (u16, u16)) -> Model {
+    let mut model = open_overview(path, size);
     keys(&mut model, "7");
     model
 }
@@ -65,7 +65,7 @@ fn press(model: &mut Model, key: Key) -> Option<Effect> {
 
 /// Presses keys: characters as they are, others by name in angle brackets.
 fn keys(model: &mut Model, text: &str) {
-    for key in keys_of(text) {
+    for key in parse_keys(text) {
         press(model, key);
     }
 }
@@ -78,12 +78,12 @@ fn browser(model: &Model) -> &Browser {
 }
 
 /// The path of the selected object, the row it is on, the top row.
-fn place(model: &Model) -> (&str, usize, usize) {
+fn selection(model: &Model) -> (&str, usize, usize) {
     let list = browser(model).view().unwrap().list();
     (browser(model).detail.as_ref().map_or("", |detail| &detail.path), list.cursor(), list.top())
 }
 
-fn crumbs_of(model: &Model) -> String {
+fn breadcrumbs(model: &Model) -> String {
     browser(model).breadcrumbs().to_lowercase()
 }
 
@@ -98,7 +98,7 @@ fn focus(model: &Model) -> Focus {
 
 fn screen(model: &Model) -> Terminal<TestBackend> {
     let mut terminal = Terminal::new(TestBackend::new(model.size.0, model.size.1)).unwrap();
-    terminal.draw(|frame| frame::draw(model, Theme::Colours, frame)).unwrap();
+    terminal.draw(|frame| frame::draw(model, Theme::Color, frame)).unwrap();
     terminal
 }
 
@@ -125,8 +125,8 @@ fn click_on(model: &mut Model, text: &str, double: bool) -> Option<Effect> {
 }
 
 #[test]
-fn keys_ask_for_what_the_model_cannot_do() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn keys_request_side_effects() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     assert_eq!(press(&mut model, Key::Char('R')), Some(Effect::Load(vec![DYNAMIC.into()], None)));
     // once is enough
     assert_eq!(press(&mut model, Key::Char('R')), None);
@@ -142,12 +142,12 @@ fn keys_ask_for_what_the_model_cannot_do() {
 
 /// q closes what is on top, and leaves only from a main view.
 #[test]
-fn q_closes_what_is_on_top() {
+fn q_closes_top_screen_before_quitting() {
     for above in ["?", "??", "3d", "3<Enter>", "3s", "3<Enter>H", ":preflight 4.4<Enter>", "2D"] {
-        let mut model = opened(DYNAMIC, (80, 24));
+        let mut model = open_tree(DYNAMIC, (80, 24));
         keys(&mut model, above);
         assert_eq!(press(&mut model, Key::Char('q')), None, "{above}");
-        while focus(&model) == Focus::Detail || crumbs_of(&model).contains('›') {
+        while focus(&model) == Focus::Detail || breadcrumbs(&model).contains('›') {
             assert_eq!(press(&mut model, Key::Char('q')), None, "{above}");
         }
         assert_eq!(press(&mut model, Key::Char('q')), Some(Effect::Quit), "{above}");
@@ -156,7 +156,7 @@ fn q_closes_what_is_on_top() {
 
 /// These only detect changes; the pictures of the guide cover the larger screens.
 #[test]
-fn screens() {
+fn screens_match_snapshots() {
     for (name, path, size, typed) in [
         ("overview_40x10", DEMO, (40, 10), "1"),
         ("overview_80x24", DEMO, (80, 24), ""),
@@ -167,46 +167,51 @@ fn screens() {
         ("go_to_80x24", DYNAMIC, (80, 24), "3:ord"),
         ("help_80x24", DYNAMIC, (80, 24), "3?"),
     ] {
-        let mut model = started(path, size);
+        let mut model = open_overview(path, size);
         keys(&mut model, typed);
         insta::assert_snapshot!(name, text(&model));
     }
 }
 
 #[test]
-fn loading_shows_the_path_and_progress() {
-    let watch = Watch::default();
-    watch.expect(1000);
-    watch.go_on(450);
-    let model = Model::new(Reading { paths: vec!["\x1b[2J.log".into()], watch }, settings(Secrets::Masked), (80, 24));
+fn loading_shows_path_and_progress() {
+    let watch = TaskProgress::default();
+    watch.set_total(1000);
+    watch.advance(450);
+    let model = Model::new(
+        LoadingState { paths: vec!["\x1b[2J.log".into()], progress: watch },
+        settings(Secrets::Masked),
+        (80, 24),
+    );
     line_with(&model, &["45%"]);
     line_with(&model, &["\\x1b[2J.log"]);
 }
 
 /// The broker's copy ends before the controllers' copies.
 #[test]
-fn several_nodes_open_on_the_newest_copy_and_a_key_switches() {
+fn several_nodes_open_newest_copy_and_c_switches() {
     let cluster = "sample-snapshots/kafka-4.4.0-dynamic";
-    let mut model = started(cluster, (120, 40));
+    let mut model = open_overview(cluster, (120, 40));
     let copies = browser(&model).world.input.copies.clone();
-    assert_eq!((copies.len(), browser(&model).world.here.offset.0), (4, 235));
+    assert_eq!((copies.len(), browser(&model).world.moment.offset.0), (4, 235));
     keys(&mut model, ":copies<Enter>");
     line_with(&model, &["broker-1", "records"]);
     assert_eq!(
         press(&mut model, Key::Char('C')),
         Some(Effect::Load(vec![cluster.into()], Some(copies[1].path.clone())))
     );
-    let other = Loaded::open(&[cluster.into()], Some(&copies[3].path), &Default::default(), &Watch::default());
+    let other =
+        LoadedState::open(&[cluster.into()], Some(&copies[3].path), &Default::default(), &TaskProgress::default());
     model.update(Action::Loaded(Box::new(Ok(other.unwrap()))));
-    assert!(browser(&model).world.here.offset.0 < 235);
+    assert!(browser(&model).world.moment.offset.0 < 235);
     line_with(&model, &["copy 4 of 4"]);
     keys(&mut model, "g");
     assert_eq!(press(&mut model, Key::Enter), Some(Effect::Load(vec![cluster.into()], Some(copies[0].path.clone()))));
 }
 
 #[test]
-fn a_screen_that_is_too_small_says_so() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn tiny_terminal_shows_notice() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     for size in [(39, 10), (40, 9), (5, 1)] {
         model.update(Action::Resize(size.0, size.1));
         let terminal = screen(&model);
@@ -218,8 +223,8 @@ fn a_screen_that_is_too_small_says_so() {
 
 /// In the demo broker 2 is down, which takes audit-0 offline.
 #[test]
-fn color_means_state_and_is_not_the_only_cue() {
-    let mut model = started(DEMO, (120, 40));
+fn state_has_color_and_symbol() {
+    let mut model = open_overview(DEMO, (120, 40));
     keys(&mut model, ":partitions<Enter>/audit|^orders$<Enter>G");
     let style_of = |model: &Model, texts: &[&str], symbol: &str| {
         let (row, line) = line_with(model, texts);
@@ -242,20 +247,20 @@ fn color_means_state_and_is_not_the_only_cue() {
 
 /// Numbers that are the same in each run (the constants of Knuth's MMIX).
 #[test]
-fn no_keys_bring_it_down() {
-    let stage = Stage::open(&[DYNAMIC, DEMO, STATIC, MARKED, "sample-snapshots/every-record"]).unwrap();
+fn random_keys_do_not_panic() {
+    let runner = ScriptRunner::open(&[DYNAMIC, DEMO, STATIC, DECOMMISSIONED, "sample-snapshots/every-record"]).unwrap();
     for mut seed in 0..4u64 {
         let random = std::iter::repeat_with(|| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(12345);
             seed.to_be_bytes()[0]
         });
         let script: Vec<u8> = random.take(1000).collect();
-        stage.play(&script, 4);
+        runner.play(&script, 4);
     }
 }
 
 #[test]
-fn the_guide_has_every_key() {
+fn guide_lists_every_key() {
     let mut table = String::new();
     for group in Group::ALL {
         table.push_str(&format!("### {}\n\n| keys | what they do |\n|---|---|\n", group.name()));

@@ -1,9 +1,9 @@
 //! The command line at `$`: it prints what is seen.
 
-use super::{DYNAMIC, STATIC, keys, opened};
+use super::{DYNAMIC, STATIC, keys, open_tree};
 
 #[test]
-fn the_command_line_prints_what_is_seen() {
+fn command_line_matches_view() {
     let partition = "/image/topics/byName/orders/0";
     let go = format!(":{partition}<Enter>");
     for (sample, text, command) in [
@@ -13,15 +13,15 @@ fn the_command_line_prints_what_is_seen() {
         (DYNAMIC, &format!("{go}b"), format!("records {DYNAMIC} --from 218 --to 218 --raw")),
         (STATIC, "44c", format!("list effective-configs {STATIC} --where 'broker = 1'")),
     ] {
-        let mut model = opened(sample, (120, 40));
+        let mut model = open_tree(sample, (120, 40));
         keys(&mut model, text);
         keys(&mut model, "$");
-        let said = model.message.unwrap_or_default();
-        assert_eq!(said, format!("kraftlens {command}"), "after {text}");
+        let message = model.message.unwrap_or_default();
+        assert_eq!(message, format!("kraftlens {command}"), "after {text}");
     }
     // What has no flag for letters is filtered by the shell.
-    let mut model = opened(DYNAMIC, (120, 40));
+    let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "8/orders<Enter>$");
-    let said = model.message.unwrap();
-    assert!(said.ends_with(" | grep -iE -e orders"), "{said}");
+    let message = model.message.unwrap();
+    assert!(message.ends_with(" | grep -iE -e orders"), "{message}");
 }

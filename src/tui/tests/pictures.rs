@@ -1,6 +1,6 @@
 //! Screens as pictures for the guide: SVG made from the cells that are drawn.
 
-use super::{DEMO, DYNAMIC, keys, started};
+use super::{DEMO, DYNAMIC, keys, open_overview};
 use crate::tui::frame;
 use crate::tui::theme::Theme;
 use ratatui::Terminal;
@@ -13,7 +13,7 @@ use std::fmt::Write as _;
 const WIDTH: usize = 8;
 const HEIGHT: usize = 16;
 /// Around the screen.
-const EDGE: usize = 12;
+const MARGIN: usize = 12;
 /// GitHub's dark background and text: the picture brings its own, so that it reads on either.
 const BACKGROUND: [u8; 3] = [0x0d, 0x11, 0x17];
 const TEXT: [u8; 3] = [0xe6, 0xed, 0xf3];
@@ -30,7 +30,7 @@ const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
 ];
 
 /// Text and background of a cell, as GitHub's dark theme has the terminal's colors.
-fn colours(cell: &Cell) -> [String; 2] {
+fn colors(cell: &Cell) -> [String; 2] {
     let text = match cell.fg {
         Color::Reset => TEXT,
         Color::Red => [0xff, 0x7b, 0x72],
@@ -51,7 +51,7 @@ fn hex([r, g, b]: [u8; 3]) -> String {
 
 fn svg(buffer: &Buffer) -> String {
     let (columns, rows) = (buffer.area.width.into(), usize::from(buffer.area.height));
-    let (width, height) = (columns * WIDTH + 2 * EDGE, rows * HEIGHT + 2 * EDGE);
+    let (width, height) = (columns * WIDTH + 2 * MARGIN, rows * HEIGHT + 2 * MARGIN);
     let mut out = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" \
          font-family=\"ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace\" \
@@ -73,9 +73,9 @@ fn svg(buffer: &Buffer) -> String {
 
 /// Cells of one style. Their width is explicit, because fonts differ.
 fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
-    let (x, y) = (EDGE + column * WIDTH, EDGE + row * HEIGHT);
+    let (x, y) = (MARGIN + column * WIDTH, MARGIN + row * HEIGHT);
     let style = &run[0];
-    let [colour, fill] = colours(style);
+    let [color, fill] = colors(style);
     if fill != hex(BACKGROUND) {
         let width = run.len() * WIDTH;
         let _ = writeln!(out, "<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{HEIGHT}\" fill=\"{fill}\"/>");
@@ -102,20 +102,20 @@ fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
     let escaped = escaped.replace(' ', "\u{a0}");
     let _ = writeln!(
         out,
-        "<text x=\"{}\" y=\"{}\" textLength=\"{length}\" fill=\"{colour}\"{more}>{escaped}</text>",
+        "<text x=\"{}\" y=\"{}\" textLength=\"{length}\" fill=\"{color}\"{more}>{escaped}</text>",
         x + blanks * WIDTH,
         y + 12
     );
 }
 
 #[test]
-fn the_guide_has_its_pictures() {
+fn guide_pictures_are_current() {
     let guide = std::fs::read_to_string("docs/browser.md").unwrap();
     for (name, sample, size, typed) in PICTURES {
-        let mut model = started(sample, *size);
+        let mut model = open_overview(sample, *size);
         keys(&mut model, typed);
         let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
-        terminal.draw(|frame| frame::draw(&model, Theme::Colours, frame)).unwrap();
+        terminal.draw(|frame| frame::draw(&model, Theme::Color, frame)).unwrap();
         let picture = svg(terminal.backend().buffer());
         let file = format!("docs/pictures/{name}.svg");
         if std::env::var_os("KRAFTLENS_REWRITE").is_some() {

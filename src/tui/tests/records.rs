@@ -1,14 +1,14 @@
 //! The log as a table, the bytes of a record, and the history of an object.
 
-use super::{DYNAMIC, crumbs_of, focus, keys, line_with, opened, place, sample, screen, settings};
+use super::{DYNAMIC, breadcrumbs, focus, keys, line_with, open_tree, sample, screen, selection, settings};
 use crate::tree::Secrets;
-use crate::tui::model::{Action, Focus, Model, Reading};
+use crate::tui::model::{Action, Focus, LoadingState, Model};
 use ratatui::style::Modifier;
 
 /// Offset 233 is a NoOp record, as are 235 and most between 165 and 200.
 #[test]
-fn records_are_walked_filtered_and_jumped_to() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn records_support_moving_filtering_and_jumping() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     for (text, selected) in [
         ("8", "offset 234"),
         ("k", "offset 232"),
@@ -34,15 +34,15 @@ fn records_are_walked_filtered_and_jumped_to() {
         ("k", "offset 232"),
     ] {
         keys(&mut model, text);
-        assert_eq!(place(&model).0, selected, "after {text}");
+        assert_eq!(selection(&model).0, selected, "after {text}");
     }
     // Marks and secrets change nothing of where one is; another moment does.
     for (text, selected) in [("m", "offset 232"), ("S", "offset 232"), (":@163<Enter>", "offset 163")] {
         keys(&mut model, text);
-        assert_eq!(place(&model).0, selected, "after {text}");
+        assert_eq!(selection(&model).0, selected, "after {text}");
     }
     // What led to the record comes before it.
-    let (_, cursor, top) = place(&model);
+    let (_, cursor, top) = selection(&model);
     assert!(cursor - top >= 3);
     keys(&mut model, "$");
     let message = model.message.unwrap_or_default();
@@ -50,22 +50,22 @@ fn records_are_walked_filtered_and_jumped_to() {
 }
 
 /// What is lit on the screen.
-fn lit(model: &Model) -> Vec<String> {
+fn highlighted(model: &Model) -> Vec<String> {
     let terminal = screen(model);
     let buffer = terminal.backend().buffer();
     let rows = buffer.content().chunks(buffer.area.width.into());
-    let lit = rows.map(|row| {
+    let highlighted = rows.map(|row| {
         let cells = row.iter().filter(|cell| cell.modifier.contains(Modifier::REVERSED));
         cells.map(|cell| cell.symbol()).collect::<String>()
     });
-    let lit = lit.map(|text| text.split_whitespace().collect::<Vec<_>>().join(" "));
-    lit.filter(|text| !text.is_empty()).collect()
+    let highlighted = highlighted.map(|text| text.split_whitespace().collect::<Vec<_>>().join(" "));
+    highlighted.filter(|text| !text.is_empty()).collect()
 }
 
 /// The record at offset 221 sets the leader of partition 3 to -1.
 #[test]
-fn fields_and_bytes_lead_to_each_other() {
-    let mut model = opened(DYNAMIC, (120, 40));
+fn field_and_byte_selection_are_linked() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, ":/image/topics/byName/orders/3<Enter>b");
     assert_eq!(focus(&model), Focus::Detail);
     for (text, shown) in [
@@ -76,15 +76,15 @@ fn fields_and_bytes_lead_to_each_other() {
         ("h", vec!["leader -1", "ff ff ff ff"]),
     ] {
         keys(&mut model, text);
-        let mut found = lit(&model);
+        let mut found = highlighted(&model);
         found.retain(|line| !line.starts_with("kraftlens") && !line.starts_with("7 "));
         assert_eq!(found, shown, "after {text}");
     }
 }
 
 #[test]
-fn bytes_and_history_lead_to_the_record_in_the_log() {
-    let mut model = opened(DYNAMIC, (120, 40));
+fn bytes_and_history_open_record() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
     let orders = "/image/topics/byName/orders/3";
     for (text, crumbs, selected) in [
         (":/image/topics/byName/orders/3<Enter>b<Enter>", "records", "offset 221"),
@@ -95,12 +95,12 @@ fn bytes_and_history_lead_to_the_record_in_the_log() {
         ("HHH", "tree › orders", orders),
     ] {
         keys(&mut model, text);
-        assert_eq!((crumbs_of(&model).as_str(), place(&model).0), (crumbs, selected), "after {text}");
+        assert_eq!((breadcrumbs(&model).as_str(), selection(&model).0), (crumbs, selected), "after {text}");
     }
     // A change before the last one.
     keys(&mut model, "<PgDn><Enter>");
-    let (path, ..) = place(&model);
-    assert_eq!(crumbs_of(&model), "records");
+    let (path, ..) = selection(&model);
+    assert_eq!(breadcrumbs(&model), "records");
     assert!(path.strip_prefix("offset ").unwrap().parse::<u64>().unwrap() < 221, "{path}");
 }
 
@@ -108,7 +108,7 @@ fn bytes_and_history_lead_to_the_record_in_the_log() {
 fn secrets_are_masked_in_bytes_too() {
     // The salt of the credential, as it is in the file.
     for (secrets, shown) in [(Secrets::Masked, false), (Secrets::Revealed, true)] {
-        let mut model = Model::new(Reading::default(), settings(secrets), (200, 60));
+        let mut model = Model::new(LoadingState::default(), settings(secrets), (200, 60));
         let loaded = sample("sample-snapshots/every-record");
         model.update(Action::Loaded(Box::new(Ok(loaded))));
         keys(&mut model, ":/image/scram/*/*<Enter>b");
@@ -120,24 +120,24 @@ fn secrets_are_masked_in_bytes_too() {
 
 /// A filter that finds nothing leads nowhere: leaving it comes back to the record that was selected.
 #[test]
-fn a_filter_that_finds_nothing_leaves_the_place() {
-    let mut model = opened(DYNAMIC, (120, 40));
+fn empty_filter_result_keeps_selection() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "8:@200<Enter>");
-    let before = place(&model).0.to_owned();
+    let before = selection(&model).0.to_owned();
     for text in ["/zzz<Enter><Esc>", "/zzz<Esc>", "/zzz<Enter>/zz<Enter><Esc>"] {
         keys(&mut model, text);
-        assert_eq!(place(&model).0, before, "after {text}");
+        assert_eq!(selection(&model).0, before, "after {text}");
     }
     keys(&mut model, "/orders-3<Enter>");
-    let found = place(&model).0.to_owned();
+    let found = selection(&model).0.to_owned();
     keys(&mut model, "<Esc>");
-    assert_eq!(place(&model).0, found);
+    assert_eq!(selection(&model).0, found);
 }
 
 /// The offsets are those that `kraftlens records --object doomed` lists. The first topic of that name is deleted at 104.
 #[test]
-fn the_records_of_a_deleted_topic_have_its_name_and_their_time() {
-    let mut model = opened(DYNAMIC, (80, 40));
+fn deleted_topic_records_show_name_and_time() {
+    let mut model = open_tree(DYNAMIC, (80, 40));
     keys(&mut model, "8/doomed<Enter>");
     for offset in [" 49 ", " 50 ", " 78 ", " 81 ", " 104 "] {
         line_with(&model, &[offset, "06:04:", "doomed"]);

@@ -1,14 +1,14 @@
 //! What people come to find out, each within ten keys on a small terminal. The answers are the story in the README of
 //! the demo.
 
-use super::{DEMO, browser, crumbs_of, keys, line_with, place, started};
-use crate::tui::headless::keys_of;
+use super::{DEMO, breadcrumbs, browser, keys, line_with, open_overview, selection};
+use crate::tui::headless::parse_keys;
 use crate::tui::model::Model;
 
 #[track_caller]
 fn after(typed: &str) -> Model {
-    assert!(keys_of(typed).len() <= 10, "{typed}");
-    let mut model = started(DEMO, (80, 24));
+    assert!(parse_keys(typed).len() <= 10, "{typed}");
+    let mut model = open_overview(DEMO, (80, 24));
     keys(&mut model, typed);
     model
 }
@@ -17,7 +17,7 @@ fn after(typed: &str) -> Model {
 fn why_a_partition_is_offline_and_since_when() {
     line_with(&after(""), &["✗ 2", "down 48m"]);
     let model = after(":audit 0<Enter>d");
-    assert_eq!(place(&model).0, "/image/topics/byName/audit/0");
+    assert_eq!(selection(&model).0, "/image/topics/byName/audit/0");
     line_with(&model, &["down", "broker 2"]);
     line_with(&model, &["16:57:02"]);
     let model = after("<Enter>");
@@ -31,7 +31,7 @@ fn which_controllers_were_decommissioned_or_removed() {
     let model = after("4G");
     line_with(&model, &["⊘ 3000", "10:52:40"]);
     line_with(&model, &["10:40:15"]);
-    let mut model = started(super::DYNAMIC, (80, 24));
+    let mut model = open_overview(super::DYNAMIC, (80, 24));
     keys(&mut model, "4");
     line_with(&model, &["3003", "removed", "06:05:07"]);
 }
@@ -47,7 +47,7 @@ fn which_static_configs_differ_and_what_is_in_force() {
 #[test]
 fn what_configs_a_deleted_topic_had() {
     // The demo's deleted topic had none. This one got its config at offset 48.
-    let mut model = started(super::DYNAMIC, (80, 24));
+    let mut model = open_overview(super::DYNAMIC, (80, 24));
     keys(&mut model, "2/delet<Enter> ");
     line_with(&model, &["topic doomed deleted"]);
     line_with(&model, &["retention.bytes", "1048576"]);
@@ -63,19 +63,19 @@ fn how_long_the_rolling_restart_took_and_what_was_offline() {
 #[test]
 fn what_changed_since_the_morning() {
     let mut model = after(":9:00..<Enter>");
-    assert_eq!(crumbs_of(&model), "changes");
+    assert_eq!(breadcrumbs(&model), "changes");
     keys(&mut model, "/invoices<Enter>");
     line_with(&model, &["- topic invoices"]);
 }
 
 #[test]
-fn an_event_leads_to_its_moment_and_to_what_it_changed() {
+fn event_opens_its_moment_and_changes() {
     let has_invoices = |model: &Model| browser(model).world.state.image().topics().by_name("invoices").is_some();
     let mut model = after("2kD");
     line_with(&model, &["- topic invoices"]);
-    assert!(browser(&model).world.here.is_end);
+    assert!(browser(&model).world.moment.is_end);
     keys(&mut model, "<Esc>k<Enter>");
-    assert_eq!((&*crumbs_of(&model), has_invoices(&model)), ("overview", true));
+    assert_eq!((&*breadcrumbs(&model), has_invoices(&model)), ("overview", true));
     keys(&mut model, "<Esc>j<Enter>");
     assert!(!has_invoices(&model));
     // The time that an event shows includes that event.
@@ -86,11 +86,11 @@ fn an_event_leads_to_its_moment_and_to_what_it_changed() {
 }
 
 #[test]
-fn the_lanes_zoom_around_the_cursor() {
+fn lanes_zoom_around_cursor() {
     let down = |model: &Model| line_with(model, &["broker 2", "×"]).1.matches('×').count();
     assert!(down(&after("2++")) >= 3 * down(&after("2")));
     assert_eq!(down(&after("2++--")), down(&after("2")));
     // A column is about eight minutes, and the event before the outage is 81 minutes earlier.
-    assert_eq!(place(&after("2h")).0, "topic:invoices");
-    assert_eq!(place(&after("2hl")).0, "broker:2");
+    assert_eq!(selection(&after("2h")).0, "topic:invoices");
+    assert_eq!(selection(&after("2hl")).0, "broker:2");
 }

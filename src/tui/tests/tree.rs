@@ -1,20 +1,20 @@
 //! The tree with its detail: moving, opening, filtering, and staying where one was.
 
-use super::{DYNAMIC, MARKED, crumbs_of, focus, keys, opened, place, sample};
+use super::{DECOMMISSIONED, DYNAMIC, breadcrumbs, focus, keys, open_tree, sample, selection};
 use crate::tui::model::{Action, Focus, Mode, Model};
 
 /// Presses each run of keys after the last and compares where that leads.
 fn walk(model: &mut Model, steps: &[(&str, (&str, usize, usize))]) {
     for (text, expected) in steps {
         keys(model, text);
-        assert_eq!(place(model), *expected, "after {text}");
+        assert_eq!(selection(model), *expected, "after {text}");
     }
 }
 
 #[test]
 fn moves_opens_and_closes() {
     // 24 rows leave 19 to the tree, which has 19 at first.
-    let mut model = opened(DYNAMIC, (80, 24));
+    let mut model = open_tree(DYNAMIC, (80, 24));
     walk(
         &mut model,
         &[
@@ -42,7 +42,7 @@ fn moves_opens_and_closes() {
 /// A path leads to where an object is best seen, `cd` to its row in the tree.
 #[test]
 fn goes_to_paths() {
-    let mut model = opened(DYNAMIC, (80, 24));
+    let mut model = open_tree(DYNAMIC, (80, 24));
     for (text, crumbs, path) in [
         (":cd image/topics/byName/orders<Enter>", "tree", "/image/topics/byName/orders"),
         // from here, and the first that a pattern leads to
@@ -52,13 +52,13 @@ fn goes_to_paths() {
         (":/image/cluster/brokers/2<Enter>", "tree › brokers", "/image/cluster/brokers/2"),
     ] {
         keys(&mut model, text);
-        assert_eq!((crumbs_of(&model).as_str(), place(&model).0), (crumbs, path), "after {text}");
+        assert_eq!((breadcrumbs(&model).as_str(), selection(&model).0), (crumbs, path), "after {text}");
     }
 }
 
 #[test]
-fn completes_as_far_as_it_is_clear() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn tab_completes_common_prefix() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     for (typed, line, hint) in [
         ("im<Tab>", "image/", None),
         ("c<Tab>", "image/c", Some("clientQuotas  cluster  configs")),
@@ -70,8 +70,8 @@ fn completes_as_far_as_it_is_clear() {
         keys(&mut model, if line == "image/" { ":" } else { "" });
         keys(&mut model, typed);
         match &model.mode {
-            Mode::GoTo { line: at, hint: is, .. } => {
-                assert_eq!((at.value(), is.as_deref()), (line, hint), "{typed}");
+            Mode::Prompt { line: input, hint: actual_hint, .. } => {
+                assert_eq!((input.value(), actual_hint.as_deref()), (line, hint), "{typed}");
             }
             other => panic!("{other:?}"),
         }
@@ -79,8 +79,8 @@ fn completes_as_far_as_it_is_clear() {
 }
 
 #[test]
-fn filters_what_is_open() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn filter_searches_expanded_rows() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     for (text, path) in [
         (":ls /image/topics/byName<Enter>", "/image/topics/byName"),
         // a capital is only found as a capital
@@ -93,14 +93,14 @@ fn filters_what_is_open() {
         ("/^doo|^wei<Enter>n", "/image/topics/byName/doomed"),
     ] {
         keys(&mut model, text);
-        assert_eq!(place(&model).0, path, "after {text}");
+        assert_eq!(selection(&model).0, path, "after {text}");
     }
 }
 
 /// Kafka's shell lists the same brokers, and the same partitions of orders.
 #[test]
 fn ls_cat_and_find_move_in_the_tree() {
-    let mut model = opened(DYNAMIC, (120, 40));
+    let mut model = open_tree(DYNAMIC, (120, 40));
     for (text, crumbs, path) in [
         ("1:ls /image/cluster/brokers<Enter>j", "tree", "/image/cluster/brokers/1"),
         (":cat 2<Enter>", "tree", "/image/cluster/brokers/2"),
@@ -110,13 +110,13 @@ fn ls_cat_and_find_move_in_the_tree() {
         (":cat /image/cluster/brokers/*<Enter>G", "tree › cat /image/cluster/brokers/*", "/image/cluster/brokers/3"),
     ] {
         keys(&mut model, text);
-        assert_eq!((&*crumbs_of(&model), place(&model).0), (crumbs, path), "after {text}");
+        assert_eq!((&*breadcrumbs(&model), selection(&model).0), (crumbs, path), "after {text}");
     }
 }
 
 #[test]
-fn the_filter_prompt_goes_back_when_it_is_left() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn canceled_filter_restores_selection() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     walk(
         &mut model,
         &[
@@ -133,8 +133,8 @@ fn the_filter_prompt_goes_back_when_it_is_left() {
 }
 
 #[test]
-fn the_focus_moves_between_the_panes() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn focus_moves_between_panes() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     for (text, expected) in [
         ("<Tab>", Focus::Detail),
         ("j", Focus::Detail),
@@ -149,12 +149,12 @@ fn the_focus_moves_between_the_panes() {
         keys(&mut model, text);
         assert_eq!(focus(&model), expected, "after {text}");
     }
-    assert_eq!(place(&model).0, "/image/provenance");
+    assert_eq!(selection(&model).0, "/image/provenance");
 }
 
 #[test]
-fn the_mouse_chooses_opens_and_scrolls() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn mouse_selects_opens_and_scrolls() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     let click = |column, row, double| Action::Click { column, row, double };
     for (action, expected) in [
         // The tree begins on line 3. A name, then the arrow before it.
@@ -169,22 +169,22 @@ fn the_mouse_chooses_opens_and_scrolls() {
     ] {
         let text = format!("{action:?}");
         model.update(action);
-        assert_eq!(place(&model), expected, "after {text}");
+        assert_eq!(selection(&model), expected, "after {text}");
     }
 }
 
 #[test]
-fn reading_again_keeps_the_place() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn reload_keeps_selection() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     keys(&mut model, ":cd /image/topics/byName/orders/3<Enter>");
-    let before = place(&model).0.to_owned();
+    let before = selection(&model).0.to_owned();
     model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
-    assert_eq!(place(&model).0, before);
+    assert_eq!(selection(&model).0, before);
     // In a state without this topic the nearest directory above is taken.
-    model.update(Action::Loaded(Box::new(Ok(sample(MARKED)))));
-    assert_eq!(place(&model).0, "/image/topics/byName");
+    model.update(Action::Loaded(Box::new(Ok(sample(DECOMMISSIONED)))));
+    assert_eq!(selection(&model).0, "/image/topics/byName");
     // What cannot be read leaves all as it is.
     model.update(Action::Loaded(Box::new(Err("gone\n".to_owned()))));
     assert_eq!(model.message.as_deref(), Some("gone\\n"));
-    assert_eq!(place(&model).0, "/image/topics/byName");
+    assert_eq!(selection(&model).0, "/image/topics/byName");
 }

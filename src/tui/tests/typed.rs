@@ -1,21 +1,24 @@
 //! What is typed: lines at `:`, filters, and keys that come before there is anything.
 
-use super::{DYNAMIC, browser, crumbs_of, keys, line_with, new, opened, place, press, sample, settings, summary};
+use super::{
+    DYNAMIC, breadcrumbs, browser, keys, line_with, loading_model, open_tree, press, sample, selection, settings,
+    summary,
+};
 use crate::tree::Secrets;
 use crate::tui::keys::Key;
-use crate::tui::model::{Action, Effect, Mode, Model, Reading};
-use crate::tui::work::Work;
+use crate::tui::model::{Action, Effect, LoadingState, Mode, Model};
+use crate::tui::work::Executor;
 use crate::tui::world::Settings;
 use std::sync::mpsc::channel;
 
-fn line(model: &mut Model, text: &str) -> Option<Effect> {
+fn submit(model: &mut Model, text: &str) -> Option<Effect> {
     keys(model, text);
     press(model, Key::Enter)
 }
 
 #[test]
-fn lines_lead_to_views_nodes_commands_and_out() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn prompt_opens_views_and_nodes_and_quits() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     for (text, crumbs, path) in [
         (":contr", "controllers", "/image/cluster/controllers/3001"),
         (":cd /image/cluster", "tree", "/image/cluster"),
@@ -25,33 +28,33 @@ fn lines_lead_to_views_nodes_commands_and_out() {
         (":/image/cluster/controllers", "controllers", "/image/cluster/controllers/3001"),
         (":history topic pinned", "timeline", "topic:pinned"),
     ] {
-        assert_eq!(line(&mut model, text), None, "{text}");
-        assert_eq!(crumbs_of(&model), crumbs, "{text}");
-        assert_eq!(place(&model).0, path, "{text}");
+        assert_eq!(submit(&mut model, text), None, "{text}");
+        assert_eq!(breadcrumbs(&model), crumbs, "{text}");
+        assert_eq!(selection(&model).0, path, "{text}");
     }
     for text in [":q", ":quit", ":exit", ":q!"] {
-        let mut model = opened(DYNAMIC, (80, 24));
-        assert_eq!(line(&mut model, text), Some(Effect::Quit), "{text}");
+        let mut model = open_tree(DYNAMIC, (80, 24));
+        assert_eq!(submit(&mut model, text), Some(Effect::Quit), "{text}");
     }
 }
 
 /// What is said is seen whole on every screen.
 #[test]
-fn nothing_that_is_said_is_cut() {
-    let said = "secrets stay masked: start with --reveal to show them";
+fn messages_are_never_truncated() {
+    let message = "secrets stay masked: start with --reveal to show them";
     for size in [(40, 10), (60, 20), (120, 40)] {
-        let mut model = opened(DYNAMIC, size);
+        let mut model = open_tree(DYNAMIC, size);
         keys(&mut model, "S");
         let seen = super::screen(&model).backend().to_string();
         let seen = seen.replace(['"', '\n'], " ");
         let seen: Vec<&str> = seen.split_whitespace().collect();
-        assert!(seen.join(" ").contains(said), "{size:?}: {seen:?}");
+        assert!(seen.join(" ").contains(message), "{size:?}: {seen:?}");
     }
 }
 
 #[test]
-fn partitions_are_found_by_what_people_type() {
-    let mut model = opened(DYNAMIC, (120, 40));
+fn partition_filter_accepts_names_brokers_and_conditions() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
     for (text, count) in [
         ("orders-3", "1 of 19 with orders-3"),
         ("offline", "19 of 19 where offline"),
@@ -71,21 +74,21 @@ fn partitions_are_found_by_what_people_type() {
 
 /// The browser writes nothing, and only `--reveal` at its start allows secrets.
 #[test]
-fn the_prompt_runs_no_command_with_options() {
+fn prompt_refuses_options() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("baseline");
     for text in [":list configs --reveal".to_owned(), format!(":audit --write-baseline {}", file.display())] {
-        let mut model = opened(DYNAMIC, (200, 50));
-        assert_eq!(line(&mut model, &text), None);
-        assert!(matches!(model.mode, Mode::GoTo { hint: Some(_), .. }), "{text}");
+        let mut model = open_tree(DYNAMIC, (200, 50));
+        assert_eq!(submit(&mut model, &text), None);
+        assert!(matches!(model.mode, Mode::Prompt { hint: Some(_), .. }), "{text}");
         assert_eq!((browser(&model).world.secrets, file.exists()), (Secrets::Masked, false));
     }
 }
 
 #[test]
-fn keys_before_the_state_is_there_are_not_lost() {
+fn keys_typed_while_loading_are_replayed() {
     for (typed, crumbs, row) in [("3G", "topics", 6), (":controllers", "controllers", 0)] {
-        let mut model = Model::new(Reading::default(), settings(Secrets::Masked), (80, 24));
+        let mut model = Model::new(LoadingState::default(), settings(Secrets::Masked), (80, 24));
         for c in typed.chars() {
             assert_eq!(model.press(Key::Char(c)), None);
         }
@@ -94,23 +97,23 @@ fn keys_before_the_state_is_there_are_not_lost() {
             model.press(Key::Enter);
         }
         model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
-        assert_eq!((&*crumbs_of(&model), place(&model).1), (crumbs, row), "{typed}");
+        assert_eq!((&*breadcrumbs(&model), selection(&model).1), (crumbs, row), "{typed}");
     }
-    let mut model = new((80, 24));
+    let mut model = loading_model((80, 24));
     model.press(Key::Char('3'));
     model.press(Key::Esc);
     model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
-    assert_eq!(crumbs_of(&model), "overview");
-    assert_eq!(new((80, 24)).press(Key::Char('q')), Some(Effect::Quit));
+    assert_eq!(breadcrumbs(&model), "overview");
+    assert_eq!(loading_model((80, 24)).press(Key::Char('q')), Some(Effect::Quit));
 }
 
 #[test]
-fn a_pattern_filters_the_tree_by_whole_names() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn glob_filters_tree_by_full_name() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     keys(&mut model, ":cd /image/topics/byName<Enter>/*s<Enter>");
     let mut found = Vec::new();
     for _ in 0..20 {
-        let name = place(&model).0.rsplit('/').next().unwrap().to_owned();
+        let name = selection(&model).0.rsplit('/').next().unwrap().to_owned();
         if found.contains(&name) {
             break;
         }
@@ -123,8 +126,8 @@ fn a_pattern_filters_the_tree_by_whole_names() {
 
 /// Who sorts wants to see what comes first then, unless a row was gone to.
 #[test]
-fn sorting_begins_at_the_top() {
-    let mut model = opened(DYNAMIC, (120, 40));
+fn sorting_selects_first_row() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
     let orders = "/image/topics/byName/orders";
     let fewest = "/image/topics/byName/audit.events";
     for (text, path, row) in [
@@ -133,24 +136,24 @@ fn sorting_begins_at_the_top() {
         ("s<Enter>", fewest, 0),
     ] {
         keys(&mut model, text);
-        let (found, at, _) = place(&model);
-        assert_eq!((found, at), (path, row), "after {text}");
+        let (found, cursor, _) = selection(&model);
+        assert_eq!((found, cursor), (path, row), "after {text}");
     }
 }
 
 /// A key of a view leads to its beginning, however deep one was.
 #[test]
-fn a_view_key_leads_to_the_list() {
-    let mut model = opened(DYNAMIC, (120, 40));
+fn tab_key_returns_to_main_screen() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "44jc");
-    assert_eq!(crumbs_of(&model), "brokers › configs of broker 2");
+    assert_eq!(breadcrumbs(&model), "brokers › configs of broker 2");
     keys(&mut model, "14");
-    assert_eq!((&*crumbs_of(&model), place(&model).1), ("brokers", 1));
+    assert_eq!((&*breadcrumbs(&model), selection(&model).1), ("brokers", 1));
 }
 
 #[test]
-fn a_directory_is_kept_where_it_was_left() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn working_directory_survives_tab_switch() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     let orders = "/image/topics/byName/orders";
     for (text, directory) in
         [("1:cd /image/topics/byName/orders<Enter><Esc>", orders), ("4", orders), (":cd ~<Enter>1", "/")]
@@ -163,8 +166,8 @@ fn a_directory_is_kept_where_it_was_left() {
 
 /// A filter that was a test is not treated as the name of a topic.
 #[test]
-fn what_a_filter_did_not_find_gets_a_hint() {
-    let mut model = opened(DYNAMIC, (120, 40));
+fn empty_filter_result_shows_hint() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
     for (text, hint) in [
         (":partitions<Enter>/leader = 99", "0 found"),
         ("<Esc>/zzz", "no topic or broker matches; for other columns use a condition: leader = 3, 2 in isr"),
@@ -177,8 +180,8 @@ fn what_a_filter_did_not_find_gets_a_hint() {
 
 /// Lines without a node have a detail too.
 #[test]
-fn configs_that_nobody_set_are_explained() {
-    let mut model = opened(DYNAMIC, (120, 40));
+fn default_configs_show_their_source() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "3/orders<Enter>c");
     line_with(&model, &["cleanup.policy", "compact", "this topic"]);
     line_with(&model, &["retention.ms", "differs between brokers"]);
@@ -193,15 +196,15 @@ fn configs_that_nobody_set_are_explained() {
 
 /// The answers of background work come after the keys here, as on a busy machine.
 #[test]
-fn keys_that_choose_wait_for_what_was_typed() {
+fn enter_waits_for_background_search() {
     for (typed, crumbs, path) in [
         (":offset 163\r", "records", "offset 163"),
         (":orders 3\r", "overview › orders", "/image/topics/byName/orders/3"),
         ("3/weird\r\r", "topics › weird_name-1.2", "/image/topics/byName/weird_name-1.2/0"),
     ] {
         let (events, answers) = channel();
-        let settings = Settings { work: Work::Background(events), ..settings(Secrets::Masked) };
-        let mut model = Model::new(Reading::default(), settings, (80, 24));
+        let settings = Settings { executor: Executor::Background(events), ..settings(Secrets::Masked) };
+        let mut model = Model::new(LoadingState::default(), settings, (80, 24));
         model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
         for c in typed.chars() {
             let key = match c {
@@ -212,8 +215,8 @@ fn keys_that_choose_wait_for_what_was_typed() {
         }
         while model.is_busy() {
             answers.recv().unwrap();
-            model.update(Action::Worked);
+            model.update(Action::TaskDone);
         }
-        assert_eq!((&*crumbs_of(&model), place(&model).0), (crumbs, path), "{typed}");
+        assert_eq!((&*breadcrumbs(&model), selection(&model).0), (crumbs, path), "{typed}");
     }
 }

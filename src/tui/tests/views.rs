@@ -1,14 +1,17 @@
 //! The other views: tables, the overview, what is found and printed; and secrets in all of them.
 
-use super::{DEMO, DYNAMIC, click_on, crumbs_of, keys, line_with, opened, place, sample, screen, settings, started};
+use super::{
+    DEMO, DYNAMIC, breadcrumbs, click_on, keys, line_with, open_overview, open_tree, sample, screen, selection,
+    settings,
+};
 use crate::tree::Secrets;
-use crate::tui::model::{Action, Model, Reading};
+use crate::tui::model::{Action, LoadingState, Model};
 use crate::tui::world::Settings;
 
 /// The command line that `$` shows is what `list` takes.
 #[test]
 fn tables_are_filtered_sorted_counted_and_drilled_into() {
-    let mut model = opened(DYNAMIC, (80, 24));
+    let mut model = open_tree(DYNAMIC, (80, 24));
     let by_name = "/image/topics/byName";
     let orders = "partitions --where 'topicId = Kw2VS5wuTUquOQK7Rq2PBQ'";
     let sorted = |by: &str| format!("{orders} --sort {by}");
@@ -32,9 +35,9 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
         ("/leader =<Enter>", "/orders/3", 7, "partitions"),
     ] {
         keys(&mut model, text);
-        let (found, at, _) = place(&model);
+        let (found, row, _) = selection(&model);
         let found = found.strip_prefix(by_name).unwrap_or(found);
-        assert_eq!((found, at), (path, cursor), "after {text}");
+        assert_eq!((found, row), (path, cursor), "after {text}");
         keys(&mut model, "$");
         let (verb, rest) = command.split_once(' ').unwrap_or((command, ""));
         let list = format!("kraftlens list {verb} {DYNAMIC} {rest}");
@@ -44,8 +47,8 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
 
 /// Each panel of the overview leads to what it shows.
 #[test]
-fn the_overview_leads_on() {
-    let mut model = started(DEMO, (120, 40));
+fn overview_panels_open_their_views() {
+    let mut model = open_overview(DEMO, (120, 40));
     for (text, crumbs, path) in [
         ("<Tab>j<Enter>", "features", "/image/features/"),
         ("<Esc><Tab><Enter>", "timeline", "broker:2"),
@@ -55,44 +58,44 @@ fn the_overview_leads_on() {
         ("<Esc><Tab>G<Enter>", "overview › controllers", "/image/cluster/controllers/3000"),
     ] {
         keys(&mut model, text);
-        assert_eq!(crumbs_of(&model), crumbs, "after {text}");
-        assert!(place(&model).0.starts_with(path), "after {text}: {:?}", place(&model));
+        assert_eq!(breadcrumbs(&model), crumbs, "after {text}");
+        assert!(selection(&model).0.starts_with(path), "after {text}: {:?}", selection(&model));
     }
 }
 
 #[test]
 fn tabs_keys_and_moments_can_be_clicked() {
-    let mut model = started(DEMO, (120, 40));
+    let mut model = open_overview(DEMO, (120, 40));
     click_on(&mut model, "2 Timeline", false);
     // The first column in which the broker is down.
     let (row, lane) = line_with(&model, &["broker 2", "×"]);
     model.update(Action::Click { column: lane.chars().position(|c| c == '×').unwrap() as u16, row, double: false });
-    assert_eq!(place(&model).0, "broker:2");
+    assert_eq!(selection(&model).0, "broker:2");
     click_on(&mut model, "D what changed", false);
-    assert_eq!(crumbs_of(&model), "timeline › changes");
+    assert_eq!(breadcrumbs(&model), "timeline › changes");
     keys(&mut model, "K");
     click_on(&mut model, "├", false);
     line_with(&model, &["demo", "09:00:0"]);
 }
 
 #[test]
-fn the_subject_of_a_row_is_never_cut() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn row_subject_is_never_truncated() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     keys(&mut model, ":list configs<Enter>/keystore<Enter>");
     line_with(&model, &["BROKER", "listener.name.plaintext.ssl.keystore.password"]);
 }
 
 #[test]
-fn a_lone_snapshot_says_that_it_has_no_timeline() {
+fn lone_snapshot_has_no_timeline() {
     let mut model =
-        started(&format!("{DYNAMIC}/__cluster_metadata-0/00000000000000000158-0000000001.checkpoint"), (80, 24));
+        open_overview(&format!("{DYNAMIC}/__cluster_metadata-0/00000000000000000158-0000000001.checkpoint"), (80, 24));
     keys(&mut model, "2+lD<Enter>");
     line_with(&model, &["has no timeline"]);
 }
 
 #[test]
-fn anything_is_found_by_some_letters() {
-    let mut model = opened(DYNAMIC, (80, 24));
+fn prompt_finds_objects_by_fuzzy_match() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
     let topic = "/image/topics/byName/orders";
     for (text, path) in [
         (":ords", &*format!("{topic}/0")),
@@ -106,15 +109,15 @@ fn anything_is_found_by_some_letters() {
     ] {
         keys(&mut model, text);
         keys(&mut model, "<Enter>");
-        assert_eq!(place(&model).0, path, "after {text}");
+        assert_eq!(selection(&model).0, path, "after {text}");
     }
 }
 
 #[test]
-fn secrets_are_shown_by_a_key_where_that_is_allowed() {
+fn s_reveals_secrets_only_if_allowed() {
     for (allowed, shown) in [(Secrets::Masked, false), (Secrets::Revealed, true)] {
         let settings = Settings { secrets: Secrets::Masked, ..settings(allowed) };
-        let mut model = Model::new(Reading::default(), settings, (200, 60));
+        let mut model = Model::new(LoadingState::default(), settings, (200, 60));
         let loaded = sample("sample-snapshots/every-record");
         model.update(Action::Loaded(Box::new(Ok(loaded))));
         keys(&mut model, "66a");
@@ -129,7 +132,7 @@ fn secrets_are_shown_by_a_key_where_that_is_allowed() {
 #[test]
 fn secrets_are_masked_in_tree_and_detail() {
     let text = |secrets| {
-        let mut model = Model::new(Reading::default(), settings(secrets), (200, 60));
+        let mut model = Model::new(LoadingState::default(), settings(secrets), (200, 60));
         let loaded = sample("sample-snapshots/every-record");
         model.update(Action::Loaded(Box::new(Ok(loaded))));
         keys(&mut model, ":/image/scram/*/*<Enter>d");
@@ -142,12 +145,12 @@ fn secrets_are_masked_in_tree_and_detail() {
 }
 
 #[test]
-fn the_details_of_a_topic_lead_to_its_partitions_and_their_brokers() {
-    let mut model = started(DEMO, (160, 50));
+fn topic_details_link_to_partitions_and_brokers() {
+    let mut model = open_overview(DEMO, (160, 50));
     keys(&mut model, "3/^audit<Enter>");
     line_with(&model, &["min.insync.replicas"]);
     click_on(&mut model, "went offline", true);
-    assert_eq!(place(&model).0, "/image/topics/byName/audit/0");
+    assert_eq!(selection(&model).0, "/image/topics/byName/audit/0");
     click_on(&mut model, "down 48m", true);
-    assert_eq!(place(&model).0, "/image/cluster/brokers/2");
+    assert_eq!(selection(&model).0, "/image/cluster/brokers/2");
 }

@@ -8,31 +8,33 @@
 
 use super::controllers::describe_since;
 use super::grid::Column;
-use super::listing::{ListView, Listing, Row, Source};
-use super::{View, arguments};
-use crate::analysis::{Agreement, BrokerConfigs, ChainLink, ConfigSource, KeyComparison, NodeHistory, Setting, Since};
+use super::listing::{ListRow, ListView, Listing, RowSource};
+use super::{View, split_args};
+use crate::analysis::{
+    BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigSource, EventTime, KeyComparison, NodeHistory, Setting,
+};
 use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::page::{self, Page, Tone};
-use crate::text::{counted, listed};
+use crate::text::{counted, join_and};
 use crate::tree::Node;
 use crate::tui::keys::Command;
 use crate::tui::theme::Status;
-use crate::tui::work::Watch;
-use crate::tui::world::World;
+use crate::tui::work::TaskProgress;
+use crate::tui::world::Context;
 
 /// The most brokers whose chains the details of a key show.
 const MAX_CHAINS: usize = 6;
 
 #[derive(Debug)]
-struct AllBrokers;
+struct BrokerConfigComparison;
 
-pub(super) fn open_brokers(world: &World) -> Box<dyn View> {
-    ListView::open(AllBrokers, world)
+pub(super) fn open_brokers(context: &Context) -> Box<dyn View> {
+    ListView::open(BrokerConfigComparison, context)
 }
 
-impl Source for AllBrokers {
+impl RowSource for BrokerConfigComparison {
     fn title(&self) -> String {
         "Broker configs".to_owned()
     }
@@ -41,28 +43,29 @@ impl Source for AllBrokers {
         vec![Column::subject("key"), Column::text("most brokers"), Column::text("others"), Column::text("in force")]
     }
 
-    fn offers(&self) -> &'static [Command] {
-        &[Command::All]
+    fn commands(&self) -> &'static [Command] {
+        &[Command::ToggleAll]
     }
 
-    fn load(&self, world: &World, all: bool, watch: &Watch) -> Option<Listing> {
-        let image = world.state.image();
-        let chains = Chains::new(world, watch)?;
+    fn load(&self, context: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
+        let image = context.state.image();
+        let chains = ConfigChains::new(context, progress)?;
         let keys = chains.configs.compare_all();
-        let differing = keys.iter().filter(|key| key.agreement <= Agreement::Overridden).count();
+        let differing = keys.iter().filter(|key| key.agreement <= ConfigAgreement::Overridden).count();
         // With nothing that differs, there is room for the rest.
         let all = all || differing == 0;
         let mut rows = Vec::new();
         for key in keys.iter().take(if all { keys.len() } else { differing }) {
-            watch.go_on(0).then_some(())?;
-            let status = if key.agreement == Agreement::Differs { Status::Warning } else { Status::Plain };
+            progress.advance(0).then_some(())?;
+            let status = if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
             let groups: Vec<String> = key.groups().iter().map(ToString::to_string).collect();
-            let (most, others) = groups.split_at(groups.len().min(1));
-            let row = Row::new(status, [&*key.key, &most.concat(), &others.join(", "), &key.describe_in_force()]);
+            let (majority, others) = groups.split_at(groups.len().min(1));
+            let row =
+                ListRow::new(status, [&*key.key, &majority.concat(), &others.join(", "), &key.describe_effective()]);
             rows.push(row.with_details(&*key.key, chains.compare(key), None));
         }
         if !all && keys.len() > differing {
-            rows.push(Row::new(Status::Inactive, [format!("{} more: a", keys.len() - differing)]));
+            rows.push(ListRow::new(Status::Inactive, [format!("{} more: a", keys.len() - differing)]));
         }
         let brokers = image.cluster().brokers();
         let unknown: Vec<i32> =
@@ -78,40 +81,40 @@ impl Source for AllBrokers {
             }
             0 => counts,
             count if count == brokers.len() => format!("{counts}; static configs unknown"),
-            _ => format!("{counts}; static configs of {} unknown", listed(&unknown)),
+            _ => format!("{counts}; static configs of {} unknown", join_and(&unknown)),
         };
         let empty = "No broker reported static configs, and no server.properties is beside the nodes.";
         Some(Listing::new(rows, empty).with_summary(summary))
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        arguments("list config-differences")
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("list config-differences")
     }
 }
 
 /// Explains where the values of brokers come from.
-pub(super) struct Chains<'w> {
+pub(super) struct ConfigChains<'w> {
     pub(super) configs: BrokerConfigs<'w>,
     history: &'w NodeHistory,
-    world: &'w World,
+    context: &'w Context,
 }
 
-impl<'w> Chains<'w> {
+impl<'w> ConfigChains<'w> {
     /// None if canceled.
-    pub(super) fn new(world: &'w World, watch: &Watch) -> Option<Self> {
-        let configs = BrokerConfigs::new(world.state.image(), &world.input.server_properties);
-        Some(Self { configs, history: world.node_history(watch)?, world })
+    pub(super) fn new(context: &'w Context, progress: &TaskProgress) -> Option<Self> {
+        let configs = BrokerConfigs::new(context.state.image(), &context.input.server_properties);
+        Some(Self { configs, history: context.node_history(progress)?, context })
     }
 
     /// A chain for each value, the rarest first.
     fn compare(&self, key: &KeyComparison) -> Page {
         let mut page = Page::default();
-        let singled_out = key.overrides.get(&ConfigSource::Broker).into_iter().flatten();
+        let overriding = key.overrides.get(&ConfigSource::Broker).into_iter().flatten();
         let mut brokers: Vec<i32> = Vec::new();
-        for broker in singled_out.chain(key.groups().iter().rev().filter_map(|group| group.brokers.first())) {
+        for broker in overriding.chain(key.groups().iter().rev().filter_map(|group| group.brokers.first())) {
             if !brokers.contains(broker) && brokers.len() < MAX_CHAINS {
                 brokers.push(*broker);
-                page.gap();
+                page.blank_line();
                 page.line(format!("On broker {broker}"), Tone::Heading);
                 page.rows(self.rows(*broker, &key.key));
             }
@@ -121,37 +124,37 @@ impl<'w> Chains<'w> {
 
     /// The value as it may be shown.
     pub(super) fn value(&self, setting: &Setting) -> String {
-        let revealed = setting.value.clone().filter(|value| self.world.tree().reveals() && !value.is_empty());
+        let revealed = setting.value.clone().filter(|value| self.context.tree().reveals_secrets() && !value.is_empty());
         revealed.unwrap_or_else(|| self.configs.value(setting).to_string())
     }
 
     /// The four places where a broker looks for a key.
     pub(super) fn rows(&self, broker: i32, key: &str) -> Vec<page::Row> {
-        let row = |link: ChainLink| {
-            let label = format!("{} {}", if link.in_force { "▶" } else { " " }, link.label());
+        let row = |link: ConfigLayer| {
+            let label = format!("{} {}", if link.is_effective { "▶" } else { " " }, link.label());
             let Some(setting) = &link.setting else {
                 let is_unknown = link.source == ConfigSource::BrokerStatic;
-                return page::Row::new(label, if is_unknown { "not reported" } else { "not set" }).toned(Tone::Quiet);
+                return page::Row::new(label, if is_unknown { "not reported" } else { "not set" }).with_tone(Tone::Dim);
             };
             let origin = self.origin(broker, setting).map(|origin| format!(", {origin}")).unwrap_or_default();
-            let row =
-                page::Row::new(label, self.value(setting) + &origin).toned(link.in_force.then_some(Tone::Heading));
-            page::Row { leads_to: setting_node(setting, "", broker).map(|node| self.world.tree().path(&node)), ..row }
+            let row = page::Row::new(label, self.value(setting) + &origin)
+                .with_tone(link.is_effective.then_some(Tone::Heading));
+            page::Row { link: setting_node(setting, "", broker).map(|node| self.context.tree().path(&node)), ..row }
         };
-        self.configs.chain(broker, key).map(row).into()
+        self.configs.layers(broker, key).map(row).into()
     }
 
     fn origin(&self, broker: i32, setting: &Setting) -> Option<String> {
-        let since = |since: Since| describe_since(since, self.world);
+        let since = |since: EventTime| describe_since(since, self.context);
         Some(match setting.source {
             ConfigSource::File => format!("in {}", self.configs.file(broker)?.display()),
             ConfigSource::BrokerStatic => match self.history.static_config_change(broker, &setting.key)? {
                 (when, Some(before)) => {
                     format!("reported at its start, {}; it was {} before", since(when), self.value(&before))
                 }
-                (when, None) => format!("reported since {}", since(Since { is_exact: true, ..when })),
+                (when, None) => format!("reported since {}", since(EventTime { is_exact: true, ..when })),
             },
-            _ => format!("since {}", since(self.world.state.image().log().origin(setting.record?)?.into())),
+            _ => format!("since {}", since(self.context.state.image().log().origin(setting.record?)?.into())),
         })
     }
 }

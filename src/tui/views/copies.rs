@@ -1,24 +1,24 @@
 //! The nodes' copies of the metadata, and how far each is behind the newest. Enter opens one.
 
 use super::grid::Column;
-use super::listing::{ListView, Listing, Row, Source};
-use super::{Target, View, arguments, bar};
+use super::listing::{ListRow, ListView, Listing, RowSource};
+use super::{Target, View, bar, split_args};
 use crate::page::{self, Page};
-use crate::text::{Clock, Span, Thousands, counted};
+use crate::text::{Clock, HumanDuration, Thousands, counted};
 use crate::tui::health::NodeCopy;
 use crate::tui::keys::Command;
 use crate::tui::theme::{self, Status};
-use crate::tui::work::Watch;
-use crate::tui::world::World;
+use crate::tui::work::TaskProgress;
+use crate::tui::world::Context;
 
 #[derive(Debug)]
 struct Copies;
 
-pub(super) fn open(world: &World) -> Box<dyn View> {
-    ListView::open(Copies, world)
+pub(super) fn open(context: &Context) -> Box<dyn View> {
+    ListView::open(Copies, context)
 }
 
-impl Source for Copies {
+impl RowSource for Copies {
     fn title(&self) -> String {
         "Copies".to_owned()
     }
@@ -34,23 +34,23 @@ impl Source for Copies {
         ]
     }
 
-    fn offers(&self) -> &'static [Command] {
+    fn commands(&self) -> &'static [Command] {
         &[Command::NextCopy]
     }
 
-    fn load(&self, world: &World, _: bool, _: &Watch) -> Option<Listing> {
-        let copies = &world.input.copies;
+    fn load(&self, context: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
+        let copies = &context.input.copies;
         // How many records and milliseconds a copy is behind the newest of its cluster.
         let lag = |copy: &NodeCopy| {
             let newest = copies.iter().find(|other| other.cluster == copy.cluster)?.end.as_ref().ok()?;
             let (offset, time) = copy.end.as_ref().ok()?;
             Some((newest.0.0.saturating_sub(offset.0), newest.1.0.saturating_sub(time.0)))
         };
-        let greatest = copies.iter().filter_map(lag).map(|(records, _)| records.max(0) as usize).max().unwrap_or(0);
+        let max_lag = copies.iter().filter_map(lag).map(|(records, _)| records.max(0) as usize).max().unwrap_or(0);
         let row = |(index, copy): (usize, &NodeCopy)| {
-            let below = world.input.paths.iter().find_map(|path| copy.path.strip_prefix(path).ok());
-            let dir = below.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(&copy.path).to_string_lossy();
-            let is_open = world.copy_index() == Some(index);
+            let relative = context.input.paths.iter().find_map(|path| copy.path.strip_prefix(path).ok());
+            let dir = relative.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(&copy.path).to_string_lossy();
+            let is_open = context.copy_index() == Some(index);
             let name = dir.trim_end_matches("/__cluster_metadata-0").to_owned() + if is_open { " (open)" } else { "" };
             let (records, millis) = lag(copy).unwrap_or_default();
             let count = counted(Thousands(records.unsigned_abs()), "record", "records");
@@ -59,7 +59,7 @@ impl Source for Copies {
                 Ok(_) if copies.first().is_some_and(|newest| newest.cluster != copy.cluster) => {
                     (Status::Warning, "another cluster".to_owned())
                 }
-                Ok(_) if records > 0 => (Status::Plain, format!("{count}, {}", Span(millis.max(0)))),
+                Ok(_) if records > 0 => (Status::Plain, format!("{count}, {}", HumanDuration(millis.max(0)))),
                 Ok(_) if records < 0 => (Status::Warning, format!("{count} more, of an older epoch")),
                 Ok(_) => (Status::Good, "none".to_owned()),
             };
@@ -77,9 +77,11 @@ impl Source for Copies {
             ];
             details.rows(facts.into_iter().filter_map(|(label, text)| Some(page::Row::new(label, text?))).collect());
             let node = copy.node.map_or("-".to_owned(), |id| id.to_string());
-            let row =
-                Row::new(status, [&name, &node, &offset, &behind, &bar(records.max(0) as usize, greatest, 8), &time]);
-            row.styled(4, theme::WARNING).with_details(name, details, None).leading_to(Target::Copy(copy.path.clone()))
+            let row = ListRow::new(
+                status,
+                [&name, &node, &offset, &behind, &bar(records.max(0) as usize, max_lag, 8), &time],
+            );
+            row.styled(4, theme::WARNING).with_details(name, details, None).with_target(Target::Copy(copy.path.clone()))
         };
         let listing = Listing::new(copies.iter().enumerate().map(row).collect(), "");
         Some(if copies.is_empty() {
@@ -89,7 +91,7 @@ impl Source for Copies {
         })
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        arguments("compare")
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("compare")
     }
 }

@@ -2,25 +2,25 @@
 //! who is in the way and what to do.
 
 use super::grid::Column;
-use super::listing::{ListView, Listing, Row, Source};
-use super::{View, arguments};
+use super::listing::{ListRow, ListView, Listing, RowSource};
+use super::{View, split_args};
 use crate::kafka::levels;
 use crate::model;
 use crate::page;
-use crate::preflight::{self, Given, Kind, Reading, Request, Who, preflight};
+use crate::preflight::{self, BlockingNode, KafkaVariant, Overrides, Request, UpgradeType, preflight};
 use crate::tree::{Node, level_name};
 use crate::tui::theme::Status;
-use crate::tui::work::Watch;
-use crate::tui::world::World;
+use crate::tui::work::TaskProgress;
+use crate::tui::world::Context;
 
 #[derive(Debug)]
 struct Features;
 
-pub(super) fn open(world: &World) -> Box<dyn View> {
-    ListView::open(Features, world)
+pub(super) fn open(context: &Context) -> Box<dyn View> {
+    ListView::open(Features, context)
 }
 
-impl Source for Features {
+impl RowSource for Features {
     fn title(&self) -> String {
         "Features".to_owned()
     }
@@ -29,45 +29,51 @@ impl Source for Features {
         vec![Column::subject("feature"), Column::text("level"), Column::text("")]
     }
 
-    fn load(&self, world: &World, _: bool, watch: &Watch) -> Option<Listing> {
-        let tree = world.tree();
+    fn load(&self, context: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
+        let tree = context.tree();
         let features = tree.children(&Node::Objects(model::Kind::Feature)).into_iter().map(|child| {
-            let note = tree.note(&child.node);
+            let note = tree.annotation(&child.node);
             let name = child.node.object().map_or(child.name, |id| id.name(None));
-            Row::new(Status::Plain, [name, note.words]).with_node(child.node)
+            ListRow::new(Status::Plain, [name, note.text]).with_node(child.node)
         });
-        let mut entries: Vec<Row> = features.collect();
+        let mut entries: Vec<ListRow> = features.collect();
         let Some((now, _)) = tree.state().image().features().metadata_version() else {
             return Some(Listing::new(entries, "none"));
         };
         let later: Vec<_> = levels::releases().filter(|(_, level)| *level > now).collect();
-        watch.expect(later.len());
+        progress.set_total(later.len());
         for (release, level) in later {
             let Some(known) = levels::level(level) else {
                 continue;
             };
-            let request = Request::release(known, Kind::Upgrade);
-            let files = &world.input.server_properties;
-            let answered =
-                preflight(tree.state(), &request, &Given::default(), &[Reading::Stock, Reading::Patched], files);
-            let (status, verdict) = describe(&answered.answers);
-            let details = page::preflight(&answered, false);
+            let request = Request::for_release(known, UpgradeType::Upgrade);
+            let files = &context.input.server_properties;
+            let result = preflight(
+                tree.state(),
+                &request,
+                &Overrides::default(),
+                &[KafkaVariant::Stock, KafkaVariant::Patched],
+                files,
+            );
+            let (status, verdict) = describe(&result.answers);
+            let details = page::preflight(&result, false);
             let title = format!("upgrade to {release}");
-            entries.push(Row::new(status, [&*title, &level_name(level), &verdict]).with_details(title, details, None));
-            if !watch.go_on(1) {
+            entries
+                .push(ListRow::new(status, [&*title, &level_name(level), &verdict]).with_details(title, details, None));
+            if !progress.advance(1) {
                 return None;
             }
         }
         Some(Listing::new(entries, "none"))
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        arguments("list features")
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("list features")
     }
 }
 
 /// What stock Kafka answers, and a patched one where that differs.
-fn describe(answers: &[preflight::Answer]) -> (Status, String) {
+fn describe(answers: &[preflight::VariantAnswer]) -> (Status, String) {
     let Some((stock, others)) = answers.split_first() else {
         return (Status::Plain, String::new());
     };
@@ -75,11 +81,11 @@ fn describe(answers: &[preflight::Answer]) -> (Status, String) {
         let is_conditional = stock.verdicts.iter().any(|verdict| !verdict.conditions.is_empty());
         return (Status::Good, if is_conditional { "possible, on a condition" } else { "possible" }.to_owned());
     }
-    let nodes: Vec<Who> = stock.blockers.iter().map(|blocker| blocker.node).collect();
-    let words =
+    let nodes: Vec<BlockingNode> = stock.blockers.iter().map(|blocker| blocker.node).collect();
+    let message =
         if nodes.is_empty() { "refused".to_owned() } else { format!("blocked by {}", preflight::name_nodes(&nodes)) };
     match others.iter().any(|other| other.accepted) {
-        true => (Status::Warning, format!("{words}; possible with patched Kafka")),
-        false => (Status::Error, words),
+        true => (Status::Warning, format!("{message}; possible with patched Kafka")),
+        false => (Status::Error, message),
     }
 }

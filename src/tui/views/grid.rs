@@ -7,8 +7,8 @@
 //! ```
 
 use crate::text::display_width;
-use crate::tui::fit::cut;
-use crate::tui::list::List;
+use crate::tui::fit::truncate_end;
+use crate::tui::list::ListCursor;
 use crate::tui::pen::Canvas;
 use crate::tui::theme::{self, Status};
 use ratatui::layout::{Alignment, Constraint};
@@ -19,15 +19,15 @@ use ratatui::widgets::{Row, StatefulWidget as _, Table, TableState};
 /// Spaces between columns.
 const GAP: usize = 2;
 /// Screen columns before the first cell, for the symbol of the status.
-const SYMBOL: usize = 3;
+const SYMBOL_WIDTH: usize = 3;
 /// The widest that a column gets while others wait for room.
-const CAP: usize = 28;
+const MAX_TEXT_WIDTH: usize = 28;
 /// A text column is dropped rather than cut to less than this.
-const MIN_CUT: usize = 10;
+const MIN_TEXT_WIDTH: usize = 10;
 
 /// What happens to a column that lacks room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fit {
+enum Overflow {
     /// It is cut, also to leave room for later columns.
     Text,
     /// It is cut only by the edge of the pane.
@@ -41,34 +41,34 @@ enum Fit {
 #[derive(Clone, Debug)]
 pub(in crate::tui) struct Column {
     pub(in crate::tui) title: String,
-    fit: Fit,
+    fit: Overflow,
     /// The widest cell so far. Columns never shrink while one scrolls.
     width: usize,
 }
 
 impl Column {
     pub(in crate::tui) fn text(title: &str) -> Self {
-        Self { title: title.to_owned(), fit: Fit::Text, width: display_width(title) }
+        Self { title: title.to_owned(), fit: Overflow::Text, width: display_width(title) }
     }
 
     /// A column that is never cut.
     pub(in crate::tui) fn subject(title: &str) -> Self {
-        Self { fit: Fit::Subject, ..Self::text(title) }
+        Self { fit: Overflow::Subject, ..Self::text(title) }
     }
 
     /// A right-aligned column.
     pub(in crate::tui) fn number(title: &str) -> Self {
-        Self { fit: Fit::Number, ..Self::text(title) }
+        Self { fit: Overflow::Number, ..Self::text(title) }
     }
 
     pub(in crate::tui) fn bar() -> Self {
-        Self { fit: Fit::Bar, ..Self::text("") }
+        Self { fit: Overflow::Bar, ..Self::text("") }
     }
 }
 
 /// The cells of a row, escaped.
 #[derive(Clone, Debug, Default)]
-pub(in crate::tui) struct Cells {
+pub(in crate::tui) struct GridRow {
     pub(in crate::tui) status: Status,
     /// Added to the style of the status.
     pub(in crate::tui) style: Style,
@@ -95,7 +95,7 @@ impl Grid {
     }
 
     /// Widens the columns for some rows.
-    pub(in crate::tui) fn measure<'r>(&mut self, rows: impl IntoIterator<Item = &'r Cells>) {
+    pub(in crate::tui) fn measure<'r>(&mut self, rows: impl IntoIterator<Item = &'r GridRow>) {
         for row in rows {
             for (column, cell) in self.columns.iter_mut().zip(&row.cells) {
                 column.width = column.width.max(cell.width());
@@ -121,31 +121,34 @@ impl Grid {
 
     /// The visible columns with their indexes and widths.
     fn fit(&self, width: usize) -> Vec<(usize, &Column, usize)> {
-        let mut left = (width + GAP).saturating_sub(SYMBOL + 1);
+        let mut remaining = (width + GAP).saturating_sub(SYMBOL_WIDTH + 1);
         let mut visible = Vec::new();
         for (index, column) in self.columns.iter().enumerate().filter(|(index, _)| *index == 0 || *index > self.skipped)
         {
-            let (room, title) = (left.saturating_sub(GAP), display_width(&self.title(index, column)));
-            let wanted = column.width.min(if column.fit == Fit::Text { CAP } else { usize::MAX }).max(title);
-            if wanted > room && index > 0 && (matches!(column.fit, Fit::Bar | Fit::Number) || room < MIN_CUT.max(title))
+            let (room, title) = (remaining.saturating_sub(GAP), display_width(&self.title(index, column)));
+            let wanted =
+                column.width.min(if column.fit == Overflow::Text { MAX_TEXT_WIDTH } else { usize::MAX }).max(title);
+            if wanted > room
+                && index > 0
+                && (matches!(column.fit, Overflow::Bar | Overflow::Number) || room < MIN_TEXT_WIDTH.max(title))
             {
                 break;
             }
             if wanted > 0 {
                 visible.push((index, column, wanted.min(room)));
-                left = room - wanted.min(room);
+                remaining = room - wanted.min(room);
             }
         }
         for (_, column, width) in &mut visible {
-            let more = column.width.saturating_sub(*width).min(left);
-            (*width, left) = (*width + more, left - more);
+            let more = column.width.saturating_sub(*width).min(remaining);
+            (*width, remaining) = (*width + more, remaining - more);
         }
         visible
     }
 
     /// The index of the column at a position of a line.
     pub(in crate::tui) fn column_at(&self, x: usize, width: usize) -> Option<usize> {
-        let mut end = SYMBOL;
+        let mut end = SYMBOL_WIDTH;
         let found = self.fit(width).into_iter().find(|(.., width)| {
             end += width + GAP;
             x < end
@@ -156,14 +159,14 @@ impl Grid {
     /// Draws the headings and `rows`, which begin with the first visible row of `list`.
     pub(in crate::tui) fn draw<'r>(
         &self,
-        rows: impl IntoIterator<Item = &'r Cells>,
-        list: &List,
+        rows: impl IntoIterator<Item = &'r GridRow>,
+        list: &ListCursor,
         canvas: &mut Canvas<'_>,
     ) {
         let visible = self.fit(canvas.area.width.into());
         let to_row = |symbol: Span<'static>, cell: &dyn Fn(usize, &Column) -> Line<'static>| {
             let cells = visible.iter().map(|(index, column, width)| {
-                let alignment = if column.fit == Fit::Number { Alignment::Right } else { Alignment::Left };
+                let alignment = if column.fit == Overflow::Number { Alignment::Right } else { Alignment::Left };
                 truncate(cell(*index, column), *width).alignment(alignment)
             });
             // The symbol is one space from its row, where cells are two apart.
@@ -174,7 +177,7 @@ impl Grid {
             }
             Row::new(cells)
         };
-        let rows: Vec<&Cells> = rows.into_iter().take(canvas.height().saturating_sub(self.header_height())).collect();
+        let rows: Vec<&GridRow> = rows.into_iter().take(canvas.height().saturating_sub(self.header_height())).collect();
         let selected = list.cursor().saturating_sub(list.top());
         let highlight = theme::selection(rows.get(selected).map_or(Status::Plain, |row| row.status), canvas.focus);
         let rows = rows.into_iter().map(|row| {
@@ -182,7 +185,8 @@ impl Grid {
             let cell = |index: usize, _: &Column| row.cells.get(index).cloned().unwrap_or_default();
             to_row(symbol, &cell).style(row.status.row_style().patch(row.style))
         });
-        let widths = visible.iter().map(|(index, _, width)| (width + if *index == 0 { SYMBOL } else { 0 }) as u16);
+        let widths =
+            visible.iter().map(|(index, _, width)| (width + if *index == 0 { SYMBOL_WIDTH } else { 0 }) as u16);
         let mut table = Table::new(rows, widths.map(Constraint::Length)).column_spacing(GAP as u16);
         if self.header_height() > 0 {
             let before = Span::raw(if self.skipped > 0 { " ‹ " } else { "   " });
@@ -205,7 +209,7 @@ impl Grid {
     /// Says that there are no rows.
     pub(in crate::tui) fn draw_empty(message: &str, canvas: &mut Canvas<'_>) {
         for (line, text) in
-            textwrap::wrap(message, usize::from(canvas.area.width).saturating_sub(SYMBOL)).iter().enumerate()
+            textwrap::wrap(message, usize::from(canvas.area.width).saturating_sub(SYMBOL_WIDTH)).iter().enumerate()
         {
             canvas.line(line).write(&format!("   {text}"), theme::DIM);
         }
@@ -215,13 +219,13 @@ impl Grid {
 /// The start of a line, with `…` if it is too wide.
 fn truncate(mut line: Line<'static>, width: usize) -> Line<'static> {
     if line.width() > width {
-        let mut left = width;
+        let mut remaining = width;
         line.spans.retain_mut(|span| {
-            let fits = span.width() < left;
+            let fits = span.width() < remaining;
             if !fits {
-                span.content = cut(&format!("{} ", span.content), left).into();
+                span.content = truncate_end(&format!("{} ", span.content), remaining).into();
             }
-            left = if fits { left - span.width() } else { 0 };
+            remaining = if fits { remaining - span.width() } else { 0 };
             !span.content.is_empty()
         });
     }

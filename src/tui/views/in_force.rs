@@ -8,9 +8,9 @@
 //! ```
 
 use super::View;
-use super::configs::{Chains, setting_node};
+use super::configs::{ConfigChains, setting_node};
 use super::grid::Column;
-use super::listing::{ListView, Listing, Row, Source};
+use super::listing::{ListRow, ListView, Listing, RowSource};
 use crate::analysis::{ConfigSource, EffectiveConfigs, Setting};
 use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;
@@ -18,34 +18,36 @@ use crate::kafka::configs::{self, Scope};
 use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::model::Id;
 use crate::page::{self, Page};
-use crate::text::{escape, listed};
+use crate::text::{escape, join_and};
 use crate::tree::Node;
 use crate::tui::theme::Status;
-use crate::tui::work::Watch;
-use crate::tui::world::World;
+use crate::tui::work::TaskProgress;
+use crate::tui::world::Context;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 #[derive(Debug)]
-enum InForce {
+enum EffectiveConfigSource {
     Broker(i32),
     Topic(Arc<str>),
 }
 
 /// None unless the node is or belongs to a broker or topic.
-pub(in crate::tui) fn open(node: &Node, world: &World) -> Option<Box<dyn View>> {
+pub(in crate::tui) fn open(node: &Node, context: &Context) -> Option<Box<dyn View>> {
     let source = match node {
-        Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => InForce::Broker(*id),
+        Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
+            EffectiveConfigSource::Broker(*id)
+        }
         Node::Topic(_, id) | Node::Partition(_, id, _) => {
-            InForce::Topic(world.state.image().topics().by_id(*id)?.name().clone())
+            EffectiveConfigSource::Topic(context.state.image().topics().by_id(*id)?.name().clone())
         }
         _ => return None,
     };
-    Some(ListView::open(source, world))
+    Some(ListView::open(source, context))
 }
 
 /// A row for a setting. Brokers report their defaults too, which are dimmed like any default.
-fn setting_row(key: &str, value: &str, setting: &Setting, kind: ConfigResourceType) -> Row {
+fn setting_row(key: &str, value: &str, setting: &Setting, kind: ConfigResourceType) -> ListRow {
     let definition = configs::definition(kind, key);
     let is_default = match &setting.value {
         Some(value) => definition.is_some_and(|known| known.is_default(value)),
@@ -56,30 +58,30 @@ fn setting_row(key: &str, value: &str, setting: &Setting, kind: ConfigResourceTy
         ConfigSource::Broker => "dynamic, per broker",
         ConfigSource::ClusterDefault => "dynamic, all brokers",
         ConfigSource::BrokerStatic | ConfigSource::File if !is_default => "static",
-        _ => return Row::new(Status::Inactive, [key, value, "default"]),
+        _ => return ListRow::new(Status::Inactive, [key, value, "default"]),
     };
-    Row::new(Status::Plain, [key, value, source])
+    ListRow::new(Status::Plain, [key, value, source])
 }
 
-fn broker_row(broker: i32, key: &str, chains: &Chains<'_>, world: &World) -> Row {
+fn broker_row(broker: i32, key: &str, chains: &ConfigChains<'_>, context: &Context) -> ListRow {
     let mut details = Page::default();
     details.rows(chains.rows(broker, key));
-    let setting = chains.configs.in_force(broker, key);
+    let setting = chains.configs.effective(broker, key);
     let row = match &setting {
         Some(setting) => setting_row(key, &chains.value(setting), setting, ConfigResourceType::BROKER),
-        None => Row::new(Status::Inactive, [key, "-", "not set"]),
+        None => ListRow::new(Status::Inactive, [key, "-", "not set"]),
     };
     let node = setting.and_then(|setting| setting_node(&setting, "", broker));
-    row.with_details(key, details, node.as_ref().map(|node| (node, world)))
+    row.with_details(key, details, node.as_ref().map(|node| (node, context)))
 }
 
-fn topic_row(topic: &str, key: &str, world: &World) -> Row {
-    let image = world.state.image();
+fn topic_row(topic: &str, key: &str, context: &Context) -> ListRow {
+    let image = context.state.image();
     let show = |setting: &Setting| {
         let is_secret =
             setting.value.as_ref().is_some_and(|value| is_secret_config(ConfigResourceType::TOPIC, key, value));
         let is_hidden = is_secret || setting.record.is_some_and(|record| !image.records().has_valid_crc(record));
-        if is_hidden && !world.tree().reveals() {
+        if is_hidden && !context.tree().reveals_secrets() {
             REDACTED.to_owned()
         } else {
             setting.value.clone().unwrap_or("-".to_owned())
@@ -89,8 +91,8 @@ fn topic_row(topic: &str, key: &str, world: &World) -> Row {
     let mut groups: BTreeMap<String, (Vec<i32>, Vec<Setting>)> = BTreeMap::new();
     let brokers = image.cluster().brokers();
     for broker in brokers.keys().copied().chain(brokers.is_empty().then_some(-1)) {
-        let file = world.input.server_properties.iter().find(|file| file.node_id() == Some(broker));
-        let chain = EffectiveConfigs::of(image, file).of_topic(topic, broker, key);
+        let file = context.input.server_properties.iter().find(|file| file.node_id() == Some(broker));
+        let chain = EffectiveConfigs::new(image, file).topic_settings(topic, broker, key);
         let value = chain.first().map_or("-".to_owned(), show);
         groups.entry(value).or_insert((Vec::new(), chain)).0.push(broker);
     }
@@ -98,12 +100,12 @@ fn topic_row(topic: &str, key: &str, world: &World) -> Row {
     for (brokers, chain) in groups.values() {
         if groups.len() > 1 {
             details.line(
-                format!("On {} {}", if brokers.len() == 1 { "broker" } else { "brokers" }, listed(brokers)),
+                format!("On {} {}", if brokers.len() == 1 { "broker" } else { "brokers" }, join_and(brokers)),
                 page::Tone::Heading,
             );
         }
         let row = |(index, setting): (usize, &Setting)| {
-            let label = format!("{} {}", if index == 0 { "▶" } else { " " }, setting.source.words());
+            let label = format!("{} {}", if index == 0 { "▶" } else { " " }, setting.source.describe());
             let synonym = if setting.key == key { String::new() } else { format!(", as {}", setting.key) };
             page::Row::new(label, show(setting) + &synonym)
         };
@@ -116,15 +118,15 @@ fn topic_row(topic: &str, key: &str, world: &World) -> Row {
             setting_row(key, value, setting, ConfigResourceType::TOPIC).with_details(
                 key,
                 details,
-                node.as_ref().map(|node| (node, world)),
+                node.as_ref().map(|node| (node, context)),
             )
         }
-        None if only.is_some() => Row::new(Status::Inactive, [key, "-", "not set"]),
-        None => Row::new(Status::Plain, [key, "-", "differs between brokers"]).with_details(key, details, None),
+        None if only.is_some() => ListRow::new(Status::Inactive, [key, "-", "not set"]),
+        None => ListRow::new(Status::Plain, [key, "-", "differs between brokers"]).with_details(key, details, None),
     }
 }
 
-impl Source for InForce {
+impl RowSource for EffectiveConfigSource {
     fn title(&self) -> String {
         match self {
             Self::Broker(id) => format!("Configs of broker {id}"),
@@ -136,14 +138,14 @@ impl Source for InForce {
         vec![Column::subject("name"), Column::text("value"), Column::text("source")]
     }
 
-    fn load(&self, world: &World, _: bool, watch: &Watch) -> Option<Listing> {
-        let mut rows: Vec<Row> = match self {
+    fn load(&self, context: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
+        let mut rows: Vec<ListRow> = match self {
             Self::Broker(id) => {
-                let chains = Chains::new(world, watch)?;
-                chains.configs.keys(*id).iter().map(|key| broker_row(*id, key, &chains, world)).collect()
+                let chains = ConfigChains::new(context, progress)?;
+                chains.configs.keys(*id).iter().map(|key| broker_row(*id, key, &chains, context)).collect()
             }
             Self::Topic(name) => {
-                let own = world
+                let own = context
                     .state
                     .image()
                     .configs()
@@ -156,7 +158,7 @@ impl Source for InForce {
                     .chain(known.map(|config| config.name))
                     .collect();
                 keys.into_iter()
-                    .map(|key| watch.go_on(0).then(|| topic_row(name, key, world)))
+                    .map(|key| progress.advance(0).then(|| topic_row(name, key, context)))
                     .collect::<Option<_>>()?
             }
         };
@@ -164,7 +166,7 @@ impl Source for InForce {
         Some(Listing::new(rows, "The log sets none, and this broker did not report its static configs."))
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
+    fn command_line(&self, _: &Context) -> Vec<String> {
         let (kind, condition) = match self {
             Self::Broker(id) => ("effective-configs", format!("broker = {id}")),
             Self::Topic(name) => ("configs", format!("type = TOPIC and resource = {name:?}")),

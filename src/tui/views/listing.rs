@@ -1,35 +1,35 @@
-//! A list of computed rows. Implement [`Source`] to get columns, filtering, details and navigation.
+//! A list of computed rows. Implement [`RowSource`] to get columns, filtering, details and navigation.
 
-use super::grid::{Cells, Column, Grid};
-use super::{About, Object, Step, Target, View};
+use super::grid::{Column, Grid, GridRow};
+use super::{CustomDetails, Response, Selection, Target, View};
 use crate::page::Page;
 use crate::text::{Thousands, escape};
 use crate::tree::Node;
 use crate::tui::keys::Command;
 use crate::tui::layout::Placement;
-use crate::tui::list::List;
+use crate::tui::list::ListCursor;
 use crate::tui::matcher::Matcher;
 use crate::tui::pen::Canvas;
 use crate::tui::theme::Status;
-use crate::tui::work::{Task, Watch, take_result};
-use crate::tui::world::World;
+use crate::tui::work::{Task, TaskProgress, take_result};
+use crate::tui::world::Context;
 use ratatui::text::Line;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Row {
-    pub(super) cells: Cells,
+pub(super) struct ListRow {
+    pub(super) cells: GridRow,
     /// What the details show.
-    object: Option<Object>,
+    object: Option<Selection>,
     /// Where Enter leads, if not to the details.
     target: Option<Target>,
 }
 
-impl Row {
+impl ListRow {
     /// Escapes the texts.
     pub(super) fn new(status: Status, texts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         let cells = texts.into_iter().map(|text| Line::from(escape(text.as_ref()).into_owned())).collect();
-        Self { cells: Cells { status, cells, ..Cells::default() }, ..Self::default() }
+        Self { cells: GridRow { status, cells, ..GridRow::default() }, ..Self::default() }
     }
 
     /// Styles the cell of a column.
@@ -41,17 +41,20 @@ impl Row {
     }
 
     pub(super) fn with_node(self, node: Node) -> Self {
-        Self { object: Some(Object::Node(node)), ..self }
+        Self { object: Some(Selection::Node(node)), ..self }
     }
 
     /// Adds details under a title; `node` is the object that they are about, if it exists.
-    pub(super) fn with_details(self, title: impl Into<String>, page: Page, node: Option<(&Node, &World)>) -> Self {
-        let path = node.map(|(node, world)| world.tree().path(node)).unwrap_or_default();
-        let record = node.and_then(|(node, world)| world.tree().record(node));
-        Self { object: Some(Object::About(Arc::new(About { title: title.into(), path, record, page }))), ..self }
+    pub(super) fn with_details(self, title: impl Into<String>, page: Page, node: Option<(&Node, &Context)>) -> Self {
+        let path = node.map(|(node, context)| context.tree().path(node)).unwrap_or_default();
+        let record = node.and_then(|(node, context)| context.tree().record(node));
+        Self {
+            object: Some(Selection::Custom(Arc::new(CustomDetails { title: title.into(), path, record, page }))),
+            ..self
+        }
     }
 
-    pub(super) fn leading_to(self, target: Target) -> Self {
+    pub(super) fn with_target(self, target: Target) -> Self {
         Self { target: Some(target), ..self }
     }
 
@@ -63,7 +66,7 @@ impl Row {
 /// What a source computed.
 #[derive(Debug, Default)]
 pub(super) struct Listing {
-    pub(super) rows: Vec<Row>,
+    pub(super) rows: Vec<ListRow>,
     /// Follows the title in place of the number of rows. Raw.
     pub(super) summary: Option<String>,
     /// Shown if there are no rows. Raw.
@@ -71,7 +74,7 @@ pub(super) struct Listing {
 }
 
 impl Listing {
-    pub(super) fn new(rows: Vec<Row>, empty: impl Into<String>) -> Self {
+    pub(super) fn new(rows: Vec<ListRow>, empty: impl Into<String>) -> Self {
         Self { rows, summary: None, empty: empty.into() }
     }
 
@@ -81,7 +84,7 @@ impl Listing {
 }
 
 /// Computes the rows of a list.
-pub(super) trait Source: std::fmt::Debug + Send + Sync {
+pub(super) trait RowSource: std::fmt::Debug + Send + Sync {
     /// Escaped.
     fn title(&self) -> String;
 
@@ -89,13 +92,13 @@ pub(super) trait Source: std::fmt::Debug + Send + Sync {
 
     /// Runs in the background, and again when the world gains a background result. `all` is whether the user asked
     /// for the rows that are usually hidden. None if canceled.
-    fn load(&self, world: &World, all: bool, watch: &Watch) -> Option<Listing>;
+    fn load(&self, context: &Context, all: bool, progress: &TaskProgress) -> Option<Listing>;
 
     /// The closest equivalent command, without PATH.
-    fn command_line(&self, world: &World) -> Vec<String>;
+    fn command_line(&self, context: &Context) -> Vec<String>;
 
-    /// Includes [`Command::All`] if there are hidden rows.
-    fn offers(&self) -> &'static [Command] {
+    /// Includes [`Command::ToggleAll`] if there are hidden rows.
+    fn commands(&self) -> &'static [Command] {
         &[]
     }
 
@@ -106,8 +109,8 @@ pub(super) trait Source: std::fmt::Debug + Send + Sync {
 
 #[derive(Debug)]
 pub(super) struct ListView {
-    source: Arc<dyn Source>,
-    all: bool,
+    source: Arc<dyn RowSource>,
+    show_all: bool,
     listing: Listing,
     task: Option<Task<Listing>>,
     /// Whether the rows are those of another state, or not there yet.
@@ -118,40 +121,40 @@ pub(super) struct ListView {
     /// The indexes of the rows that match the filter.
     shown: Vec<usize>,
     /// The path of the row to select once the rows are there.
-    wanted: Option<String>,
+    pending_selection: Option<String>,
     grid: Grid,
-    list: List,
+    list: ListCursor,
 }
 
 impl ListView {
     /// Starts computing the rows.
-    pub(super) fn open(source: impl Source + 'static, world: &World) -> Box<dyn View> {
+    pub(super) fn open(source: impl RowSource + 'static, context: &Context) -> Box<dyn View> {
         let grid = Grid::new(source.columns());
         let mut view = Self {
             source: Arc::new(source),
-            all: false,
+            show_all: false,
             listing: Listing::default(),
             task: None,
             is_stale: true,
             revision: 0,
             matcher: Matcher::default(),
             shown: Vec::new(),
-            wanted: None,
-            list: List::under(grid.header_height()),
+            pending_selection: None,
+            list: ListCursor::with_header(grid.header_height()),
             grid,
         };
-        view.start(world);
+        view.start(context);
         Box::new(view)
     }
 
-    fn start(&mut self, world: &World) {
+    fn start(&mut self, context: &Context) {
         // A filter also searches the rows that are usually hidden.
-        let (source, shared, all) = (self.source.clone(), world.clone(), self.all || !self.matcher.is_empty());
-        self.revision = world.revision;
-        self.task = Some(world.work.start(move |watch| source.load(&shared, all, watch)));
+        let (source, shared, all) = (self.source.clone(), context.clone(), self.show_all || !self.matcher.is_empty());
+        self.revision = context.revision;
+        self.task = Some(context.executor.spawn(move |progress| source.load(&shared, all, progress)));
     }
 
-    fn row(&self, line: usize) -> Option<&Row> {
+    fn row(&self, line: usize) -> Option<&ListRow> {
         self.listing.rows.get(*self.shown.get(line)?)
     }
 
@@ -175,7 +178,7 @@ impl View for ListView {
         self.source.title()
     }
 
-    fn summary(&self, _: &World) -> Option<String> {
+    fn summary(&self, _: &Context) -> Option<String> {
         let all = Thousands(self.listing.rows.len() as u64);
         match &self.listing.summary {
             _ if self.is_stale => None,
@@ -206,31 +209,31 @@ impl View for ListView {
         self.source.placement()
     }
 
-    fn offers(&self) -> &'static [Command] {
-        self.source.offers()
+    fn commands(&self) -> &'static [Command] {
+        self.source.commands()
     }
 
-    fn selected(&self, _: &World) -> Option<Object> {
+    fn selected(&self, _: &Context) -> Option<Selection> {
         self.row(self.list.cursor()).filter(|_| !self.is_stale)?.object.clone()
     }
 
-    fn act(&mut self, command: Command, world: &World, height: usize) -> Step {
+    fn handle(&mut self, command: Command, context: &Context, height: usize) -> Response {
         match (command, self.row(self.list.cursor())) {
-            (Command::Open, Some(Row { target: Some(target), .. })) => return Step::Go(target.clone()),
-            (Command::Open, Some(Row { object: Some(_), .. })) => return Step::Go(Target::Details),
-            (Command::All | Command::Open, _) if self.offers().contains(&Command::All) => {
-                self.all = !self.all;
-                self.reload(world);
+            (Command::Open, Some(ListRow { target: Some(target), .. })) => return Response::Go(target.clone()),
+            (Command::Open, Some(ListRow { object: Some(_), .. })) => return Response::Go(Target::Details),
+            (Command::ToggleAll | Command::Open, _) if self.commands().contains(&Command::ToggleAll) => {
+                self.show_all = !self.show_all;
+                self.reload(context);
             }
             (Command::Left | Command::Right, _) => self.grid.scroll(command == Command::Right),
-            _ => drop(self.list.go(command, height)),
+            _ => drop(self.list.handle(command, height)),
         }
-        Step::Stay
+        Response::Handled
     }
 
-    fn update(&mut self, world: &World, (_, height): (usize, usize)) {
-        if self.revision != world.revision {
-            self.start(world);
+    fn update(&mut self, context: &Context, (_, height): (usize, usize)) {
+        if self.revision != context.revision {
+            self.start(context);
         }
         if let Some(listing) = take_result(&mut self.task) {
             let subject = self.selected_subject();
@@ -238,9 +241,9 @@ impl View for ListView {
             self.grid.shrink();
             self.apply_filter(subject);
         }
-        if let Some(path) = self.wanted.take_if(|_| !self.is_stale) {
+        if let Some(path) = self.pending_selection.take_if(|_| !self.is_stale) {
             let is_wanted = |line: &usize| match self.row(*line).and_then(|row| row.object.as_ref()) {
-                Some(Object::About(about)) => about.path == path,
+                Some(Selection::Custom(about)) => about.path == path,
                 _ => false,
             };
             self.list.select((0..self.shown.len()).find(is_wanted).unwrap_or(0));
@@ -250,7 +253,7 @@ impl View for ListView {
         self.grid.measure(visible.filter_map(|index| Some(&self.listing.rows.get(*index)?.cells)));
     }
 
-    fn draw(&self, _: &World, canvas: &mut Canvas<'_>) {
+    fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
         match (self.shown.is_empty(), self.listing.rows.is_empty()) {
             (false, _) => {
                 let rows = (self.list.top()..).map_while(|line| Some(&self.row(line)?.cells));
@@ -262,11 +265,11 @@ impl View for ListView {
         }
     }
 
-    fn list(&self) -> &List {
+    fn list(&self) -> &ListCursor {
         &self.list
     }
 
-    fn list_mut(&mut self) -> &mut List {
+    fn list_mut(&mut self) -> &mut ListCursor {
         &mut self.list
     }
 
@@ -274,7 +277,7 @@ impl View for ListView {
         !self.is_stale
     }
 
-    fn busy(&self) -> Option<usize> {
+    fn progress(&self) -> Option<usize> {
         self.task.as_ref().map(Task::percent)
     }
 
@@ -282,27 +285,27 @@ impl View for ListView {
         Some(&self.matcher)
     }
 
-    fn set_filter(&mut self, text: &str, world: &World) {
+    fn set_filter(&mut self, text: &str, context: &Context) {
         let was_empty = std::mem::replace(&mut self.matcher, Matcher::new(text)).is_empty();
-        if was_empty != self.matcher.is_empty() && !self.all && self.offers().contains(&Command::All) {
-            self.reload(world);
+        if was_empty != self.matcher.is_empty() && !self.show_all && self.commands().contains(&Command::ToggleAll) {
+            self.reload(context);
         }
         self.apply_filter(self.selected_subject());
     }
 
-    fn reveal(&mut self, object: &Object, world: &World) -> bool {
-        if let Object::Node(node) = object {
-            self.wanted = Some(world.tree().path(node));
+    fn reveal(&mut self, object: &Selection, context: &Context) -> bool {
+        if let Selection::Node(node) = object {
+            self.pending_selection = Some(context.tree().path(node));
         }
         true
     }
 
-    fn reload(&mut self, world: &World) {
+    fn reload(&mut self, context: &Context) {
         self.is_stale = true;
-        self.start(world);
+        self.start(context);
     }
 
-    fn command_line(&self, world: &World) -> Vec<String> {
-        self.source.command_line(world)
+    fn command_line(&self, context: &Context) -> Vec<String> {
+        self.source.command_line(context)
     }
 }

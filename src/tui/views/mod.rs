@@ -2,7 +2,7 @@
 //!
 //! A view fills one panel: a type with [`View`], or a [`listing::Source`] of rows. A line in [`VIEWS`] makes a screen
 //! of one or more views; from it follow the number key, the name at `:`, the tab and the line in the help. Views know
-//! nothing of each other; they say with a [`Step`] where a key leads.
+//! nothing of each other; they say with a [`Response`] where a key leads.
 
 mod configs;
 pub(super) mod controllers;
@@ -22,15 +22,15 @@ mod tree;
 
 use super::keys::Command;
 use super::layout::Placement;
-use super::list::List;
+use super::list::ListCursor;
 use super::matcher::Matcher;
 use super::pen::Canvas;
-use super::world::World;
+use super::world::Context;
 use crate::ids::{Offset, Timestamp};
 use crate::model::Kind;
 use crate::page::Page;
 use crate::source::RecordRef;
-use crate::text::Span;
+use crate::text::HumanDuration;
 use crate::tree::Node;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -58,26 +58,26 @@ pub(super) enum ViewId {
 }
 
 /// Opens the panels of a screen.
-type Open = fn(&World) -> Vec<Box<dyn View>>;
+type OpenFn = fn(&Context) -> Vec<Box<dyn View>>;
 
 /// A line of the registry.
-pub(super) struct Entry {
+pub(super) struct ViewEntry {
     pub(super) id: ViewId,
     /// Its name on the tabs and, in lowercase, at `:`.
     pub(super) name: &'static str,
     /// One line of help.
     pub(super) about: &'static str,
-    pub(super) open: Open,
+    pub(super) open: OpenFn,
 }
 
-const fn entry(id: ViewId, name: &'static str, about: &'static str, open: Open) -> Entry {
-    Entry { id, name, about, open }
+const fn entry(id: ViewId, name: &'static str, about: &'static str, open: OpenFn) -> ViewEntry {
+    ViewEntry { id, name, about, open }
 }
 
 /// How many of the screens have a tab and a number: the first ones.
-pub(super) const TABS: usize = 9;
+pub(super) const TAB_COUNT: usize = 9;
 
-pub(super) static VIEWS: &[Entry] = &[
+pub(super) static VIEWS: &[ViewEntry] = &[
     entry(ViewId::Overview, "Overview", "how the cluster is, and what to do", overview::open),
     entry(ViewId::Timeline, "Timeline", "what happened, and for how long", |w| vec![timeline::open(w)]),
     entry(ViewId::Topics, "Topics", "topics and their partitions", |w| vec![TableView::open(Kind::Topic, w)]),
@@ -104,12 +104,12 @@ pub(super) static VIEWS: &[Entry] = &[
 ];
 
 impl ViewId {
-    pub(super) fn entry(self) -> Option<&'static Entry> {
+    pub(super) fn entry(self) -> Option<&'static ViewEntry> {
         VIEWS.iter().find(|entry| entry.id == self)
     }
 
     pub(super) fn has_tab(self) -> bool {
-        VIEWS.iter().take(TABS).any(|entry| entry.id == self)
+        VIEWS.iter().take(TAB_COUNT).any(|entry| entry.id == self)
     }
 
     /// The screen that shows the contents of a directory of the tree, where one does.
@@ -128,14 +128,14 @@ impl ViewId {
     }
 
     /// Finds a screen by a unique, case-insensitive prefix.
-    pub(super) fn named(name: &str) -> Option<Self> {
-        let mut found = Self::beginning(name);
+    pub(super) fn from_name(name: &str) -> Option<Self> {
+        let mut found = Self::with_prefix(name);
         let first = found.next()?;
         (first.name.len() == name.len() || found.next().is_none()).then_some(first.id)
     }
 
     /// The screens with this prefix.
-    pub(super) fn beginning(name: &str) -> impl Iterator<Item = &'static Entry> {
+    pub(super) fn with_prefix(name: &str) -> impl Iterator<Item = &'static ViewEntry> {
         VIEWS.iter().filter(move |entry| {
             entry.name.get(..name.len()).is_some_and(|start| !start.is_empty() && start.eq_ignore_ascii_case(name))
         })
@@ -144,16 +144,16 @@ impl ViewId {
 
 /// The selection of a view.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Object {
+pub(super) enum Selection {
     Node(Node),
     Record(RecordRef),
     /// Shared, because views are asked for their selection after every key.
-    About(Arc<About>),
+    Custom(Arc<CustomDetails>),
 }
 
 /// Details that a view writes itself. Texts are raw.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct About {
+pub(super) struct CustomDetails {
     pub(super) title: String,
     /// The tree path or query of the object that they are about; may be empty.
     pub(super) path: String,
@@ -207,11 +207,11 @@ impl Target {
 
 /// Where a key leads.
 #[derive(Debug)]
-pub(super) enum Step {
+pub(super) enum Response {
     /// It is done, or the view has no use for it.
-    Stay,
+    Handled,
     /// Stay, and show a message.
-    Say(String),
+    Message(String),
     /// Back to where this view was opened from.
     Back,
     Go(Target),
@@ -222,34 +222,34 @@ pub(super) trait View: std::fmt::Debug {
     fn title(&self) -> String;
 
     /// The row count and filter, which follow the title.
-    fn summary(&self, world: &World) -> Option<String>;
+    fn summary(&self, context: &Context) -> Option<String>;
 
     /// The lines that it would fill without a filter; 0 if its title says it all.
     fn height(&self) -> usize;
 
-    fn selected(&self, world: &World) -> Option<Object>;
+    fn selected(&self, context: &Context) -> Option<Selection>;
 
     /// Handles a command, given the visible height.
-    fn act(&mut self, command: Command, world: &World, height: usize) -> Step;
+    fn handle(&mut self, command: Command, context: &Context, height: usize) -> Response;
 
     /// Collects task results and clamps the cursor. Called after every action, before `draw`.
-    fn update(&mut self, world: &World, size: (usize, usize));
+    fn update(&mut self, context: &Context, size: (usize, usize));
 
-    fn draw(&self, world: &World, canvas: &mut Canvas<'_>);
+    fn draw(&self, context: &Context, canvas: &mut Canvas<'_>);
 
     /// Catches up with another state, keeping the position.
-    fn reload(&mut self, world: &World);
+    fn reload(&mut self, context: &Context);
 
     /// The equivalent command, without PATH.
-    fn command_line(&self, world: &World) -> Vec<String>;
+    fn command_line(&self, context: &Context) -> Vec<String>;
 
     /// The cursor and window.
-    fn list(&self) -> &List;
+    fn list(&self) -> &ListCursor;
 
-    fn list_mut(&mut self) -> &mut List;
+    fn list_mut(&mut self) -> &mut ListCursor;
 
     /// The view's own commands, besides moving, filtering and those for any object.
-    fn offers(&self) -> &'static [Command] {
+    fn commands(&self) -> &'static [Command] {
         &[]
     }
 
@@ -268,7 +268,7 @@ pub(super) trait View: std::fmt::Debug {
     }
 
     /// Sorts by one of them; by the same one again in reverse.
-    fn sort(&mut self, _column: usize, _world: &World) {}
+    fn sort(&mut self, _column: usize, _context: &Context) {}
 
     /// Whether the rows are up to date. Until then, keys that act on a row must wait.
     fn has_rows(&self) -> bool {
@@ -276,13 +276,17 @@ pub(super) trait View: std::fmt::Debug {
     }
 
     /// The progress of its background task, in percent.
-    fn busy(&self) -> Option<usize> {
+    fn progress(&self) -> Option<usize> {
         None
     }
 
     /// A click, in columns and lines from the top left.
-    fn click(&mut self, (_, line): (usize, usize), double: bool, world: &World) -> Step {
-        if self.list_mut().select_line(line) && double { self.act(Command::Open, world, 1) } else { Step::Stay }
+    fn click(&mut self, (_, line): (usize, usize), double: bool, context: &Context) -> Response {
+        if self.list_mut().select_line(line) && double {
+            self.handle(Command::Open, context, 1)
+        } else {
+            Response::Handled
+        }
     }
 
     /// Moves the window over the lines.
@@ -299,20 +303,20 @@ pub(super) trait View: std::fmt::Debug {
     fn begin_filter(&mut self) {}
 
     /// Filters by a text that is being typed, or not at all when it is empty.
-    fn set_filter(&mut self, _text: &str, _world: &World) {}
+    fn set_filter(&mut self, _text: &str, _context: &Context) {}
 
     /// Keeps or drops the filter when the prompt closes.
-    fn end_filter(&mut self, keep: bool, world: &World) -> Step {
+    fn end_filter(&mut self, keep: bool, context: &Context) -> Response {
         if !keep {
-            self.set_filter("", world);
+            self.set_filter("", context);
         }
-        Step::Stay
+        Response::Handled
     }
 
     /// Drops the filter, and stays at the selected row.
-    fn clear_filter(&mut self, world: &World) -> Step {
+    fn clear_filter(&mut self, context: &Context) -> Response {
         self.begin_filter();
-        self.end_filter(false, world)
+        self.end_filter(false, context)
     }
 
     /// What the filter found or what is wrong with it, above the prompt.
@@ -324,29 +328,29 @@ pub(super) trait View: std::fmt::Debug {
     }
 
     /// Selects an object. Returns whether there is a row for it.
-    fn reveal(&mut self, _object: &Object, _world: &World) -> bool {
+    fn reveal(&mut self, _object: &Selection, _context: &Context) -> bool {
         false
     }
 
     /// Selects the event that includes an offset.
-    fn reveal_event(&mut self, _offset: Offset, _world: &World) {}
+    fn reveal_event(&mut self, _offset: Offset, _context: &Context) {}
 }
 
 /// The words of a command that has no spaces inside its arguments.
-fn arguments(command: &str) -> Vec<String> {
+fn split_args(command: &str) -> Vec<String> {
     command.split(' ').map(str::to_owned).collect()
 }
 
 /// A duration without the noise: whole seconds, and from ten minutes on whole minutes.
-pub(super) fn rounded(millis: i64) -> Span {
+pub(super) fn round_duration(millis: i64) -> HumanDuration {
     let unit =
         [(600_000, 60_000), (1000, 1000)].into_iter().find(|(from, _)| millis >= *from).map_or(1, |(_, unit)| unit);
-    Span(millis / unit * unit)
+    HumanDuration(millis / unit * unit)
 }
 
 /// A bar of up to `width` cells, empty only for 0.
-fn bar(value: usize, most: usize, width: usize) -> String {
-    "■".repeat(value.saturating_mul(width).div_ceil(most.max(1)).min(width))
+fn bar(value: usize, max: usize, width: usize) -> String {
+    "■".repeat(value.saturating_mul(width).div_ceil(max.max(1)).min(width))
 }
 
 #[cfg(test)]
@@ -354,14 +358,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn views_are_found_by_name_or_a_clear_start_of_it() {
+    fn views_are_found_by_unique_prefix() {
         for entry in VIEWS {
-            assert_eq!(ViewId::named(entry.name), Some(entry.id));
+            assert_eq!(ViewId::from_name(entry.name), Some(entry.id));
             assert_eq!(entry.id.entry().map(|e| e.name), Some(entry.name));
         }
-        assert_eq!(ViewId::named("topi"), Some(ViewId::Topics));
-        assert_eq!(ViewId::named("t"), None);
-        assert_eq!(ViewId::named(""), None);
-        assert_eq!(ViewId::named("日本"), None);
+        assert_eq!(ViewId::from_name("topi"), Some(ViewId::Topics));
+        assert_eq!(ViewId::from_name("t"), None);
+        assert_eq!(ViewId::from_name(""), None);
+        assert_eq!(ViewId::from_name("日本"), None);
     }
 }

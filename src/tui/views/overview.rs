@@ -1,18 +1,18 @@
 //! The first screen: the verdict, and panels that each lead to a view with more.
 
 use super::grid::Column;
-use super::listing::{ListView, Listing, Row, Source};
-use super::{Target, View, ViewId, arguments, bar, controllers, problems, rounded, timeline};
-use crate::history::{BrokerState, IntervalKind};
-use crate::image::{Broker, Standing, Topic};
+use super::listing::{ListRow, ListView, Listing, RowSource};
+use super::{Target, View, ViewId, bar, controllers, problems, round_duration, split_args, timeline};
+use crate::history::{BrokerPhase, IntervalKind};
+use crate::image::{Broker, BrokerState, Topic};
 use crate::model::{Id, Kind};
 use crate::page::{Page, Tone};
 use crate::problem::Severity;
 use crate::text::{ByteSize, Quoted, Thousands, counted};
 use crate::tree::{Node, TopicsBy, level_name};
 use crate::tui::theme::{self, Status};
-use crate::tui::work::Watch;
-use crate::tui::world::World;
+use crate::tui::work::TaskProgress;
+use crate::tui::world::Context;
 use foldhash::HashMap;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -22,39 +22,39 @@ pub(in crate::tui) const FIRST_PANEL: usize = 2;
 /// With more brokers than this, those that are up are grouped by rack.
 const MAX_BROKERS: usize = 12;
 const MAX_TOPICS: usize = 100;
-const BAR: usize = 10;
+const BAR_WIDTH: usize = 10;
 
 /// The panels, in the order that `layout::dashboard` knows.
-pub(super) fn open(world: &World) -> Vec<Box<dyn View>> {
+pub(super) fn open(context: &Context) -> Vec<Box<dyn View>> {
     vec![
-        ListView::open(Brokers, world),
-        controllers::open_brief(world),
-        problems::open(false, world),
-        ListView::open(Cluster, world),
-        timeline::open_latest(world),
-        ListView::open(Topics, world),
+        ListView::open(BrokerPanel, context),
+        controllers::open_brief(context),
+        problems::open(false, context),
+        ListView::open(ClusterPanel, context),
+        timeline::open_latest(context),
+        ListView::open(TopicPanel, context),
         timeline::open_strip(),
     ]
 }
 
 /// The text above the panels of a screen: the verdict, or why everything looks offline.
-pub(in crate::tui) fn banner(screen: Option<ViewId>, world: &World) -> Page {
+pub(in crate::tui) fn banner(screen: Option<ViewId>, context: &Context) -> Page {
     let mut page = Page::default();
     let earlier = "Press L to see the cluster before the shutdown.";
-    match (screen, &world.health) {
+    match (screen, &context.health) {
         (Some(ViewId::Overview), Some(health)) => {
             let worst = health.problems.iter().map(|problem| problem.severity).max();
-            let tone = if health.is_incomplete { Some(Severity::Error) } else { worst }.and_then(Tone::of);
+            let tone = if health.is_incomplete { Some(Severity::Error) } else { worst }.and_then(Tone::from_severity);
             page.line(&health.verdict, tone.unwrap_or(Tone::Heading));
-            let calm = health.is_stopped.then_some(earlier);
-            page.line(health.next_step.as_deref().or(calm).unwrap_or_default(), None);
+            let stopped_hint = health.is_stopped.then_some(earlier);
+            page.line(health.next_step.as_deref().or(stopped_hint).unwrap_or_default(), None);
         }
         (Some(ViewId::Overview), None) => {
-            page.line("Checking the cluster …", Tone::Quiet);
-            page.gap();
+            page.line("Checking the cluster …", Tone::Dim);
+            page.blank_line();
         }
-        (Some(ViewId::Topics | ViewId::Partitions | ViewId::Nodes), _) if world.is_stopped() => {
-            page.line("Shut down, so no partition has a leader. Press L to see the state before.", Tone::Notice);
+        (Some(ViewId::Topics | ViewId::Partitions | ViewId::Nodes), _) if context.is_stopped() => {
+            page.line("Shut down, so no partition has a leader. Press L to see the state before.", Tone::Warning);
         }
         _ => {}
     }
@@ -63,9 +63,9 @@ pub(in crate::tui) fn banner(screen: Option<ViewId>, world: &World) -> Page {
 
 /// Each broker's state and share of the leaders.
 #[derive(Debug)]
-struct Brokers;
+struct BrokerPanel;
 
-impl Source for Brokers {
+impl RowSource for BrokerPanel {
     fn title(&self) -> String {
         "Brokers".to_owned()
     }
@@ -80,32 +80,38 @@ impl Source for Brokers {
         ]
     }
 
-    fn load(&self, world: &World, _: bool, watch: &Watch) -> Option<Listing> {
-        let image = world.state.image();
+    fn load(&self, context: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
+        let image = context.state.image();
         let mut leaders: HashMap<i32, usize> = HashMap::default();
         for topic in image.topics().iter() {
-            watch.go_on(0).then_some(())?;
+            progress.advance(0).then_some(())?;
             topic.partitions().iter().for_each(|partition| *leaders.entry(partition.leader().0).or_default() += 1);
         }
         let brokers = image.cluster().brokers();
         let led_by = |broker: &Broker| leaders.get(&broker.id).copied().unwrap_or(0);
-        let most = brokers.values().map(|broker| led_by(broker)).max().unwrap_or(0);
+        let max_leaders = brokers.values().map(|broker| led_by(broker)).max().unwrap_or(0);
         let row = |status, name: String, state: String, led: usize, count: usize, rack: &str| {
-            let cells = [name, state, Thousands(led as u64).to_string(), bar(led / count, most, BAR), rack.to_owned()];
-            Row::new(status, cells).styled(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
+            let cells = [
+                name,
+                state,
+                Thousands(led as u64).to_string(),
+                bar(led / count, max_leaders, BAR_WIDTH),
+                rack.to_owned(),
+            ];
+            ListRow::new(status, cells).styled(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
         };
         let (mut rows, mut racks) = (Vec::new(), BTreeMap::<_, Vec<&Broker>>::new());
         for broker in brokers.values() {
             let rack =
                 image.broker(broker).and_then(|view| view.registration.rack).map(|rack| rack.to_str().into_owned());
-            let (status, state) = broker_state(broker, world);
+            let (status, state) = broker_state(broker, context);
             if brokers.len() > MAX_BROKERS && status < Status::Warning {
                 racks.entry((rack, status, state)).or_default().push(broker);
                 continue;
             }
             let node = Node::Object(Id::Broker(broker.id));
             let row = row(status, broker.id.to_string(), state, led_by(broker), 1, rack.as_deref().unwrap_or("-"));
-            rows.push(row.with_node(node.clone()).leading_to(Target::Node(node)));
+            rows.push(row.with_node(node.clone()).with_target(Target::Node(node)));
         }
         for ((rack, status, state), members) in racks {
             let (condition, rack) = rack.map_or(("rack is null".to_owned(), "-".to_owned()), |rack| {
@@ -113,10 +119,10 @@ impl Source for Brokers {
             });
             let led = members.iter().map(|broker| led_by(broker)).sum();
             let row = row(status, counted(members.len(), "broker", "brokers"), state, led, members.len(), &rack);
-            rows.push(row.leading_to(Target::Table { kind: Kind::Broker, title: format!("Rack {rack}"), condition }));
+            rows.push(row.with_target(Target::Table { kind: Kind::Broker, title: format!("Rack {rack}"), condition }));
         }
         let up = brokers.values().filter(|broker| !broker.fenced).count();
-        let summary = if world.is_stopped() || up == brokers.len() {
+        let summary = if context.is_stopped() || up == brokers.len() {
             brokers.len().to_string()
         } else {
             format!("{up} of {} up", brokers.len())
@@ -124,39 +130,39 @@ impl Source for Brokers {
         Some(Listing::new(rows, "No broker is registered.").with_summary(summary))
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        arguments("list brokers")
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("list brokers")
     }
 }
 
 /// `down 48m`. A time that only a snapshot gives is a lower bound.
-pub(in crate::tui) fn broker_state(broker: &Broker, world: &World) -> (Status, String) {
-    match broker.standing() {
-        Standing::Active => (Status::Good, "up".to_owned()),
-        _ if world.is_stopped() => (Status::Inactive, "stopped".to_owned()),
-        Standing::ShuttingDown => (Status::Warning, "shutting down".to_owned()),
-        Standing::Fenced | Standing::Unregistered => {
-            let here = world.here.offset;
+pub(in crate::tui) fn broker_state(broker: &Broker, context: &Context) -> (Status, String) {
+    match broker.state() {
+        BrokerState::Active => (Status::Good, "up".to_owned()),
+        _ if context.is_stopped() => (Status::Inactive, "stopped".to_owned()),
+        BrokerState::ShuttingDown => (Status::Warning, "shutting down".to_owned()),
+        BrokerState::Fenced | BrokerState::Unregistered => {
+            let offset = context.moment.offset;
             // The history may reach back before the snapshot that the state is built on.
-            let mut intervals = world.events.iter().flat_map(|events| events.intervals.iter().rev());
-            let known = intervals.find_map(|interval| match interval.kind {
-                IntervalKind::Broker { id, state } if id == broker.id && interval.start.offset <= here => {
+            let mut intervals = context.events.iter().flat_map(|events| events.intervals.iter().rev());
+            let last_interval = intervals.find_map(|interval| match interval.kind {
+                IntervalKind::Broker { id, state } if id == broker.id && interval.start.offset <= offset => {
                     Some((state, interval))
                 }
                 _ => None,
             });
-            let since = match known {
-                Some((BrokerState::Starting, _)) => return (Status::Warning, "starting".to_owned()),
+            let since = match last_interval {
+                Some((BrokerPhase::Starting, _)) => return (Status::Warning, "starting".to_owned()),
                 Some((_, interval)) => Some((interval.start.time, interval.began_earlier)),
                 None => {
-                    world.state.image().log().origin(broker.fenced_by).map(|origin| (origin.time, origin.in_checkpoint))
+                    context.state.image().log().origin(broker.fenced_by).map(|origin| (origin.time, origin.in_snapshot))
                 }
             };
-            let since = since.filter(|(time, _)| time.0 >= 0).zip(world.here.time);
+            let since = since.filter(|(time, _)| time.0 >= 0).zip(context.moment.time);
             let since = since.map(|((time, is_bound), now)| (now.0.saturating_sub(time.0), is_bound));
             let state = match since {
                 Some((millis @ 1000.., is_bound)) => {
-                    format!("down {}{}", if is_bound { "> " } else { "" }, rounded(millis))
+                    format!("down {}{}", if is_bound { "> " } else { "" }, round_duration(millis))
                 }
                 _ => "down".to_owned(),
             };
@@ -167,9 +173,9 @@ pub(in crate::tui) fn broker_state(broker: &Broker, world: &World) -> (Status, S
 
 /// The topics in trouble, then the largest.
 #[derive(Debug)]
-struct Topics;
+struct TopicPanel;
 
-impl Source for Topics {
+impl RowSource for TopicPanel {
     fn title(&self) -> String {
         "Topics".to_owned()
     }
@@ -178,14 +184,14 @@ impl Source for Topics {
         vec![Column::subject(""), Column::text("")]
     }
 
-    fn load(&self, world: &World, _: bool, watch: &Watch) -> Option<Listing> {
-        let topics = world.state.image().topics();
+    fn load(&self, context: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
+        let topics = context.state.image().topics();
         let mut ranked: Vec<(Reverse<[usize; 3]>, &Topic)> = Vec::with_capacity(topics.len());
         for topic in topics.iter() {
-            watch.go_on(0).then_some(())?;
-            let judged = topic.partitions().iter().filter(|_| !world.is_stopped());
-            let offline = judged.clone().filter(|partition| partition.is_offline()).count();
-            let lagging = judged.filter(|partition| partition.is_under_replicated()).count();
+            progress.advance(0).then_some(())?;
+            let counted_partitions = topic.partitions().iter().filter(|_| !context.is_stopped());
+            let offline = counted_partitions.clone().filter(|partition| partition.is_offline()).count();
+            let lagging = counted_partitions.filter(|partition| partition.is_under_replicated()).count();
             ranked.push((Reverse([offline, lagging, topic.partitions().len()]), topic));
         }
         if ranked.len() > MAX_TOPICS {
@@ -200,9 +206,9 @@ impl Source for Topics {
                 (0, _) => (Status::Warning, format!("{} of {} out of sync", count(lagging), count(size))),
                 _ => (Status::Error, format!("{} of {} offline", count(offline), count(size))),
             };
-            let node = world.by_name(Node::Topic(TopicsBy::Id, topic.id()));
-            let row = Row::new(status, [&**topic.name(), &note]);
-            row.with_node(node.clone()).leading_to(Target::Node(node))
+            let node = context.by_name(Node::Topic(TopicsBy::Id, topic.id()));
+            let row = ListRow::new(status, [&**topic.name(), &note]);
+            row.with_node(node.clone()).with_target(Target::Node(node))
         });
         let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
         Some(
@@ -211,16 +217,16 @@ impl Source for Topics {
         )
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        arguments("list topics")
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("list topics")
     }
 }
 
 /// Which cluster it is, and what was read.
 #[derive(Debug)]
-struct Cluster;
+struct ClusterPanel;
 
-impl Source for Cluster {
+impl RowSource for ClusterPanel {
     fn title(&self) -> String {
         "Cluster".to_owned()
     }
@@ -229,16 +235,16 @@ impl Source for Cluster {
         vec![Column::subject(""), Column::text("")]
     }
 
-    fn load(&self, world: &World, _: bool, _: &Watch) -> Option<Listing> {
-        let image = world.state.image();
+    fn load(&self, context: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
+        let image = context.state.image();
         let log = image.log();
         let level = image.features().metadata_version().map_or("unknown".into(), |(level, _)| level_name(level));
         let bytes = ByteSize(log.files().iter().map(|file| file.size()).sum());
-        let copies = world.input.copies.len();
+        let copies = context.input.copies.len();
         let facts = [
             ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ViewId::Files),
             ("version", format!("metadata.version {level}"), ViewId::Features),
-            ("files", format!("{bytes:#}, up to offset {}", world.here.offset), ViewId::Files),
+            ("files", format!("{bytes:#}, up to offset {}", context.moment.offset), ViewId::Files),
             (
                 "copies",
                 if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() },
@@ -246,12 +252,12 @@ impl Source for Cluster {
             ),
         ];
         let row = |(label, text, view): (&str, String, _)| {
-            Row::new(Status::Plain, [label, &text]).styled(0, theme::DIM).leading_to(Target::View(view))
+            ListRow::new(Status::Plain, [label, &text]).styled(0, theme::DIM).with_target(Target::View(view))
         };
         Some(Listing::new(facts.map(row).into(), "").with_summary(""))
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        arguments("info")
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("info")
     }
 }

@@ -1,25 +1,25 @@
 //! The problems, a line each. The details have their consequences, fixes and objects.
 
 use super::grid::Column;
-use super::listing::{ListView, Listing, Row, Source};
-use super::{View, arguments};
+use super::listing::{ListRow, ListView, Listing, RowSource};
+use super::{View, split_args};
 use crate::problem::Severity;
 use crate::text::counted;
 use crate::tui::keys::Command;
 use crate::tui::theme;
-use crate::tui::work::Watch;
-use crate::tui::world::World;
+use crate::tui::work::TaskProgress;
+use crate::tui::world::Context;
 
 #[derive(Debug)]
 struct Problems {
     with_codes: bool,
 }
 
-pub(super) fn open(with_codes: bool, world: &World) -> Box<dyn View> {
-    ListView::open(Problems { with_codes }, world)
+pub(super) fn open(with_codes: bool, context: &Context) -> Box<dyn View> {
+    ListView::open(Problems { with_codes }, context)
 }
 
-impl Source for Problems {
+impl RowSource for Problems {
     fn title(&self) -> String {
         "Problems".to_owned()
     }
@@ -29,12 +29,12 @@ impl Source for Problems {
         std::iter::once(Column::subject("")).chain(code).collect()
     }
 
-    fn offers(&self) -> &'static [Command] {
-        if self.with_codes { &[Command::All] } else { &[] }
+    fn commands(&self) -> &'static [Command] {
+        if self.with_codes { &[Command::ToggleAll] } else { &[] }
     }
 
-    fn load(&self, world: &World, all: bool, _: &Watch) -> Option<Listing> {
-        let Some(health) = &world.health else {
+    fn load(&self, context: &Context, all: bool, _: &TaskProgress) -> Option<Listing> {
+        let Some(health) = &context.health else {
             return Some(Listing::new(Vec::new(), "checking …").with_summary(""));
         };
         let (notes, serious) =
@@ -43,7 +43,7 @@ impl Source for Problems {
         let all = all || self.with_codes && serious == 0;
         let shown = health.problems.iter().filter(|problem| all || problem.severity > Severity::Info);
         let rows = shown.map(|problem| {
-            let row = Row::new(problem.severity.into(), [&problem.message, problem.code]).styled(1, theme::DIM);
+            let row = ListRow::new(problem.severity.into(), [&problem.message, problem.code]).styled(1, theme::DIM);
             row.with_details(problem.code, problem.details.clone(), None)
         });
         let hint = if all { "" } else { " (a shows them)" };
@@ -54,7 +54,7 @@ impl Source for Problems {
         Some(Listing::new(rows.collect(), "No problem found.").with_summary(summary))
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        arguments("audit")
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("audit")
     }
 }

@@ -1,16 +1,16 @@
 //! The answers of rules on the cases and samples that say what is right (`expect.md` beside the cases, the
 //! README of the samples).
 
-use super::told_by;
-use kraftlens::audit::{Parameters, audit};
-use kraftlens::log::{Base, Log, Options};
+use super::reported_objects;
+use kraftlens::audit::{AuditOptions, audit};
+use kraftlens::log::{BaseSnapshot, Log, LogOptions};
 use std::path::Path;
 use std::sync::Arc;
 
 /// Of a directory, rules with the objects that each names. Rules with none find nothing there.
-type Answer = (&'static str, &'static [(&'static str, &'static [&'static str])]);
+type Expectation = (&'static str, &'static [(&'static str, &'static [&'static str])]);
 
-const ANSWERS: &[Answer] = &[
+const EXPECTED: &[Expectation] = &[
     (
         "tests/cases/BR-41-elr-and-min-isr/after-both",
         &[("elr-min-isr", &["config min.insync.replicas of broker 0: 1 cluster default 2"])],
@@ -103,17 +103,17 @@ const ANSWERS: &[Answer] = &[
 ];
 
 #[test]
-fn rules_tell_what_is_right_of_cases_and_samples() {
+fn rules_match_expectations_of_cases_and_samples() {
     let mut wrong = String::new();
-    for (folder, rules) in ANSWERS {
-        let options = Options { base: Base::Earliest, ..Options::default() };
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
-        let log = Arc::new(Log::open(&folder, &options).unwrap());
-        let audit = audit(&log, &Parameters::default());
-        for (rule, right) in *rules {
-            let told = told_by(rule, &audit);
-            if told != *right {
-                wrong += &format!("{}: {rule} tells {told:#?}\n", folder.display());
+    for (dir, rules) in EXPECTED {
+        let options = LogOptions { base: BaseSnapshot::Earliest, ..LogOptions::default() };
+        let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join(dir);
+        let log = Arc::new(Log::open(&dir, &options).unwrap());
+        let audit = audit(&log, &AuditOptions::default());
+        for (rule, expected) in *rules {
+            let found = reported_objects(rule, &audit);
+            if found != *expected {
+                wrong += &format!("{}: {rule} tells {found:#?}\n", dir.display());
             }
         }
     }

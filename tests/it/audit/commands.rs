@@ -1,22 +1,22 @@
 //! Names from the log in commands that people paste.
 
-use super::audited;
+use super::audit_records;
 use crate::made::{U, broker, cluster, config, feature, partition, topic};
-use kraftlens::audit::Parameters;
+use kraftlens::audit::AuditOptions;
 use kraftlens::ids::NodeId;
 use kraftlens::problem::{Code, Consequence, Severity};
 use kraftlens::record::{RecordBuilder, fields, record};
 
 #[track_caller]
-fn assert_advises(more: &[RecordBuilder], words: &str) {
+fn assert_advises(more: &[RecordBuilder], expected: &str) {
     let records: Vec<_> = (0..).step_by(600).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
-    let ruled = audited(&records, &Parameters::default()).ruled;
-    let steps: Vec<_> = ruled
+    let problems = audit_records(&records, &AuditOptions::default()).rule_problems;
+    let steps: Vec<_> = problems
         .iter()
         .flat_map(|problem| &problem.fixes)
         .filter_map(|fix| Some(fix.command.as_ref()?.to_string()))
         .collect();
-    assert!(steps.iter().any(|step| step.contains(words)), "{words} in {steps:#?}");
+    assert!(steps.iter().any(|step| step.contains(expected)), "{expected} in {steps:#?}");
 }
 
 #[test]
@@ -30,7 +30,7 @@ fn names_are_quoted() {
 }
 
 #[test]
-fn a_host_that_is_none_is_left_out() {
+fn invalid_host_becomes_placeholder() {
     let hostile = |id| {
         broker(id, 3, 33, "a", &[]).set("EndPoints", [fields().set("Name", "A").set("Host", "$(id)").set("Port", id)])
     };
@@ -39,20 +39,20 @@ fn a_host_that_is_none_is_left_out() {
 }
 
 #[test]
-fn a_name_is_not_taken_for_a_placeholder() {
+fn topic_name_is_not_mistaken_for_placeholder() {
     assert_advises(&[config(2, "News", "retention.ms", Some("1"))], "--entity-name News --delete-config");
 }
 
 #[cfg(unix)]
 #[test]
-fn bash_reads_a_name_on_a_page_as_it_was() {
+fn quoted_names_round_trip_through_bash() {
     use kraftlens::page::{Page, Row};
     for name in [r"CORP\ann", r"a\\b\", r"\'; echo no; '\", "\\\x1b[2J'\n$(echo no)", "a\u{202e}b"] {
-        let word = kraftlens::text::shell_word(name);
+        let word = kraftlens::text::shell_quote(name);
         let mut page = Page::default();
         page.rows(vec![Row::command("", format!("printf %s {word} 'b c' {word}"))]);
         for width in [None, Some(10)] {
-            let lines: Vec<_> = page.lines(width).into_iter().map(|line| line.pieces[1].1.clone()).collect();
+            let lines: Vec<_> = page.lines(width).into_iter().map(|line| line.spans[1].1.clone()).collect();
             assert!(lines.concat().bytes().all(|byte| matches!(byte, b' '..=b'~')), "{lines:?}");
             let ran = std::process::Command::new("bash").args(["-c", &lines.join("\n")]).output().unwrap();
             assert_eq!(String::from_utf8(ran.stdout).unwrap(), format!("{name}b c{name}"), "{lines:?}");
@@ -61,11 +61,11 @@ fn bash_reads_a_name_on_a_page_as_it_was() {
 }
 
 #[test]
-fn starting_a_broker_is_known_to_the_plan() {
+fn start_fix_lists_brokers() {
     let (down, later) = (broker(2, 3, 33, "a", &[]).set("Fenced", true), record("NoOpRecord", 0));
     let records: Vec<_> = (0..).step_by(600).zip(cluster().into_iter().chain([down, later])).collect();
-    let ruled = audited(&records, &Parameters::default()).ruled;
-    let down = ruled.iter().find(|problem| problem.code == Code::BROKER_DOWN).unwrap();
+    let problems = audit_records(&records, &AuditOptions::default()).rule_problems;
+    let down = problems.iter().find(|problem| problem.code == Code::BROKER_DOWN).unwrap();
     assert_eq!(down.fixes[0].starts_brokers, [NodeId(2)]);
 }
 
@@ -83,8 +83,8 @@ fn symptoms_are_found_under_every_cause() {
         let short = [topic("u", U), partition(U, 0, &[1, 4]).set("Isr", vec![1]), min_isr];
         let mut records: Vec<_> = cluster().into_iter().chain(short).chain(change).map(|r| (0, r)).collect();
         records.extend((1..=seconds / 50).map(|n| (n * 50, record("NoOpRecord", 0))));
-        let ruled = audited(&records, &Parameters::default()).ruled;
-        let problem = ruled.iter().find(|problem| problem.code.as_str() == cause).expect(cause);
+        let problems = audit_records(&records, &AuditOptions::default()).rule_problems;
+        let problem = problems.iter().find(|problem| problem.code.as_str() == cause).expect(cause);
         let symptoms: Vec<_> = problem.consequences.iter().filter_map(Consequence::code).collect();
         assert_eq!(symptoms, [Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION], "{cause}");
         assert_eq!(problem.severity, Severity::Error, "{cause}");

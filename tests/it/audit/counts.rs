@@ -2,8 +2,8 @@
 
 use crate::random_history::History;
 use kraftlens::analysis::PartitionCounts;
-use kraftlens::audit::{Audit, Parameters, audit};
-use kraftlens::log::{Log, Options};
+use kraftlens::audit::{Audit, AuditOptions, audit};
+use kraftlens::log::{Log, LogOptions};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -15,21 +15,23 @@ fn every_offline_partition_is_reported() {
         let temp = tempfile::tempdir().unwrap();
         let path = temp.path().join(seed.to_string());
         History::new(seed).write(&path);
-        let log = Arc::new(Log::open(&path, &Options::default()).unwrap());
-        agrees_with_counts(&audit(&log, &Parameters::default()), &path);
+        let log = Arc::new(Log::open(&path, &LogOptions::default()).unwrap());
+        assert_matches_counts(&audit(&log, &AuditOptions::default()), &path);
     }
 }
 
 /// The audit reports every offline partition, under one cause or several, and invents none of any kind.
-fn agrees_with_counts(audit: &Audit, path: &Path) {
+fn assert_matches_counts(audit: &Audit, path: &Path) {
     let found = |rule: &str| {
-        let problem = audit.ruled.iter().find(|problem| problem.code.as_str() == rule);
-        problem.and_then(|problem| problem.evidence.as_ref()).map_or(0, |evidence| evidence.count)
+        let problem = audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule);
+        problem.and_then(|problem| problem.affected.as_ref()).map_or(0, |evidence| evidence.count)
     };
-    let counts = PartitionCounts::of(audit.judged().image());
-    let causes = audit.ruled.iter().flat_map(|problem| &problem.consequences);
-    let caused: u64 =
-        causes.filter(|follows| follows.kind.label() == "offline").map(|follows| follows.partitions).sum();
+    let counts = PartitionCounts::new(audit.effective_state().image());
+    let causes = audit.rule_problems.iter().flat_map(|problem| &problem.consequences);
+    let caused: u64 = causes
+        .filter(|consequence| consequence.kind.label() == "offline")
+        .map(|consequence| consequence.partitions)
+        .sum();
     let own = found("offline-partition");
     assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());
     assert!(found("under-replicated-partition") <= counts.under_replicated, "{}", path.display());

@@ -5,11 +5,11 @@ use crate::support::project;
 use kraftlens::analysis::ConfigSource as S;
 use kraftlens::analysis::{EffectiveConfigs, MinIsr};
 use kraftlens::image::State;
-use kraftlens::log::{Log, Options, ServerProperties};
+use kraftlens::log::{Log, LogOptions, ServerProperties};
 use std::sync::Arc;
 
 /// Where a config is set and what for, the strongest first.
-fn told(settings: Vec<kraftlens::analysis::Setting>) -> Vec<(S, Option<String>)> {
+fn sources(settings: Vec<kraftlens::analysis::Setting>) -> Vec<(S, Option<String>)> {
     settings.into_iter().map(|s| (s.source, s.value)).collect()
 }
 
@@ -19,21 +19,21 @@ fn set(source: S, value: &str) -> (S, Option<String>) {
 
 /// The table of the case's right answer.
 #[test]
-fn a_broker_takes_the_strongest_of_all_places() {
+fn broker_config_follows_precedence() {
     let case = project().join("tests/cases/BR-43-effective-broker-config");
-    let log = Log::open(&case, &Options::default()).unwrap();
+    let log = Log::open(&case, &LogOptions::default()).unwrap();
     let state = State::read(Arc::new(log));
-    let configs = EffectiveConfigs::of(state.image(), None);
-    let of = |broker| told(configs.of_broker(broker, "num.io.threads"));
+    let configs = EffectiveConfigs::new(state.image(), None);
+    let settings_for = |broker| sources(configs.broker_settings(broker, "num.io.threads"));
     let default = || set(S::Default, "8");
     let cluster = || set(S::ClusterDefault, "4");
-    assert_eq!(of(1), [cluster(), set(S::BrokerStatic, "2"), default()]);
-    assert_eq!(of(2), [set(S::Broker, "6"), cluster(), set(S::BrokerStatic, "8"), default()]);
-    assert_eq!(of(3), [cluster(), default()]);
+    assert_eq!(settings_for(1), [cluster(), set(S::BrokerStatic, "2"), default()]);
+    assert_eq!(settings_for(2), [set(S::Broker, "6"), cluster(), set(S::BrokerStatic, "8"), default()]);
+    assert_eq!(settings_for(3), [cluster(), default()]);
 }
 
 #[test]
-fn a_topic_takes_from_its_leader_what_it_does_not_set() {
+fn topic_config_falls_back_to_leader() {
     let mut records = cluster();
     records.extend([
         config(4, "2", "log.retention.ms", Some("300000")),
@@ -43,33 +43,33 @@ fn a_topic_takes_from_its_leader_what_it_does_not_set() {
         broker(4, 3, 33, "d", &[("log.retention.hours", Some("2"))]),
     ]);
     let state = state(&records);
-    let configs = EffectiveConfigs::of(state.image(), None);
-    let of = |topic, broker| told(configs.of_topic(topic, broker, "retention.ms"));
-    assert_eq!(of("t", 2)[0], set(S::Topic, "86400000"));
+    let configs = EffectiveConfigs::new(state.image(), None);
+    let settings_for = |topic, broker| sources(configs.topic_settings(topic, broker, "retention.ms"));
+    assert_eq!(settings_for("t", 2)[0], set(S::Topic, "86400000"));
     let default = || set(S::Default, "604800000");
-    assert_eq!(of("u", 2), [set(S::Broker, "300000"), set(S::ClusterDefault, "-1"), default()]);
-    assert_eq!(of("u", 4), [set(S::ClusterDefault, "-1"), set(S::BrokerStatic, "7200000"), default()]);
+    assert_eq!(settings_for("u", 2), [set(S::Broker, "300000"), set(S::ClusterDefault, "-1"), default()]);
+    assert_eq!(settings_for("u", 4), [set(S::ClusterDefault, "-1"), set(S::BrokerStatic, "7200000"), default()]);
 }
 
 #[test]
-fn a_given_file_stands_in_for_what_a_broker_does_not_report() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("server.properties");
+fn server_properties_replace_unreported_configs() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("server.properties");
     std::fs::write(&path, "min.insync.replicas=3\n").unwrap();
     let file = ServerProperties::read(&path).unwrap();
     // Broker 1 reports 2, broker 2 nothing, and broker 4 a file without the key.
     let mut records = cluster();
     records.push(broker(4, 3, 33, "d", &[("super.users", None)]));
     let state = state(&records);
-    let of = |id| MinIsr::with(EffectiveConfigs::of(state.image(), Some(&file))).resolve(None, id);
-    assert_eq!(of(1), (2, S::BrokerStatic));
-    assert_eq!(of(2), (3, S::File));
-    assert_eq!(of(4), (1, S::Default));
+    let settings_for = |id| MinIsr::from_configs(EffectiveConfigs::new(state.image(), Some(&file))).resolve(None, id);
+    assert_eq!(settings_for(1), (2, S::BrokerStatic));
+    assert_eq!(settings_for(2), (3, S::File));
+    assert_eq!(settings_for(4), (1, S::Default));
 }
 
 /// A null counts as not set: the next key that may give the default is asked.
 #[test]
-fn a_null_of_a_file_leads_to_the_next_key() {
+fn null_static_config_falls_back_to_synonym() {
     let mut records = cluster();
     records.extend([
         broker(
@@ -82,12 +82,12 @@ fn a_null_of_a_file_leads_to_the_next_key() {
         broker(5, 3, 33, "d", &[("log.retention.ms", None)]),
     ]);
     let state = state(&records);
-    let configs = EffectiveConfigs::of(state.image(), None);
+    let configs = EffectiveConfigs::new(state.image(), None);
     let default = set(S::Default, "604800000");
-    let of = |broker| told(configs.of_any_topic(broker, "retention.ms"));
-    assert_eq!(of(4), [set(S::BrokerStatic, "7200000"), default.clone()]);
-    assert_eq!(of(5), [default]);
+    let settings_for = |broker| sources(configs.inherited_topic_settings(broker, "retention.ms"));
+    assert_eq!(settings_for(4), [set(S::BrokerStatic, "7200000"), default.clone()]);
+    assert_eq!(settings_for(5), [default]);
     // What the broker itself has is null, and that is told.
-    let own = told(configs.of_broker(5, "log.retention.ms"));
+    let own = sources(configs.broker_settings(5, "log.retention.ms"));
     assert_eq!(own[0], (S::BrokerStatic, None));
 }

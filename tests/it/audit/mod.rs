@@ -17,10 +17,10 @@ mod stops;
 use crate::large;
 use crate::made::{cluster, write};
 use crate::support::project;
-use kraftlens::audit::{Audit, Parameters, RULES, audit};
+use kraftlens::audit::{Audit, AuditOptions, RULES, audit};
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use kraftlens::problem::{Problem, Severity};
 use kraftlens::record::RecordBuilder;
 use std::path::{Path, PathBuf};
@@ -30,31 +30,31 @@ use std::sync::Arc;
 /// [`cluster`], one a second.
 struct Example {
     rule: &'static str,
-    breaks: Vec<RecordBuilder>,
-    /// The objects that it names, as an [`Evidence`] is compared.
-    tells: &'static [&'static str],
+    violating: Vec<RecordBuilder>,
+    /// The objects that it names, as an [`ReportedObject`] is compared.
+    expected: &'static [&'static str],
     /// Does not break it, by little.
-    near: Vec<RecordBuilder>,
+    near_miss: Vec<RecordBuilder>,
 }
 
 /// An object that a rule reports, and what it says about it.
 #[derive(Debug, PartialEq)]
-struct Evidence {
+struct ReportedObject {
     object: String,
-    what: String,
+    detail: String,
 }
 
 /// Compares with `OBJECT: FACT FACT ...`. The facts must appear in order and include every number, whatever the wording.
-impl PartialEq<&str> for Evidence {
+impl PartialEq<&str> for ReportedObject {
     fn eq(&self, expected: &&str) -> bool {
-        fn words(text: &str) -> impl Iterator<Item = &str> {
-            text.split([' ', ',', ';', ':', '(', ')']).filter(|word| !word.is_empty())
+        fn tokens(text: &str) -> impl Iterator<Item = &str> {
+            text.split([' ', ',', ';', ':', '(', ')']).filter(|token| !token.is_empty())
         }
         let Some(facts) = expected.strip_prefix(&format!("{}:", self.object)) else { return false };
-        let is_number = |word: &&str| word.contains(|c: char| c.is_ascii_digit());
-        let mut found = words(&self.what);
-        words(facts).all(|fact| found.any(|word| word == fact))
-            && words(facts).filter(is_number).eq(words(&self.what).filter(is_number))
+        let is_number = |token: &&str| token.contains(|c: char| c.is_ascii_digit());
+        let mut found = tokens(&self.detail);
+        tokens(facts).all(|fact| found.any(|token| token == fact))
+            && tokens(facts).filter(is_number).eq(tokens(&self.detail).filter(is_number))
     }
 }
 
@@ -73,7 +73,7 @@ fn examples() -> Vec<Example> {
 }
 
 /// Audits records that are appended at these times, in seconds.
-fn audited(records: &[(i64, RecordBuilder)], parameters: &Parameters) -> Audit {
+fn audit_records(records: &[(i64, RecordBuilder)], parameters: &AuditOptions) -> Audit {
     let mut bytes = Vec::new();
     for (offset, (second, record)) in (0..).zip(records) {
         let value = record.to_bytes().unwrap();
@@ -85,10 +85,10 @@ fn audited(records: &[(i64, RecordBuilder)], parameters: &Parameters) -> Audit {
         };
         batch.write(&mut bytes);
     }
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join(segment_name(Offset(0))), bytes).unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
     // So small a file is read into memory: the directory may go.
-    let log = Arc::new(Log::open(folder.path(), &Options::default()).unwrap());
+    let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
     audit(&log, parameters)
 }
 
@@ -100,11 +100,11 @@ fn case(name: &str) -> PathBuf {
 }
 
 fn open(path: &Path) -> Arc<Log> {
-    Arc::new(Log::open(path, &Options::default()).unwrap())
+    Arc::new(Log::open(path, &LogOptions::default()).unwrap())
 }
 
 fn audit_case(name: &str) -> Audit {
-    audit(&open(&case(name)), &Parameters::default())
+    audit(&open(&case(name)), &AuditOptions::default())
 }
 
 /// The errors and warnings, worst first.
@@ -130,37 +130,37 @@ fn fixes(problem: &Problem) -> String {
 }
 
 /// What a rule says of the cluster with more records, one a second.
-fn told(rule: &str, more: &[RecordBuilder]) -> Vec<Evidence> {
+fn reported(rule: &str, more: &[RecordBuilder]) -> Vec<ReportedObject> {
     let records: Vec<_> = (0..).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
-    told_by(rule, &audited(&records, &Parameters::default()))
+    reported_objects(rule, &audit_records(&records, &AuditOptions::default()))
 }
 
-fn told_by(rule: &str, audit: &Audit) -> Vec<Evidence> {
-    let found = audit.ruled.iter().filter(|f| f.code.as_str() == rule);
-    let objects = found.flat_map(|problem| problem.evidence.iter().flat_map(|e| &e.objects));
-    objects.map(|o| Evidence { object: o.object.to_string(), what: o.what.to_string() }).collect()
+fn reported_objects(rule: &str, audit: &Audit) -> Vec<ReportedObject> {
+    let found = audit.rule_problems.iter().filter(|f| f.code.as_str() == rule);
+    let objects = found.flat_map(|problem| problem.affected.iter().flat_map(|e| &e.objects));
+    objects.map(|o| ReportedObject { object: o.name.to_string(), detail: o.description.to_string() }).collect()
 }
 
 /// The same, without what it says of the cluster as it is.
-fn told_more(rule: &str, more: &[RecordBuilder]) -> Vec<Evidence> {
-    let before = told(rule, &[]);
-    let mut told = told(rule, more);
-    told.retain(|words| !before.contains(words));
-    told
+fn newly_reported(rule: &str, more: &[RecordBuilder]) -> Vec<ReportedObject> {
+    let before = reported(rule, &[]);
+    let mut reported = reported(rule, more);
+    reported.retain(|object| !before.contains(object));
+    reported
 }
 
 #[test]
-fn rules_find_what_breaks_them_and_no_near_miss() {
+fn rules_report_violations_and_ignore_near_misses() {
     let mut wrong = String::new();
     for example in examples() {
         let rule = example.rule;
-        let told = told_more(rule, &example.breaks);
-        let near = told_more(rule, &example.near);
-        if told != example.tells {
-            wrong += &format!("{rule} tells {told:#?}\nand not {:#?}\n", example.tells);
+        let reported = newly_reported(rule, &example.violating);
+        let near_miss = newly_reported(rule, &example.near_miss);
+        if reported != example.expected {
+            wrong += &format!("{rule} tells {reported:#?}\nand not {:#?}\n", example.expected);
         }
-        if !near.is_empty() {
-            wrong += &format!("{rule} tells of a near miss {near:#?}\n");
+        if !near_miss.is_empty() {
+            wrong += &format!("{rule} tells of a near miss {near_miss:#?}\n");
         }
     }
     assert!(wrong.is_empty(), "{wrong}");
@@ -168,7 +168,7 @@ fn rules_find_what_breaks_them_and_no_near_miss() {
 
 /// Rules that need more than records one a second: their tests stand beside the examples, or their cases in
 /// tests/it/diagnosis.rs.
-const APART: &[&str] = &[
+const TESTED_ELSEWHERE: &[&str] = &[
     "old-metadata-version",
     "server-properties",
     "failed-elections",
@@ -199,42 +199,42 @@ const APART: &[&str] = &[
 ];
 
 #[test]
-fn every_rule_has_an_example() {
+fn every_rule_has_example() {
     let examples = examples();
     for rule in RULES {
         let id = rule.code.id;
         let has_one = examples.iter().any(|example| example.rule == id);
-        assert!(has_one || APART.contains(&id), "{id}");
+        assert!(has_one || TESTED_ELSEWHERE.contains(&id), "{id}");
     }
 }
 
 #[test]
-fn a_folder_that_is_not_the_voters_is_told() {
-    let folder = tempfile::tempdir().unwrap();
-    write(folder.path(), &cluster());
-    let told = |directory: u8| {
+fn replaced_voter_directory_is_reported() {
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), &cluster());
+    let reported = |directory: u8| {
         let id = Uuid([directory; 16]);
         let identity = format!("version=1\nnode.id=3000\ncluster.id=c\ndirectory.id={id}\n");
-        std::fs::write(folder.path().join("meta.properties"), identity).unwrap();
-        let log = Arc::new(Log::open(folder.path(), &Options::default()).unwrap());
-        told_by("replaced-voter-directory", &audit(&log, &Parameters::default()))
+        std::fs::write(dir.path().join("meta.properties"), identity).unwrap();
+        let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
+        reported_objects("replaced-voter-directory", &audit(&log, &AuditOptions::default()))
     };
-    assert_eq!(told(1), [""; 0]);
-    assert_eq!(told(9), ["voter 3000: directory.id CQkJCQkJCQkJCQkJCQkJCQ AQEBAQEBAQEBAQEBAQEBAQ"]);
+    assert_eq!(reported(1), [""; 0]);
+    assert_eq!(reported(9), ["voter 3000: directory.id CQkJCQkJCQkJCQkJCQkJCQ AQEBAQEBAQEBAQEBAQEBAQ"]);
 }
 
 /// Each core passes some of the topics, and what all of them find is put together in the order of names.
 #[test]
-fn one_core_finds_what_many_find() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = large::checkpoint_with(folder.path(), 300, 4, 250);
-    let log = Arc::new(Log::open(&path, &Options::default()).unwrap());
+fn result_is_independent_of_thread_count() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = large::write_snapshot_with_shrunk_isr(dir.path(), 300, 4, 250);
+    let log = Arc::new(Log::open(&path, &LogOptions::default()).unwrap());
     let found = |threads| {
         let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build().unwrap();
-        pool.install(|| audit(&log, &Parameters::default())).ruled
+        pool.install(|| audit(&log, &AuditOptions::default())).rule_problems
     };
     let one = found(1);
-    let count = |id| one.iter().find(|problem| problem.code.as_str() == id)?.evidence.as_ref().map(|all| all.count);
+    let count = |id| one.iter().find(|problem| problem.code.as_str() == id)?.affected.as_ref().map(|all| all.count);
     assert_eq!(count("unavailable-partition"), Some(1200));
     assert_eq!(count("unregistered-broker"), Some(100));
     assert_eq!(found(8), one);

@@ -1,47 +1,47 @@
 //! Logs that end like a shutdown or a fresh cluster, but are neither; and the near misses that are.
 
-use super::{alarms, assert_alarms, audit_case, case, fixes, open, problem, told_by};
-use crate::started::copy_folder;
+use super::{alarms, assert_alarms, audit_case, case, fixes, open, problem, reported_objects};
+use crate::started::copy_dir;
 use crate::support::{has_facts, numbers};
 use kraftlens::activity::Stop;
-use kraftlens::audit::{Audit, Parameters, audit};
+use kraftlens::audit::{Audit, AuditOptions, audit};
 use kraftlens::diagnosis::Situation;
 use kraftlens::ids::{NodeId, Offset};
-use kraftlens::log::{Base, ServerProperties};
+use kraftlens::log::{BaseSnapshot, ServerProperties};
 use kraftlens::problem::Severity::{Error, Warning};
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
 fn situation(name: &str) -> Situation {
-    Situation::of(&audit_case(name))
+    Situation::from_audit(&audit_case(name))
 }
 
 fn stop(audit: &Audit) -> Option<Stop> {
-    match Situation::of(audit) {
+    match Situation::from_audit(audit) {
         Situation::Stopped { how, .. } => Some(how),
         _ => None,
     }
 }
 
 fn audit_at(name: &str, offset: i64) -> Audit {
-    let then = open(&case(name)).again(Some(Offset(offset)), Base::Newest).unwrap();
-    audit(&Arc::new(then), &Parameters::default())
+    let then = open(&case(name)).reopen(Some(Offset(offset)), BaseSnapshot::Newest).unwrap();
+    audit(&Arc::new(then), &AuditOptions::default())
 }
 
 /// Audits a changed copy of a case.
-fn changed(name: &str, change: impl Fn(&Path)) -> (Situation, Vec<&'static str>) {
+fn audit_changed_copy(name: &str, change: impl Fn(&Path)) -> (Situation, Vec<&'static str>) {
     let copy = tempfile::tempdir().unwrap();
-    copy_folder(&case(name), copy.path());
+    copy_dir(&case(name), copy.path());
     change(copy.path());
-    let audit = audit(&open(copy.path()), &Parameters::default());
-    (Situation::of(&audit), alarms(&audit).into_iter().map(|(_, code)| code).collect())
+    let audit = audit(&open(copy.path()), &AuditOptions::default());
+    (Situation::from_audit(&audit), alarms(&audit).into_iter().map(|(_, code)| code).collect())
 }
 
 const INDEX: &str = "__cluster_metadata-0/00000000000000000000.index";
 
 #[test]
-fn cases_raise_their_alarms_and_near_misses_none() {
+fn cases_report_expected_problems() {
     assert_alarms(&[
         ("KF-11/all-crashed", &[(Error, "broker-down")]),
         ("KF-11/one-is-left", &[(Warning, "broker-down")]),
@@ -71,18 +71,18 @@ fn cases_raise_their_alarms_and_near_misses_none() {
 
 /// KF-11: the last broker is fenced at offset 55, and NoOps follow up to 415.
 #[test]
-fn a_crash_of_all_brokers_is_an_outage_from_its_first_record() {
+fn crash_of_all_brokers_is_outage_immediately() {
     for offset in [55, 56, 200, 415] {
         let audit = audit_at("KF-11/all-crashed", offset);
         assert_eq!((stop(&audit), alarms(&audit)), (None, vec![(Error, "broker-down")]), "{offset}");
         let down = problem(&audit, "broker-down");
-        assert_eq!((down.evidence.as_ref().unwrap().count, down.consequences[0].partitions), (3, 3));
+        assert_eq!((down.affected.as_ref().unwrap().count, down.consequences[0].partitions), (3, 3));
     }
     assert_eq!(stop(&audit_case("KF-11/shut-down")), Some(Stop::Clean));
 }
 
 #[test]
-fn the_past_is_no_shutdown_if_the_cluster_ran_on() {
+fn earlier_state_is_no_shutdown_if_log_continues() {
     for (name, offsets) in [("RF-01/one-broker-down", [42, 43, 57]), ("KF-11/one-is-left", [43, 44, 100])] {
         for offset in offsets {
             let audit = audit_at(name, offset);
@@ -94,7 +94,7 @@ fn the_past_is_no_shutdown_if_the_cluster_ran_on() {
 }
 
 #[test]
-fn the_past_has_no_problems_that_came_later() {
+fn earlier_state_omits_later_problems() {
     for name in ["RF-03/five-hours-on", "RF-27/one-process", "RF-28/same-winner/n1", "RF-23/left-running"] {
         assert_ne!(alarms(&audit_case(name)), [], "{name}");
         assert_eq!(alarms(&audit_at(name, 30)), [], "{name}");
@@ -102,7 +102,7 @@ fn the_past_has_no_problems_that_came_later() {
 }
 
 #[test]
-fn side_files_show_whether_a_shutdown_finished() {
+fn side_files_show_whether_shutdown_finished() {
     for (name, expected) in [
         ("RF-22/killed-while-stopping", Stop::Unfinished),
         ("RF-22/clean", Stop::Clean),
@@ -115,17 +115,18 @@ fn side_files_show_whether_a_shutdown_finished() {
         assert_eq!(stop(&audit_case(name)), Some(expected), "{name}");
     }
     for lost in [".lock", INDEX] {
-        let (situation, _) = changed("RF-22/killed-while-stopping", |node| fs::remove_file(node.join(lost)).unwrap());
+        let (situation, _) =
+            audit_changed_copy("RF-22/killed-while-stopping", |node| fs::remove_file(node.join(lost)).unwrap());
         assert!(matches!(situation, Situation::Stopped { how: Stop::Unfinished, .. }), "without {lost}");
     }
     assert!(matches!(situation("RF-22/started-again"), Situation::Starting { since } if since.offset == Offset(41)));
 }
 
 #[test]
-fn a_lost_majority_is_found_on_a_follower_too() {
+fn lost_majority_is_found_on_follower() {
     assert!(matches!(situation("RF-23/left-running"), Situation::NoLeader { last: Some(_) }));
     let with_leader = |leader: &str| {
-        changed("RF-23/left-running", |node| {
+        audit_changed_copy("RF-23/left-running", |node| {
             let path = node.join("__cluster_metadata-0/quorum-state");
             let state = fs::read_to_string(&path).unwrap().replace("-1,\"leaderEpoch\":2", leader);
             fs::write(path, state).unwrap();
@@ -138,7 +139,7 @@ fn a_lost_majority_is_found_on_a_follower_too() {
 }
 
 #[test]
-fn a_node_that_ran_is_not_called_never_started() {
+fn started_node_is_not_never_started() {
     assert_eq!(situation("KF-12/only-formatted/node-4"), Situation::NeverStarted);
     assert_eq!(situation("KF-12/no-leader/node-4"), Situation::AwaitingLeader);
     assert_eq!(situation("NB-22/node-0"), Situation::NoLeader { last: None });
@@ -147,27 +148,29 @@ fn a_node_that_ran_is_not_called_never_started() {
 
 #[test]
 fn starts_are_counted_by_epochs_and_processes() {
-    let first = |name, rule| told_by(rule, &audit_case(name)).remove(0).what;
+    let first = |name, rule| reported_objects(rule, &audit_case(name)).remove(0).detail;
     assert!(first("RF-21/gives-up-after-a-minute", "failed-starts").starts_with("3 "));
     assert!(first("RF-21/gives-up-five-times", "failed-starts").starts_with("5 "));
     assert!(has_facts(&first("RF-31/six-starts", "flapping-node"), &["5 times"]));
     assert!(has_facts(&first("RF-27/one-process", "missing-snapshot"), &["2h"]));
-    assert_eq!(told_by("flapping-node", &audit_case("RF-31/two-starts")), [""; 0]);
+    assert_eq!(reported_objects("flapping-node", &audit_case("RF-31/two-starts")), [""; 0]);
     // A controller without a broker may be restarted at will.
     let remove = |node: &Path| {
         for name in [".kafka_cleanshutdown", "recovery-point-offset-checkpoint"] {
             fs::remove_file(node.join(name)).unwrap();
         }
     };
-    assert_eq!(changed("RF-21/gives-up-after-a-minute", remove).1, [""; 0]);
+    assert_eq!(audit_changed_copy("RF-21/gives-up-after-a-minute", remove).1, [""; 0]);
 }
 
 #[test]
-fn an_unfollowed_leader_names_the_connection_to_check() {
+fn unfollowed_leader_names_connection_to_check() {
     let audit = audit_case("RF-28/same-winner/n1");
     let named: Vec<_> = fixes(problem(&audit, "unfollowed-leader")).lines().map(numbers).collect();
     assert_eq!(named, [vec![2, 1], vec![3]]);
-    assert!(matches!(Situation::of(&audit), Situation::NoLeader { last: Some(last) } if last.offset == Offset(41)));
+    assert!(
+        matches!(Situation::from_audit(&audit), Situation::NoLeader { last: Some(last) } if last.offset == Offset(41))
+    );
 }
 
 #[test]
@@ -176,12 +179,12 @@ fn controllers_must_be_super_users() {
         let file = tempfile::NamedTempFile::new().unwrap();
         fs::write(&file, fs::read_to_string(case(name)).unwrap().replace(change.0, change.1)).unwrap();
         let properties = Some(ServerProperties::read(file.path()).unwrap());
-        audit(&open(&case("NB-22/node-0")), &Parameters { properties, ..Parameters::default() })
+        audit(&open(&case("NB-22/node-0")), &AuditOptions { properties, ..AuditOptions::default() })
     };
     let refused = with("NB-22/admin-only.properties", ("", ""));
     assert_eq!(alarms(&refused), [(Error, "server-properties")]);
     assert!(fixes(problem(&refused, "server-properties")).contains("User:quorum"));
-    assert!(!format!("{:?}", refused.ruled).contains("not-to-be-shown"));
+    assert!(!format!("{:?}", refused.rule_problems).contains("not-to-be-shown"));
     assert_eq!(alarms(&with("NB-22/with-quorum-user.properties", ("", ""))), [(Warning, "failed-elections")]);
     let over = |protocol| with("NB-22/with-quorum-user.properties", ("CONTROLLER:SASL_PLAINTEXT", protocol));
     assert!(fixes(problem(&over("CONTROLLER:PLAINTEXT"), "server-properties")).contains("User:ANONYMOUS"));
@@ -189,7 +192,7 @@ fn controllers_must_be_super_users() {
 }
 
 #[test]
-fn quorum_state_names_the_voters_when_the_log_does_not() {
+fn voters_fall_back_to_quorum_state() {
     let audit = audit_case("KF-22/voter");
     assert_eq!(audit.state.image().quorum().voter_ids(), [31, 32, 33].map(NodeId));
     assert_eq!(alarms(&audit), []);

@@ -1,11 +1,11 @@
 //! Cases in which the usual advice is wrong, or in which a setting breaks the next start.
 
-use super::{alarms, assert_alarms, audit_case, audited, case, fixes, open, problem, told, told_by};
+use super::{alarms, assert_alarms, audit_case, audit_records, case, fixes, open, problem, reported, reported_objects};
 use crate::cli::{arg, kraftlens};
 use crate::made::{cluster, config};
-use crate::started::copy_folder;
+use crate::started::copy_dir;
 use crate::support::{has_facts, numbers};
-use kraftlens::audit::{Parameters, audit};
+use kraftlens::audit::{AuditOptions, audit};
 use kraftlens::diagnosis::Situation;
 use kraftlens::log::ServerProperties;
 use kraftlens::problem::Severity::{Error, Info, Warning};
@@ -14,14 +14,14 @@ fn advice(name: &str, code: &str) -> String {
     fixes(problem(&audit_case(name), code))
 }
 
-fn with_properties(text: &str) -> Parameters {
+fn with_properties(text: &str) -> AuditOptions {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, text).unwrap();
-    Parameters { properties: Some(ServerProperties::read(file.path()).unwrap()), ..Parameters::default() }
+    AuditOptions { properties: Some(ServerProperties::read(file.path()).unwrap()), ..AuditOptions::default() }
 }
 
 #[test]
-fn cases_raise_their_alarms_and_near_misses_none() {
+fn cases_report_expected_problems() {
     assert_alarms(&[
         ("KF-14/from-8-to-40", &[(Warning, "refused-thread-count")]),
         ("KF-14/from-8-to-12", &[]),
@@ -57,16 +57,16 @@ fn cases_raise_their_alarms_and_near_misses_none() {
 }
 
 #[test]
-fn a_thread_count_is_checked_against_the_file() {
+fn thread_count_is_checked_against_server_properties() {
     let log = open(&case("KF-14/from-8-to-40"));
     for (in_file, is_refused) in [(19, true), (20, false), (81, false), (82, true)] {
         let found = audit(&log, &with_properties(&format!("num.io.threads={in_file}")));
-        assert_eq!(!told_by("refused-thread-count", &found).is_empty(), is_refused, "{in_file}");
+        assert_eq!(!reported_objects("refused-thread-count", &found).is_empty(), is_refused, "{in_file}");
     }
 }
 
 #[test]
-fn connection_limits_must_leave_room_for_the_nodes() {
+fn connection_limit_must_leave_room_for_nodes() {
     for (broker, key, value, is_lockout) in [
         ("", "max.connections", "1", true),
         ("", "max.connections", "1000", false),
@@ -75,31 +75,31 @@ fn connection_limits_must_leave_room_for_the_nodes() {
         ("", "listener.name.external.max.connections", "0", false),
         ("1", "max.connections", "1", false),
     ] {
-        let found = told("connection-limit", &[config(4, broker, key, Some(value))]);
+        let found = reported("connection-limit", &[config(4, broker, key, Some(value))]);
         assert_eq!(!found.is_empty(), is_lockout, "{broker} {key}={value}");
     }
     let records: Vec<_> =
         (0..).zip(cluster().into_iter().chain([config(4, "", "max.connections", Some("1"))])).collect();
-    let found = audited(&records, &Parameters::default());
+    let found = audit_records(&records, &AuditOptions::default());
     let delete = problem(&found, "connection-limit").fixes[0].command.as_ref().unwrap();
     assert!(delete.argv.iter().any(|arg| arg == "--entity-default"), "{delete}");
 }
 
 #[test]
-fn a_broker_with_the_id_of_a_controller_is_not_given_its_role() {
+fn zk_broker_with_voter_id_gets_no_role_advice() {
     let file = "node.id=3\nprocess.roles=broker\ncontroller.quorum.voters=3@a:1,4@b:1,5@c:1";
     let found = audit(&open(&case("KF-15/id-3-twice")), &with_properties(file));
-    assert!(!alarms(&found).contains(&(Error, "server-properties")), "{:?}", found.ruled);
+    assert!(!alarms(&found).contains(&(Error, "server-properties")), "{:?}", found.rule_problems);
 }
 
 #[test]
-fn fixes_are_only_those_that_kafka_accepts() {
+fn fixes_match_what_kafka_accepts() {
     assert!(advice("KF-16/old-replica-in-sync", "broker-down").contains("cancel"));
     let behind = advice("KF-16/old-replicas-behind", "broker-down");
     assert!(!behind.contains("cancel") && has_facts(&behind, &["stock-0", "8"]), "{behind}");
     assert!(problem(&audit_case("KF-16/old-replicas-behind"), "broker-down").summary.contains("stock-0"));
 
-    assert_eq!(told_by("under-min-isr", &audit_case("KF-17/one-lags")), ["stock-0: 2 3 3 5"]);
+    assert_eq!(reported_objects("under-min-isr", &audit_case("KF-17/one-lags")), ["stock-0: 2 3 3 5"]);
     assert!(!advice("KF-17/one-lags", "under-min-isr").contains("add replicas"));
     assert!(advice("RF-06/one-replica-3.6", "under-min-isr").contains("add replicas"));
 
@@ -118,22 +118,22 @@ fn fixes_are_only_those_that_kafka_accepts() {
 }
 
 #[test]
-fn a_segment_of_many_zeros_has_lost_records() {
+fn large_zero_segment_is_error() {
     let copy = tempfile::tempdir().unwrap();
-    copy_folder(&case("KF-24/zeros-after-a-roll"), copy.path());
-    let severity = || problem(&audit(&open(copy.path()), &Parameters::default()), "zero-tail").severity;
+    copy_dir(&case("KF-24/zeros-after-a-roll"), copy.path());
+    let severity = || problem(&audit(&open(copy.path()), &AuditOptions::default()), "zero-tail").severity;
     assert_eq!(severity(), Info);
     std::fs::write(copy.path().join("__cluster_metadata-0/00000000000000000033.log"), [0; 50_000]).unwrap();
     assert_eq!(severity(), Error);
 }
 
 #[test]
-fn the_file_of_formatting_is_not_the_state_of_its_node() {
-    assert_eq!(Situation::of(&audit_case("KF-21/user-created/bootstrap.checkpoint")), Situation::FormatFile);
+fn bootstrap_checkpoint_is_format_file() {
+    assert_eq!(Situation::from_audit(&audit_case("KF-21/user-created/bootstrap.checkpoint")), Situation::FormatFile);
 }
 
 #[test]
-fn a_credential_shows_when_and_how_it_was_set() {
+fn scram_list_shows_when_and_how_set() {
     for (name, day, with) in [("old-volume", "2026-01-01", "format"), ("password-set-again", "2026-01-04", "alter")] {
         let ran = kraftlens(["list", "scram", arg(&case("NB-26/").join(name)), "--columns", "setAt,setWith"]);
         assert!(ran.out.contains(day) && ran.out.contains(with), "{name}: {}", ran.out);

@@ -1,9 +1,9 @@
 //! Rules on ACLs, credentials and tokens. The cluster that the examples begin with lets alice read topic t,
 //! and forbids bob to write to what begins with pay.
 
-use super::{Example, audited, told_by};
+use super::{Example, audit_records, reported_objects};
 use crate::made::*;
-use kraftlens::audit::Parameters;
+use kraftlens::audit::AuditOptions;
 use kraftlens::ids::Uuid;
 use kraftlens::record::RecordBuilder;
 
@@ -29,9 +29,9 @@ pub(super) fn examples() -> Vec<Example> {
     vec![
         Example {
             rule: "duplicate-acl",
-            breaks: vec![acl(id(1), ("t", 3), alice, READ, ALLOWS)],
-            tells: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ t QkJCQkJCQkJCQkJCQkJCQg"],
-            near: vec![
+            violating: vec![acl(id(1), ("t", 3), alice, READ, ALLOWS)],
+            expected: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ t QkJCQkJCQkJCQkJCQkJCQg"],
+            near_miss: vec![
                 acl(id(1), ("t", 4), alice, READ, ALLOWS),
                 acl(id(2), ("t", 3), ("User:alice", "10.0.0.1"), READ, ALLOWS),
                 acl(id(3), ("t", 3), alice, READ, DENIES),
@@ -40,13 +40,13 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "shadowed-acl",
             // By every topic, by a prefix of a prefix, by what implies it, by what denies it.
-            breaks: vec![
+            violating: vec![
                 acl(id(1), ANY, everyone, READ, ALLOWS),
                 acl(id(2), ("pa", 4), ("User:bob", "*"), ALL, DENIES),
                 acl(id(3), ("pay", 3), ("User:bob", "10.0.0.1"), READ, ALLOWS),
                 acl(id(4), ("t", 3), alice, DESCRIBE, ALLOWS),
             ],
-            tells: &[
+            expected: &[
                 "ACL QUFBQUFBQUFBQUFBQUFBQQ: denies User:bob WRITE pay AgICAgICAgICAgICAgICAg denies User:bob ALL pa",
                 "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:bob 10.0.0.1 READ pay AgICAgICAgICAgICAgICAg denies User:bob \
                  ALL pa",
@@ -56,7 +56,7 @@ pub(super) fn examples() -> Vec<Example> {
                  every",
             ],
             // Each is narrower than what is there, or about something else.
-            near: vec![
+            near_miss: vec![
                 acl(id(1), ("t", 3), ("User:alice", "10.0.0.1"), WRITE, ALLOWS),
                 acl(id(2), ("paid", 4), ("User:bob", "*"), WRITE, DENIES),
                 acl(id(3), ("pay", 3), ("User:bob", "*"), READ, ALLOWS),
@@ -67,16 +67,16 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "dangling-acl",
-            breaks: vec![
+            violating: vec![
                 acl(id(1), ("gone", 3), alice, READ, ALLOWS),
                 acl(id(2), ("gone", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 6i8),
             ],
-            tells: &[
+            expected: &[
                 "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ gone",
                 "ACL AgICAgICAgICAgICAgICAg: allows User:alice DESCRIBE gone",
             ],
             // Groups leave no trace here, and a prefix is there for what is to come.
-            near: vec![
+            near_miss: vec![
                 acl(id(1), ("gone", 4), alice, READ, ALLOWS),
                 acl(id(2), ("gone", 3), alice, READ, ALLOWS).set("ResourceType", 3i8),
                 acl(id(3), ANY, alice, READ, ALLOWS),
@@ -85,15 +85,15 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "wide-acl",
-            breaks: vec![
+            violating: vec![
                 acl(id(1), ANY, everyone, READ, ALLOWS),
                 acl(id(2), ("kafka-cluster", 3), everyone, 7, ALLOWS).set("ResourceType", 4i8),
             ],
-            tells: &[
+            expected: &[
                 "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows everyone READ every",
                 "ACL AgICAgICAgICAgICAgICAg: allows everyone ALTER cluster",
             ],
-            near: vec![
+            near_miss: vec![
                 acl(id(1), ANY, everyone, DESCRIBE, ALLOWS),
                 acl(id(2), ANY, everyone, READ, DENIES),
                 acl(id(3), ("t", 3), everyone, READ, ALLOWS),
@@ -103,21 +103,21 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "untyped-principal",
-            breaks: vec![acl(id(1), ("t", 3), ("alice", "*"), READ, ALLOWS)],
-            tells: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows alice READ t"],
-            near: vec![acl(id(1), ("t", 3), ("Group:a:b", "*"), READ, ALLOWS)],
+            violating: vec![acl(id(1), ("t", 3), ("alice", "*"), READ, ALLOWS)],
+            expected: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows alice READ t"],
+            near_miss: vec![acl(id(1), ("t", 3), ("Group:a:b", "*"), READ, ALLOWS)],
         },
         Example {
             rule: "denied-to-everyone",
-            breaks: vec![
+            violating: vec![
                 acl(id(1), ANY, everyone, ALL, DENIES),
                 acl(id(2), ("kafka-cluster", 3), everyone, ALL, DENIES).set("ResourceType", 4i8),
             ],
-            tells: &[
+            expected: &[
                 "ACL AQEBAQEBAQEBAQEBAQEBAQ: denies everyone ALL every",
                 "ACL AgICAgICAgICAgICAgICAg: denies everyone ALL cluster",
             ],
-            near: vec![
+            near_miss: vec![
                 acl(id(1), ANY, everyone, WRITE, DENIES),
                 acl(id(2), ("t", 3), everyone, ALL, DENIES),
                 acl(id(3), ANY, alice, ALL, DENIES),
@@ -126,9 +126,9 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "misnamed-cluster-acl",
-            breaks: vec![acl(id(1), ("my-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8)],
-            tells: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice DESCRIBE cluster my-cluster"],
-            near: vec![
+            violating: vec![acl(id(1), ("my-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8)],
+            expected: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice DESCRIBE cluster my-cluster"],
+            near_miss: vec![
                 acl(id(1), ("kafka-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
                 acl(id(2), ("kafka-", 4), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
                 acl(id(3), ANY, alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
@@ -136,19 +136,19 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "unmatched-acl-host",
-            breaks: vec![
+            violating: vec![
                 acl(id(1), ("t", 3), ("User:a", "10.0.0.0/8"), READ, ALLOWS),
                 acl(id(2), ("t", 3), ("User:b", "host.example"), READ, DENIES),
                 acl(id(3), ("t", 3), ("User:c", "::1"), READ, ALLOWS),
                 acl(id(4), ("t", 3), ("User:d", "10.0.0.0/33"), READ, ALLOWS),
             ],
-            tells: &[
+            expected: &[
                 "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:a 10.0.0.0/8 READ t metadata.version 4.2-IV1 29",
                 "ACL AgICAgICAgICAgICAgICAg: denies User:b host.example READ t address",
                 "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:c ::1 READ t address 0:0:0:0:0:0:0:1",
                 "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:d 10.0.0.0/33 READ t range",
             ],
-            near: vec![
+            near_miss: vec![
                 feature("metadata.version", 32),
                 acl(id(1), ("t", 3), ("User:a", "10.0.0.0/8"), READ, ALLOWS),
                 acl(id(2), ("t", 3), ("User:b", "10.0.0.1"), READ, DENIES),
@@ -157,15 +157,15 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "weak-scram",
-            breaks: vec![scram("bob", 1, 1, 4095)],
-            tells: &["SCRAM-SHA-256 credential of user bob: 4095"],
-            near: vec![scram("bob", 1, 1, 4096)],
+            violating: vec![scram("bob", 1, 1, 4095)],
+            expected: &["SCRAM-SHA-256 credential of user bob: 4095"],
+            near_miss: vec![scram("bob", 1, 1, 4096)],
         },
         Example {
             rule: "ip-quota-by-name",
-            breaks: vec![quota(&[("ip", Some("host.example"))], "connection_creation_rate", Some(5.0))],
-            tells: &["quota connection_creation_rate of ip=host.example: host.example address"],
-            near: vec![
+            violating: vec![quota(&[("ip", Some("host.example"))], "connection_creation_rate", Some(5.0))],
+            expected: &["quota connection_creation_rate of ip=host.example: host.example address"],
+            near_miss: vec![
                 quota(&[("ip", Some("10.0.0.1"))], "connection_creation_rate", Some(5.0)),
                 quota(&[("ip", Some("::1"))], "connection_creation_rate", Some(5.0)),
                 quota(&[("ip", None)], "connection_creation_rate", Some(5.0)),
@@ -173,28 +173,28 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "unknown-scram-mechanism",
-            breaks: vec![scram("bob", 3, 1, 8192)],
-            tells: &["unknown (3) credential of user bob: 3"],
-            near: vec![scram("bob", 2, 1, 8192)],
+            violating: vec![scram("bob", 3, 1, 8192)],
+            expected: &["unknown (3) credential of user bob: 3"],
+            near_miss: vec![scram("bob", 2, 1, 8192)],
         },
         Example {
             rule: "stillborn-token",
-            breaks: vec![times("a", 2_000, 9_000, 1_000)],
-            tells: &["token a: 1970-01-01 00:00:02 1970-01-01 00:00:01"],
-            near: vec![times("a", 2_000, 9_000, 2_001)],
+            violating: vec![times("a", 2_000, 9_000, 1_000)],
+            expected: &["token a: 1970-01-01 00:00:02 1970-01-01 00:00:01"],
+            near_miss: vec![times("a", 2_000, 9_000, 2_001)],
         },
         Example {
             rule: "producer-ids",
-            breaks: vec![producer_ids(5000), producer_ids(5500)],
-            tells: &["producer ids: 5000 5500"],
-            near: vec![producer_ids(6000), producer_ids(8000)],
+            violating: vec![producer_ids(5000), producer_ids(5500)],
+            expected: &["producer ids: 5000 5500"],
+            near_miss: vec![producer_ids(6000), producer_ids(8000)],
         },
     ]
 }
 
 /// ACLs are held against those that may cover them, and not against all: each prefix covers the next.
 #[test]
-fn of_thousands_of_acls_each_is_held_against_few() {
+fn acl_rules_scale_to_thousands_of_prefixes() {
     let all = (0..20_000u32).map(|n| {
         let mut id = [7; 16];
         id[..4].copy_from_slice(&n.to_be_bytes());
@@ -203,6 +203,6 @@ fn of_thousands_of_acls_each_is_held_against_few() {
         (0, acl(Uuid(id), (&name, 4), (&user, "*"), READ, ALLOWS))
     });
     let records: Vec<_> = all.collect();
-    let audit = audited(&records, &Parameters::default());
-    assert_eq!(told_by("duplicate-acl", &audit), [""; 0]);
+    let audit = audit_records(&records, &AuditOptions::default());
+    assert_eq!(reported_objects("duplicate-acl", &audit), [""; 0]);
 }

@@ -3,7 +3,7 @@
 use super::session::Session;
 
 #[test]
-fn long_answers_go_to_the_pager_of_the_user() {
+fn long_output_goes_to_pager() {
     let run = |args: &[&str]| {
         Session::start(env!("CARGO_BIN_EXE_kraftlens"), |command| {
             command.args(args);
@@ -11,9 +11,9 @@ fn long_answers_go_to_the_pager_of_the_user() {
         })
     };
     let log = "sample-snapshots/kafka-3.9.2-static/controller-3001";
-    run(&["records", log]).see("paged:");
+    run(&["records", log]).wait_for("paged:");
     let is_plain = |run: &mut Session, text: &str| {
-        run.until(text, |screen| screen.contents().contains(text) && !screen.contents().contains("paged:"));
+        run.wait_until(text, |screen| screen.contents().contains(text) && !screen.contents().contains("paged:"));
     };
     is_plain(&mut run(&["ls", log]), "static-configs");
     is_plain(&mut run(&["records", log, "--no-pager"]), "leader change");

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use vt100::{MouseProtocolMode, Parser, Screen};
 
 /// After this time a screen does not come any more, however busy the machine is.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What the terminal was asked to put on the clipboard.
 #[derive(Default)]
@@ -57,7 +57,7 @@ impl Session {
             command.arg("-i");
             command.env("PS1", "ready> ");
         });
-        session.see("ready>");
+        session.wait_for("ready>");
         session.line(&format!("kraftlens() {{ {} \"$@\"; }}", env!("CARGO_BIN_EXE_kraftlens")));
         session
     }
@@ -136,28 +136,28 @@ impl Session {
     }
 
     /// Waits until a text is to be seen.
-    pub(super) fn see(&mut self, text: &str) -> &mut Self {
-        self.until(&format!("{text:?} is seen"), |screen| screen.contents().contains(text))
+    pub(super) fn wait_for(&mut self, text: &str) -> &mut Self {
+        self.wait_until(&format!("{text:?} is seen"), |screen| screen.contents().contains(text))
     }
 
     /// Waits until a text is not to be seen.
-    pub(super) fn see_no(&mut self, text: &str) -> &mut Self {
-        self.until(&format!("{text:?} is gone"), |screen| !screen.contents().contains(text))
+    pub(super) fn wait_for_absence(&mut self, text: &str) -> &mut Self {
+        self.wait_until(&format!("{text:?} is gone"), |screen| !screen.contents().contains(text))
     }
 
     /// Waits until the screen is as it should be.
-    pub(super) fn until(&mut self, what: &str, is_so: impl Fn(&Screen) -> bool) -> &mut Self {
-        let deadline = Instant::now() + PATIENCE;
-        while !is_so(self.terminal.screen()) {
+    pub(super) fn wait_until(&mut self, description: &str, condition: impl Fn(&Screen) -> bool) -> &mut Self {
+        let deadline = Instant::now() + TIMEOUT;
+        while !condition(self.terminal.screen()) {
             let left = deadline.saturating_duration_since(Instant::now());
             match self.output.recv_timeout(left) {
                 Ok(bytes) => self.terminal.process(&bytes),
-                Err(why) => {
-                    let end = match why {
+                Err(error) => {
+                    let end = match error {
                         RecvTimeoutError::Timeout => "in time",
                         RecvTimeoutError::Disconnected => "before the end",
                     };
-                    panic!("not {end}: {what}\n{}", self.terminal.screen().contents());
+                    panic!("not {end}: {description}\n{}", self.terminal.screen().contents());
                 }
             }
         }
@@ -165,20 +165,20 @@ impl Session {
     }
 
     /// Waits until the program has the screen, or has given it back with all that belongs to it.
-    pub(super) fn until_taken(&mut self, taken: bool) -> &mut Self {
-        self.until(&format!("the screen is taken: {taken}"), |screen| {
+    pub(super) fn wait_for_full_screen(&mut self, is_active: bool) -> &mut Self {
+        self.wait_until(&format!("the screen is taken: {is_active}"), |screen| {
             let modes = [
                 screen.alternate_screen(),
                 screen.hide_cursor(),
                 screen.bracketed_paste(),
                 screen.mouse_protocol_mode() != MouseProtocolMode::None,
             ];
-            modes == [taken; 4]
+            modes == [is_active; 4]
         })
     }
 
     /// Whether a line that is typed is edited and shown by the terminal, as it was at first.
-    pub(super) fn modes_are_back(&self) -> bool {
+    pub(super) fn has_original_modes(&self) -> bool {
         format!("{:?}", self.master.get_termios()) == self.modes
     }
 
@@ -199,22 +199,22 @@ impl Session {
     }
 
     /// The id of the program's process.
-    pub(super) fn process(&self) -> u32 {
+    pub(super) fn pid(&self) -> u32 {
         self.child.process_id().unwrap()
     }
 
     /// The process that has the terminal, of those that a shell started.
-    pub(super) fn front(&self) -> u32 {
+    pub(super) fn foreground_pid(&self) -> u32 {
         let leader = self.master.process_group_leader().unwrap();
         leader.try_into().unwrap()
     }
 
     /// Waits for the end of the program: its status, or the name of the signal that ended it. The
     /// terminal must be as it was before.
-    pub(super) fn end(&mut self) -> Result<u32, String> {
+    pub(super) fn wait_for_exit(&mut self) -> Result<u32, String> {
         // Its output ends with it, which can be waited for only so long.
         loop {
-            match self.output.recv_timeout(PATIENCE) {
+            match self.output.recv_timeout(TIMEOUT) {
                 Ok(bytes) => self.terminal.process(&bytes),
                 Err(RecvTimeoutError::Disconnected) => break,
                 Err(RecvTimeoutError::Timeout) => {
@@ -223,8 +223,8 @@ impl Session {
             }
         }
         let status = self.child.wait().unwrap();
-        self.until_taken(false);
-        assert!(self.modes_are_back(), "{:?}", self.master.get_termios());
+        self.wait_for_full_screen(false);
+        assert!(self.has_original_modes(), "{:?}", self.master.get_termios());
         match status.signal() {
             Some(name) => Err(name.to_owned()),
             None => Ok(status.exit_code()),
@@ -241,9 +241,9 @@ impl Drop for Session {
 }
 
 /// Sends a signal by its short name.
-pub(super) fn signal(name: &str, process: u32) {
-    let sent = std::process::Command::new("sh").args(["-c", &format!("kill -s {name} {process}")]).status();
-    assert!(sent.unwrap().success(), "{name} to {process}");
+pub(super) fn signal(name: &str, pid: u32) {
+    let sent = std::process::Command::new("sh").args(["-c", &format!("kill -s {name} {pid}")]).status();
+    assert!(sent.unwrap().success(), "{name} to {pid}");
 }
 
 fn terminal(columns: u16, rows: u16) -> Parser<Clipboard> {

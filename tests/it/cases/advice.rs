@@ -1,7 +1,7 @@
 //! What is advised: that it helps in this case, and names what it is about.
 
 use super::input;
-use crate::cli::{self, arg, cluster_of, copy, items, kraftlens, start_order};
+use crate::cli::{self, arg, copy_dir, items, kraftlens, only_cluster, start_order};
 use crate::support::{has_facts, samples, walk};
 use serde_json::Value;
 use std::path::Path;
@@ -15,26 +15,26 @@ fn steps(case: &str, properties: Option<&str>) -> String {
         let argv = step["action"]["fix"]["command"]["argv"].as_array().into_iter().flatten();
         [&step["text"]].into_iter().chain(argv).map(|word| word.as_str().unwrap()).collect::<Vec<_>>().join(" ") + "\n"
     };
-    items(&cluster_of(&args)["plan"]["steps"]).iter().map(line).collect()
+    items(&only_cluster(&args)["plan"]["steps"]).iter().map(line).collect()
 }
 
 /// NB-02, NB-05: what is wrong with a file is not always mended in it.
 #[test]
-fn each_fault_of_a_configuration_has_its_own_cure() {
+fn each_config_fault_gets_its_own_fix() {
     let renamed = "NB-02-voters-under-names-of-an-old-domain";
-    let cure = steps(&format!("{renamed}/controller-1"), Some(&format!("{renamed}/controller-1.properties")));
-    assert!(cure.contains("/etc/hosts"), "{cure}");
+    let plan = steps(&format!("{renamed}/controller-1"), Some(&format!("{renamed}/controller-1.properties")));
+    assert!(plan.contains("/etc/hosts"), "{plan}");
     let scaled = "NB-05-a-static-quorum-that-was-scaled-out";
     let with = |file: &str| steps(&format!("{scaled}/node-0"), Some(&format!("{scaled}/{file}")));
-    let cure = with("five.properties");
-    assert!(cure.contains("stop all") && cure.contains("quorum-state"), "{cure}");
-    assert!(!cure.contains("bootstrap"), "{cure}");
+    let plan = with("five.properties");
+    assert!(plan.contains("stop all") && plan.contains("quorum-state"), "{plan}");
+    assert!(!plan.contains("bootstrap"), "{plan}");
     assert_eq!(with("three.properties"), "");
 }
 
 /// RF-06, RF-18, KF-10, BR-25.
 #[test]
-fn only_what_helps_here_is_advised() {
+fn plan_omits_steps_that_do_not_help() {
     let few = steps("RF-06-min-isr-above-the-replicas/one-replica-3.6", None);
     assert!(few.contains("add replicas") && !few.contains("out of sync"), "{few}");
     let down = steps("RF-06-min-isr-above-the-replicas/two-are-down", None);
@@ -68,10 +68,10 @@ fn commands_name_their_objects() {
 }
 
 #[test]
-fn the_commands_below_info_can_be_run() {
+fn commands_suggested_by_info_run() {
     for case in ["BR-17-two-histories", "BR-54-migration-left-a-broker"] {
-        let told = kraftlens(["info", arg(&input(case))]).out;
-        let (_, more) = told.split_once("More: ").unwrap();
+        let output = kraftlens(["info", arg(&input(case))]).out;
+        let (_, more) = output.split_once("More: ").unwrap();
         let commands = more.split('`').filter_map(|part| part.strip_prefix("kraftlens "));
         let commands: Vec<Vec<&str>> = commands.map(|command| command.split(' ').collect()).collect();
         assert_eq!(commands.len(), 2, "{more}");
@@ -83,27 +83,27 @@ fn the_commands_below_info_can_be_run() {
 
 /// KF-07: what brokers ignore is not in force.
 #[test]
-fn the_next_place_counts_where_a_value_is_ignored() {
+fn ignored_value_falls_back_to_next_source() {
     let case = input("KF-07-values-that-brokers-ignore");
     let ran =
         kraftlens(["list", "effective-configs", arg(&case), "--columns", "broker,name,value,source", "-o", "csv"]);
     let rows: Vec<&str> = ran.out.lines().skip(1).collect();
-    let right = [
+    let expected = [
         "1,log.retention.ms,86400000,cluster-default",
         "1,message.max.bytes,2000000,cluster-default",
         "2,log.retention.ms,86400000,cluster-default",
         "2,message.max.bytes,5000000,broker",
     ];
-    assert_eq!(rows, right, "{}", ran.out);
+    assert_eq!(rows, expected, "{}", ran.out);
 }
 
 fn compared(paths: &[&Path]) -> Value {
-    cluster_of(&["compare"].into_iter().chain(paths.iter().map(|path| arg(path))).collect::<Vec<_>>())
+    only_cluster(&["compare"].into_iter().chain(paths.iter().map(|path| arg(path))).collect::<Vec<_>>())
 }
 
 /// The voters of the dynamic sample are 3001 and 3002, and its broker has the whole log.
 #[test]
-fn new_disks_stand_in_for_lost_voters() {
+fn new_disks_replace_lost_voters() {
     let sample = samples().join("kafka-4.4.0-dynamic");
     let nodes = ["broker-1", "controller-3003", "controller-3001", "controller-3002"].map(|node| sample.join(node));
     let [broker, removed, one, two] = &nodes;
@@ -116,11 +116,11 @@ fn new_disks_stand_in_for_lost_voters() {
 
 /// One damaged voter of two is needed for the election. One of three truncates its log, and fetches the rest.
 #[test]
-fn a_damaged_voter_that_is_needed_keeps_its_log() {
-    let folder = tempfile::tempdir().unwrap();
+fn damaged_voter_needed_for_election_keeps_its_log() {
+    let dir = tempfile::tempdir().unwrap();
     let damaged = |from: &Path, name: &str| {
-        let to = folder.path().join(name);
-        copy(from, &to);
+        let to = dir.path().join(name);
+        copy_dir(from, &to);
         let log = walk(&to).into_iter().rfind(|path| path.extension().is_some_and(|end| end == "log")).unwrap();
         let mut bytes = std::fs::read(&log).unwrap();
         let middle = bytes.len() / 2;
@@ -140,11 +140,11 @@ fn a_damaged_voter_that_is_needed_keeps_its_log() {
 
 /// The copy of 3003 ends while broker 3 is going: nobody knows yet whether it comes back. That of 3001 has its return.
 #[test]
-fn what_is_offline_at_the_end_is_in_the_first_line() {
+fn first_line_counts_partitions_offline_at_log_end() {
     let first = |node: &str| {
-        let folder = tempfile::tempdir().unwrap();
-        copy(&samples().join("kafka-4.4.0-dynamic").join(node).join("__cluster_metadata-0"), folder.path());
-        let out = kraftlens(["info", arg(folder.path())]).out;
+        let dir = tempfile::tempdir().unwrap();
+        copy_dir(&samples().join("kafka-4.4.0-dynamic").join(node).join("__cluster_metadata-0"), dir.path());
+        let out = kraftlens(["info", arg(dir.path())]).out;
         out.lines().next().unwrap_or_default().to_owned()
     };
     assert!(first("controller-3003").contains("1 partition"), "{}", first("controller-3003"));
@@ -153,7 +153,7 @@ fn what_is_offline_at_the_end_is_in_the_first_line() {
 
 /// The log of Kafka 4.3.1 begins at 6488, but the files before that were only renamed to `*.deleted`.
 #[test]
-fn deleted_files_that_are_still_there_can_be_read() {
+fn files_renamed_to_deleted_are_readable() {
     let text = kraftlens(["info", "-v", arg(&samples().join("kafka-4.3.1-dynamic/controller-3001"))]).out;
     assert!(has_facts(&text, &["--at takes", "offset 0", "offset 9016"]), "{text}");
 }

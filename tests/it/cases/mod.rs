@@ -14,10 +14,10 @@ mod state;
 mod transactions;
 mod versions;
 
-use crate::cli::{arg, case as input, cluster_of, kraftlens};
+use crate::cli::{arg, case as input, kraftlens, only_cluster};
 use kraftlens::image::State;
-use kraftlens::log::{Log, Options};
-use kraftlens::model::Derived;
+use kraftlens::log::{Log, LogOptions};
+use kraftlens::model::DerivedState;
 use kraftlens::problem::{Code, Defect, Severity};
 use kraftlens::text::Rfc3339;
 use kraftlens::tree::{Node, Secrets, Tree};
@@ -36,20 +36,20 @@ struct Case {
 
 impl Case {
     /// Reads the metadata directory below a directory.
-    fn of(folder: &str) -> Self {
-        Self::open(&format!("{folder}/{LOG}"))
+    fn open_log(dir: &str) -> Self {
+        Self::open(&format!("{dir}/{LOG}"))
     }
 
     /// Reads a path.
-    fn open(below: &str) -> Self {
-        let log = Log::open(&input(below), &Options::default());
-        let log = Arc::new(log.unwrap_or_else(|error| panic!("{below}: {error}")));
-        Self { name: below.to_owned(), log: Arc::clone(&log), state: State::read(log) }
+    fn open(path: &str) -> Self {
+        let log = Log::open(&input(path), &LogOptions::default());
+        let log = Arc::new(log.unwrap_or_else(|error| panic!("{path}: {error}")));
+        Self { name: path.to_owned(), log: Arc::clone(&log), state: State::read(log) }
     }
 
     /// A message: the case and the fact.
-    fn says(&self, fact: &str) -> String {
-        let found = self.state.defects().kept();
+    fn context(&self, fact: &str) -> String {
+        let found = self.state.defects().stored();
         let found: Vec<_> = found.iter().map(|f| format!("{} {}: {}", f.severity, f.code, f.summary)).collect();
         format!("{}: {fact}\nproblems: {found:#?}", self.name)
     }
@@ -65,14 +65,14 @@ impl Case {
     }
 
     /// Kafka's text of a node.
-    fn kafka(&self, path: &str) -> String {
+    fn kafka_text(&self, path: &str) -> String {
         let text = self.tree().kafka_text(&self.node(path));
         text.unwrap_or_else(|| panic!("{}: {path} has a text", self.name))
     }
 
     /// The fields of a node.
     fn fields(&self, path: &str) -> Value {
-        let derived = Derived::of(&self.state);
+        let derived = DerivedState::new(&self.state);
         serde_json::to_value(self.tree().fields(&self.node(path), &derived)).unwrap()
     }
 
@@ -92,68 +92,68 @@ impl Case {
     }
 
     #[track_caller]
-    fn has(&self, path: &str, names: &[&str], fact: &str) {
-        assert_eq!(self.names(path), names, "{}", self.says(fact));
+    fn assert_children(&self, path: &str, names: &[&str], fact: &str) {
+        assert_eq!(self.names(path), names, "{}", self.context(fact));
     }
 
     /// That the topics are these and no others, by name and by id.
     #[track_caller]
-    fn has_topics(&self, names: &[&str]) {
-        self.has("/image/topics/byName", names, "topics");
+    fn assert_topics(&self, names: &[&str]) {
+        self.assert_children("/image/topics/byName", names, "topics");
         let ids = self.names("/image/topics/byId").len();
-        assert_eq!(ids, names.len(), "{}", self.says("as many topics by id"));
+        assert_eq!(ids, names.len(), "{}", self.context("as many topics by id"));
     }
 
     /// Up to where the state goes.
     #[track_caller]
-    fn as_of(&self, offset: i64, epoch: i32, time: &str) {
+    fn assert_provenance(&self, offset: i64, epoch: i32, time: &str) {
         let p = self.state.image().provenance();
         let found = (p.offset.0, p.epoch.0, Rfc3339(p.time).to_string());
         let wanted = (offset, epoch, time.to_owned());
-        assert_eq!(found, wanted, "{}", self.says("state as of"));
+        assert_eq!(found, wanted, "{}", self.context("state as of"));
     }
 
-    fn found(&self, severity: Severity) -> Vec<&Defect> {
-        let all = self.state.defects().kept();
+    fn problems(&self, severity: Severity) -> Vec<&Defect> {
+        let all = self.state.defects().stored();
         all.iter().filter(|f| f.severity == severity).collect()
     }
 
     /// That the problems of a weight have these codes and offsets, in this order, and no others.
     #[track_caller]
-    fn finds(&self, severity: Severity, wanted: &[(Code, i64)]) {
+    fn assert_problems(&self, severity: Severity, wanted: &[(Code, i64)]) {
         let found: Vec<_> =
-            self.found(severity).into_iter().map(|f| (f.code, f.place.offset.map_or(-1, |o| o.0))).collect();
+            self.problems(severity).into_iter().map(|f| (f.code, f.location.offset.map_or(-1, |o| o.0))).collect();
         let fact = format!("every problem of weight {severity}, with its offset");
-        assert_eq!(found, wanted, "{}", self.says(&fact));
+        assert_eq!(found, wanted, "{}", self.context(&fact));
     }
 
     /// That there is no problem of any weight.
     #[track_caller]
-    fn is_clean(&self) {
+    fn assert_no_problems(&self) {
         let found = self.state.defects();
-        assert!(found.is_empty(), "{}", self.says("no problems at all"));
+        assert!(found.is_empty(), "{}", self.context("no problems at all"));
     }
 
     /// That there is one problem and no other.
     #[track_caller]
-    fn only(&self, code: Code, severity: Severity) -> &Defect {
-        let all = self.state.defects().kept();
+    fn sole_problem(&self, code: Code, severity: Severity) -> &Defect {
+        let all = self.state.defects().stored();
         let found: Vec<_> = all.iter().map(|f| (f.code, f.severity)).collect();
-        assert_eq!(found, [(code, severity)], "{}", self.says("one problem"));
+        assert_eq!(found, [(code, severity)], "{}", self.context("one problem"));
         &all[0]
     }
 
     /// That `info` finds exactly these problems in a complete state.
     #[track_caller]
-    fn info_finds(&self, codes: &[&str]) {
-        let cluster = cluster_of(&["info", arg(&input(&self.name))]);
+    fn assert_info_codes(&self, codes: &[&str]) {
+        let cluster = only_cluster(&["info", arg(&input(&self.name))]);
         assert_eq!(crate::cli::codes(&cluster), codes, "{}", self.name);
         assert!(cluster["nodes"][0]["incomplete"].is_null(), "{}", self.name);
     }
 
     /// That `info -v` answers, and shows these facts.
     #[track_caller]
-    fn info_shows(&self, facts: &[&str]) {
+    fn assert_info_shows(&self, facts: &[&str]) {
         let ran = kraftlens(["info", "-v", arg(&input(&self.name))]);
         assert_eq!(ran.status, 0, "{}: {}", self.name, ran.err);
         let text = ran.out.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -163,8 +163,8 @@ impl Case {
 
     /// The same, and that it finds an error.
     #[track_caller]
-    fn info_shows_error(&self, facts: &[&str]) {
-        self.info_shows(facts);
+    fn assert_info_shows_error(&self, facts: &[&str]) {
+        self.assert_info_shows(facts);
         assert_eq!(kraftlens(["info", "--fail-on=error", arg(&input(&self.name))]).status, 1, "{}", self.name);
     }
 
@@ -176,11 +176,11 @@ impl Case {
 
     /// The position of the batch that a problem's place is in.
     fn batch_position(&self, problem: &Defect) -> u64 {
-        let (batch, _) = self.log.at_place(&problem.place).expect("the place is in a batch");
+        let (batch, _) = self.log.locate(&problem.location).expect("the place is in a batch");
         batch.position().0
     }
 }
 
-fn has_all(text: &str, words: &[&str]) -> bool {
-    words.iter().all(|word| text.contains(word))
+fn contains_all(text: &str, parts: &[&str]) -> bool {
+    parts.iter().all(|word| text.contains(word))
 }

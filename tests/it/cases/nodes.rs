@@ -1,12 +1,12 @@
 //! Log directories of nodes: whose they are, and what is missing in them.
 
 use super::input;
-use crate::cli::{arg, cluster_of, codes, kraftlens};
+use crate::cli::{arg, codes, kraftlens, only_cluster};
 
 /// KF-09, NB-04, NB-10, RF-08, RF-15 and near misses.
 #[test]
-fn log_directories_are_judged_as_people_would() {
-    for (case, right) in [
+fn log_dir_cases_report_expected_codes() {
+    for (case, expected) in [
         ("KF-09-disks-in-the-wrong-machines/controller-5", &["replaced-voter-directory"][..]),
         ("KF-09-disks-in-the-wrong-machines/controller-6", &["replaced-voter-directory"]),
         ("KF-09-disks-in-the-wrong-machines/broker-21", &["foreign-log-directory"]),
@@ -20,20 +20,20 @@ fn log_directories_are_judged_as_people_would() {
         ("RF-15-log-directories-further-down/no-identity", &["no-identity"]),
     ] {
         for command in ["verify", "audit"] {
-            let mut cluster = cluster_of(&[command, arg(&input(case))]);
+            let mut cluster = only_cluster(&[command, arg(&input(case))]);
             cluster["problems"].as_array_mut().unwrap().retain(|cause| cause["scope"] != "state");
-            assert_eq!(codes(&cluster), right, "{command} {case}");
+            assert_eq!(codes(&cluster), expected, "{command} {case}");
         }
     }
 }
 
 /// RF-15: a directory that never was a log directory is wrong usage, and no broken node.
 #[test]
-fn a_directory_of_other_things_is_no_log_directory() {
-    let folder = tempfile::tempdir().unwrap();
+fn unrelated_dir_is_usage_error() {
+    let dir = tempfile::tempdir().unwrap();
     // The first is a new disk that waits to be formatted.
     for (name, status) in [("lost+found", 1), ("photos", 2)] {
-        std::fs::create_dir(folder.path().join(name)).unwrap();
-        assert_eq!(kraftlens(["verify", arg(folder.path())]).status, status, "{name}");
+        std::fs::create_dir(dir.path().join(name)).unwrap();
+        assert_eq!(kraftlens(["verify", arg(dir.path())]).status, status, "{name}");
     }
 }

@@ -6,148 +6,148 @@ use kraftlens::problem::Severity;
 use serde_json::json;
 
 #[test]
-fn br_17_two_directories_of_a_split_quorum() {
+fn split_quorum_dirs_each_show_own_history() {
     for (part, offset, epoch, topics) in [
         ("controller-1", 46, 3, &["__consumer_offsets", "audit", "orders", "shared"][..]),
         ("controller-2", 45, 4, &["__consumer_offsets", "orders"]),
     ] {
-        let case = Case::of(&format!("BR-17-two-histories/{part}"));
-        case.is_clean();
+        let case = Case::open_log(&format!("BR-17-two-histories/{part}"));
+        case.assert_no_problems();
         let p = case.state.image().provenance();
-        assert_eq!((p.offset.0, p.epoch.0), (offset, epoch), "{}", case.says("ends at"));
-        case.has_topics(topics);
+        assert_eq!((p.offset.0, p.epoch.0), (offset, epoch), "{}", case.context("ends at"));
+        case.assert_topics(topics);
         let leader = case.fields(&format!("/quorum/epoch-leaders/{epoch}"));
         let id = if epoch == 3 { 1 } else { 2 };
-        assert_eq!(leader["leader"], id, "{}", case.says("leader"));
-        assert_eq!(leader["grantingVoters"], json!([id]), "{}", case.says("granted by itself only"));
-        assert_eq!(leader["originOffset"], 40, "{}", case.says("its first offset"));
+        assert_eq!(leader["leader"], id, "{}", case.context("leader"));
+        assert_eq!(leader["grantingVoters"], json!([id]), "{}", case.context("granted by itself only"));
+        assert_eq!(leader["originOffset"], 40, "{}", case.context("its first offset"));
         let cluster = case.field("/files/meta.properties", "clusterId");
-        assert_eq!(cluster, "oOvQ5XjpT86iArlF57tUuw", "{}", case.says("cluster.id"));
+        assert_eq!(cluster, "oOvQ5XjpT86iArlF57tUuw", "{}", case.context("cluster.id"));
     }
     let id = |case: &Case, topic: &str| case.field(&format!("/image/topics/byName/{topic}"), "id");
-    let first = Case::of("BR-17-two-histories/controller-1");
+    let first = Case::open_log("BR-17-two-histories/controller-1");
     for (topic, wanted) in [
         ("orders", "9pPqnw4KQE6VFsWMWUab1A"),
         ("__consumer_offsets", "SdM6nnMySGKy21KmT2tlFQ"),
         ("audit", "8SzHiQCCT6-fOTfh9MhlCQ"),
     ] {
-        assert_eq!(id(&first, topic), wanted, "{}", first.says(topic));
+        assert_eq!(id(&first, topic), wanted, "{}", first.context(topic));
     }
-    let second = Case::of("BR-17-two-histories/controller-2");
+    let second = Case::open_log("BR-17-two-histories/controller-2");
     for (topic, wanted) in [("orders", "m-vPc9tZQRaKJkF7EO_2Bw"), ("__consumer_offsets", "y_28PgYBRYCAbKwyUvZioA")] {
-        assert_eq!(id(&second, topic), wanted, "{}", second.says(topic));
+        assert_eq!(id(&second, topic), wanted, "{}", second.context(topic));
     }
 }
 
 #[test]
-fn br_25_controllers_that_left_are_still_registered() {
-    let case = Case::of("BR-25-controllers-that-block-an-upgrade");
-    case.finds(Severity::Error, &[]);
-    case.finds(Severity::Warning, &[]);
-    case.has("/image/cluster/controllers", &["3", "4", "5", "90", "91", "92"], "controllers");
+fn removed_controllers_stay_registered() {
+    let case = Case::open_log("BR-25-controllers-that-block-an-upgrade");
+    case.assert_problems(Severity::Error, &[]);
+    case.assert_problems(Severity::Warning, &[]);
+    case.assert_children("/image/cluster/controllers", &["3", "4", "5", "90", "91", "92"], "controllers");
     for (id, offset) in [(3, 4), (4, 5), (5, 6)] {
         let controller = case.fields(&format!("/image/cluster/controllers/{id}"));
         let range = &controller["features"]["metadata.version"];
-        assert_eq!(*range, json!({"min": 1, "max": 19}), "{}", case.says("range"));
-        assert_eq!(controller["originOffset"], offset, "{}", case.says("registered at"));
+        assert_eq!(*range, json!({"min": 1, "max": 19}), "{}", case.context("range"));
+        assert_eq!(controller["originOffset"], offset, "{}", case.context("registered at"));
         let host = format!("ctl-{id}.example");
-        assert_eq!(controller["endpoints"]["CONTROLLER"]["host"], host, "{}", case.says("endpoint"));
+        assert_eq!(controller["endpoints"]["CONTROLLER"]["host"], host, "{}", case.context("endpoint"));
     }
     let three = case.field("/image/cluster/controllers/3", "originTime");
-    assert_eq!(three, "2024-01-01T00:00:00.500Z", "{}", case.says("registered when"));
+    assert_eq!(three, "2024-01-01T00:00:00.500Z", "{}", case.context("registered when"));
     let leader = case.fields("/quorum/epoch-leaders/2");
-    assert_eq!(leader["voters"], json!([90, 91, 92]), "{}", case.says("voters by the leader change"));
-    assert_eq!(leader["originOffset"], 60, "{}", case.says("leader change"));
+    assert_eq!(leader["voters"], json!([90, 91, 92]), "{}", case.context("voters by the leader change"));
+    assert_eq!(leader["originOffset"], 60, "{}", case.context("leader change"));
     let voters = case.field("/files/quorum-state", "currentVoters");
-    assert_eq!(voters, json!([90, 91, 92]), "{}", case.says("voters by quorum-state"));
-    assert_eq!(case.field("/image/features/metadataVersion", "level"), 19, "{}", case.says("level"));
-    assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.says("kraft.version"));
-    case.info_shows(&["static (kraft.version 0)", "90, 91 and 92", "3.0-IV1 to 3.7-IV4 (1-19)"]);
+    assert_eq!(voters, json!([90, 91, 92]), "{}", case.context("voters by quorum-state"));
+    assert_eq!(case.field("/image/features/metadataVersion", "level"), 19, "{}", case.context("level"));
+    assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.context("kraft.version"));
+    case.assert_info_shows(&["static (kraft.version 0)", "90, 91 and 92", "3.0-IV1 to 3.7-IV4 (1-19)"]);
 }
 
 #[test]
-fn br_27_fenced_brokers() {
-    let case = Case::of("BR-27-brokers-that-are-gone");
-    case.finds(Severity::Error, &[]);
-    case.has("/image/cluster/brokers", &["1000", "1001", "1002", "1003"], "brokers");
+fn fenced_brokers_stay_registered() {
+    let case = Case::open_log("BR-27-brokers-that-are-gone");
+    case.assert_problems(Severity::Error, &[]);
+    case.assert_children("/image/cluster/brokers", &["1000", "1001", "1002", "1003"], "brokers");
     for (id, fenced, max) in [(1000, false, 19), (1001, false, 19), (1002, true, 14), (1003, true, 14)] {
         let broker = case.fields(&format!("/image/cluster/brokers/{id}"));
-        assert_eq!(broker["fenced"], fenced, "{}", case.says("fenced"));
-        assert_eq!(broker["features"]["metadata.version"]["max"], max, "{}", case.says("range"));
+        assert_eq!(broker["fenced"], fenced, "{}", case.context("fenced"));
+        assert_eq!(broker["features"]["metadata.version"]["max"], max, "{}", case.context("range"));
     }
     for (id, since) in [(1002, 12), (1003, 13)] {
         let offset = case.field(&format!("/image/cluster/brokers/{id}"), "originOffset");
-        assert_eq!(offset, since, "{}", case.says("fenced since"));
+        assert_eq!(offset, since, "{}", case.context("fenced since"));
     }
     for partition in [0, 1] {
         let p = case.fields(&format!("/image/topics/byName/orders/{partition}"));
-        assert_eq!(p["replicas"], json!([1000, 1001, 1003]), "{}", case.says("replicas"));
-        assert_eq!(p["isr"], json!([1000, 1001]), "{}", case.says("isr"));
+        assert_eq!(p["replicas"], json!([1000, 1001, 1003]), "{}", case.context("replicas"));
+        assert_eq!(p["isr"], json!([1000, 1001]), "{}", case.context("isr"));
         for (key, value) in [("leader", 1000), ("leaderEpoch", 0), ("partitionEpoch", 1)] {
-            assert_eq!(p[key], value, "{}", case.says(key));
+            assert_eq!(p[key], value, "{}", case.context(key));
         }
     }
-    case.info_shows(&["1002 and 1003: fenced", "0 offline, 2 under-replicated"]);
+    case.assert_info_shows(&["1002 and 1003: fenced", "0 offline, 2 under-replicated"]);
 }
 
 #[test]
-fn br_32_a_dynamic_quorum() {
+fn dynamic_quorum_voters_come_from_log() {
     let case = Case::open("BR-32-static-or-dynamic-quorum/dynamic/data");
-    case.is_clean();
+    case.assert_no_problems();
     let version = case.fields("/quorum/kraft.version");
-    assert_eq!(version["level"], 1, "{}", case.says("kraft.version"));
-    assert_eq!(version["originOffset"], 1, "{}", case.says("set at offset 1"));
+    assert_eq!(version["level"], 1, "{}", case.context("kraft.version"));
+    assert_eq!(version["originOffset"], 1, "{}", case.context("set at offset 1"));
     let directories = ["pwCWj9KqQ1CAoT9D8-Vljg", "GqcoogSoSzCcX2Da49Wxmw", "wS_S5kcDTxSOH_wJ8OE27Q"];
-    case.has("/quorum/voters", &["1", "2", "3"], "voters");
+    case.assert_children("/quorum/voters", &["1", "2", "3"], "voters");
     for (id, directory) in (1..).zip(directories) {
         let voter = case.fields(&format!("/quorum/voters/{id}"));
-        assert_eq!(voter["directoryId"], directory, "{}", case.says("directory id"));
-        assert_eq!(voter["originOffset"], 2, "{}", case.says("set at offset 2"));
+        assert_eq!(voter["directoryId"], directory, "{}", case.context("directory id"));
+        assert_eq!(voter["originOffset"], 2, "{}", case.context("set at offset 2"));
     }
     let own = case.field("/files/meta.properties", "directoryId");
-    assert_eq!(own, directories[0], "{}", case.says("this disk is voter 1's"));
-    assert_eq!(case.field("/files/quorum-state", "dataVersion"), 1, "{}", case.says("quorum-state"));
-    case.info_shows(&["dynamic (kraft.version 1)", directories[1], directories[2]]);
+    assert_eq!(own, directories[0], "{}", case.context("this disk is voter 1's"));
+    assert_eq!(case.field("/files/quorum-state", "dataVersion"), 1, "{}", case.context("quorum-state"));
+    case.assert_info_shows(&["dynamic (kraft.version 1)", directories[1], directories[2]]);
 }
 
 #[test]
-fn br_32_a_static_quorum() {
+fn static_quorum_voters_come_from_leader_change() {
     let case = Case::open("BR-32-static-or-dynamic-quorum/static/data");
-    case.is_clean();
-    assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.says("kraft.version"));
-    assert!(case.state.image().quorum().voters().is_none(), "{}", case.says("no voters in the log"));
-    case.has("/quorum/voters", &["1", "2", "3"], "static voters");
+    case.assert_no_problems();
+    assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.context("kraft.version"));
+    assert!(case.state.image().quorum().voters().is_none(), "{}", case.context("no voters in the log"));
+    case.assert_children("/quorum/voters", &["1", "2", "3"], "static voters");
     let state = case.fields("/files/quorum-state");
-    assert_eq!(state["dataVersion"], 0, "{}", case.says("quorum-state"));
-    assert_eq!(state["currentVoters"], json!([1, 2, 3]), "{}", case.says("voters by quorum-state"));
+    assert_eq!(state["dataVersion"], 0, "{}", case.context("quorum-state"));
+    assert_eq!(state["currentVoters"], json!([1, 2, 3]), "{}", case.context("voters by quorum-state"));
     let leader = case.fields("/quorum/epoch-leaders/1");
-    assert_eq!(leader["voters"], json!([1, 2, 3]), "{}", case.says("voters by the leader change"));
-    assert_eq!(leader["originOffset"], 0, "{}", case.says("leader change"));
-    case.info_shows(&["static (kraft.version 0)", "1, 2 and 3"]);
+    assert_eq!(leader["voters"], json!([1, 2, 3]), "{}", case.context("voters by the leader change"));
+    assert_eq!(leader["originOffset"], 0, "{}", case.context("leader change"));
+    case.assert_info_shows(&["static (kraft.version 0)", "1, 2 and 3"]);
 }
 
 #[test]
-fn br_38_what_the_disk_with_the_log_says_of_itself() {
+fn metadata_disk_identity_and_registered_dirs_are_shown() {
     let case = Case::open("BR-38-identity-mismatch/node-1001/disk-a");
-    case.is_clean();
+    case.assert_no_problems();
     let identity = case.fields("/files/meta.properties");
-    assert_eq!(identity["clusterId"], "XuKV9HAAQNGKQ3zEPwcnPw", "{}", case.says("cluster.id"));
-    assert_eq!(identity["nodeId"], 1001, "{}", case.says("node"));
-    assert_eq!(identity["directoryId"], "LlXnk0FXT5CWQ-AJF7_A0A", "{}", case.says("directory.id"));
-    assert_eq!(identity["version"], 1, "{}", case.says("version"));
-    case.has("/image/cluster/brokers", &["1001", "1002", "1003"], "brokers");
-    case.has("/image/cluster/controllers", &["1"], "controllers");
+    assert_eq!(identity["clusterId"], "XuKV9HAAQNGKQ3zEPwcnPw", "{}", case.context("cluster.id"));
+    assert_eq!(identity["nodeId"], 1001, "{}", case.context("node"));
+    assert_eq!(identity["directoryId"], "LlXnk0FXT5CWQ-AJF7_A0A", "{}", case.context("directory.id"));
+    assert_eq!(identity["version"], 1, "{}", case.context("version"));
+    case.assert_children("/image/cluster/brokers", &["1001", "1002", "1003"], "brokers");
+    case.assert_children("/image/cluster/controllers", &["1"], "controllers");
     for (id, offset, dirs) in [
         (1001, 5, json!(["n0fCCsVPSl2q2bVSTAoofQ", "J7o29irhSxS7coditF3yzQ", "LlXnk0FXT5CWQ-AJF7_A0A"])),
         (1002, 6, json!(["huid4I_VQz2GnafpfWOcXw"])),
         (1003, 7, json!(["GhHwTJmsT_Szh84yRxzQUg"])),
     ] {
         let broker = case.fields(&format!("/image/cluster/brokers/{id}"));
-        assert_eq!(broker["logDirs"], dirs, "{}", case.says("registered directories"));
-        assert_eq!(broker["originOffset"], offset, "{}", case.says("registered at"));
+        assert_eq!(broker["logDirs"], dirs, "{}", case.context("registered directories"));
+        assert_eq!(broker["originOffset"], offset, "{}", case.context("registered at"));
     }
     // Disks without a log are named, and what holds the log is found from above.
     let ran = kraftlens(["info", "-v", "--fail-on=error", arg(&input("BR-38-identity-mismatch/node-1001"))]);
-    assert_eq!(ran.status, 1, "{}", case.says("from the node's folder"));
-    assert!(ran.out.contains("LlXnk0FXT5CWQ-AJF7_A0A"), "{}", case.says("its directory"));
+    assert_eq!(ran.status, 1, "{}", case.context("from the node's folder"));
+    assert!(ran.out.contains("LlXnk0FXT5CWQ-AJF7_A0A"), "{}", case.context("its directory"));
 }

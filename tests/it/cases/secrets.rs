@@ -6,11 +6,11 @@ use kraftlens::problem::Severity;
 use serde_json::json;
 
 #[test]
-fn br_46_acls_by_id() {
-    let case = Case::of("BR-46-acls-and-every-record-type/acls");
-    case.is_clean();
+fn acls_are_listed_by_id() {
+    let case = Case::open_log("BR-46-acls-and-every-record-type/acls");
+    case.assert_no_problems();
     let [alice, bob] = ["faJ0kAuQSZqhFQjsoVLr8w", "RzUBjR_9TDehzprrthP04A"];
-    case.has("/image/acls/byId", &[bob, alice], "the second one is removed");
+    case.assert_children("/image/acls/byId", &[bob, alice], "the second one is removed");
     for (id, facts) in [
         (alice, ["TOPIC", "orders-", "PREFIXED", "User:alice", "READ", "ALLOW"]),
         (bob, ["GROUP", "billing", "LITERAL", "User:bob", "READ", "DENY"]),
@@ -18,25 +18,25 @@ fn br_46_acls_by_id() {
         let acl = case.fields(&format!("/image/acls/byId/{id}"));
         let keys = ["resourceType", "resourceName", "patternType", "principal", "operation", "permissionType"];
         for (key, value) in keys.into_iter().zip(facts) {
-            assert_eq!(acl[key], value, "{}", case.says(key));
+            assert_eq!(acl[key], value, "{}", case.context(key));
         }
     }
     let host = case.field(&format!("/image/acls/byId/{bob}"), "host");
-    assert_eq!(host, "10.1.2.3", "{}", case.says("host of the deny"));
-    case.info_shows(&["2 ACLs"]);
+    assert_eq!(host, "10.1.2.3", "{}", case.context("host of the deny"));
+    case.assert_info_shows(&["2 ACLs"]);
 }
 
 #[test]
-fn br_49_tokens_by_the_time_of_the_log() {
-    let case = Case::of("BR-49-tokens-and-secrets");
-    case.finds(Severity::Error, &[]);
+fn tokens_expire_by_log_time() {
+    let case = Case::open_log("BR-49-tokens-and-secrets");
+    case.assert_problems(Severity::Error, &[]);
     assert_eq!(
-        case.kafka("/image/configs/TOPIC:orders/retention.ms").trim(),
+        case.kafka_text("/image/configs/TOPIC:orders/retention.ms").trim(),
         "60000",
         "{}",
-        case.says("a plain value is not masked")
+        case.context("a plain value is not masked")
     );
-    case.has("/image/delegationToken", &["tok-a", "tok-b", "tok-c", "tok-e"], "tok-d is removed");
+    case.assert_children("/image/delegationToken", &["tok-a", "tok-b", "tok-c", "tok-e"], "tok-d is removed");
     for (token, state, expires) in [
         ("tok-a", "valid", "2026-01-05T00:00:00Z"),
         ("tok-b", "expired", "2026-01-01T00:00:00Z"),
@@ -44,25 +44,25 @@ fn br_49_tokens_by_the_time_of_the_log() {
         ("tok-e", "valid", ""),
     ] {
         let facts = case.fields(&format!("/image/delegationToken/{token}"));
-        assert_eq!(facts["state"], state, "{}", case.says(token));
+        assert_eq!(facts["state"], state, "{}", case.context(token));
         if !expires.is_empty() {
-            assert_eq!(facts["expires"], expires, "{}", case.says(token));
+            assert_eq!(facts["expires"], expires, "{}", case.context(token));
         }
     }
     let b = case.fields("/image/delegationToken/tok-b");
-    assert_eq!(b["issued"], "2026-01-01T01:00:00Z", "{}", case.says("tok-b is issued later"));
+    assert_eq!(b["issued"], "2026-01-01T01:00:00Z", "{}", case.context("tok-b is issued later"));
     let renewers = case.field("/image/delegationToken/tok-a", "renewers");
-    assert_eq!(renewers, json!(["User:carol"]), "{}", case.says("renewer of tok-a"));
+    assert_eq!(renewers, json!(["User:carol"]), "{}", case.context("renewer of tok-a"));
     let e = case.fields("/image/delegationToken/tok-e");
-    assert_eq!(e["owner"], "User:erin", "{}", case.says("owner of tok-e"));
-    assert_eq!(e["requester"], "User:gateway", "{}", case.says("requester of tok-e"));
+    assert_eq!(e["owner"], "User:erin", "{}", case.context("owner of tok-e"));
+    assert_eq!(e["requester"], "User:gateway", "{}", case.context("requester of tok-e"));
 }
 
 #[test]
-fn br_49_no_secret_shows() {
-    let folder = input("BR-49-tokens-and-secrets");
-    let folder = arg(&folder);
-    let path = format!("{folder}/{}", super::LOG);
+fn no_command_shows_secrets() {
+    let dir = input("BR-49-tokens-and-secrets");
+    let dir = arg(&dir);
+    let path = format!("{dir}/{}", super::LOG);
     let secrets = [
         "hunter2",
         "3baa379b47fbc36edfe4f8aa050d10d0",

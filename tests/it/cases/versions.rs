@@ -1,55 +1,55 @@
 //! Levels, and record versions that do not go with them.
 
-use super::{Case, has_all};
+use super::{Case, contains_all};
 use kraftlens::problem::{Code, Severity};
 
 #[test]
-fn br_19_a_level_that_was_raised() {
-    let case = Case::of("BR-19-level-raised-then-downgraded/a-as-reported");
-    case.is_clean();
-    case.as_of(1612, 1, "2026-01-01T00:00:05.250Z");
+fn raised_level_shows_its_origin() {
+    let case = Case::open_log("BR-19-level-raised-then-downgraded/a-as-reported");
+    case.assert_no_problems();
+    case.assert_provenance(1612, 1, "2026-01-01T00:00:05.250Z");
     level_is_20_since_1609(&case);
-    case.info_shows(&["3.8-IV0 (20)"]);
+    case.assert_info_shows(&["3.8-IV0 (20)"]);
 }
 
 #[test]
-fn br_19_a_record_version_ahead_of_the_level() {
-    let case = Case::of("BR-19-level-raised-then-downgraded/b-newer-record");
-    let ahead = case.only(Code::VersionAheadOfLevel, Severity::Warning);
-    assert_eq!(ahead.place.offset.unwrap().0, 1613, "{}", case.says("where"));
-    let words = ["PartitionRecord", "version 2", "20", "23", "4.0-IV1"];
-    assert!(has_all(&ahead.summary, &words), "{}", case.says("version, level, and the level it needs"));
+fn record_version_ahead_of_level_warns() {
+    let case = Case::open_log("BR-19-level-raised-then-downgraded/b-newer-record");
+    let ahead = case.sole_problem(Code::VersionAheadOfLevel, Severity::Warning);
+    assert_eq!(ahead.location.offset.unwrap().0, 1613, "{}", case.context("where"));
+    let parts = ["PartitionRecord", "version 2", "20", "23", "4.0-IV1"];
+    assert!(contains_all(&ahead.summary, &parts), "{}", case.context("version, level, and the level it needs"));
     level_is_20_since_1609(&case);
-    case.info_finds(&["elr-without-feature"]);
-    case.info_shows_error(&["3.8-IV0 (20)"]);
+    case.assert_info_codes(&["elr-without-feature"]);
+    case.assert_info_shows_error(&["3.8-IV0 (20)"]);
 }
 
 fn level_is_20_since_1609(case: &Case) {
     let level = case.fields("/image/features/metadataVersion");
-    assert_eq!(level["level"], 20, "{}", case.says("level"));
-    assert_eq!(level["levelName"], "3.8-IV0", "{}", case.says("its name"));
-    assert_eq!(level["neededRelease"], "3.8", "{}", case.says("release needed to start"));
-    assert_eq!(level["originOffset"], 1609, "{}", case.says("raised at"));
-    assert_eq!(level["originTime"], "2026-01-01T00:00:04.750Z", "{}", case.says("raised when"));
+    assert_eq!(level["level"], 20, "{}", case.context("level"));
+    assert_eq!(level["levelName"], "3.8-IV0", "{}", case.context("its name"));
+    assert_eq!(level["neededRelease"], "3.8", "{}", case.context("release needed to start"));
+    assert_eq!(level["originOffset"], 1609, "{}", case.context("raised at"));
+    assert_eq!(level["originTime"], "2026-01-01T00:00:04.750Z", "{}", case.context("raised when"));
     let log = &case.log;
     let batch = log.batches().find(|b| b.header().last_offset().0 >= 1609).unwrap();
-    assert_eq!(batch.position().0, 19_787, "{}", case.says("position of its batch"));
+    assert_eq!(batch.position().0, 19_787, "{}", case.context("position of its batch"));
 }
 
 #[test]
-fn br_29_the_state_is_that_of_the_checkpoint() {
+fn snapshot_without_controllers_defines_state() {
     for (part, level, codes) in [("level-16", 16, &["snapshot-differs"][..]), ("level-14", 14, &[])] {
-        let case = Case::of(&format!("BR-29-checkpoint-lost-controllers/{part}"));
-        case.finds(Severity::Error, &[]);
-        case.finds(Severity::Warning, &[]);
-        assert_eq!(case.field("/image/features/metadataVersion", "level"), level, "{}", case.says("level"));
-        case.has("/image/cluster/controllers", &[], "the checkpoint has no controllers");
-        case.has("/image/cluster/brokers", &["11"], "broker");
-        assert_eq!(case.field("/image/cluster/brokers/11", "epoch"), 4, "{}", case.says("its epoch"));
-        case.has_topics(&["orders"]);
-        assert_eq!(case.state.image().provenance().offset.0, 89, "{}", case.says("as of"));
-        case.info_finds(codes);
-        case.info_shows(if codes.is_empty() {
+        let case = Case::open_log(&format!("BR-29-checkpoint-lost-controllers/{part}"));
+        case.assert_problems(Severity::Error, &[]);
+        case.assert_problems(Severity::Warning, &[]);
+        assert_eq!(case.field("/image/features/metadataVersion", "level"), level, "{}", case.context("level"));
+        case.assert_children("/image/cluster/controllers", &[], "the checkpoint has no controllers");
+        case.assert_children("/image/cluster/brokers", &["11"], "broker");
+        assert_eq!(case.field("/image/cluster/brokers/11", "epoch"), 4, "{}", case.context("its epoch"));
+        case.assert_topics(&["orders"]);
+        assert_eq!(case.state.image().provenance().offset.0, 89, "{}", case.context("as of"));
+        case.assert_info_codes(codes);
+        case.assert_info_shows(if codes.is_empty() {
             &["offset 89"]
         } else {
             &["offset 89", "controller 1", "controller 2", "controller 3"]

@@ -6,53 +6,53 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use kraftlens::ids::{Epoch, Offset, Timestamp};
 use kraftlens::log::writer::BatchWriter;
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use std::path::{Path, PathBuf};
 
 /// The directory and its archives have names of one length, so that columns stay where they are.
-const FOLDER: &str = "copy.dir";
+const DIR: &str = "copy.dir";
 const ARCHIVES: [&str; 5] = ["copy.tar", "copy.tgz", "copy.tar.zst", "copy.zip", "kept.zip"];
 
-pub(crate) fn tar_of(folder: &Path, out: impl std::io::Write) {
+pub(crate) fn write_tar(dir: &Path, out: impl std::io::Write) {
     let mut tar = tar::Builder::new(out);
-    tar.append_dir_all(".", folder).unwrap();
+    tar.append_dir_all(".", dir).unwrap();
     tar.finish().unwrap();
 }
 
-fn zip_of(folder: &Path, path: &Path, deflate: bool) {
-    let named = |file: &Path| (file.strip_prefix(folder).unwrap().display().to_string(), std::fs::read(file).unwrap());
-    std::fs::write(path, crate::zip::zip(walk(folder).iter().map(|file| named(file)), deflate)).unwrap();
+fn write_zip(dir: &Path, path: &Path, deflate: bool) {
+    let named = |file: &Path| (file.strip_prefix(dir).unwrap().display().to_string(), std::fs::read(file).unwrap());
+    std::fs::write(path, crate::zip::zip(walk(dir).iter().map(|file| named(file)), deflate)).unwrap();
 }
 
 /// Copies a directory and makes an archive of it.
 fn pack(sample: &Path, into: &Path, archive: &str) {
-    let folder = into.join(FOLDER);
+    let dir = into.join(DIR);
     for file in walk(sample) {
-        let copy = folder.join(file.strip_prefix(sample).unwrap());
+        let copy = dir.join(file.strip_prefix(sample).unwrap());
         std::fs::create_dir_all(copy.parent().unwrap()).unwrap();
         std::fs::copy(&file, &copy).unwrap();
     }
     let path = into.join(archive);
     let create = || std::fs::File::create(&path).unwrap();
     match archive {
-        "copy.tar" => tar_of(&folder, create()),
-        "copy.tgz" => tar_of(&folder, GzEncoder::new(create(), Compression::fast())),
-        "copy.tar.zst" => tar_of(&folder, zstd::Encoder::new(create(), 1).unwrap().auto_finish()),
-        _ => zip_of(&folder, &path, archive == "copy.zip"),
+        "copy.tar" => write_tar(&dir, create()),
+        "copy.tgz" => write_tar(&dir, GzEncoder::new(create(), Compression::fast())),
+        "copy.tar.zst" => write_tar(&dir, zstd::Encoder::new(create(), 1).unwrap().auto_finish()),
+        _ => write_zip(&dir, &path, archive == "copy.zip"),
     }
 }
 
 /// What a command says on both streams, and its status, with the directory's name for the archive's.
 fn answer(args: &[&str], name: &str) -> (i32, String, String) {
-    let ran = kraftlens(args);
-    let named = |text: String| text.replace(name, FOLDER);
-    (ran.status, named(ran.out), named(ran.err))
+    let output = kraftlens(args);
+    let named = |text: String| text.replace(name, DIR);
+    (output.status, named(output.out), named(output.err))
 }
 
 /// The directories of samples that a command takes as one state.
 fn states() -> Vec<PathBuf> {
-    let is_metadata = |folder: &Path| folder.ends_with("__cluster_metadata-0");
-    let mut folders: Vec<PathBuf> = walk(&samples())
+    let is_metadata = |dir: &Path| dir.ends_with("__cluster_metadata-0");
+    let mut dirs: Vec<PathBuf> = walk(&samples())
         .iter()
         .filter(|file| {
             let name = file.file_name().unwrap().to_str().unwrap();
@@ -60,20 +60,20 @@ fn states() -> Vec<PathBuf> {
         })
         .map(|file| file.parent().unwrap())
         // Below the directory of a node other topics have directories too.
-        .filter(|folder| is_metadata(folder) || !folder.to_str().unwrap().contains("/broker-"))
-        .map(|folder| match folder.parent() {
+        .filter(|dir| is_metadata(dir) || !dir.to_str().unwrap().contains("/broker-"))
+        .map(|dir| match dir.parent() {
             // The node's identity lies beside its metadata directory.
-            Some(node) if is_metadata(folder) => node.into(),
-            _ => folder.into(),
+            Some(node) if is_metadata(dir) => node.into(),
+            _ => dir.into(),
         })
         .collect();
-    folders.dedup();
-    assert!(folders.len() > 20, "{}", folders.len());
-    folders
+    dirs.dedup();
+    assert!(dirs.len() > 20, "{}", dirs.len());
+    dirs
 }
 
 #[test]
-fn an_archive_of_a_sample_answers_as_the_folder() {
+fn archives_give_same_output_as_dirs() {
     const COMMANDS: &[&[&str]] = &[
         &["info", "--format", "json"],
         &["verify", "--format", "json"],
@@ -92,13 +92,13 @@ fn an_archive_of_a_sample_answers_as_the_folder() {
                 let args = [&[*first, arg(&path)], rest].concat();
                 answer(&args, name)
             };
-            let expected = ask(FOLDER);
+            let expected = ask(DIR);
             assert!(expected.0 < 2, "{command:?} of {}: {}", sample.display(), expected.2);
             let what = || format!("{command:?} of {archive} of {}", sample.display());
             assert!(ask(archive) == expected, "{}", what());
         }
-        let folder = path(FOLDER);
-        let same = answer(&["diff", arg(&sample), arg(&folder)], FOLDER);
+        let dir = path(DIR);
+        let same = answer(&["diff", arg(&sample), arg(&dir)], DIR);
         let with = answer(&["diff", arg(&sample), arg(&path(archive))], archive);
         assert!(with == same, "{archive} of {}: {with:?}", sample.display());
     }
@@ -106,28 +106,33 @@ fn an_archive_of_a_sample_answers_as_the_folder() {
 
 /// A tar may end between two members, or in what fills up the last one.
 #[test]
-fn a_cut_tar_is_no_directory_without_a_log() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut whole = Vec::new();
-    tar_of(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &mut whole);
-    let path = folder.path().join("cut.tar");
+fn truncated_tar_is_not_reported_as_missing_log() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut complete = Vec::new();
+    write_tar(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &mut complete);
+    let path = dir.path().join("cut.tar");
     for end in (512..6000).step_by(300) {
-        std::fs::write(&path, &whole[..end]).unwrap();
-        let ran = kraftlens(["info", arg(&path), "-o", "json"]);
-        assert!(ran.status == 2 || ran.out.contains("\"bad-archive\""), "{end}: {}", ran.out);
+        std::fs::write(&path, &complete[..end]).unwrap();
+        let output = kraftlens(["info", arg(&path), "-o", "json"]);
+        assert!(output.status == 2 || output.out.contains("\"bad-archive\""), "{end}: {}", output.out);
     }
 }
 
 #[test]
 fn truncated_zip_and_zstd_are_reported_as_truncated() {
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     for archive in ["copy.zip", "copy.tar.zst"] {
-        pack(&samples().join("kafka-4.4.0-dynamic/controller-3001"), folder.path(), archive);
-        let path = folder.path().join(archive);
+        pack(&samples().join("kafka-4.4.0-dynamic/controller-3001"), dir.path(), archive);
+        let path = dir.path().join(archive);
         let bytes = std::fs::read(&path).unwrap();
         std::fs::write(&path, &bytes[..bytes.len() - 30]).unwrap();
-        let ran = kraftlens(["audit", arg(&path)]);
-        assert!(ran.status > 0 && (ran.out.clone() + &ran.err).contains("truncated"), "{}{}", ran.out, ran.err);
+        let output = kraftlens(["audit", arg(&path)]);
+        assert!(
+            output.status > 0 && (output.out.clone() + &output.err).contains("truncated"),
+            "{}{}",
+            output.out,
+            output.err
+        );
     }
 }
 
@@ -139,17 +144,17 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 
 /// How many batches can be read from an archive with these bytes.
 fn batches_in(name: &str, bytes: &[u8]) -> usize {
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join(name), bytes).unwrap();
-    Log::open(&folder.path().join(name), &Options::default()).unwrap().batch_count()
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join(name), bytes).unwrap();
+    Log::open(&dir.path().join(name), &LogOptions::default()).unwrap().batch_count()
 }
 
 #[test]
-fn a_truncated_gzip_gives_what_comes_before_the_cut() {
+fn truncated_gzip_yields_earlier_batches() {
     let segment = "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000000.log";
-    let whole = gzip(&std::fs::read(samples().join(segment)).unwrap());
+    let complete = gzip(&std::fs::read(samples().join(segment)).unwrap());
     let name = "00000000000000000000.log.gz";
-    assert!((1..batches_in(name, &whole)).contains(&batches_in(name, &whole[..whole.len() / 2])));
+    assert!((1..batches_in(name, &complete)).contains(&batches_in(name, &complete[..complete.len() / 2])));
 }
 
 #[test]
@@ -168,7 +173,7 @@ fn discarded_topic_data_leaves_room_for_the_metadata() {
         header.set_cksum();
         archive.extend([&gzip(header.as_bytes())[..], &packed].concat());
     }
-    tar_of(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &mut metadata);
+    write_tar(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &mut metadata);
     archive.extend(gzip(&metadata));
     assert_eq!(batches_in("node.tgz", &archive), batches_in("node.tar", &metadata));
 }

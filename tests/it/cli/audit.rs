@@ -1,6 +1,6 @@
 //! `audit` as it is run: what is wanted of it, what was accepted, its formats and its status.
 
-use super::{Ran, arg, cluster_of, codes, items, kraftlens, problems};
+use super::{RunOutput, arg, codes, items, kraftlens, only_cluster, problems};
 use crate::support::project;
 use kraftlens::audit::RULES;
 use kraftlens::problem::Code;
@@ -12,18 +12,18 @@ fn case() -> PathBuf {
     project().join("tests/cases/BR-42-leaderless-partitions")
 }
 
-fn audit(more: &[&str]) -> Ran {
+fn audit(more: &[&str]) -> RunOutput {
     let case = case();
     let args = ["audit", arg(&case)].into_iter().chain(more.iter().copied());
     kraftlens(args)
 }
 
-fn json(ran: &Ran) -> Value {
+fn json(ran: &RunOutput) -> Value {
     serde_json::from_str(&ran.out).unwrap()
 }
 
 #[test]
-fn the_weight_that_fails_is_asked_for() {
+fn fail_on_sets_severity_threshold() {
     for (more, status) in [
         (vec![], 1),
         (vec!["--fail-on", "never"], 0),
@@ -38,7 +38,7 @@ fn the_weight_that_fails_is_asked_for() {
 }
 
 #[test]
-fn damage_fails_as_any_error_does() {
+fn damage_fails_like_other_errors() {
     let damaged = project().join("tests/cases/BR-09-checksum-fault");
     let run = |more: &[&str]| {
         let args = ["audit", arg(&damaged)].into_iter().chain(more.iter().copied());
@@ -53,33 +53,33 @@ fn damage_fails_as_any_error_does() {
 }
 
 #[test]
-fn ids_that_are_none_are_refused_with_one_that_is_near() {
+fn unknown_code_is_refused_with_suggestion() {
     let ran = audit(&["--rule", "ofline-partition"]);
     assert_eq!(ran.status, 2);
     assert!(ran.err.contains("offline-partition"), "{}", ran.err);
 }
 
 #[test]
-fn a_baseline_replaces_nothing_but_a_baseline() {
-    let folder = tempfile::tempdir().unwrap();
-    let log = folder.path().join("00000000000000000000.log");
+fn baseline_overwrites_only_baselines() {
+    let dir = tempfile::tempdir().unwrap();
+    let log = dir.path().join("00000000000000000000.log");
     std::fs::write(&log, "not to be lost").unwrap();
     assert_eq!(audit(&["--write-baseline", arg(&log)]).status, 2);
     assert_eq!(std::fs::read(&log).unwrap(), b"not to be lost");
-    let new = folder.path().join("accepted.json");
+    let new = dir.path().join("accepted.json");
     for _ in 0..2 {
         assert_eq!(audit(&["--write-baseline", arg(&new)]).status, 1);
     }
 }
 
 #[test]
-fn what_a_baseline_accepts_is_not_told_again() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("accepted.json");
+fn baseline_suppresses_accepted_problems() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("accepted.json");
     let (file, case) = (arg(&file), case());
     assert_eq!(audit(&["--write-baseline", file, "--ignore", "broker-down,recovering-partition"]).status, 1);
-    let accepting = || cluster_of(&["audit", arg(&case), "--baseline", file]);
-    let (before, after) = (cluster_of(&["audit", arg(&case)]), accepting());
+    let accepting = || only_cluster(&["audit", arg(&case), "--baseline", file]);
+    let (before, after) = (only_cluster(&["audit", arg(&case)]), accepting());
     assert_eq!(after["accepted"], 2);
     let mut left = codes(&before);
     left.retain(|code| *code != "offline-partition");
@@ -99,9 +99,9 @@ fn what_a_baseline_accepts_is_not_told_again() {
 }
 
 #[test]
-fn damage_can_be_accepted_where_it_is() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("accepted.json");
+fn baseline_accepts_damage_by_location() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("accepted.json");
     let damaged = project().join("tests/cases/BR-16-broker-epoch-mismatch/b-fence-unfence");
     let (file, damaged) = (arg(&file), arg(&damaged));
     assert_eq!(kraftlens(["audit", damaged, "--write-baseline", file]).status, 1);
@@ -113,7 +113,7 @@ fn damage_can_be_accepted_where_it_is() {
 
 /// The parts of SARIF 2.1.0 that its schema asks for, and those that code scanning shows.
 #[test]
-fn sarif_names_rules_results_and_places() {
+fn sarif_has_rules_results_and_locations() {
     let log = json(&audit(&["--format", "sarif"]));
     assert_eq!(log["version"], "2.1.0");
     let run = &log["runs"][0];
@@ -126,9 +126,9 @@ fn sarif_names_rules_results_and_places() {
     }
     let offline = results.iter().find(|r| r["ruleId"] == "offline-partition").unwrap();
     assert_eq!(offline["occurrenceCount"], 2);
-    let place = &offline["locations"][0];
-    assert_eq!(place["logicalLocations"][0]["name"], "orders-1");
-    let physical = &place["physicalLocation"];
+    let location = &offline["locations"][0];
+    assert_eq!(location["logicalLocations"][0]["name"], "orders-1");
+    let physical = &location["physicalLocation"];
     assert!(physical["region"]["byteOffset"].is_u64());
     let uri = physical["artifactLocation"]["uri"].as_str().unwrap();
     assert!(uri.ends_with("__cluster_metadata-0/00000000000000000000.log"), "{uri}");
@@ -146,17 +146,17 @@ fn junit_has_a_case_for_each_rule() {
 
 /// What is there is read first, to see that it is a baseline; /dev/full has no end.
 #[test]
-fn a_baseline_is_written_to_files_alone() {
+fn baseline_is_written_only_to_regular_files() {
     let ran = audit(&["--write-baseline", "/dev/full"]);
     assert_eq!(ran.status, 2, "{}", ran.err);
 }
 
 /// The name of the directory stands in an attribute, and a terminal's control characters stand nowhere in XML.
 #[test]
-fn junit_has_no_markup_of_its_input() {
+fn junit_escapes_input() {
     let case = project().join("tests/cases/BR-42-leaderless-partitions");
-    let folder = tempfile::tempdir().unwrap();
-    let named = folder.path().join("a\"<b>&\u{1b}[31m\u{202e}");
+    let dir = tempfile::tempdir().unwrap();
+    let named = dir.path().join("a\"<b>&\u{1b}[31m\u{202e}");
     std::os::unix::fs::symlink(case, &named).unwrap();
     let ran = kraftlens(["audit", arg(&named), "--format", "junit"]);
     assert!(ran.out.contains("a&quot;&lt;b&gt;&amp;\u{fffd}[31m&#8238;\""), "{}", ran.out);
@@ -180,31 +180,31 @@ fn every_problem_is_explained() {
 
 /// Other commands begin with the newest snapshot, and an audit may not need it.
 #[test]
-fn damage_of_the_newest_checkpoint_is_told_though_the_log_leads_there_without_it() {
+fn newest_snapshot_damage_is_reported_even_if_log_covers_it() {
     let dir = tempfile::tempdir().unwrap();
     let from = project().join("tests/cases/BR-05-directory-as-one-state/node");
-    super::copy(&from, dir.path());
+    super::copy_dir(&from, dir.path());
     let folder = dir.path().join("__cluster_metadata-0");
     let newest = folder.join("00000000000000000016-0000000002.checkpoint");
-    let whole = std::fs::read(&newest).unwrap();
-    let mut flipped = whole.clone();
+    let intact = std::fs::read(&newest).unwrap();
+    let mut flipped = intact.clone();
     flipped[300] ^= 1;
-    for (bytes, code) in [(flipped.as_slice(), "crc-mismatch"), (&whole[..700], "no-footer")] {
+    for (bytes, code) in [(flipped.as_slice(), "crc-mismatch"), (&intact[..700], "no-footer")] {
         std::fs::write(&newest, bytes).unwrap();
         let ran = kraftlens(["audit", arg(dir.path())]);
         assert_eq!(ran.status, 1, "{code}: {}", ran.out);
         assert!(ran.out.contains(code), "{code}: {}", ran.out);
         let ran = kraftlens(["audit", arg(dir.path()), "--ignore", code, "--strict"]);
         assert_eq!(ran.status, 2, "{code}: {}", ran.out);
-        assert_eq!(codes(&cluster_of(&["verify", arg(dir.path())])), [code]);
+        assert_eq!(codes(&only_cluster(&["verify", arg(dir.path())])), [code]);
     }
 }
 
 /// A broker that registered before the log begins is not there, and is no error.
 #[test]
-fn what_may_be_older_than_the_log_is_a_remark() {
+fn problem_that_may_predate_log_is_info() {
     let begins_late = project().join("tests/cases/BR-08-log-starts-above-zero/a");
-    let cluster = cluster_of(&["audit", arg(&begins_late)]);
+    let cluster = only_cluster(&["audit", arg(&begins_late)]);
     assert_eq!(codes(&cluster), ["state-before-unknown"]);
     let symptoms = items(&cluster["problems"][0]["symptoms"]).iter();
     let symptoms: Vec<_> = symptoms.map(|symptom| format!("{} {}", symptom["code"], symptom["severity"])).collect();
@@ -213,20 +213,20 @@ fn what_may_be_older_than_the_log_is_a_remark() {
 }
 
 #[test]
-fn a_log_without_a_record_is_a_remark_and_has_no_time() {
-    let folder = tempfile::tempdir().unwrap();
-    super::segment(&folder.path().join("__cluster_metadata-0"), &[]);
+fn empty_log_is_info_without_time() {
+    let dir = tempfile::tempdir().unwrap();
+    super::write_segment(&dir.path().join("__cluster_metadata-0"), &[]);
     for command in ["audit", "verify"] {
-        let ran = kraftlens([command, arg(folder.path()), "-v"]);
+        let ran = kraftlens([command, arg(dir.path()), "-v"]);
         assert_eq!(ran.status, 0, "{}", ran.out);
         assert!(ran.out.contains("empty-log"), "{}", ran.out);
         assert!(!ran.out.contains("1969"), "{}", ran.out);
     }
-    assert_eq!(cluster_of(&["audit", arg(folder.path())])["nodes"][0].get("time"), Some(&Value::Null));
+    assert_eq!(only_cluster(&["audit", arg(dir.path())])["nodes"][0].get("time"), Some(&Value::Null));
 }
 
 #[test]
-fn list_problems_has_the_rows_of_the_audit() {
+fn list_problems_matches_audit() {
     for name in ["BR-42-leaderless-partitions", "BR-09-checksum-fault", "NB-12-an-empty-disk-beside-a-lagging-one"] {
         let path = project().join("tests/cases").join(name);
         let codes = |args: &[&str]| -> std::collections::BTreeSet<String> {

@@ -1,20 +1,20 @@
 //! Several copies below one path: what is read of them, what they are to each other, and what to do.
 
-use super::{arg, case, cluster_of, codes, copy, items, json_of, kraftlens, problems, start_order, steps};
+use super::{arg, case, codes, copy_dir, items, kraftlens, only_cluster, problems, run_json, start_order, steps};
 use crate::support::samples;
 use serde_json::{Value, json};
 use std::path::Path;
 
 /// A log directory with the log of another one, and an identity of its own.
 fn node(from: &Path, to: &Path, node: i32, directory: &str) {
-    copy(&from.join("__cluster_metadata-0"), &to.join("__cluster_metadata-0"));
+    copy_dir(&from.join("__cluster_metadata-0"), &to.join("__cluster_metadata-0"));
     let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\ndirectory.id={directory}\n");
     std::fs::write(to.join("meta.properties"), text).unwrap();
 }
 
 /// Of 4.4.0 dynamic node 3001 goes furthest.
 #[test]
-fn commands_that_take_one_copy_read_the_newest() {
+fn single_state_commands_read_newest_copy() {
     let all = samples().join("kafka-4.4.0-dynamic");
     let newest = all.join("controller-3001/__cluster_metadata-0");
     for (command, more) in [
@@ -43,10 +43,10 @@ fn commands_that_take_one_copy_read_the_newest() {
 
 /// BR-17: two quorums with one past, and a third log. NB-01: two clusters.
 #[test]
-fn copies_that_disagree_are_shown_to_choose_from() {
+fn diverged_copies_are_listed_as_choices() {
     let split = tempfile::tempdir().unwrap();
     for name in ["controller-1", "controller-2"] {
-        copy(&case("BR-17-two-histories").join(name), &split.path().join(name));
+        copy_dir(&case("BR-17-two-histories").join(name), &split.path().join(name));
     }
     let clusters = case("NB-01-static-voters-gone-from-the-file");
     for (path, choices) in
@@ -64,10 +64,10 @@ fn copies_that_disagree_are_shown_to_choose_from() {
 
 /// NB-12: each copy is sound, and the cluster is not safe.
 #[test]
-fn a_cluster_is_judged_by_all_its_copies() {
+fn diagnosis_uses_all_copies() {
     let path = case("NB-12-an-empty-disk-beside-a-lagging-one");
     for command in ["info", "audit", "verify", "compare"] {
-        let cluster = cluster_of(&[command, arg(&path)]);
+        let cluster = only_cluster(&[command, arg(&path)]);
         let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
         assert!(problem["code"] == "records-at-risk" && problem["lostFrom"] == 640 && problem["lostTo"] == 899);
         assert_eq!(start_order(&cluster), [vec![1, 2], vec![3]], "{command}");
@@ -76,40 +76,40 @@ fn a_cluster_is_judged_by_all_its_copies() {
         assert!(failed.out.contains("640 to 899"), "{command}: {}", failed.out);
     }
     // A copy that ends earlier says nothing of the cluster as it is: broker 2 was down then.
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let sound = case("RF-01-cluster-that-was-stopped/three-nodes-stopped");
-    copy(&sound, &folder.path().join("a"));
-    assert_eq!(kraftlens(["audit", arg(folder.path())]).status, 0);
+    copy_dir(&sound, &dir.path().join("a"));
+    assert_eq!(kraftlens(["audit", arg(dir.path())]).status, 0);
 }
 
 /// Twenty copies of a cluster that is well, and behind them one that is not.
 #[test]
-fn no_copy_goes_unjudged_behind_many() {
-    let folder = tempfile::tempdir().unwrap();
+fn last_of_many_copies_is_checked() {
+    let dir = tempfile::tempdir().unwrap();
     let sound = case("RF-01-cluster-that-was-stopped/one-node-stopped");
     for n in 10..30 {
-        copy(&sound, &folder.path().join(format!("c{n}")));
+        copy_dir(&sound, &dir.path().join(format!("c{n}")));
     }
-    copy(&case("BR-42-leaderless-partitions"), &folder.path().join("c30"));
-    let ran = kraftlens(["info", arg(folder.path()), "--fail-on", "error"]);
+    copy_dir(&case("BR-42-leaderless-partitions"), &dir.path().join("c30"));
+    let ran = kraftlens(["info", arg(dir.path()), "--fail-on", "error"]);
     assert_eq!(ran.status, 1, "{}", ran.out);
     let first = ran.out.lines().next().unwrap();
     assert!(first.contains("2 clusters") && first.contains("c30"), "{first}");
-    let answer = json_of(&["info", arg(folder.path())]);
+    let answer = run_json(&["info", arg(dir.path())]);
     assert_eq!(items(&answer["clusters"]).iter().map(|cluster| items(&cluster["nodes"]).len()).sum::<usize>(), 21);
 }
 
 #[cfg(unix)]
 #[test]
-fn a_directory_counts_once_by_whatever_name() {
+fn same_dir_under_two_names_counts_once() {
     use std::os::unix::fs::symlink;
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path();
-    copy(&case("RF-01-cluster-that-was-stopped/one-node-stopped"), &path.join("kafka"));
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path();
+    copy_dir(&case("RF-01-cluster-that-was-stopped/one-node-stopped"), &path.join("kafka"));
     symlink(path.join("kafka"), path.join("current")).unwrap();
     symlink(path, path.join("kafka/loop")).unwrap();
     symlink(path, path.join("loop")).unwrap();
-    let cluster = cluster_of(&["info", arg(path)]);
+    let cluster = only_cluster(&["info", arg(path)]);
     let copies = items(&cluster["nodes"]);
     assert_eq!(copies.len(), 1, "{copies:?}");
     assert!(copies[0]["path"].as_str().unwrap().ends_with("kafka/__cluster_metadata-0"));
@@ -121,7 +121,7 @@ fn a_directory_counts_once_by_whatever_name() {
 
 /// Nothing that is advised may depend on which copy is named first.
 #[test]
-fn an_answer_is_the_same_in_every_order() {
+fn path_order_does_not_change_answer() {
     for (parent, copies) in [
         ("BR-17-two-histories", ["controller-1", "controller-2"]),
         ("KF-03-one-unknown-record-among-good-ones", ["unknown-type", "unknown-tag"]),
@@ -141,12 +141,12 @@ const DISKS: [&str; 3] = ["pwCWj9KqQ1CAoT9D8-Vljg", "GqcoogSoSzCcX2Da49Wxmw", "w
 
 /// Only brokers are left of BR-32: new disks take the places of two voters, with their ids and those of their disks.
 #[test]
-fn lost_voters_are_replaced_by_copies_of_what_is_left() {
+fn lost_voters_are_restored_from_surviving_copy() {
     let from = case("BR-32-static-or-dynamic-quorum/dynamic/data");
-    let folder = tempfile::tempdir().unwrap();
-    node(&from, &folder.path().join("a"), 21, "9pdhK8_9R9KrO5bCDxGHiQ");
-    node(&from, &folder.path().join("b"), 22, "DtBkuyoGR9q7-5R7re3L_w");
-    let cluster = cluster_of(&["compare", arg(folder.path())]);
+    let dir = tempfile::tempdir().unwrap();
+    node(&from, &dir.path().join("a"), 21, "9pdhK8_9R9KrO5bCDxGHiQ");
+    node(&from, &dir.path().join("b"), 22, "DtBkuyoGR9q7-5R7re3L_w");
+    let cluster = only_cluster(&["compare", arg(dir.path())]);
     let replaced = steps(&cluster, "replace-voter");
     assert_eq!(replaced.len(), 2, "{cluster}");
     for ((id, disk), step) in (1..).zip(DISKS).zip(replaced) {
@@ -157,13 +157,13 @@ fn lost_voters_are_replaced_by_copies_of_what_is_left() {
 
 /// The third disk of BR-32 was formatted again: it has no vote until it is a voter once more. The command needs a leader.
 #[test]
-fn a_voter_on_a_new_disk_is_removed_and_added() {
+fn voter_on_new_disk_is_removed_and_added() {
     let from = case("BR-32-static-or-dynamic-quorum/dynamic/data");
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     for (id, disk) in (1..).zip([DISKS[0], DISKS[1], "9pdhK8_9R9KrO5bCDxGHiQ"]) {
-        node(&from, &folder.path().join(id.to_string()), id, disk);
+        node(&from, &dir.path().join(id.to_string()), id, disk);
     }
-    let cluster = cluster_of(&["compare", arg(folder.path())]);
+    let cluster = only_cluster(&["compare", arg(dir.path())]);
     assert_eq!(codes(&cluster), ["replaced-voter-directory"]);
     let command = |step: &Value| step["action"]["fix"]["command"].to_string();
     let position = |word| steps(&cluster, "fix").into_iter().position(|step| command(step).contains(word));
@@ -176,14 +176,14 @@ fn a_voter_on_a_new_disk_is_removed_and_added() {
 
 /// Controller 3003 of 4.4.0 was removed while it was stopped.
 #[test]
-fn a_removed_controller_stays_off() {
-    let cluster = cluster_of(&["compare", arg(&samples().join("kafka-4.4.0-dynamic"))]);
+fn removed_controller_stays_off() {
+    let cluster = only_cluster(&["compare", arg(&samples().join("kafka-4.4.0-dynamic"))]);
     assert_eq!(start_order(&cluster), [[1, 3001, 3002]]);
 }
 
 /// The log of the sample ends at 06:05:09, and topic doomed was deleted at 06:04:51.
 #[test]
-fn relative_times_count_from_the_copy_that_is_read() {
+fn relative_times_use_chosen_copy() {
     let path = "sample-snapshots/kafka-4.4.0-dynamic";
     for (from, deletions) in [("yesterday", 1), ("-20s", 1), ("-15s", 0)] {
         let ran = kraftlens(["history", path, "--from", from, "-o", "jsonl"]);
@@ -193,11 +193,11 @@ fn relative_times_count_from_the_copy_that_is_read() {
 
 /// NB-11, in a directory whose name needs quotes.
 #[test]
-fn the_older_of_two_metadata_directories_is_moved_away() {
+fn older_metadata_dir_is_moved_away() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("with space");
-    copy(&case("NB-11-two-metadata-folders-in-one-node"), &path);
-    let (cluster, text) = (cluster_of(&["compare", arg(&path)]), kraftlens(["compare", arg(&path)]).out);
+    copy_dir(&case("NB-11-two-metadata-folders-in-one-node"), &path);
+    let (cluster, text) = (only_cluster(&["compare", arg(&path)]), kraftlens(["compare", arg(&path)]).out);
     let older = path.join("node-1/disk-a/__cluster_metadata-0");
     assert_eq!(steps(&cluster, "edit")[0]["action"]["edit"], json!({"kind": "move-away", "paths": [older]}));
     assert!(text.contains(&format!(" '{}' ", older.display())), "{text}");
@@ -206,26 +206,26 @@ fn the_older_of_two_metadata_directories_is_moved_away() {
 
 const SEGMENT: &str = "__cluster_metadata-0/00000000000000000000.log";
 
-fn overwrite(file: &Path, at: usize, with: &[u8]) {
+fn overwrite(file: &Path, position: usize, with: &[u8]) {
     let mut bytes = std::fs::read(file).unwrap();
-    bytes[at..at + with.len()].copy_from_slice(with);
+    bytes[position..position + with.len()].copy_from_slice(with);
     std::fs::write(file, bytes).unwrap();
 }
 
 /// No CRC covers a batch's offset and epoch. The last batch of node 3002 begins at byte 17691, the one before at 17578,
 /// an earlier one at 15871. Node 3001 has them all.
 #[test]
-fn a_damaged_offset_or_epoch_is_not_a_newer_log() {
+fn damaged_offset_or_epoch_does_not_make_log_newer() {
     let dir = tempfile::tempdir().unwrap();
-    copy(&samples().join("kafka-4.4.0-dynamic"), dir.path());
+    copy_dir(&samples().join("kafka-4.4.0-dynamic"), dir.path());
     let file = dir.path().join("controller-3002").join(SEGMENT);
     let intact = std::fs::read(&file).unwrap();
-    let compare = || cluster_of(&["compare", arg(dir.path())]);
-    let single = [15871 + 4, 15871 + 12, 17691 + 4, 17691 + 12].map(|at| vec![at]);
+    let compare = || only_cluster(&["compare", arg(dir.path())]);
+    let single = [15871 + 4, 15871 + 12, 17691 + 4, 17691 + 12].map(|position| vec![position]);
     for positions in single.into_iter().chain([vec![17578 + 12, 17691 + 12]]) {
         for wrong in [b"XXXX", &[0; 4]] {
             std::fs::write(&file, &intact).unwrap();
-            positions.iter().for_each(|&at| overwrite(&file, at, wrong));
+            positions.iter().for_each(|&position| overwrite(&file, position, wrong));
             let cluster = compare();
             assert_eq!(codes(&cluster), ["damaged-header"], "{positions:?}");
             let [step] = steps(&cluster, "edit")[..] else { panic!("{cluster}") };
@@ -245,11 +245,11 @@ fn a_damaged_offset_or_epoch_is_not_a_newer_log() {
 }
 
 #[test]
-fn a_backup_without_its_log_is_not_good() {
-    let folder = tempfile::tempdir().unwrap();
-    copy(&samples().join("kafka-4.4.0-dynamic"), folder.path());
-    let node = folder.path().join("controller-3001");
-    let verified = || [folder.path(), &node].map(|path| kraftlens(["verify", arg(path)]).status);
+fn backup_without_log_is_not_good() {
+    let dir = tempfile::tempdir().unwrap();
+    copy_dir(&samples().join("kafka-4.4.0-dynamic"), dir.path());
+    let node = dir.path().join("controller-3001");
+    let verified = || [dir.path(), &node].map(|path| kraftlens(["verify", arg(path)]).status);
     assert_eq!(verified(), [0, 0]);
     std::fs::remove_dir_all(node.join("__cluster_metadata-0")).unwrap();
     assert_eq!(verified(), [1, 1]);
@@ -258,11 +258,10 @@ fn a_backup_without_its_log_is_not_good() {
 }
 
 #[test]
-fn a_baseline_accepts_damage_only_on_the_node_that_had_it() {
-    let folder = tempfile::tempdir().unwrap();
-    copy(&samples().join("kafka-4.4.0-dynamic"), folder.path());
-    let [one, other, baseline] =
-        ["controller-3001", "controller-3002", "baseline"].map(|name| folder.path().join(name));
+fn baseline_accepts_damage_per_node() {
+    let dir = tempfile::tempdir().unwrap();
+    copy_dir(&samples().join("kafka-4.4.0-dynamic"), dir.path());
+    let [one, other, baseline] = ["controller-3001", "controller-3002", "baseline"].map(|name| dir.path().join(name));
     for node in [&one, &other] {
         overwrite(&node.join(SEGMENT), 16000, b"XXXX");
     }
@@ -271,12 +270,12 @@ fn a_baseline_accepts_damage_only_on_the_node_that_had_it() {
 }
 
 #[test]
-fn a_disk_in_the_wrong_machine_is_not_absent() {
-    let folder = tempfile::tempdir().unwrap();
-    copy(&case("KF-09-disks-in-the-wrong-machines"), folder.path());
-    let [wiped, five, six] = [4, 5, 6].map(|id| folder.path().join(format!("controller-{id}")));
+fn disk_in_wrong_machine_is_not_absent() {
+    let dir = tempfile::tempdir().unwrap();
+    copy_dir(&case("KF-09-disks-in-the-wrong-machines"), dir.path());
+    let [wiped, five, six] = [4, 5, 6].map(|id| dir.path().join(format!("controller-{id}")));
     std::fs::remove_dir_all(wiped.join("__cluster_metadata-0")).unwrap();
-    let absent = |nodes: &[&str]| cluster_of(&[&["compare"], nodes].concat())["absentVoters"].take();
+    let absent = |nodes: &[&str]| only_cluster(&[&["compare"], nodes].concat())["absentVoters"].take();
     assert_eq!(absent(&[arg(&wiped), arg(&five), arg(&six)]), json!([]));
     assert_eq!(absent(&[arg(&wiped), arg(&five)]), json!([6]), "the machine that was not looked at");
 }

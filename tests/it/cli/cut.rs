@@ -1,6 +1,6 @@
 //! An input that is cut while it is mapped.
 
-use super::{arg, segment_of};
+use super::{arg, write_raw_segment};
 use kraftlens::ids::Uuid;
 use kraftlens::record::record;
 use std::io::Read as _;
@@ -8,20 +8,20 @@ use std::path::Path;
 use std::process::{Child, Stdio};
 
 /// Many topics, so that the segment is above what is mapped and the answer above what a pipe holds.
-pub(crate) fn plant(folder: &Path) {
+pub(crate) fn write_large_log(dir: &Path) {
     let topic = record("TopicRecord", 0).set("Name", "x".repeat(204)).set("TopicId", Uuid([1; 16])).to_bytes().unwrap();
     // The number goes at the start of the name and the end of the id.
     let numbered =
         |n: u32| [&topic[..5], format!("{n:04}").as_bytes(), &topic[9..221], &n.to_be_bytes(), &topic[225..]].concat();
     let values: Vec<Vec<u8>> = (0..6000).map(numbered).collect();
-    segment_of(folder, &values);
+    write_raw_segment(dir, &values);
 }
 
 /// Starts an answer that reads the mapped bytes while it is written, and cuts the file once the first
 /// of it has come: the rest waits for room in the pipe.
-fn answer_and_cut(folder: &Path, more: &[&str]) -> (Child, Vec<u8>) {
+fn start_and_truncate(dir: &Path, more: &[&str]) -> (Child, Vec<u8>) {
     let mut child = super::command()
-        .args(["tree", arg(folder), "/image/topics", "--format", "jsonl"])
+        .args(["tree", arg(dir), "/image/topics", "--format", "jsonl"])
         .args(more)
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -29,37 +29,37 @@ fn answer_and_cut(folder: &Path, more: &[&str]) -> (Child, Vec<u8>) {
         .unwrap();
     let mut first = vec![0; 64];
     child.stdout.as_mut().unwrap().read_exact(&mut first).unwrap();
-    cut(folder);
+    truncate_files(dir);
     (child, first)
 }
 
-pub(crate) fn cut(folder: &Path) {
-    let file = folder.join("00000000000000000000.log");
+pub(crate) fn truncate_files(dir: &Path) {
+    let file = dir.join("00000000000000000000.log");
     let file = std::fs::OpenOptions::new().write(true).open(file).unwrap();
     file.set_len(100).unwrap();
 }
 
-pub(crate) const WORDS: [&str; 2] = ["truncated", "--no-mmap"];
+pub(crate) const EXPECTED_TERMS: [&str; 2] = ["truncated", "--no-mmap"];
 
 #[test]
-fn it_is_told_what_happened() {
+fn truncation_is_reported() {
     let temp = tempfile::tempdir().unwrap();
-    plant(temp.path());
-    let (child, _) = answer_and_cut(temp.path(), &[]);
+    write_large_log(temp.path());
+    let (child, _) = start_and_truncate(temp.path(), &[]);
     let ended = child.wait_with_output().unwrap();
     assert_eq!(ended.status.code(), Some(2), "{:?}", ended.status);
-    let told = String::from_utf8_lossy(&ended.stderr);
-    assert!(told.lines().count() == 2 && WORDS.iter().all(|word| told.contains(word)), "{told}");
+    let stderr = String::from_utf8_lossy(&ended.stderr);
+    assert!(stderr.lines().count() == 2 && EXPECTED_TERMS.iter().all(|word| stderr.contains(word)), "{stderr}");
 }
 
 #[test]
-fn what_was_read_whole_cannot_be_cut() {
+fn no_mmap_survives_truncation() {
     let temp = tempfile::tempdir().unwrap();
-    plant(temp.path());
-    let (child, first) = answer_and_cut(temp.path(), &["--no-mmap"]);
+    write_large_log(temp.path());
+    let (child, first) = start_and_truncate(temp.path(), &["--no-mmap"]);
     let ended = child.wait_with_output().unwrap();
-    let told = String::from_utf8_lossy(&ended.stderr);
-    assert_eq!(ended.status.code(), Some(0), "{told}");
+    let stderr = String::from_utf8_lossy(&ended.stderr);
+    assert_eq!(ended.status.code(), Some(0), "{stderr}");
     let all = [first, ended.stdout].concat();
     // Each topic by name and by id, with its name and id, and the three directories above.
     assert_eq!(std::str::from_utf8(&all).unwrap().lines().count(), 2 * 3 * 6000 + 3);
@@ -67,9 +67,9 @@ fn what_was_read_whole_cannot_be_cut() {
 
 /// `records` reads while it prints, so what is cut is met in the middle of a line of it.
 #[test]
-fn records_tells_it_too() {
+fn records_reports_truncation() {
     let temp = tempfile::tempdir().unwrap();
-    plant(temp.path());
+    write_large_log(temp.path());
     let mut child = super::command()
         .args(["records", arg(temp.path()), "--format", "jsonl"])
         .stdout(Stdio::piped())
@@ -79,10 +79,10 @@ fn records_tells_it_too() {
     let mut first = [0; 64];
     let out = child.stdout.as_mut().unwrap();
     out.read_exact(&mut first).unwrap();
-    cut(temp.path());
+    truncate_files(temp.path());
     let ended = child.wait_with_output().unwrap();
-    let told = String::from_utf8_lossy(&ended.stderr);
-    assert_eq!(ended.status.code(), Some(2), "{told}");
-    let last: Vec<_> = told.lines().rev().take(2).collect();
-    assert!(last[1].contains(WORDS[0]) && last[0].contains(WORDS[1]), "{told}");
+    let stderr = String::from_utf8_lossy(&ended.stderr);
+    assert_eq!(ended.status.code(), Some(2), "{stderr}");
+    let last: Vec<_> = stderr.lines().rev().take(2).collect();
+    assert!(last[1].contains(EXPECTED_TERMS[0]) && last[0].contains(EXPECTED_TERMS[1]), "{stderr}");
 }

@@ -1,6 +1,6 @@
 //! `diff`: its exit status, its words on stderr, and its text.
 
-use super::{arg, json_of, kraftlens, segment_of};
+use super::{arg, kraftlens, run_json, write_raw_segment};
 use crate::support::{has_facts, project, samples};
 use kraftlens::record::record;
 
@@ -10,23 +10,23 @@ fn sample() -> String {
 }
 
 #[test]
-fn the_status_is_that_of_diff() {
-    let folder = tempfile::tempdir().unwrap();
+fn exit_status_follows_diff_convention() {
+    let dir = tempfile::tempdir().unwrap();
     let level =
         record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16).to_bytes().unwrap();
-    let whole = folder.path().join("whole");
-    segment_of(&whole, std::slice::from_ref(&level));
+    let intact = dir.path().join("whole");
+    write_raw_segment(&intact, std::slice::from_ref(&level));
     // The bytes behind its one good record are damaged, so that nothing differs in what can be read.
-    let damaged = folder.path().join("damaged");
-    segment_of(&damaged, &[level.clone(), level]);
+    let damaged = dir.path().join("damaged");
+    write_raw_segment(&damaged, &[level.clone(), level]);
     let file = damaged.join("00000000000000000000.log");
     let mut bytes = std::fs::read(&file).unwrap();
     *bytes.last_mut().unwrap() ^= 1;
     std::fs::write(&file, bytes).unwrap();
-    let (path, whole, damaged) = (sample(), arg(&whole), arg(&damaged));
-    for (args, status, word) in [
-        (vec![whole, whole], 0, ""),
-        (vec![whole, damaged], 2, "unreadable"),
+    let (path, intact, damaged) = (sample(), arg(&intact), arg(&damaged));
+    for (args, status, expected) in [
+        (vec![intact, intact], 0, ""),
+        (vec![intact, damaged], 2, "unreadable"),
         (vec![&path, damaged], 2, "crc-mismatch"),
         (vec![&path, "--from", "100", "--to", "200"], 1, ""),
         (vec![&path, "--from", "100", "--to", "200", "--only", "token"], 0, ""),
@@ -57,7 +57,7 @@ fn the_status_is_that_of_diff() {
         all.extend(&args);
         let ran = kraftlens(&all);
         assert_eq!(ran.status, status, "{args:?}: {}", ran.err);
-        assert!(ran.err.contains(word), "{args:?}: {}", ran.err);
+        assert!(ran.err.contains(expected), "{args:?}: {}", ran.err);
         if status == 0 {
             assert_eq!((ran.out.as_str(), ran.err.as_str()), ("", ""), "{args:?}");
         }
@@ -65,7 +65,7 @@ fn the_status_is_that_of_diff() {
 }
 
 #[test]
-fn text_is_marked_line_by_line() {
+fn verbose_text_marks_each_line() {
     let path = sample();
     let ran = kraftlens([
         "diff",
@@ -80,7 +80,7 @@ fn text_is_marked_line_by_line() {
     ]);
     let text = ran.out.replace(&*project().to_string_lossy(), "");
     insta::assert_snapshot!("diff", text);
-    let total = json_of(&["diff", &path, "--from", "100"])["total"].as_u64().unwrap();
+    let total = run_json(&["diff", &path, "--from", "100"])["total"].as_u64().unwrap();
     let few = kraftlens(["diff", &path, "--from", "100", "--limit", "2", "-v"]).out;
     assert!(has_facts(&few, &[&(total - 2).to_string(), "more"]), "{few}");
     let all = kraftlens(["diff", &path, "--from", "100", "--only", "/image/cluster/brokers/1", "-vv"]);
@@ -88,7 +88,7 @@ fn text_is_marked_line_by_line() {
 }
 
 #[test]
-fn secrets_are_told_to_differ_and_not_shown() {
+fn changed_secrets_are_masked() {
     let every = samples().join("every-record");
     let dynamic = sample();
     for format in ["text", "json", "jsonl", "csv"] {
@@ -106,7 +106,7 @@ fn secrets_are_told_to_differ_and_not_shown() {
 /// In the 4.4.0 sample `doomed` was created again, voter 3003 removed and all brokers shut down. `--at 100` is
 /// before all of it.
 #[test]
-fn risks_come_by_danger_with_a_reason_each() {
+fn risks_are_sorted_by_level_with_reasons() {
     let path = sample();
     let diff = |more: &[&str]| {
         let mut args = vec!["diff", &path, "--from", "100", "--risk"];
@@ -114,12 +114,13 @@ fn risks_come_by_danger_with_a_reason_each() {
         kraftlens(&args)
     };
     let text = diff(&[]).out;
-    let danger = |line: &str| ["  high  ", "  medium  ", "  low  ", ""].iter().position(|word| line.contains(word));
+    let danger =
+        |line: &str| ["  high  ", "  medium  ", "  low  ", ""].iter().position(|expected| line.contains(expected));
     let rows = text.lines().filter(|line| line.starts_with(['+', '-', '~', '!']));
     let mut dangers: Vec<usize> = rows.filter_map(danger).collect();
     dangers.dedup();
     assert_eq!(dangers, [0, 1, 2, 3], "{text}");
-    let answer = json_of(&["diff", &path, "--from", "100"]);
+    let answer = run_json(&["diff", &path, "--from", "100"]);
     for (object, codes) in [
         ("topic:doomed", &["topic-recreated"][..]),
         ("voter:3003", &["voter-removed"]),
@@ -139,8 +140,8 @@ fn risks_come_by_danger_with_a_reason_each() {
         assert!(diff(layout).out.contains(&format!("\n{} changes ", answer["total"])), "{layout:?}");
     }
     let summary = diff(&["--stat"]).out;
-    let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
-    let rows: Vec<String> = summary.lines().map(words).collect();
+    let normalize = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+    let rows: Vec<String> = summary.lines().map(normalize).collect();
     let row = "medium broker-fenced 3".to_owned();
     assert!(rows.contains(&row), "{summary}");
     let lines = diff(&["--format", "jsonl"]).out;
@@ -152,16 +153,16 @@ fn risks_come_by_danger_with_a_reason_each() {
 }
 
 #[test]
-fn states_of_two_clusters_are_told_and_their_script_does_not_run() {
+fn script_for_two_clusters_is_guarded() {
     let other = samples().join("kafka-4.3.1-dynamic/controller-3001");
     let (path, other) = (sample(), arg(&other).to_owned());
-    let ids = [&other, &path].map(|path| json_of(&["info", path])["clusters"][0]["id"].take());
+    let ids = [&other, &path].map(|path| run_json(&["info", path])["clusters"][0]["id"].take());
     let ids = ids.each_ref().map(|id| id.as_str().unwrap());
     let ran = kraftlens(["diff", &other, &path, "--format", "commands"]);
     assert!(has_facts(&ran.err, &ids), "{}", ran.err);
     let guard = r#"if [ "${OTHER_CLUSTER:-}" != yes ]"#;
-    let (at, first) = (ran.out.find(guard), ran.out.find("\nkafka-"));
-    assert!(at.is_some() && at < first, "{}", ran.out);
+    let (guard_index, first) = (ran.out.find(guard), ran.out.find("\nkafka-"));
+    assert!(guard_index.is_some() && guard_index < first, "{}", ran.out);
     let ran = kraftlens(["diff", &path, &path, "--from", "0", "--format", "commands"]);
     assert!(!ran.err.contains(ids[1]) && !ran.out.contains(guard));
     assert!(ran.out.contains("before the first data record"));
@@ -170,7 +171,7 @@ fn states_of_two_clusters_are_told_and_their_script_does_not_run() {
 /// Facts of the 4.4.0 sample, as kafka-dump-log prints its records: `doomed` is created again at 140, partitions are added
 /// to `payments`, `orders` stays.
 #[test]
-fn changes_are_told_by_object() {
+fn summary_groups_changes_by_object() {
     let path = sample();
     let ran = kraftlens(["diff", &path, "--from", "100", "--to", "158"]);
     assert_eq!(ran.status, 1, "{}", ran.err);
@@ -179,7 +180,7 @@ fn changes_are_told_by_object() {
 
 /// The topic is created and loses its only replica within these seconds.
 #[test]
-fn an_offline_partition_of_a_new_topic_is_named() {
+fn offline_partition_of_new_topic_is_named() {
     let ran = kraftlens(["diff", &sample(), "--from", "06:04:51", "--to", "06:04:58"]);
     let line = ran.out.lines().find(|line| line.contains("__transaction_state-1")).expect(&ran.out);
     assert!(has_facts(line, &["high", "offline"]), "{line}");
@@ -187,7 +188,7 @@ fn an_offline_partition_of_a_new_topic_is_named() {
 
 /// KF-20: after a recovery, a later state can have a lower offset.
 #[test]
-fn states_are_in_reverse_order_only_if_the_time_agrees() {
+fn reverse_order_needs_time_to_agree() {
     let path = |name| format!("tests/cases/KF-20-a-later-state-with-a-lower-offset/{name}");
     for (second, is_reversed) in [("friday", false), ("vm-image", true)] {
         let ran = kraftlens(["diff", &path("thursday"), &path(second)]);
@@ -196,7 +197,7 @@ fn states_are_in_reverse_order_only_if_the_time_agrees() {
 }
 
 #[test]
-fn fail_on_takes_the_least_risk_that_counts() {
+fn fail_on_sets_minimum_risk() {
     // Brokers were fenced, which is medium, and an ACL was removed, which is low.
     for (only, statuses) in
         [("topics", [1, 1, 1]), ("brokers", [0, 1, 1]), ("acls", [0, 0, 1]), ("producer-ids", [0, 0, 0])]
@@ -209,16 +210,16 @@ fn fail_on_takes_the_least_risk_that_counts() {
 }
 
 #[test]
-fn a_truncated_snapshot_is_damage_and_deletes_nothing() {
+fn truncated_snapshot_is_damage_not_deletion() {
     let temp = tempfile::tempdir().unwrap();
     let snapshot = |end: i64| format!("{}/{end:020}-0000000001.checkpoint", sample());
     let (old, cut) = (snapshot(80), temp.path().join("tuesday.checkpoint"));
     std::fs::write(&cut, &std::fs::read(snapshot(158)).unwrap()[..3000]).unwrap();
     for (first, second, side) in [(&*old, arg(&cut), "after"), (arg(&cut), &*old, "before")] {
-        let answer = json_of(&["diff", first, second]);
+        let answer = run_json(&["diff", first, second]);
         assert_eq!((&answer["damage"][0]["state"], &answer["damage"][0]["code"]), (&side.into(), &"no-footer".into()));
         assert!(answer["total"] == 0 && answer["differs"].is_null() && answer["withheld"] != 0, "{answer}");
-        assert_ne!(json_of(&["diff", first, second, "--untrusted"])["total"], 0);
+        assert_ne!(run_json(&["diff", first, second, "--untrusted"])["total"], 0);
         for more in [&[][..], &["--untrusted"], &["--fail-on", "never"], &["--only", "topic:orders", "-q"]] {
             assert_eq!(kraftlens([&["diff", first, second], more].concat()).status, 2, "{more:?}");
         }
@@ -229,13 +230,13 @@ fn a_truncated_snapshot_is_damage_and_deletes_nothing() {
     // An intact one may have any name, and still has the time in its header.
     let renamed = temp.path().join("monday.checkpoint");
     std::fs::write(&renamed, std::fs::read(&old).unwrap()).unwrap();
-    let answer = json_of(&["diff", &old, arg(&renamed)]);
+    let answer = run_json(&["diff", &old, arg(&renamed)]);
     assert!(answer["differs"] == false && answer["after"]["time"].is_string(), "{answer}");
     assert_eq!(answer["after"]["time"], answer["before"]["time"]);
 }
 
 #[test]
-fn a_lost_record_does_not_look_like_a_change() {
+fn lost_record_is_not_reported_as_change() {
     use crate::made::{cluster, config, write};
     let temp = tempfile::tempdir().unwrap();
     let [intact, damaged] = ["intact", "damaged"].map(|name| temp.path().join(name));
@@ -246,13 +247,13 @@ fn a_lost_record_does_not_look_like_a_change() {
     write(&damaged, &records);
     let segment = damaged.join("00000000000000000000.log");
     let mut bytes = std::fs::read(&segment).unwrap();
-    let place = bytes.windows(6).position(|window| window == b"424242").unwrap();
-    bytes[place] ^= 1;
+    let position = bytes.windows(6).position(|window| window == b"424242").unwrap();
+    bytes[position] ^= 1;
     std::fs::write(&segment, bytes).unwrap();
-    let answer = json_of(&["diff", arg(&intact), arg(&damaged)]);
+    let answer = run_json(&["diff", arg(&intact), arg(&damaged)]);
     assert!(answer["total"] == 0 && answer["withheld"] == 1, "{answer}");
     // What happened around the lost record is real.
-    let answer = json_of(&["diff", arg(&damaged), "--from", &(cluster().len() - 1).to_string()]);
+    let answer = run_json(&["diff", arg(&damaged), "--from", &(cluster().len() - 1).to_string()]);
     assert!(
         answer["total"] == 2 && answer["withheld"] == 0 && answer["damage"][0]["code"] == "crc-mismatch",
         "{answer}"
@@ -260,7 +261,7 @@ fn a_lost_record_does_not_look_like_a_change() {
 }
 
 #[test]
-fn csv_has_the_rows_of_json_lines() {
+fn csv_matches_jsonl_rows() {
     let path = sample();
     for args in [
         &["whatif", &path, "2", "--at", "157"][..],
@@ -282,8 +283,8 @@ fn csv_has_the_rows_of_json_lines() {
 #[test]
 fn two_clusters_are_compared_by_name() {
     use crate::made::{D1, D2, T, U, broker, config, feature, partition, topic, write};
-    let of = |topic_id, directory, retention: &str| {
-        let folder = tempfile::tempdir().unwrap();
+    let build = |topic_id, directory, retention: &str| {
+        let dir = tempfile::tempdir().unwrap();
         let records = [
             feature("metadata.version", 25),
             broker(1, 3, 25, "a", &[]).set("IncarnationId", directory).set("LogDirs", vec![directory]),
@@ -291,10 +292,10 @@ fn two_clusters_are_compared_by_name() {
             partition(topic_id, 0, &[1]),
             config(2, "orders", "retention.ms", Some(retention)),
         ];
-        write(folder.path(), &records);
-        folder
+        write(dir.path(), &records);
+        dir
     };
-    let (one, other, longer) = (of(T, D1, "1000"), of(U, D2, "1000"), of(U, D2, "2000"));
+    let (one, other, longer) = (build(T, D1, "1000"), build(U, D2, "1000"), build(U, D2, "2000"));
     let diff = |a: &tempfile::TempDir, b: &tempfile::TempDir, more: &[&str]| {
         let mut args = vec!["diff", arg(a.path()), arg(b.path()), "--format", "json"];
         args.extend(more);
@@ -312,9 +313,9 @@ fn two_clusters_are_compared_by_name() {
 
 /// Broker 2 goes down at offset 6 with the only replica of a partition.
 #[test]
-fn the_last_healthy_state_is_found() {
-    use crate::made::{T, U, broker, change, config, feature, partition, topic, write};
-    let folder = tempfile::tempdir().unwrap();
+fn last_healthy_state_is_found() {
+    use crate::made::{T, U, broker, config, feature, partition, partition_change, topic, write};
+    let dir = tempfile::tempdir().unwrap();
     let fence = record("BrokerRegistrationChangeRecord", 0).set("BrokerId", 2).set("BrokerEpoch", 10i64);
     let mut records = vec![
         feature("metadata.version", 25),
@@ -325,26 +326,26 @@ fn the_last_healthy_state_is_found() {
         partition(T, 0, &[2]).set("Directories", vec![U]),
         config(2, "orders", "retention.ms", Some("1000")),
         fence.set("Fenced", 1i8),
-        change(0).set("Leader", -1).set("Isr", Vec::<i32>::new()),
+        partition_change(0).set("Leader", -1).set("Isr", Vec::<i32>::new()),
     ];
     records.extend((0..20).map(|n| config(2, "orders", "retention.ms", Some(&n.to_string()))));
-    write(folder.path(), &records);
-    let ran = kraftlens(["diff", arg(folder.path()), "--from", "last-healthy", "--format", "json"]);
+    write(dir.path(), &records);
+    let ran = kraftlens(["diff", arg(dir.path()), "--from", "last-healthy", "--format", "json"]);
     let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
     assert_eq!(answer["before"]["offset"], 5);
-    let ran = kraftlens(["history", arg(folder.path()), "--from", "last-healthy", "--format", "jsonl"]);
+    let ran = kraftlens(["history", arg(dir.path()), "--from", "last-healthy", "--format", "jsonl"]);
     let first: serde_json::Value = serde_json::from_str(ran.out.lines().next().unwrap()).unwrap();
     assert_eq!((&first["event"], &first["object"]), (&"broker-down".into(), &"broker:2".into()));
 }
 
 /// BR-27: brokers 1002 and 1003 are fenced at 12 and 13, which is no error.
 #[test]
-fn a_healthy_state_has_no_warning_either() {
-    let of = |case: &str| {
+fn last_healthy_precedes_warnings_too() {
+    let build = |case: &str| {
         let path = project().join(case);
         kraftlens(["diff", arg(&path), "--from", "last-healthy", "--format", "json"])
     };
-    let ran = of("tests/cases/BR-27-brokers-that-are-gone");
+    let ran = build("tests/cases/BR-27-brokers-that-are-gone");
     let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
     assert_eq!(answer["before"]["offset"], 11);
 }

@@ -1,9 +1,9 @@
 //! `explain` with Kafka's own messages.
 
-use super::piped::piped;
+use super::piped::run_with_stdin;
 use super::{arg, kraftlens};
 use crate::started::starts;
-use kraftlens::audit::recognize;
+use kraftlens::audit::find_known_messages;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ fn is_generic(fault: &Value) -> bool {
 
 /// For every start that failed, Kafka's message leads to a problem that the audit of the same files reports.
 #[test]
-fn real_faults_lead_to_the_problem_in_the_files() {
+fn kafka_errors_map_to_audit_codes() {
     let (mut wrong, mut seen) = (Vec::new(), BTreeSet::new());
     for start in starts() {
         let fault = &start.kafka["fault"];
@@ -28,7 +28,8 @@ fn real_faults_lead_to_the_problem_in_the_files() {
         if !seen.insert(line.clone()) {
             continue;
         }
-        let codes: Vec<_> = recognize(line.as_bytes()).unwrap().into_iter().flat_map(|message| message.codes).collect();
+        let codes: Vec<_> =
+            find_known_messages(line.as_bytes()).unwrap().into_iter().flat_map(|message| message.codes).collect();
         let audit = kraftlens(["audit", arg(&start.path), "-v"]);
         if codes.is_empty() || audit.status != 2 && !codes.iter().any(|code| audit.out.contains(code.as_str())) {
             wrong.push(format!("{}: {line}: {codes:?}", start.name));
@@ -45,10 +46,10 @@ const HEALTHY_START: &str = "\
 
 #[test]
 fn waiting_for_a_leader_counts_only_if_none_came() {
-    let healthy = piped(&["explain", "-"], HEALTHY_START.as_bytes());
+    let healthy = run_with_stdin(&["explain", "-"], HEALTHY_START.as_bytes());
     assert_eq!((healthy.status, healthy.out.as_str()), (2, ""));
     let stuck = format!("{HEALTHY_START}{}", HEALTHY_START.lines().next().unwrap());
-    let ran = piped(&["explain", "-", "-o", "json"], stuck.as_bytes());
+    let ran = run_with_stdin(&["explain", "-", "-o", "json"], stuck.as_bytes());
     let message = &serde_json::from_str::<Value>(&ran.out).unwrap()["messages"][0];
     assert_eq!((ran.status, &message["line"], &message["count"]), (0, &4.into(), &1.into()));
     assert!(message["codes"].as_array().unwrap().contains(&"failed-elections".into()), "{message}");

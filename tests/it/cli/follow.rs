@@ -12,11 +12,11 @@ use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 /// Far beyond what any step takes, also on a machine that is busy.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A node that writes records, one a batch.
 struct Writer {
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
     segment: PathBuf,
     next: i64,
     epoch: i32,
@@ -24,9 +24,9 @@ struct Writer {
 
 impl Writer {
     fn new(first: &[RecordBuilder]) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let segment = folder.path().join(segment_name(Offset(0)));
-        let mut writer = Self { folder, segment, next: 0, epoch: 1 };
+        let dir = tempfile::tempdir().unwrap();
+        let segment = dir.path().join(segment_name(Offset(0)));
+        let mut writer = Self { dir, segment, next: 0, epoch: 1 };
         first.iter().for_each(|record| writer.write(record));
         writer
     }
@@ -52,7 +52,7 @@ impl Writer {
     }
 
     fn roll(&mut self) {
-        self.segment = self.folder.path().join(segment_name(Offset(self.next)));
+        self.segment = self.dir.path().join(segment_name(Offset(self.next)));
         self.append(b"");
     }
 }
@@ -64,10 +64,10 @@ struct Follower {
 }
 
 impl Follower {
-    fn start(args: &[&str], folder: &Path) -> Self {
+    fn start(args: &[&str], dir: &Path) -> Self {
         let (command, rest) = args.split_first().unwrap();
         let mut child = super::command()
-            .args([command, arg(folder)])
+            .args([command, arg(dir)])
             .args(rest)
             .arg("--follow")
             .stdout(Stdio::piped())
@@ -87,19 +87,19 @@ impl Follower {
     }
 
     /// Reads lines up to one that has these words.
-    fn waits_for(&self, words: &str) -> String {
+    fn wait_for(&self, expected: &str) -> String {
         let mut seen = String::new();
         loop {
-            match self.lines.recv_timeout(PATIENCE) {
-                Ok(line) if line.contains(words) => return line,
+            match self.lines.recv_timeout(TIMEOUT) {
+                Ok(line) if line.contains(expected) => return line,
                 Ok(line) => seen.push_str(&(line + "\n")),
-                Err(why) => panic!("no {words:?} ({why}) in\n{seen}"),
+                Err(why) => panic!("no {expected:?} ({why}) in\n{seen}"),
             }
         }
     }
 
     /// Ends it as Ctrl-C does; the rest that it wrote, and its status.
-    fn interrupted(mut self) -> (String, Option<i32>) {
+    fn interrupt(mut self) -> (String, Option<i32>) {
         let id = self.child.id().to_string();
         let sent = std::process::Command::new("kill").args(["-INT", &id]).status();
         assert!(sent.unwrap().success());
@@ -121,35 +121,35 @@ fn config(topic: &str, value: &str) -> RecordBuilder {
         .set("Value", value)
 }
 
-fn idle() -> RecordBuilder {
+fn no_op() -> RecordBuilder {
     record("NoOpRecord", 0)
 }
 
 #[cfg(unix)]
 #[test]
-fn records_are_shown_as_they_come() {
+fn appended_records_are_printed() {
     let mut node = Writer::new(&[topic("orders", 1)]);
-    let follower = Follower::start(&["records"], node.folder.path());
-    follower.waits_for("topic orders");
+    let follower = Follower::start(&["records"], node.dir.path());
+    follower.wait_for("topic orders");
     // Half a batch is waited for.
     let batch = node.batch(&config("orders", "1000"));
     let (begin, rest) = batch.split_at(30);
     node.append(begin);
     std::thread::sleep(Duration::from_millis(600));
     node.append(rest);
-    assert!(follower.waits_for("retention.ms").contains("1000"));
-    node.write(&idle());
+    assert!(follower.wait_for("retention.ms").contains("1000"));
+    node.write(&no_op());
     node.roll();
     node.write(&record("RemoveTopicRecord", 0).set("TopicId", Uuid([1; 16])));
     // The name is known from a batch that was shown before.
-    let line = follower.waits_for("remove topic");
+    let line = follower.wait_for("remove topic");
     assert!(line.contains("orders"), "{line}");
-    node.write(&idle());
+    node.write(&no_op());
     node.write(&topic("payments", 2));
-    follower.waits_for("payments");
-    node.write(&idle());
+    follower.wait_for("payments");
+    node.write(&no_op());
     std::thread::sleep(Duration::from_millis(600));
-    let (rest, status) = follower.interrupted();
+    let (rest, status) = follower.interrupt();
     // Records of an idle cluster are told together, at the end too.
     assert_eq!(status, Some(0));
     assert!(rest.starts_with("NoOp x 1, offset 6"), "{rest}");
@@ -157,10 +157,10 @@ fn records_are_shown_as_they_come() {
 
 #[cfg(unix)]
 #[test]
-fn a_script_waits_for_an_offset() {
-    let mut node = Writer::new(&[topic("orders", 1), idle()]);
+fn follow_ends_at_to_offset() {
+    let mut node = Writer::new(&[topic("orders", 1), no_op()]);
     let args = ["records", "--format", "jsonl", "--from", "end", "--to", "3"];
-    let mut follower = Follower::start(&args, node.folder.path());
+    let mut follower = Follower::start(&args, node.dir.path());
     std::thread::sleep(Duration::from_millis(300));
     for value in ["1", "2", "3"] {
         node.write(&config("orders", value));
@@ -176,11 +176,11 @@ fn a_script_waits_for_an_offset() {
 
 #[cfg(unix)]
 #[test]
-fn a_history_goes_on_and_tells_of_a_cut() {
+fn history_follows_and_reports_truncation() {
     let mut node = Writer::new(&[topic("orders", 1), config("orders", "1")]);
     let args = ["history", "config:topic:orders/retention.ms", "--format", "jsonl"];
-    let follower = Follower::start(&args, node.folder.path());
-    let event = |words: &str| -> serde_json::Value { serde_json::from_str(&follower.waits_for(words)).unwrap() };
+    let follower = Follower::start(&args, node.dir.path());
+    let event = |expected: &str| -> serde_json::Value { serde_json::from_str(&follower.wait_for(expected)).unwrap() };
     assert_eq!(event("created")["fields"][0]["after"], "1");
     let kept = std::fs::read(&node.segment).unwrap();
     node.write(&config("orders", "2"));
@@ -194,16 +194,16 @@ fn a_history_goes_on_and_tells_of_a_cut() {
     let changed = event("changed");
     assert_eq!(changed["fields"][0]["before"], "1");
     assert_eq!(changed["fields"][0]["after"], "3");
-    assert_eq!(follower.interrupted(), (String::new(), Some(0)));
+    assert_eq!(follower.interrupt(), (String::new(), Some(0)));
 }
 
 /// As after `| head -1`, while nothing is written for hours.
 #[cfg(unix)]
 #[test]
-fn it_ends_when_nobody_reads_any_more() {
+fn follow_ends_when_stdout_closes() {
     let node = Writer::new(&[topic("orders", 1)]);
     let mut child =
-        super::command().args(["records", arg(node.folder.path()), "--follow"]).stdout(Stdio::piped()).spawn().unwrap();
+        super::command().args(["records", arg(node.dir.path()), "--follow"]).stdout(Stdio::piped()).spawn().unwrap();
     let mut out = child.stdout.take().unwrap();
     out.read_exact(&mut [0; 10]).unwrap();
     drop(out);
@@ -211,10 +211,10 @@ fn it_ends_when_nobody_reads_any_more() {
 }
 
 #[test]
-fn what_makes_no_sense_with_it_is_refused() {
-    let node = Writer::new(&[idle()]);
-    let path = arg(node.folder.path());
-    for (args, words) in [
+fn incompatible_options_are_refused() {
+    let node = Writer::new(&[no_op()]);
+    let path = arg(node.dir.path());
+    for (args, expected) in [
         (vec!["records", path, "--follow", "--at", "0"], "'--at'"),
         (vec!["records", path, "--follow", "--as-kafka"], "--as-kafka"),
         (vec!["records", path, "--from", "end"], "--from end"),
@@ -222,6 +222,6 @@ fn what_makes_no_sense_with_it_is_refused() {
     ] {
         let ran = super::kraftlens(&args);
         assert_eq!(ran.status, 2, "{args:?}: {}", ran.err);
-        assert!(ran.err.contains(words), "{args:?}: {}", ran.err);
+        assert!(ran.err.contains(expected), "{args:?}: {}", ran.err);
     }
 }

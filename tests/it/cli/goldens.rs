@@ -12,7 +12,7 @@ fn lines(text: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn tree_as_kafka_jsonl_is_kafkas_tree() {
+fn kafka_jsonl_matches_kafka() {
     for golden in trees() {
         let args = ["tree", arg(&golden.sample), "--format", "kafka-jsonl", "--reveal"];
         let ran = kraftlens(args);
@@ -21,7 +21,7 @@ fn tree_as_kafka_jsonl_is_kafkas_tree() {
 }
 
 #[test]
-fn cat_as_kafka_prints_the_text_of_every_leaf() {
+fn cat_kafka_format_matches_every_leaf() {
     let mut compared = 0;
     for golden in trees() {
         let mut args = vec!["cat".to_owned(), arg(&golden.sample).to_owned()];
@@ -46,21 +46,21 @@ fn cat_as_kafka_prints_the_text_of_every_leaf() {
 /// that are not there are told on stderr, the state is as of the log's offsets, and default quota
 /// entities have names.
 #[test]
-fn listings_are_those_of_the_metadata_shell() {
-    const OURS: [&str; 5] = ["/", "/nope", "/image", "/image/*", "/image/provenance"];
+fn listings_match_metadata_shell() {
+    const EXTENDED_PATHS: [&str; 5] = ["/", "/nope", "/image", "/image/*", "/image/provenance"];
     let mut compared = 0;
     for golden in files("shell.jsonl") {
         for line in golden.text().lines() {
             let run: Value = serde_json::from_str(line).unwrap();
-            let words: Vec<&str> = run["args"].as_array().unwrap().iter().map(|w| w.as_str().unwrap()).collect();
-            let (command, nodes) = (words[0], &words[1..]);
+            let tokens: Vec<&str> = run["args"].as_array().unwrap().iter().map(|w| w.as_str().unwrap()).collect();
+            let (command, nodes) = (tokens[0], &tokens[1..]);
             let listed = ["ls", "cat", "find", "tree"].contains(&command);
             let printed = run["stdout"].as_str().unwrap();
             let directory = printed.ends_with(": Is a directory\n");
             if !listed || directory || nodes.is_empty() || nodes == ["/image/provenance"] {
                 continue;
             }
-            if command != "ls" && nodes.iter().any(|node| OURS.contains(node)) {
+            if command != "ls" && nodes.iter().any(|node| EXTENDED_PATHS.contains(node)) {
                 continue;
             }
             if command == "ls" && nodes.iter().any(|node| ["/", "/nope", "/image/*"].contains(node)) {
@@ -70,7 +70,7 @@ fn listings_are_those_of_the_metadata_shell() {
             args.extend(nodes);
             args.extend(["--format", "kafka", "--reveal"]);
             let ran = kraftlens(args);
-            assert_eq!(ran.out, printed, "{}: {words:?}: {}", golden.name(), ran.err);
+            assert_eq!(ran.out, printed, "{}: {tokens:?}: {}", golden.name(), ran.err);
             compared += 1;
         }
     }

@@ -2,27 +2,27 @@
 
 use crate::support::project;
 use kraftlens::audit::RULES;
-use kraftlens::model::{Field, Kind, Type};
+use kraftlens::model::{Field, FieldType, Kind};
 use kraftlens::problem::Code;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 
 /// `docs/cli.md` is made of the help texts; KRAFTLENS_REWRITE=1 writes it again.
 #[test]
-fn the_reference_is_what_the_commands_say() {
+fn cli_reference_is_current() {
     let mut page = String::from(
         "# Command reference\n\nEvery command and option, generated from `--help`. For JSON see [json.md](json.md).\n",
     );
-    for (words, help) in kraftlens::cli::help_pages() {
+    for (command, help) in kraftlens::cli::help_pages() {
         let lines: Vec<&str> = help.lines().map(str::trim_end).collect();
-        let _ = write!(page, "\n## {words}\n\n```text\n{}\n```\n", lines.join("\n").trim_end());
+        let _ = write!(page, "\n## {command}\n\n```text\n{}\n```\n", lines.join("\n").trim_end());
     }
-    held("docs/cli.md", &page);
+    check_generated("docs/cli.md", &page);
 }
 
 /// `docs/audit-rules.md` is made of the rules themselves; KRAFTLENS_REWRITE=1 writes it again.
 #[test]
-fn the_rules_are_what_the_audit_has() {
+fn rule_reference_is_current() {
     let mut page = String::from(
         "# Problem codes\n\nWhat does this code mean, and what should I do? Generated from the rules; \
          `kraftlens explain CODE` prints the same.\n`audit --rule` and `--ignore` take these codes.\n\n\
@@ -47,12 +47,12 @@ fn the_rules_are_what_the_audit_has() {
     for code in Code::ALL {
         let _ = writeln!(page, "| `{code}` | {} | {} |", code.severity(), code.meaning());
     }
-    held("docs/audit-rules.md", &page);
+    check_generated("docs/audit-rules.md", &page);
 }
 
 /// `docs/fields.md` is made of the object model; KRAFTLENS_REWRITE=1 writes it again.
 #[test]
-fn the_fields_are_those_of_the_model() {
+fn field_reference_is_current() {
     let mut page = String::from(
         "# Objects and their fields\n\nWhich fields can I filter, sort and print? \
          Generated from the object model.\n\nThe names are the same in `list`, `cat`, \
@@ -62,8 +62,8 @@ fn the_fields_are_those_of_the_model() {
     let table = "\n| field | type | unit | meaning |\n|---|---|---|---|\n";
     let line = |field: &Field| {
         let star = if field.usual { "*" } else { "" };
-        let about = field.about.replace('|', "\\|");
-        format!("| `{}`{star} | {} | {} | {about} |\n", field.name, field.kind, field.unit)
+        let about = field.description.replace('|', "\\|");
+        format!("| `{}`{star} | {} | {} | {about} |\n", field.name, field.value_type, field.unit)
     };
     let is_origin = |field: &&Field| field.name.starts_with("origin") || field.name == "afterSnapshot";
     for kind in Kind::ALL {
@@ -75,12 +75,12 @@ fn the_fields_are_those_of_the_model() {
         page,
         "\n## The record that last set an object\n\nAll but provenance, files and problems have these.\n{table}{origin}"
     );
-    held("docs/fields.md", &page);
+    check_generated("docs/fields.md", &page);
 }
 
 /// `docs/schema/tables.json` is made of the object model; KRAFTLENS_REWRITE=1 writes it again.
 #[test]
-fn the_schema_of_tables_is_that_of_the_model() {
+fn table_schema_is_current() {
     let counts = json!({
         "description": "With --count-by: a value under the name of the field, and how many rows have it.",
         "type": "array",
@@ -103,17 +103,17 @@ fn the_schema_of_tables_is_that_of_the_model() {
 "anyOf": [
 "#
     );
-    let of_kind = |kind: &Kind| {
+    let kind_schema = |kind: &Kind| {
         let row = format!("#/$defs/{kind}");
         let properties = json!({"kind": {"const": kind.plural()}, "rows": {"items": {"$ref": row}}});
         format!("  {}", json!({ "properties": properties }))
     };
-    page.push_str(&Kind::ALL.iter().map(of_kind).collect::<Vec<_>>().join(",\n"));
+    page.push_str(&Kind::ALL.iter().map(kind_schema).collect::<Vec<_>>().join(",\n"));
     page.push_str("\n],\n\"$defs\": {\n");
     let definition = |kind: &Kind| {
         let property = |field: &Field| {
-            let mut schema = of_type(field.kind);
-            schema["description"] = field.about.into();
+            let mut schema = json_type(field.value_type);
+            schema["description"] = field.description.into();
             format!("    {:?}: {schema}", field.name)
         };
         let properties: Vec<String> = kind.fields().map(property).collect();
@@ -126,29 +126,29 @@ fn the_schema_of_tables_is_that_of_the_model() {
     };
     page.push_str(&Kind::ALL.iter().map(definition).collect::<Vec<_>>().join(",\n"));
     page.push_str("\n}\n}\n");
-    held("docs/schema/tables.json", &page);
+    check_generated("docs/schema/tables.json", &page);
 }
 
 /// What the values of a type are in JSON.
-fn of_type(kind: Type) -> Value {
+fn json_type(kind: FieldType) -> Value {
     let levels = json!({"type": "object", "properties": {"min": {"type": "integer"}, "max": {"type": "integer"}}});
     let list = |element: &str| json!({"type": ["array", "null"], "items": {"type": element}});
     match kind {
-        Type::Number | Type::Size => json!({"type": ["integer", "null"]}),
+        FieldType::Number | FieldType::Size => json!({"type": ["integer", "null"]}),
         // NaN and infinities are texts.
-        Type::Real => json!({"type": ["number", "string", "null"]}),
-        Type::Bool => json!({"type": ["boolean", "null"]}),
-        Type::Text | Type::Time | Type::Id => json!({"type": ["string", "null"]}),
-        Type::Numbers => list("integer"),
-        Type::Texts | Type::Ids => list("string"),
-        Type::Range => json!({"anyOf": [levels, {"type": "null"}]}),
-        Type::Endpoints | Type::Ranges => json!({"type": "object"}),
-        Type::Fields => json!({"type": ["object", "array", "null"]}),
+        FieldType::Real => json!({"type": ["number", "string", "null"]}),
+        FieldType::Bool => json!({"type": ["boolean", "null"]}),
+        FieldType::Text | FieldType::Time | FieldType::Id => json!({"type": ["string", "null"]}),
+        FieldType::Numbers => list("integer"),
+        FieldType::Texts | FieldType::Ids => list("string"),
+        FieldType::Range => json!({"anyOf": [levels, {"type": "null"}]}),
+        FieldType::Endpoints | FieldType::Ranges => json!({"type": "object"}),
+        FieldType::Fields => json!({"type": ["object", "array", "null"]}),
     }
 }
 
 /// Holds a page of the docs against what it is made of, or writes it.
-fn held(name: &str, page: &str) {
+fn check_generated(name: &str, page: &str) {
     let path = project().join(name);
     if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
         std::fs::write(&path, page).unwrap();

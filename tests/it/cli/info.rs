@@ -1,11 +1,11 @@
 //! The short answer of `info`.
 
-use super::{arg, case, cluster_of, codes, items, json_of, kraftlens, shows, start_order};
+use super::{arg, case, codes, items, kraftlens, only_cluster, run_json, shows, start_order};
 use crate::support::{project, samples};
 use std::path::PathBuf;
 
 #[test]
-fn a_cluster_that_is_well_fits_fifteen_lines() {
+fn healthy_cluster_fits_fifteen_lines() {
     let cases = project().join("tests/cases");
     for path in [
         cases.join("RF-01-cluster-that-was-stopped/three-nodes-stopped"),
@@ -50,7 +50,7 @@ fn copies_are_grouped_by_their_records() {
         ("RF-12-old-copy-beside-its-successors/one-left-behind", &[("n1", 3, false)]),
         ("BR-17-two-histories", &[("controller-2", 2, true), ("one-log", 1, false)]),
     ] {
-        let (answer, text) = (json_of(&["info", arg(&case(name))]), kraftlens(["info", arg(&case(name))]).out);
+        let (answer, text) = (run_json(&["info", arg(&case(name))]), kraftlens(["info", arg(&case(name))]).out);
         let mut found = Vec::new();
         for cluster in items(&answer["clusters"]) {
             let best = cluster["nodes"][cluster["best"].as_u64().unwrap() as usize]["path"].as_str().unwrap();
@@ -69,23 +69,23 @@ fn copies_are_grouped_by_their_records() {
 
 /// NB-12 with the new disk as Kafka 4.x formats it, as Kafka 3.2 does, and with that of a broker, which has no vote.
 #[test]
-fn a_disk_that_was_only_formatted_has_a_vote() {
+fn freshly_formatted_disk_has_vote() {
     let case = case("NB-12-an-empty-disk-beside-a-lagging-one");
     let bootstrap = "00000000000000000000-0000000000.checkpoint";
     for (id, has_bootstrap) in [(3, true), (3, false), (7, true)] {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         for node in ["controller-1", "controller-2"] {
-            std::os::unix::fs::symlink(case.join(node), folder.path().join(node)).unwrap();
+            std::os::unix::fs::symlink(case.join(node), dir.path().join(node)).unwrap();
         }
-        let new = folder.path().join("new");
+        let new = dir.path().join("new");
         std::fs::create_dir(&new).unwrap();
         let identity = std::fs::read_to_string(case.join("controller-3/meta.properties")).unwrap();
         std::fs::write(new.join("meta.properties"), identity.replace("node.id=3", &format!("node.id={id}"))).unwrap();
         if has_bootstrap {
-            let checkpoint = case.join("controller-3/__cluster_metadata-0").join(bootstrap);
-            std::fs::copy(checkpoint, new.join("bootstrap.checkpoint")).unwrap();
+            let snapshot = case.join("controller-3/__cluster_metadata-0").join(bootstrap);
+            std::fs::copy(snapshot, new.join("bootstrap.checkpoint")).unwrap();
         }
-        let cluster = cluster_of(&["info", arg(folder.path())]);
+        let cluster = only_cluster(&["info", arg(dir.path())]);
         assert_eq!(codes(&cluster).contains(&"records-at-risk"), id == 3, "{cluster}");
         assert_eq!(start_order(&cluster) == [vec![1, 2], vec![3]], id == 3, "{cluster}");
     }

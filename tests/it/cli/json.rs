@@ -20,27 +20,27 @@ enum Rule {
     AllOf(Vec<Schema>),
     Tuple(Vec<Schema>),
     AnyOf(Vec<Schema>),
-    Properties(BTreeMap<String, Schema>, Others),
+    Properties(BTreeMap<String, Schema>, ExtraKeys),
     Required(Vec<String>),
     Items(Schema),
 }
 
 /// What holds for properties that are not listed.
-enum Others {
+enum ExtraKeys {
     Allowed,
     Forbidden,
     Fit(Schema),
 }
 
 /// Where a value does not fit, and the keyword that it breaks.
-type Misfit = (String, &'static str);
+type Violation = (String, &'static str);
 
 impl Schema {
     fn read(file: &str) -> Self {
-        Self::at(file, "")
+        Self::from_pointer(file, "")
     }
 
-    fn at(file: &str, pointer: &str) -> Self {
+    fn from_pointer(file: &str, pointer: &str) -> Self {
         static READ: Mutex<BTreeMap<String, Value>> = Mutex::new(BTreeMap::new());
         let mut read = READ.lock().unwrap();
         let document = read.entry(file.to_owned()).or_insert_with(|| {
@@ -71,9 +71,9 @@ impl Schema {
                 "properties" | "additionalProperties" => {
                     let listed = schema["properties"].as_object().into_iter().flatten();
                     let others = match &schema["additionalProperties"] {
-                        Value::Null | Value::Bool(true) => Others::Allowed,
-                        Value::Bool(false) => Others::Forbidden,
-                        others => Others::Fit(compile(others)),
+                        Value::Null | Value::Bool(true) => ExtraKeys::Allowed,
+                        Value::Bool(false) => ExtraKeys::Forbidden,
+                        others => ExtraKeys::Fit(compile(others)),
                     };
                     Rule::Properties(listed.map(|(name, rule)| (name.clone(), compile(rule))).collect(), others)
                 }
@@ -86,14 +86,16 @@ impl Schema {
         Self(rules)
     }
 
-    fn check(&self, value: &Value) -> Result<(), Misfit> {
+    fn check(&self, value: &Value) -> Result<(), Violation> {
         let holds = |fits: bool, keyword| if fits { Ok(()) } else { Err((String::new(), keyword)) };
-        let below = |name: &dyn Display, checked: Result<(), Misfit>| {
-            checked.map_err(|(at, keyword)| (format!("/{name}{at}"), keyword))
+        let below = |name: &dyn Display, checked: Result<(), Violation>| {
+            checked.map_err(|(location, keyword)| (format!("/{name}{location}"), keyword))
         };
         for rule in &self.0 {
             match rule {
-                Rule::Ref(file, pointer, schema) => schema.get_or_init(|| Self::at(file, pointer)).check(value)?,
+                Rule::Ref(file, pointer, schema) => {
+                    schema.get_or_init(|| Self::from_pointer(file, pointer)).check(value)?
+                }
                 Rule::Const(constant) => holds(constant == value, "const")?,
                 Rule::Enum(values) => holds(values.contains(value), "enum")?,
                 Rule::Type(types) => holds(types.iter().any(|name| name == type_of(value)), "type")?,
@@ -102,9 +104,9 @@ impl Schema {
                 Rule::Properties(listed, others) => {
                     for (name, value) in value.as_object().into_iter().flatten() {
                         match (listed.get(name), others) {
-                            (Some(schema), _) | (None, Others::Fit(schema)) => below(name, schema.check(value))?,
-                            (None, Others::Forbidden) => return Err((format!("/{name}"), "additionalProperties")),
-                            (None, Others::Allowed) => {}
+                            (Some(schema), _) | (None, ExtraKeys::Fit(schema)) => below(name, schema.check(value))?,
+                            (None, ExtraKeys::Forbidden) => return Err((format!("/{name}"), "additionalProperties")),
+                            (None, ExtraKeys::Allowed) => {}
                         }
                     }
                 }
@@ -168,11 +170,11 @@ fn histories_fit_their_schema() {
 fn answers_fit_their_schemas() {
     let (nodes, audit) = (Schema::read("nodes.json"), Schema::read("audit.json"));
     let growth = Schema::read("growth.json");
-    let mut folders: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
-    folders.push(samples().join("every-record"));
-    folders.push(project().join("tests/cases/BR-29-checkpoint-lost-controllers/level-16"));
-    for folder in &folders {
-        let path = arg(folder);
+    let mut dirs: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
+    dirs.push(samples().join("every-record"));
+    dirs.push(project().join("tests/cases/BR-29-checkpoint-lost-controllers/level-16"));
+    for dir in &dirs {
+        let path = arg(dir);
         for (schema, args) in [
             (&growth, vec!["growth", path]),
             (&audit, vec!["audit", path]),
@@ -196,31 +198,31 @@ fn answers_fit_their_schemas() {
 fn diagnoses_of_all_cases_fit_their_schema() {
     let schema = Schema::read("audit.json");
     let cases = std::fs::read_dir(project().join("tests/cases")).unwrap().map(|entry| entry.unwrap().path());
-    let whole = ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"].map(|name| samples().join(name));
+    let clusters = ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"].map(|name| samples().join(name));
     for (path, command) in
-        cases.filter(|path| path.is_dir()).chain(whole).zip(["audit", "info", "verify"].iter().cycle())
+        cases.filter(|path| path.is_dir()).chain(clusters).zip(["audit", "info", "verify"].iter().cycle())
     {
-        assert_eq!(schema.check(&super::json_of(&[command, arg(&path)])), Ok(()), "{command} {}", path.display());
+        assert_eq!(schema.check(&super::run_json(&[command, arg(&path)])), Ok(()), "{command} {}", path.display());
     }
-    let compared = super::json_of(&["compare", "tests/cases/BR-08-log-starts-above-zero"]);
+    let compared = super::run_json(&["compare", "tests/cases/BR-08-log-starts-above-zero"]);
     assert_eq!(schema.check(&compared), Ok(()));
 }
 
 #[test]
 fn preflights_fit_their_schema() {
     let schema = Schema::read("preflight.json");
-    let mut folders: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
-    folders.push(project().join("tests/cases/BR-25-controllers-that-block-an-upgrade"));
-    folders.push(project().join("tests/cases/BR-27-brokers-that-are-gone"));
-    for folder in &folders {
-        for words in [
+    let mut dirs: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
+    dirs.push(project().join("tests/cases/BR-25-controllers-that-block-an-upgrade"));
+    dirs.push(project().join("tests/cases/BR-27-brokers-that-are-gone"));
+    for dir in &dirs {
+        for tokens in [
             &["4.4"][..],
             &["3.3", "--downgrade"],
             &["4.2", "--decommission", "3000", "--unregister", "1"],
             &["group.version=-1", "no.such=1", "--voters", "1,2"],
         ] {
-            let mut args = vec!["preflight", arg(folder), "--format", "json"];
-            args.extend(words);
+            let mut args = vec!["preflight", arg(dir), "--format", "json"];
+            args.extend(tokens);
             let ran = kraftlens(&args);
             let answer: Value = serde_json::from_str(&ran.out).unwrap();
             assert_eq!(schema.check(&answer), Ok(()), "{args:?}");
@@ -284,8 +286,8 @@ fn tables_fit_their_schema() {
 fn lines_of_records_fit_their_schema() {
     let schema = Schema::read("records.json");
     let (mut lines, mut shapes) = (BTreeMap::new(), BTreeMap::new());
-    for folder in [samples(), project().join("tests/dump-log")] {
-        let files = walk(&folder).into_iter().filter(|file| {
+    for dir in [samples(), project().join("tests/dump-log")] {
+        let files = walk(&dir).into_iter().filter(|file| {
             let name = file.to_str().unwrap();
             !crate::support::is_large(file) && (name.ends_with(".log") || name.ends_with(".checkpoint"))
         });
@@ -313,7 +315,7 @@ fn lines_of_records_fit_their_schema() {
 }
 
 #[test]
-fn a_line_is_a_node_of_the_document() {
+fn jsonl_lines_equal_json_nodes() {
     let sample = samples().join("static-configs");
     let document = kraftlens(["tree", arg(&sample), "/", "--format", "json"]).out;
     let document: Value = serde_json::from_str(&document).unwrap();
@@ -325,9 +327,9 @@ fn a_line_is_a_node_of_the_document() {
 
 /// The checker itself finds what does not fit.
 #[test]
-fn what_does_not_fit_is_told() {
+fn schema_violations_are_detected() {
     let schema = Schema::read("nodes.json");
-    for (answer, at, keyword) in [
+    for (answer, location, keyword) in [
         (r#"{"version":1,"nodes":[]}"#, "/version", "const"),
         (r#"{"version":2}"#, "/nodes", "required"),
         (r#"{"version":2,"nodes":[],"more":0}"#, "/more", "additionalProperties"),
@@ -335,7 +337,7 @@ fn what_does_not_fit_is_told() {
         (r#"{"version":2,"nodes":[{"path":"/","kind":"topic"}]}"#, "/nodes/0/directory", "required"),
     ] {
         let checked = schema.check(&serde_json::from_str(answer).unwrap());
-        assert_eq!(checked, Err((at.to_owned(), keyword)), "{answer}");
+        assert_eq!(checked, Err((location.to_owned(), keyword)), "{answer}");
     }
 }
 

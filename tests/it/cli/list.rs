@@ -1,6 +1,6 @@
 //! Tables: that they hold what Kafka's own tree holds, and how they are written.
 
-use super::{arg, kraftlens, segment_of};
+use super::{arg, kraftlens, write_raw_segment};
 use crate::support::{Golden, has_facts, samples, trees};
 use kraftlens::ids::Uuid;
 use kraftlens::record::record;
@@ -15,7 +15,7 @@ fn rows(golden: &Golden, kind: &str) -> Vec<Value> {
 }
 
 /// Paths and texts of the files of Kafka's tree that are asked for.
-fn kafkas(golden: &Golden, wanted: impl Fn(&str) -> bool) -> BTreeSet<(String, String)> {
+fn kafka_lines(golden: &Golden, wanted: impl Fn(&str) -> bool) -> BTreeSet<(String, String)> {
     let text = golden.text();
     let lines = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
     lines
@@ -36,7 +36,7 @@ fn compare(kind: &str, wanted: impl Fn(&str) -> bool, line: impl Fn(&Value) -> V
         let ours: Vec<_> = rows.iter().flat_map(&line).collect();
         let set: BTreeSet<_> = ours.iter().cloned().collect();
         assert_eq!(ours.len(), set.len(), "{}: doubled {kind}", golden.name());
-        assert_eq!(set, kafkas(&golden, &wanted), "{} {kind}", golden.name());
+        assert_eq!(set, kafka_lines(&golden, &wanted), "{} {kind}", golden.name());
         seen += ours.len();
     }
     seen
@@ -48,7 +48,7 @@ fn text<'v>(row: &'v Value, column: &str) -> &'v str {
 }
 
 /// A value as Java prints it: lists in brackets.
-fn java(row: &Value, column: &str) -> String {
+fn java_text(row: &Value, column: &str) -> String {
     match &row[column] {
         Value::Array(list) => {
             let each = list.iter().map(|v| v.to_string().replace('"', ""));
@@ -61,12 +61,12 @@ fn java(row: &Value, column: &str) -> String {
 
 /// `NAME=value` of each column, as Java's records print them.
 fn pairs(row: &Value, columns: &[&str]) -> String {
-    let each = columns.iter().map(|name| format!("{name}={}", java(row, name)));
+    let each = columns.iter().map(|name| format!("{name}={}", java_text(row, name)));
     each.collect::<Vec<_>>().join(", ")
 }
 
 #[test]
-fn topics_are_kafkas() {
+fn topics_match_kafka() {
     let wanted = |path: &str| path.starts_with("/topics/byId/") && (path.ends_with("/name") || path.ends_with("/id"));
     let seen = compare("topics", wanted, |row| {
         let (name, id) = (text(row, "name"), text(row, "id"));
@@ -75,7 +75,7 @@ fn topics_are_kafkas() {
     assert!(seen > 400, "{seen}");
     // Each topic tells how many partitions it has.
     for golden in trees() {
-        let topics = kafkas(&golden, |path| path.starts_with("/topics/byId/"));
+        let topics = kafka_lines(&golden, |path| path.starts_with("/topics/byId/"));
         for topic in rows(&golden, "topics") {
             let below = format!("/topics/byId/{}/", text(&topic, "id"));
             let all: Vec<_> = topics.iter().filter(|(path, _)| path.starts_with(&below)).collect();
@@ -87,7 +87,7 @@ fn topics_are_kafkas() {
 }
 
 #[test]
-fn partitions_are_kafkas() {
+fn partitions_match_kafka() {
     let wanted = |path: &str| {
         let number = path.rsplit('/').next().unwrap();
         path.starts_with("/topics/byId/") && number.parse::<i32>().is_ok()
@@ -138,8 +138,8 @@ fn features(row: &Value) -> String {
 
 /// What Kafka prints of registrations, the listeners by their names and without the security protocol.
 fn listeners(row: &Value) -> String {
-    let each = row["endpoints"].as_object().unwrap().iter().map(|(name, at)| {
-        let (host, port) = (at["host"].as_str().unwrap(), &at["port"]);
+    let each = row["endpoints"].as_object().unwrap().iter().map(|(name, endpoint)| {
+        let (host, port) = (endpoint["host"].as_str().unwrap(), &endpoint["port"]);
         format!("Endpoint(listenerName='{name}', host='{host}', port={port})")
     });
     each.collect::<Vec<_>>().join(", ")
@@ -164,7 +164,7 @@ fn without_protocols(text: &str) -> String {
 }
 
 #[test]
-fn brokers_and_controllers_are_kafkas() {
+fn brokers_and_controllers_match_kafka() {
     let (mut brokers, mut controllers) = (0, 0);
     for golden in trees() {
         let set = |lines: Vec<(String, String)>| lines.into_iter().collect::<BTreeSet<_>>();
@@ -188,8 +188,8 @@ fn brokers_and_controllers_are_kafkas() {
             })
             .collect());
         // Directories sorted as texts here, and cordoned ones, which are hardly ever said, left out.
-        let kafkas_of = |folder: &str| kafkas(&golden, |path| path.starts_with(folder));
-        let theirs = set(kafkas_of("/cluster/brokers/")
+        let kafka_values = |dir: &str| kafka_lines(&golden, |path| path.starts_with(dir));
+        let theirs = set(kafka_values("/cluster/brokers/")
             .into_iter()
             .map(|(path, text)| {
                 let text = with_sorted_listeners(&without_protocols(&text));
@@ -214,7 +214,7 @@ fn brokers_and_controllers_are_kafkas() {
                 (format!("/cluster/controllers/{}", row["id"]), text)
             })
             .collect());
-        let theirs = set(kafkas_of("/cluster/controllers/")
+        let theirs = set(kafka_values("/cluster/controllers/")
             .into_iter()
             .map(|(path, text)| (path, with_sorted_listeners(&without_protocols(&text))))
             .collect());
@@ -225,8 +225,8 @@ fn brokers_and_controllers_are_kafkas() {
 }
 
 #[test]
-fn settings_are_kafkas() {
-    let below = |folder: &'static str| move |path: &str| path.starts_with(folder);
+fn settings_match_kafka() {
+    let below = |dir: &'static str| move |path: &str| path.starts_with(dir);
     let seen = compare("configs", below("/configs/"), |row| {
         let (kind, resource, key) = (text(row, "type"), text(row, "resource"), text(row, "name"));
         let colon = if resource.is_empty() { "" } else { ":" };
@@ -261,8 +261,8 @@ fn settings_are_kafkas() {
 }
 
 #[test]
-fn access_is_kafkas() {
-    let below = |folder: &'static str| move |path: &str| path.starts_with(folder);
+fn access_rules_match_kafka() {
+    let below = |dir: &'static str| move |path: &str| path.starts_with(dir);
     let seen = compare("acls", below("/acls/byId/"), |row| {
         let facts = pairs(
             row,
@@ -286,7 +286,7 @@ fn access_is_kafkas() {
 
 /// A token, hand-made, and what a table and Kafka's text say of it.
 #[test]
-fn tokens_are_rows() {
+fn tokens_are_listed() {
     let temp = tempfile::tempdir().unwrap();
     let token = record("DelegationTokenRecord", 0)
         .set("Owner", "User:alice")
@@ -296,7 +296,7 @@ fn tokens_are_rows() {
         .set("ExpirationTimestamp", 1_700_086_400_000_i64)
         .set("MaxTimestamp", 1_700_604_800_000_i64)
         .set("TokenId", "token-1");
-    segment_of(temp.path(), &[token.to_bytes().unwrap()]);
+    write_raw_segment(temp.path(), &[token.to_bytes().unwrap()]);
     let of = |format: &str| {
         let columns = "tokenId,owner,renewers,expires";
         let path = arg(temp.path());
@@ -332,7 +332,7 @@ fn odd_names_are_harmless() {
             topic.set("TopicId", Uuid([n; 16])).to_bytes().unwrap()
         })
         .collect();
-    segment_of(temp.path(), &topics);
+    write_raw_segment(temp.path(), &topics);
     let list = |format: &str| {
         let path = arg(temp.path());
         let args = ["list", "topics", path, "--columns", "name,partitions", "--format", format];
@@ -370,7 +370,7 @@ fn odd_names_are_harmless() {
 }
 
 #[test]
-fn questions_that_make_no_sense_are_pointed_at() {
+fn invalid_queries_get_marked_errors() {
     let sample = samples().join("static-configs");
     let ask = |more: &[&str]| {
         let mut args = vec!["list", "brokers", arg(&sample)];
@@ -434,13 +434,13 @@ fn rows_are_sorted_limited_and_counted() {
 }
 
 #[test]
-fn help_names_the_fields() {
+fn help_lists_columns() {
     for args in [vec!["list", "quotas", "somewhere", "--help"], vec!["list", "quotas", "-h"]] {
         let ran = kraftlens(&args);
         assert_eq!((ran.status, ran.err.as_str()), (0, ""));
         for field in kraftlens::model::Kind::Quota.fields() {
             assert!(ran.out.contains(field.name), "{}", field.name);
-            assert!(ran.out.contains(field.about), "{}", field.about);
+            assert!(ran.out.contains(field.description), "{}", field.description);
         }
     }
     let ran = kraftlens(["list", "--help"]);
@@ -449,7 +449,7 @@ fn help_names_the_fields() {
 
 /// What `cat` adds to a config is what the definitions say of it.
 #[test]
-fn a_config_tells_its_definition() {
+fn config_rows_include_definition() {
     let temp = tempfile::tempdir().unwrap();
     let config = |kind: i8, name: &str, key: &str, value: &str| {
         record("ConfigRecord", 0)
@@ -460,7 +460,7 @@ fn a_config_tells_its_definition() {
             .to_bytes()
             .unwrap()
     };
-    segment_of(
+    write_raw_segment(
         temp.path(),
         &[
             config(2, "t", "retention.ms", "604800000"),

@@ -36,7 +36,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 /// How a run ended.
-pub(super) struct Ran {
+pub(super) struct RunOutput {
     pub(super) status: i32,
     pub(super) out: String,
     pub(super) err: String,
@@ -48,9 +48,9 @@ pub(super) fn command() -> Command {
     command
 }
 
-pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Ran {
+pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> RunOutput {
     let Output { status, stdout, stderr } = command().args(args).output().unwrap();
-    Ran {
+    RunOutput {
         status: status.code().expect("it ends by itself, not by a signal"),
         out: String::from_utf8(stdout).unwrap(),
         err: String::from_utf8(stderr).unwrap(),
@@ -58,15 +58,15 @@ pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Ra
 }
 
 /// The JSON answer of a command.
-pub(super) fn json_of(args: &[&str]) -> Value {
-    let ran = kraftlens([args, &["--format", "json"]].concat());
-    serde_json::from_str(&ran.out).unwrap_or_else(|error| panic!("{args:?}: {error}: {}", ran.err))
+pub(super) fn run_json(args: &[&str]) -> Value {
+    let output = kraftlens([args, &["--format", "json"]].concat());
+    serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{args:?}: {error}: {}", output.err))
 }
 
 /// The only cluster in the JSON answer of `info`, `audit`, `verify` or `compare`.
 #[track_caller]
-pub(super) fn cluster_of(args: &[&str]) -> Value {
-    let answer = json_of(args);
+pub(super) fn only_cluster(args: &[&str]) -> Value {
+    let answer = run_json(args);
     let [cluster] = items(&answer["clusters"]) else { panic!("{args:?}: not one cluster: {answer}") };
     cluster.clone()
 }
@@ -104,7 +104,7 @@ pub(super) fn case(name: &str) -> PathBuf {
 }
 
 /// Copies all files below a directory.
-pub(super) fn copy(from: &Path, to: &Path) {
+pub(super) fn copy_dir(from: &Path, to: &Path) {
     for file in walk(from) {
         let new = to.join(file.strip_prefix(from).unwrap());
         std::fs::create_dir_all(new.parent().unwrap()).unwrap();
@@ -125,18 +125,18 @@ pub(super) fn arg(path: &Path) -> &str {
 }
 
 /// A segment at offset 0 with each record in a batch of its own.
-pub(super) fn segment(folder: &Path, records: &[RecordBuilder]) {
+pub(super) fn write_segment(dir: &Path, records: &[RecordBuilder]) {
     let values: Vec<Vec<u8>> = records.iter().map(|r| r.to_bytes().unwrap()).collect();
-    segment_of(folder, &values);
+    write_raw_segment(dir, &values);
 }
 
-pub(super) fn segment_of(folder: &Path, values: &[Vec<u8>]) {
+pub(super) fn write_raw_segment(dir: &Path, values: &[Vec<u8>]) {
     let mut bytes = Vec::new();
     for (offset, value) in (0..).zip(values) {
         BatchWriter::new(Offset(offset), Epoch(1), Timestamp(1_700_000_000_000))
             .record(None, Some(value))
             .write(&mut bytes);
     }
-    std::fs::create_dir_all(folder).unwrap();
-    std::fs::write(folder.join(segment_name(Offset(0))), bytes).unwrap();
+    std::fs::create_dir_all(dir).unwrap();
+    std::fs::write(dir.join(segment_name(Offset(0))), bytes).unwrap();
 }

@@ -1,7 +1,7 @@
 //! Standard input as PATH: the answers are those of what it was made of.
 
-use super::archives::tar_of;
-use super::{Ran, arg, command, kraftlens};
+use super::archives::write_tar;
+use super::{RunOutput, arg, command, kraftlens};
 use crate::support::samples;
 use kraftlens::ids::{Epoch, Offset, Timestamp};
 use kraftlens::log::writer::BatchWriter;
@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::{Output, Stdio};
 
 /// Runs a command that gets so much on standard input.
-pub(crate) fn piped(args: &[&str], mut input: impl Read + Send) -> Ran {
+pub(crate) fn run_with_stdin(args: &[&str], mut input: impl Read + Send) -> RunOutput {
     let mut command = command();
     command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
@@ -21,17 +21,17 @@ pub(crate) fn piped(args: &[&str], mut input: impl Read + Send) -> Ran {
         child.wait_with_output().unwrap()
     });
     let text = |bytes| String::from_utf8(bytes).unwrap();
-    Ran { status: status.code().expect("it ends by itself"), out: text(stdout), err: text(stderr) }
+    RunOutput { status: status.code().expect("it ends by itself"), out: text(stdout), err: text(stderr) }
 }
 
-fn tar(folder: &Path) -> Vec<u8> {
+fn tar(dir: &Path) -> Vec<u8> {
     let mut bytes = Vec::new();
-    tar_of(folder, &mut bytes);
+    write_tar(dir, &mut bytes);
     bytes
 }
 
 #[test]
-fn a_stream_answers_as_the_folder() {
+fn tar_on_stdin_gives_same_output_as_dir() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let tar = tar(&node);
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
@@ -40,35 +40,35 @@ fn a_stream_answers_as_the_folder() {
     // Two frames, as parallel compressors write them.
     let zstd: Vec<u8> = tar.chunks(tar.len() / 2 + 1).flat_map(|half| zstd::encode_all(half, 1).unwrap()).collect();
     for (name, rest) in [("tree", &["/image"][..]), ("verify", &[]), ("diff", &["--from", "1"])] {
-        let folder = kraftlens([&[name, arg(&node)], rest].concat());
+        let dir = kraftlens([&[name, arg(&node)], rest].concat());
         let args = [&[name, "-"], rest].concat();
         for stream in [&tar, &gzip, &zstd] {
-            let stream = piped(&args, stream.as_slice());
-            let expected = (folder.status, folder.out.replace(arg(&node), "-"));
+            let stream = run_with_stdin(&args, stream.as_slice());
+            let expected = (dir.status, dir.out.replace(arg(&node), "-"));
             assert_eq!((stream.status, stream.out), expected, "{args:?}: {}", stream.err);
         }
     }
-    let same = piped(&["diff", arg(&node), "-"], tar.as_slice());
+    let same = run_with_stdin(&["diff", arg(&node), "-"], tar.as_slice());
     assert_eq!(same.status, 0, "{}{}", same.out, same.err);
 }
 
 #[test]
-fn a_single_file_comes_through_a_pipe() {
-    let folder = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
-    let files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+fn single_file_is_read_from_stdin() {
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    let files = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
     let is_state = |path: &std::path::PathBuf| {
         let extension = path.extension().unwrap_or_default();
         extension == "log" || extension == "checkpoint"
     };
     for file in files.filter(is_state) {
         let expected = kraftlens(["tree", arg(&file), "/image/topics"]);
-        let stream = piped(&["tree", "-", "/image/topics"], std::fs::File::open(&file).unwrap());
+        let stream = run_with_stdin(&["tree", "-", "/image/topics"], std::fs::File::open(&file).unwrap());
         assert_eq!((stream.status, stream.out), (expected.status, expected.out), "{}", file.display());
     }
 }
 
 #[test]
-fn data_of_topics_is_skipped() {
+fn topic_data_is_skipped() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let mut data = Vec::new();
     for offset in 0..64 {
@@ -83,21 +83,21 @@ fn data_of_topics_is_skipped() {
     tar.append_data(&mut header, segment, data.as_slice()).unwrap();
     tar.append_dir_all(".", &node).unwrap();
     let tar = tar.into_inner().unwrap();
-    let folder = kraftlens(["list", "brokers", arg(&node), "--columns", "id,rack,epoch"]);
-    let stream = piped(&["list", "brokers", "-", "--columns", "id,rack,epoch"], tar.as_slice());
-    assert_eq!((stream.status, stream.out), (0, folder.out), "{}", stream.err);
+    let dir = kraftlens(["list", "brokers", arg(&node), "--columns", "id,rack,epoch"]);
+    let stream = run_with_stdin(&["list", "brokers", "-", "--columns", "id,rack,epoch"], tar.as_slice());
+    assert_eq!((stream.status, stream.out), (0, dir.out), "{}", stream.err);
     // What was kept would be read, and told by its content.
-    let skipped = piped(&["records", "--", &format!("-/{segment}")], tar.as_slice());
+    let skipped = run_with_stdin(&["records", "--", &format!("-/{segment}")], tar.as_slice());
     assert!(skipped.status == 2 && skipped.err.contains("it holds a topic's data"), "{}", skipped.err);
 }
 
 #[test]
-fn what_is_no_metadata_is_told() {
+fn non_metadata_input_is_refused() {
     let tar = tar(&samples().join("kafka-4.4.0-dynamic/controller-3001"));
-    let refused = |input: &mut (dyn Read + Send), words: &str| {
-        let ran = piped(&["info", "-"], input);
-        assert_eq!(ran.status, 2, "{words}: {}{}", ran.out, ran.err);
-        assert!(ran.err.contains(words), "no {words:?} in {}", ran.err);
+    let refused = |input: &mut (dyn Read + Send), expected: &str| {
+        let ran = run_with_stdin(&["info", "-"], input);
+        assert_eq!(ran.status, 2, "{expected}: {}{}", ran.out, ran.err);
+        assert!(ran.err.contains(expected), "no {expected:?} in {}", ran.err);
     };
     refused(&mut std::io::empty(), "standard input is empty");
     refused(&mut [0; 10240].as_slice(), "without a metadata directory");
@@ -106,12 +106,12 @@ fn what_is_no_metadata_is_told() {
     // Streams that never end.
     refused(&mut std::io::repeat(b'y'), "a text file");
     refused(&mut std::io::repeat(0), "without a metadata directory");
-    let ended = piped(&["info", "-"], tar.chain(std::io::repeat(b'y')));
+    let ended = run_with_stdin(&["info", "-"], tar.chain(std::io::repeat(b'y')));
     assert_eq!(ended.status, 0, "{}", ended.err);
-    let cut = piped(&["verify", "-"], tar.get(..tar.len() / 2).unwrap());
+    let cut = run_with_stdin(&["verify", "-"], tar.get(..tar.len() / 2).unwrap());
     assert!(cut.status == 1 && cut.out.contains("bad-archive"), "{}{}", cut.out, cut.err);
     // The files of the node may be whole.
-    let cut = piped(&["info", "-", "-o", "json"], tar.get(..tar.len() / 2).unwrap());
+    let cut = run_with_stdin(&["info", "-", "-o", "json"], tar.get(..tar.len() / 2).unwrap());
     let cut: serde_json::Value = serde_json::from_str(&cut.out).unwrap();
     assert_eq!(super::codes(&cut["clusters"][0])[0], "bad-archive", "{cut}");
 }

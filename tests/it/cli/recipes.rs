@@ -1,6 +1,6 @@
 //! The recipes of `docs/scripts.md`, run by bash as they are printed there.
 
-use crate::made::{T, U, acl, change, cluster, config, partition, producer_ids, topic, write};
+use crate::made::{T, U, acl, cluster, config, partition, partition_change, producer_ids, topic, write};
 use crate::support::{project, samples};
 use kraftlens::record::RecordBuilder;
 use std::path::Path;
@@ -27,7 +27,7 @@ fn write_cluster(directory: &Path, changes: Vec<RecordBuilder>) {
 }
 
 #[test]
-fn the_nightly_check_reports_drift_and_does_not_flap() {
+fn nightly_check_reports_drift_without_flapping() {
     let temp = tempfile::tempdir().unwrap();
     let node = temp.path().join("kafka/__cluster_metadata-0");
     write_cluster(&node, Vec::new());
@@ -35,7 +35,7 @@ fn the_nightly_check_reports_drift_and_does_not_flap() {
 
     // A day's routine, caught in the middle of a batch.
     let routine = vec![
-        change(0).set("Leader", 2).set("Isr", vec![2, 3]),
+        partition_change(0).set("Leader", 2).set("Isr", vec![2, 3]),
         topic("__consumer_offsets", U),
         partition(U, 0, &[1, 2, 3]),
         producer_ids(9000),
@@ -52,7 +52,7 @@ fn the_nightly_check_reports_drift_and_does_not_flap() {
 }
 
 #[test]
-fn the_nightly_audit_ignores_a_half_written_batch() {
+fn nightly_audit_ignores_half_written_batch() {
     for (case, status) in
         [("BR-12-half-written-last-batch/a", 0), ("RF-01-cluster-that-was-stopped/one-broker-down", 1)]
     {
@@ -63,13 +63,13 @@ fn the_nightly_audit_ignores_a_half_written_batch() {
 }
 
 #[test]
-fn the_gate_fails_on_high_risks_only() {
+fn gate_fails_on_high_risks_only() {
     let temp = tempfile::tempdir().unwrap();
     write_cluster(&temp.path().join("before"), Vec::new());
     for (changes, status) in [
-        (vec![config(2, "t", "retention.ms", Some("1000")), change(0).set("Leader", -1)], 0),
+        (vec![config(2, "t", "retention.ms", Some("1000")), partition_change(0).set("Leader", -1)], 0),
         (vec![config(2, "t", "min.insync.replicas", Some("1"))], 1),
-        (vec![change(0).set("RemovingReplicas", vec![3])], 1),
+        (vec![partition_change(0).set("RemovingReplicas", vec![3])], 1),
     ] {
         write_cluster(&temp.path().join("after"), changes);
         let (found, text) = run("A gate", 0, temp.path());

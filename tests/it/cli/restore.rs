@@ -23,7 +23,7 @@ const TOOLS: [&str; 8] = [
 
 /// Stands in for each of Kafka's scripts: writes its name and its arguments down, each with a NUL behind it,
 /// and the content in place of a file; a NUL more ends the call.
-const STAND_IN: &str = r#"#!/usr/bin/env bash
+const FAKE_TOOL: &str = r#"#!/usr/bin/env bash
 {
   printf '%s\0' "${0##*/}"
   for word in "$@"; do
@@ -35,8 +35,8 @@ const STAND_IN: &str = r#"#!/usr/bin/env bash
 
 /// The script that leads from the second state to the first.
 fn script(before: &[RecordBuilder], after: &[RecordBuilder], more: &[&str]) -> String {
-    let folder = tempfile::tempdir().unwrap();
-    let [a, b] = ["a", "b"].map(|name| folder.path().join(name));
+    let dir = tempfile::tempdir().unwrap();
+    let [a, b] = ["a", "b"].map(|name| dir.path().join(name));
     write(&a, before);
     write(&b, after);
     let mut args = vec!["diff", arg(&a), arg(&b), "--format", "commands"];
@@ -49,17 +49,17 @@ fn script(before: &[RecordBuilder], after: &[RecordBuilder], more: &[&str]) -> S
 
 /// Runs a script with the stand-ins: what they were called with, and what stderr told.
 fn calls(script: &str, variables: &[(&str, &str)]) -> (Vec<Vec<String>>, String) {
-    let folder = tempfile::tempdir().unwrap();
-    let tools = folder.path().join("tools");
+    let dir = tempfile::tempdir().unwrap();
+    let tools = dir.path().join("tools");
     std::fs::create_dir(&tools).unwrap();
     for tool in TOOLS {
         let path = tools.join(tool);
-        std::fs::write(&path, STAND_IN).unwrap();
+        std::fs::write(&path, FAKE_TOOL).unwrap();
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
     }
-    let calls = folder.path().join("calls");
+    let calls = dir.path().join("calls");
     std::fs::write(&calls, "").unwrap();
-    let file = folder.path().join("back.sh");
+    let file = dir.path().join("back.sh");
     std::fs::write(&file, script).unwrap();
     let system = std::env::var("PATH").unwrap();
     let output = Command::new("bash")
@@ -69,20 +69,20 @@ fn calls(script: &str, variables: &[(&str, &str)]) -> (Vec<Vec<String>>, String)
         .env("CALLS", &calls)
         .env("BOOTSTRAP", "host:9092")
         .envs(variables.iter().copied())
-        .current_dir(folder.path())
+        .current_dir(dir.path())
         .output()
         .unwrap();
-    let told = String::from_utf8(output.stderr).unwrap();
-    assert!(output.status.success(), "{told}\n{script}");
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.success(), "{stderr}\n{script}");
     // Nothing but what the test itself made: no name became a command or a file.
-    let left: Vec<_> = std::fs::read_dir(folder.path()).unwrap().collect();
+    let left: Vec<_> = std::fs::read_dir(dir.path()).unwrap().collect();
     assert_eq!(left.len(), 3, "{left:?}");
     let text = std::fs::read_to_string(&calls).unwrap();
     let all = text.split_terminator("\0\0").map(|call| {
-        let words = call.split('\0').map(str::to_owned);
-        words.collect()
+        let args = call.split('\0').map(str::to_owned);
+        args.collect()
     });
-    (all.collect(), told)
+    (all.collect(), stderr)
 }
 
 fn after(change: Vec<RecordBuilder>) -> Vec<RecordBuilder> {
@@ -93,13 +93,13 @@ fn after(change: Vec<RecordBuilder>) -> Vec<RecordBuilder> {
 
 /// Changes of all kinds undone; what the tools must be told stands here as a person would type it.
 #[test]
-fn every_kind_of_change_is_undone_by_the_tool_for_it() {
+fn each_change_is_undone_by_right_tool() {
     let gone = record("RemoveTopicRecord", 0).set("TopicId", T);
     let same = ["--bootstrap-server", "host:9092"];
-    let call = |tool: &str, words: &str| -> Vec<String> {
-        let words = words.split(' ').map(str::to_owned);
+    let call = |tool: &str, args: &str| -> Vec<String> {
+        let args = args.split(' ').map(str::to_owned);
         let mut all = vec![tool.to_owned()];
-        for word in words {
+        for word in args {
             match word.as_str() {
                 "@" => all.extend(same.map(str::to_owned)),
                 _ => all.push(word),
@@ -174,7 +174,7 @@ fn every_kind_of_change_is_undone_by_the_tool_for_it() {
             ],
         ),
         (
-            vec![no_acl(ALLOW), acl(U, ("pay", 4), ("User:eve", "10.0.0.1"), 4, 2)],
+            vec![remove_acl(ALLOW), acl(U, ("pay", 4), ("User:eve", "10.0.0.1"), 4, 2)],
             vec![
                 call("kafka-acls.sh", &format!("@ --add --topic t {of_t}")),
                 call(
@@ -199,7 +199,7 @@ fn every_kind_of_change_is_undone_by_the_tool_for_it() {
             ],
         ),
         (
-            vec![change(1).set("Leader", 3)],
+            vec![partition_change(1).set("Leader", 3)],
             vec![call(
                 "kafka-leader-election.sh",
                 "@ --election-type preferred --path-to-json-file \
@@ -208,9 +208,9 @@ fn every_kind_of_change_is_undone_by_the_tool_for_it() {
         ),
         (
             vec![
-                change(0).set("Replicas", vec![3, 2]).set("Isr", vec![3, 2]).set("Directories", vec![D1, D1]),
+                partition_change(0).set("Replicas", vec![3, 2]).set("Isr", vec![3, 2]).set("Directories", vec![D1, D1]),
                 // A reassignment under way: it goes back to where it came from.
-                change(1)
+                partition_change(1)
                     .set("Replicas", vec![2, 3, 1, 4])
                     .set("Directories", vec![D1, D1, D1, D1])
                     .set("AddingReplicas", vec![4])
@@ -244,14 +244,14 @@ fn every_kind_of_change_is_undone_by_the_tool_for_it() {
         (vec![feature("metadata.version", 33), controller(3003, 3, false), voters(&[(3003, 4, "c3")])], vec![]),
     ] {
         let script = script(&cluster(), &after(change), &[]);
-        let (made, told) = calls(&script, &[("DELETE", "yes")]);
-        assert_eq!(made, expected, "{script}");
-        assert_eq!(told, "");
+        let (actual_calls, stderr) = calls(&script, &[("DELETE", "yes")]);
+        assert_eq!(actual_calls, expected, "{script}");
+        assert_eq!(stderr, "");
     }
 }
 
 #[test]
-fn nothing_is_deleted_unless_it_is_asked_for() {
+fn deletions_need_delete_yes() {
     let change = vec![
         topic("new", U),
         partition(U, 0, &[1]),
@@ -263,21 +263,21 @@ fn nothing_is_deleted_unless_it_is_asked_for() {
     let before =
         after(vec![config(4, "1", "log.retention.ms", Some("1")), config(4, "2", "num.io.threads", Some("3"))]);
     let script = script(&before, &after(change), &[]);
-    let (made, told) = calls(&script, &[]);
-    assert_eq!(made.len(), 1, "{made:?}");
-    assert!(made[0].contains(&"num.io.threads=3".to_owned()), "{made:?}");
-    assert!(told.contains("flush.ms") && told.contains("log.retention.ms"), "{told}");
+    let (actual_calls, stderr) = calls(&script, &[]);
+    assert_eq!(actual_calls.len(), 1, "{actual_calls:?}");
+    assert!(actual_calls[0].contains(&"num.io.threads=3".to_owned()), "{actual_calls:?}");
+    assert!(stderr.contains("flush.ms") && stderr.contains("log.retention.ms"), "{stderr}");
     for tool in ["kafka-topics.sh", "kafka-configs.sh", "kafka-cluster.sh", "kafka-acls.sh"] {
         let line = format!("not run without DELETE=yes: {tool} ");
-        assert!(told.contains(&line), "{told}");
+        assert!(stderr.contains(&line), "{stderr}");
     }
 }
 
 /// What the first state lacks by damage is in the cluster, and stays there.
 #[test]
-fn what_damage_took_from_the_first_state_is_not_deleted() {
-    let folder = tempfile::tempdir().unwrap();
-    let [a, b] = ["a", "b"].map(|name| folder.path().join(name));
+fn objects_lost_to_damage_are_not_deleted() {
+    let dir = tempfile::tempdir().unwrap();
+    let [a, b] = ["a", "b"].map(|name| dir.path().join(name));
     let all = after(vec![
         topic("lost-one", U),
         partition(U, 0, &[1]),
@@ -289,15 +289,15 @@ fn what_damage_took_from_the_first_state_is_not_deleted() {
     let segment = a.join("00000000000000000000.log");
     let mut bytes = std::fs::read(&segment).unwrap();
     for word in [&b"lost-one"[..], b"User:eve"] {
-        let at = bytes.windows(word.len()).position(|window| window == word);
-        bytes[at.unwrap()] ^= 1;
+        let position = bytes.windows(word.len()).position(|window| window == word);
+        bytes[position.unwrap()] ^= 1;
     }
     std::fs::write(&segment, bytes).unwrap();
     let ran = kraftlens(["diff", arg(&a), arg(&b), "--format", "commands"]);
     let head = ran.out.split("set -u").next().unwrap();
     assert!(has_facts(head, &["WARNING", "first", "damaged"]), "{head}");
-    let (made, _) = calls(&ran.out, &[("DELETE", "yes")]);
-    assert_eq!(made, [] as [Vec<String>; 0], "{}", ran.out);
+    let (actual_calls, _) = calls(&ran.out, &[("DELETE", "yes")]);
+    assert_eq!(actual_calls, [] as [Vec<String>; 0], "{}", ran.out);
     let ran = kraftlens(["diff", arg(&a), arg(&b), "--format", "commands", "--untrusted"]);
     assert!(ran.status == 2 && !ran.out.contains("\ndestroy "), "{}", ran.out);
 
@@ -326,7 +326,7 @@ const HOSTILE: [&str; 14] = [
 ];
 
 #[test]
-fn hostile_names_reach_the_tools_as_they_are() {
+fn hostile_names_reach_tools_unchanged() {
     for name in HOSTILE {
         let change = vec![
             quota(&[("user", Some(name)), ("client-id", Some(name))], "producer_byte_rate", Some(1.0)),
@@ -343,8 +343,8 @@ fn hostile_names_reach_the_tools_as_they_are() {
         let script = script(&before, &all, &[]);
         let seen = |c: char| c == '\n' || !c.is_control() && c != '\u{202e}';
         assert!(script.chars().all(seen), "{script:?}");
-        let (made, told) = calls(&script, &[("DELETE", "yes")]);
-        assert_eq!(told, "");
+        let (actual_calls, stderr) = calls(&script, &[("DELETE", "yes")]);
+        assert_eq!(stderr, "");
         let joined = |option: &str, value: &str| -> Vec<String> {
             if value.starts_with('-') {
                 vec![format!("{option}={value}")]
@@ -353,15 +353,15 @@ fn hostile_names_reach_the_tools_as_they_are() {
             }
         };
         let has = |tool: &str, parts: &[Vec<String>]| {
-            let words = parts.concat();
-            let is = |call: &&Vec<String>| call[0] == tool && call.windows(words.len()).any(|window| window == words);
-            assert!(made.iter().any(|call| is(&call)), "{words:?} in {made:?}");
+            let args = parts.concat();
+            let is = |call: &&Vec<String>| call[0] == tool && call.windows(args.len()).any(|window| window == args);
+            assert!(actual_calls.iter().any(|call| is(&call)), "{args:?} in {actual_calls:?}");
         };
         let kind = |kind: &str| vec!["--entity-type".to_owned(), kind.to_owned()];
-        let of = joined("--entity-name", name);
-        has("kafka-configs.sh", &[kind("users"), of.clone(), kind("clients"), of.clone()]);
-        has("kafka-configs.sh", &[kind("users"), of.clone(), joined("--delete-config", "SCRAM-SHA-256")]);
-        has("kafka-configs.sh", &[kind("groups"), of]);
+        let entity_name = joined("--entity-name", name);
+        has("kafka-configs.sh", &[kind("users"), entity_name.clone(), kind("clients"), entity_name.clone()]);
+        has("kafka-configs.sh", &[kind("users"), entity_name.clone(), joined("--delete-config", "SCRAM-SHA-256")]);
+        has("kafka-configs.sh", &[kind("groups"), entity_name]);
         has(
             "kafka-acls.sh",
             &[
@@ -375,7 +375,7 @@ fn hostile_names_reach_the_tools_as_they_are() {
 
 /// What the tools' own readers would change or refuse is told and not tried.
 #[test]
-fn what_no_tool_can_be_told_is_a_comment() {
+fn unsupported_changes_become_comments() {
     let mut before = cluster();
     before.extend([
         topic("no such name", U),
@@ -393,9 +393,9 @@ fn what_no_tool_can_be_told_is_a_comment() {
         acl(U, ("t", 3), ("User:a", "*"), 12, 3),
     ]);
     let script = script(&before, &cluster(), &[]);
-    let (made, _) = calls(&format!("{script}\n"), &[]);
-    assert_eq!(made, [] as [Vec<String>; 0], "{script}");
-    for (path, words) in [
+    let (actual_calls, _) = calls(&format!("{script}\n"), &[]);
+    assert_eq!(actual_calls, [] as [Vec<String>; 0], "{script}");
+    for (path, args) in [
         ("/image/topics/byName/no such name", "topic name"),
         ("/image/configs/TOPIC:t/message.format.version", "unknown"),
         ("/image/configs/TOPIC:t/a,b", "this key"),
@@ -408,31 +408,31 @@ fn what_no_tool_can_be_told_is_a_comment() {
         (&format!("/image/acls/byId/{U}"), "operation"),
     ] {
         let line = script.lines().find(|l| l.starts_with(&format!("# {path}: ")));
-        assert!(line.is_some_and(|line| line.contains(words)), "{path}\n{script}");
+        assert!(line.is_some_and(|line| line.contains(args)), "{path}\n{script}");
     }
     assert!(script.contains("n\\x00l'") && script.contains("NUL"), "{script}");
 }
 
 #[test]
-fn secrets_are_set_again_only_when_they_may_be_revealed() {
+fn secrets_are_restored_only_with_reveal() {
     let change = vec![config(4, "1", "ssl.keystore.password", Some("another"))];
     let masked = script(&cluster(), &after(change.clone()), &[]);
     assert!(!masked.contains("hunter2") && masked.contains("--reveal"), "{masked}");
     let revealed = script(&cluster(), &after(change), &["--reveal"]);
-    let (made, _) = calls(&revealed, &[]);
-    assert!(made[0].contains(&"ssl.keystore.password=hunter2".to_owned()));
+    let (actual_calls, _) = calls(&revealed, &[]);
+    assert!(actual_calls[0].contains(&"ssl.keystore.password=hunter2".to_owned()));
 }
 
 /// Values that `--add-config` would change go through a file, which Java reads as it was.
 #[test]
-fn values_that_a_tool_would_change_go_through_a_file() {
+fn special_values_are_passed_in_file() {
     let value = "a=b, c [d] \\e\tf\u{e9}\u{1f600}";
     let mut before = cluster();
     before.push(config(4, "1", "listener.name.x.plain.sasl.jaas", Some(" x")));
     before.push(config(4, "1", "metric.reporters", Some(value)));
     let script = script(&before, &cluster(), &["--reveal"]);
-    let (made, _) = calls(&script, &[]);
-    let file = made[0].last().unwrap();
+    let (actual_calls, _) = calls(&script, &[]);
+    let file = actual_calls[0].last().unwrap();
     assert_eq!(
         file.as_str(),
         "listener.name.x.plain.sasl.jaas=\\ x\n\
@@ -441,34 +441,40 @@ fn values_that_a_tool_would_change_go_through_a_file() {
 }
 
 #[test]
-fn partitions_of_many_replicas_and_topics_of_many_partitions_come_back() {
+fn uneven_and_large_assignments_are_restored() {
     // Of unlike partitions the tool takes as many replicas each; the rest is a reassignment.
     let mut before = cluster();
     before.extend([topic("u", U), partition(U, 0, &[1, 2, 3]), partition(U, 1, &[2])]);
-    let (made, _) = calls(&script(&before, &cluster(), &[]), &[]);
-    assert!(made[0].contains(&"1,2".to_owned()), "{made:?}");
-    assert!(made[1].last().unwrap().contains("[1,2,3]"), "{made:?}");
+    let (actual_calls, _) = calls(&script(&before, &cluster(), &[]), &[]);
+    assert!(actual_calls[0].contains(&"1,2".to_owned()), "{actual_calls:?}");
+    assert!(actual_calls[1].last().unwrap().contains("[1,2,3]"), "{actual_calls:?}");
     // What a system takes no argument of goes through a file.
     let mut before = cluster();
     before.push(topic("u", U));
     before.extend((0..30_000).map(|id| partition(U, id, &[1, 2])));
-    let (made, _) = calls(&script(&before, &cluster(), &[]), &[]);
-    assert_eq!(made[0][3..], ["--create", "--topic", "u", "--partitions", "30000", "--replication-factor", "2"]);
-    let file = made[1].last().unwrap();
+    let (actual_calls, _) = calls(&script(&before, &cluster(), &[]), &[]);
+    assert_eq!(
+        actual_calls[0][3..],
+        ["--create", "--topic", "u", "--partitions", "30000", "--replication-factor", "2"]
+    );
+    let file = actual_calls[1].last().unwrap();
     assert_eq!(file.matches("[1,2]").count(), 30_000);
     // Partitions that are gone are added, those that are more stay.
     let less = vec![topic("t", T), partition(T, 0, &[1, 2, 3])];
-    let (made, _) = calls(&script(&cluster(), &after(less), &[]), &[]);
-    assert_eq!(made[0][3..], ["--alter", "--topic", "t", "--partitions", "2", "--replica-assignment", "1:2:3,2:3:1"]);
+    let (actual_calls, _) = calls(&script(&cluster(), &after(less), &[]), &[]);
+    assert_eq!(
+        actual_calls[0][3..],
+        ["--alter", "--topic", "t", "--partitions", "2", "--replica-assignment", "1:2:3,2:3:1"]
+    );
     let more = script(&cluster(), &after(vec![partition(T, 2, &[1])]), &[]);
     assert!(more.contains("gained 1 partition"), "{more}");
 }
 
 #[test]
-fn no_difference_is_no_script() {
-    let folder = tempfile::tempdir().unwrap();
-    write(folder.path(), &cluster());
-    let path: &Path = folder.path();
+fn equal_states_give_no_script() {
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), &cluster());
+    let path: &Path = dir.path();
     let ran = kraftlens(["diff", arg(path), arg(path), "--format", "commands"]);
     assert_eq!((ran.status, ran.out.as_str()), (0, ""));
     let ran = kraftlens(["diff", arg(path), arg(path), "--format", "commands", "--risk"]);

@@ -1,7 +1,7 @@
 //! What the user who asks may not read. Modes do not bind root: where the tests run as root, the program runs as
 //! another user, and else as the one that runs them, to whom a mode of 0 is as closed.
 
-use super::{Ran, arg, copy};
+use super::{RunOutput, arg, copy_dir};
 use crate::support::samples;
 use std::fs::{self, Permissions};
 use std::io::ErrorKind;
@@ -11,41 +11,41 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 /// A directory that others may look into. What is closed in it is opened again, so that it can be removed.
-struct Shared {
+struct PublicDir {
     temp: tempfile::TempDir,
-    closed: Vec<PathBuf>,
+    denied: Vec<PathBuf>,
 }
 
-impl Shared {
+impl PublicDir {
     fn new() -> Self {
         let temp = tempfile::tempdir().unwrap();
         fs::set_permissions(temp.path(), Permissions::from_mode(0o755)).unwrap();
-        let closed = Vec::new();
-        Self { temp, closed }
+        let denied = Vec::new();
+        Self { temp, denied }
     }
 
     /// Copies a log dir of a sample, which has a metadata log.
     fn node(&self, name: &str, sample: &str) -> PathBuf {
-        copy(&samples().join(sample), &self.temp.path().join(name));
+        copy_dir(&samples().join(sample), &self.temp.path().join(name));
         self.temp.path().join(name)
     }
 
-    fn close(&mut self, path: PathBuf) {
+    fn deny(&mut self, path: PathBuf) {
         fs::set_permissions(&path, Permissions::from_mode(0o0)).unwrap();
-        self.closed.push(path);
+        self.denied.push(path);
     }
 }
 
-impl Drop for Shared {
+impl Drop for PublicDir {
     fn drop(&mut self) {
-        for path in &self.closed {
+        for path in &self.denied {
             let _ = fs::set_permissions(path, Permissions::from_mode(0o755));
         }
     }
 }
 
 /// Runs the program as a user whom modes bind.
-fn bound(args: &[&str]) -> Ran {
+fn run_unprivileged(args: &[&str]) -> RunOutput {
     let shared = tempfile::tempdir().unwrap();
     let probe = shared.path().join("probe");
     fs::write(&probe, "").unwrap();
@@ -71,11 +71,11 @@ fn bound(args: &[&str]) -> Ran {
         ran => ran.unwrap(),
     };
     let text = |bytes| String::from_utf8(bytes).unwrap();
-    Ran { status: status.code().unwrap(), out: text(stdout), err: text(stderr) }
+    RunOutput { status: status.code().unwrap(), out: text(stdout), err: text(stderr) }
 }
 
 /// Words with one blank between them, for lines that are wrapped.
-fn joined(text: &str) -> String {
+fn unwrap_lines(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -84,12 +84,12 @@ const METADATA: &str = "__cluster_metadata-0";
 
 /// Kafka makes snapshots that their owner alone may read, beside segments that all may.
 #[test]
-fn no_state_is_shown_without_a_file_that_it_rests_on() {
+fn unreadable_required_file_fails() {
     for file in ["00000000000000000158-0000000001.checkpoint", "00000000000000000000.log", ""] {
-        let mut shared = Shared::new();
+        let mut shared = PublicDir::new();
         let node = shared.node("node", CONTROLLER);
-        let closed = node.join(METADATA).join(file);
-        shared.close(closed);
+        let denied = node.join(METADATA).join(file);
+        shared.deny(denied);
         let node = arg(&node);
         for args in [
             &["info", node][..],
@@ -100,7 +100,7 @@ fn no_state_is_shown_without_a_file_that_it_rests_on() {
             &["ls", node],
             &["compare", node, node],
         ] {
-            let ran = bound(args);
+            let ran = run_unprivileged(args);
             assert_eq!((ran.status, &*ran.out), (2, ""), "{args:?} {}", ran.err);
             assert!(ran.err.contains(file), "{args:?} {}", ran.err);
             assert!(ran.err.contains("permission denied"), "{args:?} {}", ran.err);
@@ -111,76 +111,76 @@ fn no_state_is_shown_without_a_file_that_it_rests_on() {
 }
 
 #[test]
-fn a_checkpoint_that_nothing_rests_on_is_a_remark() {
-    let mut shared = Shared::new();
+fn unreadable_older_snapshot_is_info() {
+    let mut shared = PublicDir::new();
     let node = shared.node("node", CONTROLLER);
-    let before = bound(&["list", "topics", arg(&node)]);
+    let before = run_unprivileged(&["list", "topics", arg(&node)]);
     let older = "00000000000000000080-0000000001.checkpoint";
-    shared.close(node.join(METADATA).join(older));
-    let after = bound(&["list", "topics", arg(&node)]);
+    shared.deny(node.join(METADATA).join(older));
+    let after = run_unprivileged(&["list", "topics", arg(&node)]);
     assert_eq!((after.status, after.out), (0, before.out), "{}", after.err);
     assert_eq!(after.err, before.err);
     // Of the bytes it is a check that was not made.
-    let verified = joined(&bound(&["verify", "-v", arg(&node)]).out);
-    let told = format!("{older} is not read: permission denied");
-    assert!(verified.contains(&told), "{verified}");
+    let verified = unwrap_lines(&run_unprivileged(&["verify", "-v", arg(&node)]).out);
+    let message = format!("{older} is not read: permission denied");
+    assert!(verified.contains(&message), "{verified}");
 }
 
 #[test]
-fn what_a_user_may_not_read_is_nothing_to_kafka() {
-    let mut shared = Shared::new();
+fn denied_files_do_not_block_kafka_start() {
+    let mut shared = PublicDir::new();
     let node = shared.node("node", CONTROLLER);
-    shared.close(node.join("meta.properties"));
+    shared.deny(node.join("meta.properties"));
     for file in ["quorum-state", "partition.metadata", "leader-epoch-checkpoint"] {
-        shared.close(node.join(METADATA).join(file));
+        shared.deny(node.join(METADATA).join(file));
     }
     for command in [&["info", "-v"][..], &["verify"]] {
-        let ran = bound(&[command, &[arg(&node)]].concat());
-        let all = joined(&(ran.out + &ran.err));
+        let ran = run_unprivileged(&[command, &[arg(&node)]].concat());
+        let all = unwrap_lines(&(ran.out + &ran.err));
         for wrong in ["refuses to start", "write it again", "move it away", "delete it"] {
             assert!(!all.contains(wrong), "{command:?}: {wrong}: {all}");
         }
         assert!(all.contains("permission denied"), "{command:?}: {all}");
     }
-    let info = joined(&bound(&["info", "-v", arg(&node)]).out);
-    for told in ["meta.properties is not read: permission denied", "quorum-state is not read"] {
-        assert!(info.contains(told), "{told}: {info}");
+    let info = unwrap_lines(&run_unprivileged(&["info", "-v", arg(&node)]).out);
+    for message in ["meta.properties is not read: permission denied", "quorum-state is not read"] {
+        assert!(info.contains(message), "{message}: {info}");
     }
 }
 
 #[test]
-fn nodes_that_may_not_be_read_are_named_and_no_copy_is_the_best_without_them() {
-    let mut shared = Shared::new();
+fn denied_nodes_are_named_and_no_best_copy_is_chosen() {
+    let mut shared = PublicDir::new();
     shared.node("node-1", CONTROLLER);
     shared.node("node-2", "kafka-4.4.0-dynamic/controller-3002");
-    let closed = shared.node("node-3", "kafka-4.4.0-dynamic/controller-3003");
-    shared.close(closed);
+    let denied = shared.node("node-3", "kafka-4.4.0-dynamic/controller-3003");
+    shared.deny(denied);
     let path = shared.temp.path().to_owned();
-    let compared = bound(&["compare", arg(&path)]);
-    let words = joined(&compared.out);
-    assert_eq!(compared.status, 2, "{words}");
-    assert!(words.contains("node-3: permission denied"), "{words}");
-    assert!(!words.contains("copies agree") && !words.contains("start all"), "{words}");
-    let info = joined(&bound(&["info", arg(&path)]).out);
+    let compared = run_unprivileged(&["compare", arg(&path)]);
+    let text = unwrap_lines(&compared.out);
+    assert_eq!(compared.status, 2, "{text}");
+    assert!(text.contains("node-3: permission denied"), "{text}");
+    assert!(!text.contains("copies agree") && !text.contains("start all"), "{text}");
+    let info = unwrap_lines(&run_unprivileged(&["info", arg(&path)]).out);
     assert!(info.contains("node-3: permission denied"), "{info}");
     // One that is left alone is not taken for the only one.
-    shared.close(path.join("node-2"));
-    let listed = bound(&["list", "topics", arg(&path)]);
+    shared.deny(path.join("node-2"));
+    let listed = run_unprivileged(&["list", "topics", arg(&path)]);
     assert!(listed.err.contains("node-3"), "{}", listed.err);
     assert!(listed.err.contains("permission denied"), "{}", listed.err);
 }
 
 #[test]
-fn nothing_is_missing_where_a_log_dir_may_not_be_looked_into() {
-    let mut shared = Shared::new();
+fn denied_log_dir_reports_no_missing_replicas() {
+    let mut shared = PublicDir::new();
     let broker = shared.node("broker", "kafka-4.4.0-dynamic/broker-1");
-    shared.close(broker.join("d2"));
-    let ran = bound(&["verify", arg(&broker)]);
+    shared.deny(broker.join("d2"));
+    let ran = run_unprivileged(&["verify", arg(&broker)]);
     assert_eq!(ran.status, 2, "{}", ran.err);
     for wrong in ["absent-directory", "missing-replica", "refuses"] {
         assert!(!ran.out.contains(wrong), "{wrong}: {}", ran.out);
     }
     assert!(ran.err.contains("d2: permission denied"), "{}", ran.err);
-    let told = joined(&ran.out);
-    assert!(told.contains("d2: permission denied"), "{told}");
+    let message = unwrap_lines(&ran.out);
+    assert!(message.contains("d2: permission denied"), "{message}");
 }

@@ -7,16 +7,16 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 /// What of a file would tell that it was touched.
-fn traces(folder: &Path) -> BTreeMap<PathBuf, (SystemTime, Vec<u8>)> {
+fn file_states(dir: &Path) -> BTreeMap<PathBuf, (SystemTime, Vec<u8>)> {
     let trace = |path: PathBuf| {
         let modified = path.metadata().unwrap().modified().unwrap();
         let bytes = std::fs::read(&path).unwrap();
         (path, (modified, bytes))
     };
-    walk(folder).into_iter().map(trace).collect()
+    walk(dir).into_iter().map(trace).collect()
 }
 
-fn forms(path: &str) -> Vec<Vec<&str>> {
+fn command_lines(path: &str) -> Vec<Vec<&str>> {
     let mut all = vec![vec!["info", path], vec!["info", path, "--format", "json"]];
     for format in ["text", "json", "jsonl", "kafka"] {
         all.push(vec!["ls", path, "/image/*", "/*", "--format", format]);
@@ -32,9 +32,9 @@ fn forms(path: &str) -> Vec<Vec<&str>> {
 
 #[test]
 fn every_command_answers_and_changes_nothing() {
-    let before = traces(&samples());
+    let before = file_states(&samples());
     for sample in crate::support::small_trees() {
-        for args in forms(arg(&sample.sample)) {
+        for args in command_lines(arg(&sample.sample)) {
             let ran = kraftlens(&args);
             assert_eq!(ran.status, 0, "{args:?}: {}", ran.err);
             assert!(!ran.out.is_empty(), "{args:?}");
@@ -53,20 +53,20 @@ fn every_command_answers_and_changes_nothing() {
         }
     }
     let every_record = samples().join("every-record");
-    for args in forms(arg(&every_record)) {
+    for args in command_lines(arg(&every_record)) {
         let ran = kraftlens(&args);
         assert_eq!(ran.status, 0, "{args:?}: {}", ran.err);
         // `info` has the damage in its answer; the others add a line about it.
         let is_info = args[0] == "info" || args.len() == 1;
         assert_eq!(ran.err.lines().count(), usize::from(!is_info), "{args:?}: {}", ran.err);
     }
-    assert!(traces(&samples()) == before, "a sample changed");
+    assert!(file_states(&samples()) == before, "a sample changed");
 }
 
 #[test]
-fn every_file_of_a_sample_opens_by_itself() {
+fn every_sample_file_opens_alone() {
     for golden in crate::support::files("records.jsonl") {
-        let cluster = super::cluster_of(&["info", arg(&golden.sample)]);
+        let cluster = super::only_cluster(&["info", arg(&golden.sample)]);
         let is_damage = |problem: &&serde_json::Value| problem["damage"] == true && problem["severity"] == "error";
         let is_damaged = super::problems(&cluster).iter().any(is_damage);
         // A segment whose beginning is not here has no state.
@@ -77,12 +77,12 @@ fn every_file_of_a_sample_opens_by_itself() {
 
 /// Whatever `find` prints leads back to one node.
 #[test]
-fn every_path_that_is_printed_can_be_given_back() {
-    let mut folders: Vec<PathBuf> = trees().into_iter().map(|tree| tree.sample).collect();
-    folders.push(samples().join("every-record"));
-    for folder in folders {
-        let all = kraftlens(["find", arg(&folder)]).out;
-        let mut args = vec!["ls", arg(&folder), "--format", "jsonl"];
+fn printed_paths_are_valid_arguments() {
+    let mut dirs: Vec<PathBuf> = trees().into_iter().map(|tree| tree.sample).collect();
+    dirs.push(samples().join("every-record"));
+    for dir in dirs {
+        let all = kraftlens(["find", arg(&dir)]).out;
+        let mut args = vec!["ls", arg(&dir), "--format", "jsonl"];
         args.extend(all.lines());
         let again: Vec<String> = kraftlens(args)
             .out
@@ -93,7 +93,7 @@ fn every_path_that_is_printed_can_be_given_back() {
             })
             .collect();
         let all: Vec<&str> = all.lines().collect();
-        assert_eq!(again, all, "{}", folder.display());
+        assert_eq!(again, all, "{}", dir.display());
     }
 }
 

@@ -1,12 +1,12 @@
 //! Canaries: secrets planted in every place that is masked, looked for in every answer.
 
-use super::{arg, kraftlens, segment_of};
+use super::{arg, kraftlens, write_raw_segment};
 use crate::made;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::log::writer::{BatchWriter, control_key, segment_name};
-use kraftlens::record::{Owned, fields, record};
+use kraftlens::record::{OwnedValue, fields, record};
 use std::path::Path;
 
 /// One word for each hiding place, so that a leak names its place.
@@ -43,7 +43,7 @@ fn canary(value: &str) -> &str {
     &rest[..end.unwrap_or(rest.len())]
 }
 
-fn plant(folder: &Path) {
+fn write_secrets(dir: &Path) {
     let mut values = vec![
         record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16).to_bytes().unwrap(),
         record("UserScramCredentialRecord", 0)
@@ -73,7 +73,7 @@ fn plant(folder: &Path) {
             .set("BrokerId", 1i32)
             .set("IncarnationId", Uuid([3; 16]))
             .set("BrokerEpoch", 5i64)
-            .set("StaticConfigs", Vec::<Owned>::from(pairs))
+            .set("StaticConfigs", Vec::<OwnedValue>::from(pairs))
             .to_bytes()
             .unwrap(),
     );
@@ -92,12 +92,12 @@ fn plant(folder: &Path) {
         .unwrap();
     broken.truncate(broken.len() - 2);
     values.push(broken);
-    segment_of(folder, &values);
+    write_raw_segment(dir, &values);
 }
 
 /// The word as it is, and as hex and base64 would carry it. Of base64 the inner part for each of the
 /// three ways in which bytes before it may shift it.
-fn disguises(word: &str) -> Vec<String> {
+fn encodings(word: &str) -> Vec<String> {
     let mut all = vec![word.to_owned()];
     let hex: String = word.bytes().map(|b| format!("{b:02x}")).collect();
     all.extend([hex.to_uppercase(), hex]);
@@ -114,12 +114,12 @@ fn disguises(word: &str) -> Vec<String> {
     all
 }
 
-fn words() -> Vec<&'static str> {
+fn canaries() -> Vec<&'static str> {
     let configs = SHOWN_WHEN_REVEALED.iter().map(|(_, value)| canary(value));
     SCRAM.into_iter().chain(configs).chain(STATIC.map(|(_, value)| canary(value))).chain(UNREAD).collect()
 }
 
-fn every_answer<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
+fn all_command_lines<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
     const EVERYTHING: [&str; 8] =
         ["/", "/*", "/*/*", "/*/*/*", "/*/*/*/*", "/*/*/*/*/*", "/problems/*", "/static-configs/1/*"];
     let mut all = vec![vec!["info", path], vec!["info", path, "--format", "json"], vec![path]];
@@ -169,23 +169,23 @@ fn every_answer<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
 }
 
 #[test]
-fn no_answer_holds_a_secret_unless_it_is_asked_for() {
+fn no_output_has_secrets_without_reveal() {
     let temp = tempfile::tempdir().unwrap();
-    plant(temp.path());
+    write_secrets(temp.path());
     let path = arg(temp.path());
     let (mut masked, mut revealed) = (String::new(), String::new());
     let other = tempfile::tempdir().unwrap();
     let feature = record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16);
-    segment_of(other.path(), &[feature.to_bytes().unwrap()]);
-    for args in every_answer(path, arg(other.path())) {
+    write_raw_segment(other.path(), &[feature.to_bytes().unwrap()]);
+    for args in all_command_lines(path, arg(other.path())) {
         let ran = kraftlens(&args);
-        let told = ran.out + &ran.err;
-        for word in words() {
-            for disguise in disguises(word) {
-                assert!(!told.contains(&disguise), "{args:?} tells {word} as {disguise}");
+        let output = ran.out + &ran.err;
+        for word in canaries() {
+            for encoding in encodings(word) {
+                assert!(!output.contains(&encoding), "{args:?} tells {word} as {encoding}");
             }
         }
-        masked.push_str(&told);
+        masked.push_str(&output);
         let mut open = args.clone();
         open.push("--reveal");
         let ran = kraftlens(&open);
@@ -199,7 +199,7 @@ fn no_answer_holds_a_secret_unless_it_is_asked_for() {
         assert!(revealed.contains(word), "{word} was never planted");
     }
     for word in UNREAD {
-        let found = disguises(word).iter().any(|d| revealed.contains(d));
+        let found = encodings(word).iter().any(|d| revealed.contains(d));
         assert!(found, "{word} was never planted");
     }
     for word in SCRAM {
@@ -212,7 +212,7 @@ fn no_answer_holds_a_secret_unless_it_is_asked_for() {
 #[test]
 fn only_the_secret_part_is_masked() {
     let temp = tempfile::tempdir().unwrap();
-    plant(temp.path());
+    write_secrets(temp.path());
     let node = "/image/scram/SCRAM-SHA-256/alice";
     let ran = kraftlens(["cat", arg(temp.path()), node, "--format", "kafka"]);
     assert_eq!(
@@ -223,9 +223,9 @@ fn only_the_secret_part_is_masked() {
 
 /// A filter sees what is shown: else one could guess a secret by asking whether it begins with a letter.
 #[test]
-fn filters_do_not_see_behind_the_mask() {
+fn filters_do_not_match_masked_values() {
     let temp = tempfile::tempdir().unwrap();
-    plant(temp.path());
+    write_secrets(temp.path());
     let count = |filter: &str, reveal: &[&str]| {
         let mut args = vec!["list", "configs", arg(temp.path()), "--format", "jsonl"];
         args.extend(["--where", filter]);
@@ -239,7 +239,7 @@ fn filters_do_not_see_behind_the_mask() {
 }
 
 #[test]
-fn the_story_reveals_the_secrets_of_a_new_topic_only_on_request() {
+fn diff_masks_secrets_of_new_topic() {
     let temp = tempfile::tempdir().unwrap();
     made::write(temp.path(), &[made::topic("t", made::T), made::config(2, "t", "db.pwd", Some("canary"))]);
     let shows = |flag| kraftlens(["history", arg(temp.path()), flag]).out.contains("canary");
@@ -248,7 +248,7 @@ fn the_story_reveals_the_secrets_of_a_new_topic_only_on_request() {
 
 /// With a wrong CRC, a control record may run into the bytes of any other record.
 #[test]
-fn leftover_bytes_of_a_damaged_control_record_are_masked() {
+fn damaged_control_record_leftovers_are_masked() {
     const CRC: usize = 17;
     let shows = |is_damaged: bool, flag| {
         let (temp, mut bytes) = (tempfile::tempdir().unwrap(), Vec::new());
@@ -259,7 +259,7 @@ fn leftover_bytes_of_a_damaged_control_record_are_masked() {
         std::fs::write(temp.path().join(segment_name(Offset(0))), bytes).unwrap();
         let out = kraftlens(["records", arg(temp.path()), flag]).out;
         assert!(out.contains("kraft.version"), "{out}");
-        disguises("canary").iter().any(|disguise| out.contains(disguise))
+        encodings("canary").iter().any(|encoding| out.contains(encoding))
     };
     assert_eq!([shows(true, "-otext"), shows(true, "--reveal"), shows(false, "-otext")], [false, true, true]);
 }

@@ -1,7 +1,7 @@
 //! Directories with which a node does not come up, or not with all of its state. What Kafka does with each was
 //! seen with the classes of 4.4.0: `KafkaRaftLog.createLog`, `RecordsSnapshotReader`, `FileQuorumStateStore`.
 
-use super::{arg, case, cluster_of, codes, items, json_of, kraftlens, problems, shows, steps};
+use super::{arg, case, codes, items, kraftlens, only_cluster, problems, run_json, shows, steps};
 use crate::support::{has_facts, project};
 
 fn verbose_info(name: &str) -> String {
@@ -9,7 +9,7 @@ fn verbose_info(name: &str) -> String {
 }
 
 #[test]
-fn what_blocks_a_start_comes_first_with_its_repair() {
+fn startup_blocker_comes_first_with_repair() {
     const SNAPSHOT: &str = "00000000000000000020-0000000001.checkpoint";
     const LOG: &str = "__cluster_metadata-0";
     let later = "12-0000000002.checkpoint";
@@ -31,7 +31,7 @@ fn what_blocks_a_start_comes_first_with_its_repair() {
     ] {
         let path = case(&format!("starts/{name}"));
         for command in ["info", "verify"] {
-            let (cluster, text) = (cluster_of(&[command, arg(&path)]), kraftlens([command, arg(&path)]).out);
+            let (cluster, text) = (only_cluster(&[command, arg(&path)]), kraftlens([command, arg(&path)]).out);
             let (first, [event]) = (problems(&cluster)[0], items(&cluster["nodes"][0]["atStart"])) else {
                 panic!("{cluster}")
             };
@@ -58,7 +58,7 @@ fn what_blocks_a_start_comes_first_with_its_repair() {
 }
 
 #[test]
-fn the_readable_part_of_the_only_snapshot_is_shown() {
+fn readable_part_of_only_snapshot_is_shown() {
     for name in ["checkpoint-without-footer", "checkpoint-cut"] {
         let text = verbose_info(name);
         assert!(has_facts(&text, &["read", "00000000000000000020-0000000001.checkpoint", "20"]), "{text}");
@@ -67,15 +67,15 @@ fn the_readable_part_of_the_only_snapshot_is_shown() {
 }
 
 #[test]
-fn a_log_that_a_snapshot_replaces_can_be_looked_at() {
-    let cluster = cluster_of(&["info", arg(&case("starts/checkpoint-of-later-epoch")), "--at", "23"]);
+fn log_replaced_by_snapshot_is_readable() {
+    let cluster = only_cluster(&["info", arg(&case("starts/checkpoint-of-later-epoch")), "--at", "23"]);
     let (node, first) = (&cluster["nodes"][0], problems(&cluster)[0]);
     assert!(node["offset"] == 23 && node["epoch"] == 1, "{node}");
     assert!(first["code"] == "snapshot-ahead" && first["lostFrom"] == 12 && first["lostTo"] == 23, "{first}");
 }
 
 #[test]
-fn a_log_that_is_gone_differs_from_one_that_was_never_written() {
+fn lost_log_differs_from_unwritten_log() {
     for (name, situation, expected, facts) in [
         ("log-deleted", "log-gone", &["missing-end"][..], &[][..]),
         // Until 4.3 format wrote the same for static voters and for a node that joins others.
@@ -83,7 +83,7 @@ fn a_log_that_is_gone_differs_from_one_that_was_never_written() {
         // The first leader is elected, and has not written what format left for it.
         ("nothing-written-yet", "awaiting-leader", &[], &["from bootstrap.checkpoint"]),
     ] {
-        let (cluster, text) = (cluster_of(&["info", arg(&case(&format!("starts/{name}")))]), verbose_info(name));
+        let (cluster, text) = (only_cluster(&["info", arg(&case(&format!("starts/{name}")))]), verbose_info(name));
         assert!(cluster["situation"] == situation && codes(&cluster) == expected, "{cluster}");
         assert!(facts.iter().all(|fact| shows(&text, &(*fact).into())) && !text.contains("1970"), "{text}");
     }
@@ -91,13 +91,13 @@ fn a_log_that_is_gone_differs_from_one_that_was_never_written() {
 
 #[cfg(unix)]
 #[test]
-fn nodes_without_a_log_are_listed_with_those_that_have_one() {
+fn nodes_without_log_are_listed() {
     let dir = tempfile::tempdir().unwrap();
     let nodes = ["nothing-written-yet", "never-started/node-2", "log-deleted", "epochs-short"];
     for (id, name) in (1..).zip(nodes) {
         std::os::unix::fs::symlink(case("starts").join(name), dir.path().join(format!("node-{id}"))).unwrap();
     }
-    let (answer, text) = (json_of(&["info", arg(dir.path())]), kraftlens(["info", "-v", arg(dir.path())]).out);
+    let (answer, text) = (run_json(&["info", arg(dir.path())]), kraftlens(["info", "-v", arg(dir.path())]).out);
     assert!((1..=4).all(|id| text.contains(arg(&dir.path().join(format!("node-{id}"))))), "{text}");
     let found: Vec<&str> = items(&answer["clusters"]).iter().flat_map(codes).collect();
     assert!(found.contains(&"missing-end") && found.contains(&"bad-side-file"), "{found:?}");
@@ -106,10 +106,10 @@ fn nodes_without_a_log_are_listed_with_those_that_have_one() {
 
 /// Brokers of the samples have their log in one of two log dirs, three levels down.
 #[test]
-fn no_node_is_said_to_have_lost_a_log_that_was_not_looked_for() {
+fn unsearched_log_is_not_reported_lost() {
     let samples = project().join("sample-snapshots");
     for path in [samples.join("kafka-4.4.0-dynamic"), samples] {
-        let info = json_of(&["info", arg(&path)]);
+        let info = run_json(&["info", arg(&path)]);
         let nodes = || items(&info["clusters"]).iter().flat_map(|cluster| items(&cluster["nodes"]));
         assert!(nodes().all(|node| node["offset"] != -1), "{}", path.display());
         let broker = "broker-1/d1/__cluster_metadata-0";
@@ -119,10 +119,10 @@ fn no_node_is_said_to_have_lost_a_log_that_was_not_looked_for() {
 
 /// KafkaRaftLog.createLog drops a log whose newest snapshot, by its name, ends behind it.
 #[test]
-fn a_renamed_checkpoint_is_told_by_what_it_costs() {
+fn renamed_snapshot_reports_its_effect() {
     let sample = project().join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");
-    let folder = tempfile::tempdir().unwrap();
-    let copy = folder.path().join("__cluster_metadata-0");
+    let dir = tempfile::tempdir().unwrap();
+    let copy = dir.path().join("__cluster_metadata-0");
     std::fs::create_dir(&copy).unwrap();
     for entry in std::fs::read_dir(sample.join("__cluster_metadata-0")).unwrap() {
         let path = entry.unwrap().path();
@@ -130,19 +130,19 @@ fn a_renamed_checkpoint_is_told_by_what_it_costs() {
         let name = name.replace("00000000000000000158-", "00000000000000000300-");
         std::fs::copy(&path, copy.join(name)).unwrap();
     }
-    let ran = kraftlens(["info", arg(folder.path())]);
-    let start = &cluster_of(&["verify", arg(folder.path())])["nodes"][0]["atStart"][0];
+    let ran = kraftlens(["info", arg(dir.path())]);
+    let start = &only_cluster(&["verify", arg(dir.path())])["nodes"][0]["atStart"][0];
     assert_eq!(start["effect"], "drops-log");
     assert!(shows(&ran.out, &start["description"]), "{}", ran.out);
 }
 
 #[test]
-fn an_emptied_metadata_folder_is_no_folder_that_was_not_found() {
+fn empty_metadata_dir_reports_missing_log() {
     let node = tempfile::tempdir().unwrap();
     let metadata = node.path().join("__cluster_metadata-0");
     std::fs::create_dir(&metadata).unwrap();
     std::fs::write(metadata.join("00000000000000000000.index"), "").unwrap();
     for path in [node.path(), &metadata] {
-        assert_eq!(codes(&cluster_of(&["info", arg(path)])), ["missing-end"]);
+        assert_eq!(codes(&only_cluster(&["info", arg(path)])), ["missing-end"]);
     }
 }

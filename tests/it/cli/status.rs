@@ -1,6 +1,6 @@
 //! Exit status and what is said on stderr.
 
-use super::{arg, cluster_of, kraftlens, problems, segment, segment_of, shows};
+use super::{arg, kraftlens, only_cluster, problems, shows, write_raw_segment, write_segment};
 use crate::support::{has_facts, project, samples};
 use kraftlens::record::record;
 use std::fs;
@@ -19,43 +19,43 @@ fn level() -> Vec<u8> {
 }
 
 /// A directory with a segment in it, whose bytes are then damaged.
-fn damaged(folder: &Path, damage: impl FnOnce(&mut Vec<u8>)) {
-    segment_of(folder, &[level(), topic("one"), level()]);
-    let file = folder.join("00000000000000000000.log");
+fn damaged(dir: &Path, damage: impl FnOnce(&mut Vec<u8>)) {
+    write_raw_segment(dir, &[level(), topic("one"), level()]);
+    let file = dir.join("00000000000000000000.log");
     let mut bytes = fs::read(&file).unwrap();
     damage(&mut bytes);
     fs::write(&file, bytes).unwrap();
 }
 
 #[test]
-fn status_and_words() {
+fn exit_status_and_stderr() {
     let temp = tempfile::tempdir().unwrap();
-    let at = |name: &str| temp.path().join(name);
-    let whole = at("whole");
-    segment_of(&whole, &[level(), topic("orders")]);
-    let flipped = at("flipped");
+    let path_of = |name: &str| temp.path().join(name);
+    let intact = path_of("whole");
+    write_raw_segment(&intact, &[level(), topic("orders")]);
+    let flipped = path_of("flipped");
     damaged(&flipped, |bytes| *bytes.last_mut().unwrap() ^= 1);
-    let cut = at("cut");
+    let cut = path_of("cut");
     damaged(&cut, |bytes| bytes.truncate(bytes.len() - 3));
-    let zeros = at("zeros");
+    let zeros = path_of("zeros");
     damaged(&zeros, |bytes| bytes.extend([0; 100]));
-    let unknown = at("unknown");
-    segment_of(&unknown, &[level(), vec![1, 99, 0]]);
+    let unknown = path_of("unknown");
+    write_raw_segment(&unknown, &[level(), vec![1, 99, 0]]);
     let marked = samples().join("marked-controllers/marked-live-voter");
     let (four, text) = (samples().join("kafka-4.4.0-dynamic"), samples().join("README.md"));
-    let empty = at("empty");
+    let empty = path_of("empty");
     fs::create_dir(&empty).unwrap();
 
     let ls = |path: &Path| vec!["ls".to_owned(), arg(path).to_owned()];
-    let with = |path: &Path, words: &[&str]| {
+    let with = |path: &Path, flags: &[&str]| {
         let mut args = ls(path);
-        args.extend(words.iter().map(|&w| w.to_owned()));
+        args.extend(flags.iter().map(|&w| w.to_owned()));
         args
     };
     let cat = |path: &Path, node: &str| vec!["cat".to_owned(), arg(path).to_owned(), node.to_owned()];
     let table: Vec<(Vec<String>, i32, &[&str])> = vec![
-        (ls(&whole), 0, &[]),
-        (with(&whole, &["--strict"]), 0, &[]),
+        (ls(&intact), 0, &[]),
+        (with(&intact, &["--strict"]), 0, &[]),
         (ls(&flipped), 0, &["00000000000000000000.log, byte ", ": error: ", "[crc-mismatch]"]),
         (with(&flipped, &["--strict"]), 2, &["[crc-mismatch]", "--strict:"]),
         (ls(&cut), 0, &[": warning: ", "[cut-batch]"]),
@@ -66,17 +66,17 @@ fn status_and_words() {
         (vec!["info".into(), arg(&flipped).into()], 0, &[]),
         (vec!["info".into(), arg(&flipped).into(), "--fail-on=error".into()], 1, &[]),
         // A warning is enough for verify, which reports it on stdout.
-        (vec!["verify".into(), arg(&whole).into()], 0, &[]),
+        (vec!["verify".into(), arg(&intact).into()], 0, &[]),
         (vec!["verify".into(), arg(&flipped).into()], 1, &[]),
         (vec!["verify".into(), arg(&cut).into()], 1, &[]),
         (vec!["verify".into(), arg(&marked).into()], 1, &[]),
         (vec!["verify".into(), arg(&text).into()], 2, &["a text file"]),
         (vec!["verify".into(), arg(&four).into()], 0, &[]),
-        (vec!["verify".into(), arg(&whole).into(), "--at".into(), "1".into()], 2, &["'--at'"]),
+        (vec!["verify".into(), arg(&intact).into(), "--at".into(), "1".into()], 2, &["'--at'"]),
         // A rule that the state breaks is no damage of the bytes: info and /problems tell it.
         (ls(&marked), 0, &[]),
         (with(&marked, &["--strict"]), 0, &[]),
-        (ls(&at("nothing")), 2, &["nothing: No such file or directory"]),
+        (ls(&path_of("nothing")), 2, &["nothing: No such file or directory"]),
         (ls(&text), 2, &["README.md: a text file", "\nhint: "]),
         (ls(&empty), 2, &["no metadata", "\nhint: "]),
         (
@@ -90,37 +90,37 @@ fn status_and_words() {
             ],
         ),
         (
-            cat(&whole, "/image/topics/byName/order"),
+            cat(&intact, "/image/topics/byName/order"),
             2,
             &["/image/topics/byName/order\n", " /image/topics/byName/orders\n"],
         ),
-        (cat(&whole, "/topics/byName/orders"), 2, &[" /image/topics/byName/orders\n"]),
-        (cat(&whole, "/image/zzz"), 2, &[" /image/zzz\n", "\nhint: "]),
-        (cat(&whole, "/image/topics"), 2, &["/image/topics: is a directory\nhint: "]),
-        (with(&whole, &["--color", "sometimes"]), 2, &["invalid value 'sometimes'"]),
-        (with(&whole, &["--bootstrap-server", "x:9092"]), 2, &["connect"]),
-        (with(&whole, &["--max-batch", "0"]), 2, &["--max-batch"]),
+        (cat(&intact, "/topics/byName/orders"), 2, &[" /image/topics/byName/orders\n"]),
+        (cat(&intact, "/image/zzz"), 2, &[" /image/zzz\n", "\nhint: "]),
+        (cat(&intact, "/image/topics"), 2, &["/image/topics: is a directory\nhint: "]),
+        (with(&intact, &["--color", "sometimes"]), 2, &["invalid value 'sometimes'"]),
+        (with(&intact, &["--bootstrap-server", "x:9092"]), 2, &["connect"]),
+        (with(&intact, &["--max-batch", "0"]), 2, &["--max-batch"]),
         (
-            vec!["tree".into(), arg(&whole).into(), "/image".into(), "--format".into(), "kafka-jsonl".into()],
+            vec!["tree".into(), arg(&intact).into(), "/image".into(), "--format".into(), "kafka-jsonl".into()],
             2,
             &["ENTRY"],
         ),
         (vec![], 2, &["Usage: kraftlens"]),
         (vec!["--reveal".into()], 2, &["Usage: kraftlens"]),
-        (vec![arg(&whole).into(), "ls".into(), arg(&whole).into()], 2, &["PATH", "command"]),
+        (vec![arg(&intact).into(), "ls".into(), arg(&intact).into()], 2, &["PATH", "command"]),
     ];
-    for (args, status, words) in table {
+    for (args, status, expected) in table {
         let ran = kraftlens(&args);
         assert_eq!(ran.status, status, "{args:?}: {}", ran.err);
-        for word in words {
-            assert!(ran.err.contains(word), "{args:?}: no {word:?} in {:?}", ran.err);
+        for text in expected {
+            assert!(ran.err.contains(text), "{args:?}: no {text:?} in {:?}", ran.err);
         }
-        if words.is_empty() {
+        if expected.is_empty() {
             assert_eq!(ran.err, "", "{args:?}");
         }
     }
     // What could be answered is, beside what could not.
-    let mixed = kraftlens(["cat", arg(&whole), "/nope", "/image/features/metadataVersion"]);
+    let mixed = kraftlens(["cat", arg(&intact), "/nope", "/image/features/metadataVersion"]);
     assert_eq!(mixed.status, 2);
     assert!(mixed.out.contains("4.0-IV3"), "{}", mixed.out);
     for args in [["--help"], ["--version"]] {
@@ -131,13 +131,13 @@ fn status_and_words() {
 
 /// `info` goes on with the copies that can be read.
 #[test]
-fn a_copy_that_cannot_be_read_does_not_hide_the_others() {
+fn unreadable_copy_does_not_hide_others() {
     let temp = tempfile::tempdir().unwrap();
-    let at = |name: &str| temp.path().join(name).join("__cluster_metadata-0");
-    segment_of(&at("a"), &[level()]);
-    segment_of(&at("b"), &[level()]);
-    segment_of(&at("c"), &[level()]);
-    fs::write(at("b").join("00000000000000000000.log"), b"no batches, only words").unwrap();
+    let path_of = |name: &str| temp.path().join(name).join("__cluster_metadata-0");
+    write_raw_segment(&path_of("a"), &[level()]);
+    write_raw_segment(&path_of("b"), &[level()]);
+    write_raw_segment(&path_of("c"), &[level()]);
+    fs::write(path_of("b").join("00000000000000000000.log"), b"no batches, only words").unwrap();
     let ran = kraftlens(["info", "-v", arg(temp.path())]);
     assert_eq!(ran.status, 2, "{}", ran.err);
     assert!(ran.out.contains("a/__cluster_metadata-0"), "{}", ran.out);
@@ -147,11 +147,11 @@ fn a_copy_that_cannot_be_read_does_not_hide_the_others() {
 
 /// A log that was lost must not pass for one that is well.
 #[test]
-fn a_folder_without_a_record_is_empty_not_healthy() {
+fn dir_without_records_is_not_healthy() {
     let temp = tempfile::tempdir().unwrap();
-    segment(&temp.path().join("__cluster_metadata-0"), &[]);
+    write_segment(&temp.path().join("__cluster_metadata-0"), &[]);
     let ran = kraftlens(["info", arg(temp.path())]);
-    let copy = cluster_of(&["info", arg(temp.path())]);
+    let copy = only_cluster(&["info", arg(temp.path())]);
     assert_eq!(copy["situation"], "awaiting-leader");
     assert!(shows(&ran.out, &copy["headline"]), "{}", ran.out);
 }
@@ -159,14 +159,14 @@ fn a_folder_without_a_record_is_empty_not_healthy() {
 /// In 3.9.2 the copy of controller 3001 ends with the leader change of epoch 3, a control record; the
 /// others end one offset earlier, in epoch 2.
 #[test]
-fn the_furthest_copy_is_told_with_control_records() {
-    let cluster = cluster_of(&["info", arg(&samples().join("kafka-3.9.2-static"))]);
+fn newest_copy_counts_control_records() {
+    let cluster = only_cluster(&["info", arg(&samples().join("kafka-3.9.2-static"))]);
     let best = &cluster["nodes"][cluster["best"].as_u64().unwrap() as usize];
     assert!(best["nodeId"] == 3001 && best["logEnd"] == 280, "{best}");
 }
 
 #[test]
-fn a_reader_that_goes_away_is_no_error() {
+fn closed_pipe_is_not_an_error() {
     let sample = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
     for command in ["find", "tree"] {
         // It goes first, or the whole answer might fit in the pipe.
@@ -179,7 +179,7 @@ fn a_reader_that_goes_away_is_no_error() {
 }
 
 #[test]
-fn a_verdict_survives_a_closed_pipe_and_quiet() {
+fn verdict_survives_closed_pipe_and_quiet() {
     let dynamic = "sample-snapshots/kafka-4.3.1-dynamic/controller-3001";
     let outage = "tests/cases/RF-01-cluster-that-was-stopped/one-broker-down";
     for (args, status) in [
@@ -204,9 +204,9 @@ fn a_verdict_survives_a_closed_pipe_and_quiet() {
 }
 
 #[test]
-fn a_path_with_the_name_of_a_command_can_be_opened() {
+fn path_named_like_command_opens() {
     let temp = tempfile::tempdir().unwrap();
-    segment_of(&temp.path().join("info"), &[level()]);
+    write_raw_segment(&temp.path().join("info"), &[level()]);
     let mut command = super::command();
     let ended = command.current_dir(temp.path()).arg("./info").output().unwrap();
     assert_eq!(ended.status.code(), Some(0));
@@ -215,11 +215,11 @@ fn a_path_with_the_name_of_a_command_can_be_opened() {
 
 /// Names that would move the cursor, clear the screen or turn the line around.
 #[test]
-fn names_do_not_reach_the_terminal_as_they_are() {
+fn control_characters_in_names_are_escaped() {
     let temp = tempfile::tempdir().unwrap();
     let name = "a\u{1b}[2J\r\n\u{202e}b\u{9b}31m/../x\\";
     let id = kraftlens::ids::Uuid([7; 16]);
-    segment(
+    write_segment(
         temp.path(),
         &[
             record("TopicRecord", 0).set("Name", name).set("TopicId", id),
@@ -244,10 +244,10 @@ fn names_do_not_reach_the_terminal_as_they_are() {
         vec!["info", "/no\u{1b}[2J\u{202e}/such"],
     ] {
         let ran = kraftlens(&args);
-        let told = format!("{}{}", ran.out, ran.err);
+        let output = format!("{}{}", ran.out, ran.err);
         let raw = |c: char| c != '\n' && (c.is_control() || c == '\u{202e}');
-        let found: Vec<char> = told.chars().filter(|&c| raw(c)).collect();
-        assert!(found.is_empty(), "{args:?}: {found:?} in {told}");
+        let found: Vec<char> = output.chars().filter(|&c| raw(c)).collect();
+        assert!(found.is_empty(), "{args:?}: {found:?} in {output}");
     }
     // The path that is printed leads to the topic all the same.
     let found = kraftlens(["find", path, "/image/topics/byName"]).out;
@@ -258,20 +258,20 @@ fn names_do_not_reach_the_terminal_as_they_are() {
 }
 
 #[test]
-fn a_path_that_is_suggested_leads_to_its_node() {
+fn suggested_path_resolves() {
     let temp = tempfile::tempdir().unwrap();
-    segment_of(temp.path(), &[level(), topic("cl\\(x\\)-orders"), topic("a/b\nlong")]);
+    write_raw_segment(temp.path(), &[level(), topic("cl\\(x\\)-orders"), topic("a/b\nlong")]);
     let path = arg(temp.path());
     for near in ["/image/topics/byName/cl\\(x\\)-order", "/image/topics/byName/\"a/b\\nlonk\""] {
-        let told = kraftlens(["cat", path, near]).err;
-        let suggested = told.lines().last().unwrap().strip_prefix("hint: did you mean ");
+        let output = kraftlens(["cat", path, near]).err;
+        let suggested = output.lines().last().unwrap().strip_prefix("hint: did you mean ");
         let ran = kraftlens(["ls", path, suggested.unwrap()]);
-        assert_eq!(ran.status, 0, "{told}{}", ran.err);
+        assert_eq!(ran.status, 0, "{output}{}", ran.err);
     }
 }
 
 #[test]
-fn colors_come_when_asked_for() {
+fn color_follows_option() {
     let sample = samples().join("marked-controllers/option-a");
     let args = |when| ["ls", arg(&sample), "/decommissioned", "--color", when].map(str::to_owned);
     assert!(kraftlens(args("always")).out.contains("\u{1b}[1;35m"));
@@ -282,7 +282,7 @@ fn colors_come_when_asked_for() {
 
 /// What is said at the package's root must hold: no path of the machine leaks into messages.
 #[test]
-fn places_are_named_as_the_user_named_them() {
+fn locations_use_paths_as_typed() {
     let ran = kraftlens(["ls", "sample-snapshots/every-record"]);
     assert!(ran.err.starts_with("kraftlens: sample-snapshots/every-record/00000000000000000000.log, byte "));
     assert!(!ran.err.contains(arg(project())));
@@ -290,7 +290,7 @@ fn places_are_named_as_the_user_named_them() {
 
 /// An offset that is not there yet is a slip; a time after the last record means the newest state.
 #[test]
-fn a_moment_beyond_the_end_is_refused_or_the_newest() {
+fn offset_past_end_is_refused_and_time_is_clamped() {
     let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
     for args in [
         &["info", path, "--at", "236"][..],
@@ -314,7 +314,7 @@ fn a_moment_beyond_the_end_is_refused_or_the_newest() {
 
 /// The bytes are sound, and the status is theirs; what ails the cluster stands in the first lines.
 #[test]
-fn info_does_not_call_a_cluster_healthy_that_has_trouble() {
+fn info_headline_shows_first_problem() {
     for (case, code) in [
         ("BR-54-migration-left-a-broker", "migration-left-broker"),
         ("BR-39-reserved-directory-ids/b-level-19", "lost-directory"),
@@ -325,7 +325,7 @@ fn info_does_not_call_a_cluster_healthy_that_has_trouble() {
         let head = ran.out.split("\n\n").next().unwrap();
         let head = head.split_whitespace().collect::<Vec<_>>().join(" ");
         assert_eq!(ran.status, 0, "{}", ran.err);
-        let cluster = cluster_of(&["info", &format!("tests/cases/{case}")]);
+        let cluster = only_cluster(&["info", &format!("tests/cases/{case}")]);
         let first = problems(&cluster)[0];
         assert_eq!(first["code"], code);
         assert!(shows(&head, &first["summary"]), "{head}");
@@ -335,7 +335,7 @@ fn info_does_not_call_a_cluster_healthy_that_has_trouble() {
 
 /// Nearly every text file reads as properties.
 #[test]
-fn a_configuration_file_has_configs_of_kafka() {
+fn server_properties_needs_kafka_configs() {
     let temp = tempfile::tempdir().unwrap();
     let file = temp.path().join("passwd");
     std::fs::write(&file, "root:x:0:0:root:/root:/bin/bash\n").unwrap();
@@ -353,7 +353,7 @@ fn a_configuration_file_has_configs_of_kafka() {
 /// Nobody writes to it, so that a reader would wait for ever.
 #[cfg(unix)]
 #[test]
-fn a_pipe_that_nobody_writes_to_is_told() {
+fn named_pipe_is_refused() {
     let temp = tempfile::tempdir().unwrap();
     let pipe = temp.path().join("pipe");
     let made = std::process::Command::new("mkfifo").arg(&pipe).status();
@@ -365,9 +365,9 @@ fn a_pipe_that_nobody_writes_to_is_told() {
 
 /// Words that people know from elsewhere lead to what they mean, and errors to the help that helps.
 #[test]
-fn near_misses_are_answered_with_what_works() {
+fn near_misses_get_suggestions() {
     let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
-    for (args, status, words) in [
+    for (args, status, expected) in [
         (&["find", path, "brokers"][..], 2, " /image/cluster/brokers\n"),
         (&["find", path, "orders"], 0, "/image/topics/byName/orders/0\n"),
         (&["find", path, "order"], 2, " /image/topics/byName/orders\n"),
@@ -380,20 +380,20 @@ fn near_misses_are_answered_with_what_works() {
         (&["history", path, "/image/features/metadataVersion"], 0, "feature metadata.version"),
     ] {
         let ran = kraftlens(args);
-        let told = ran.out + &ran.err;
-        assert_eq!(ran.status, status, "{args:?}: {told}");
-        assert!(told.contains(words), "{args:?}: {told}");
-        assert!(!told.contains("//"), "{args:?}: {told}");
+        let output = ran.out + &ran.err;
+        assert_eq!(ran.status, status, "{args:?}: {output}");
+        assert!(output.contains(expected), "{args:?}: {output}");
+        assert!(!output.contains("//"), "{args:?}: {output}");
     }
 }
 
 /// The table of the case's right answer, with what is only in the log after the newest snapshot.
 #[test]
-fn what_brokers_go_by_is_a_table() {
+fn effective_configs_are_listed() {
     let case = "tests/cases/BR-43-effective-broker-config";
-    let of = ["list", "effective-configs", case, "--where", "name = num.io.threads"];
+    let list_args = ["list", "effective-configs", case, "--where", "name = num.io.threads"];
     let columns = ["--columns", "broker,value,source,originOffset,afterSnapshot"];
-    let ran = kraftlens(of.iter().chain(&columns));
+    let ran = kraftlens(list_args.iter().chain(&columns));
     assert_eq!(
         ran.out,
         "broker  value  source           originOffset  afterSnapshot\n     \

@@ -1,18 +1,18 @@
 //! `verify` as people and programs read it.
 
-use super::{arg, case, cluster_of, codes, items, kraftlens, problems};
+use super::{arg, case, codes, items, kraftlens, only_cluster, problems};
 use crate::support::{has_facts, samples};
 use serde_json::json;
 
 #[test]
-fn damage_is_reported_with_its_place_and_its_cost() {
+fn damage_is_reported_with_location_and_loss() {
     let path = case("BR-09-checksum-fault");
     let ran = kraftlens(["verify", arg(&path), "-v"]);
     assert_eq!(ran.status, 1, "{}", ran.err);
     for facts in [&["crc-mismatch"][..], &["1531973259"], &["3200845775"], &["6 batches"], &["offsets 6 to 12"]] {
         assert!(has_facts(&ran.out, facts), "{facts:?}:\n{}", ran.out);
     }
-    let cluster = cluster_of(&["verify", arg(&path)]);
+    let cluster = only_cluster(&["verify", arg(&path)]);
     let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
     let expected = json!({
         "code": "crc-mismatch", "damage": true, "position": 432, "offset": 6, "expected": "1531973259",
@@ -34,22 +34,22 @@ fn intact_files_pass_together_and_alone() {
         let ran = kraftlens(["verify", arg(&path)]);
         assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{}", ran.out);
         assert!(has_facts(&ran.out, checked), "{}", ran.out);
-        let cluster = cluster_of(&["verify", arg(&path)]);
+        let cluster = only_cluster(&["verify", arg(&path)]);
         assert!(codes(&cluster).is_empty() && cluster["nodes"][0]["atStart"] == json!([]), "{cluster}");
     }
 }
 
 #[test]
-fn a_batch_after_unreadable_bytes_is_listed() {
-    let cluster = cluster_of(&["verify", arg(&case("BR-10-zero-tail/c"))]);
+fn batch_after_unreadable_bytes_is_listed() {
+    let cluster = only_cluster(&["verify", arg(&case("BR-10-zero-tail/c"))]);
     let readable = &problems(&cluster)[0]["readable"][0];
     assert!(readable["position"] == 5428 && readable["records"] == 2, "{cluster}");
 }
 
 #[test]
-fn a_problem_of_the_state_is_not_damage_but_is_mentioned() {
+fn state_problem_is_mentioned_but_is_not_damage() {
     let path = case("BR-42-leaderless-partitions");
-    let (audit, verify) = (cluster_of(&["audit", arg(&path)]), cluster_of(&["verify", arg(&path)]));
+    let (audit, verify) = (only_cluster(&["audit", arg(&path)]), only_cluster(&["verify", arg(&path)]));
     assert!(audit["severity"] == "error" && problems(&audit).iter().all(|problem| problem["damage"] == false));
     assert_eq!(verify["hidden"], codes(&audit).len() - codes(&verify).len());
     assert!(super::shows(&kraftlens(["verify", arg(&path)]).out, &problems(&audit)[0]["summary"]));
@@ -66,7 +66,7 @@ fn thousands_of_one_kind_are_counted_on_one_screen() {
     assert_eq!(ran.status, 1, "{}", ran.err);
     assert!(ran.out.lines().count() < 50, "{}", ran.out);
 
-    let cluster = cluster_of(&["verify", arg(dir.path())]);
+    let cluster = only_cluster(&["verify", arg(dir.path())]);
     let count =
         |cause: &serde_json::Value| 1 + items(&cause["symptoms"]).len() as u64 + cause["uncounted"].as_u64().unwrap();
     let reported: u64 = items(&cluster["problems"]).iter().map(count).sum();

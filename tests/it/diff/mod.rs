@@ -4,50 +4,50 @@
 mod properties;
 mod risk;
 
-use crate::nodes::{Lines, differences, judge, kafkas, only, open, ours};
+use crate::nodes::{TreeNodes, assert_diff_matches_trees, differences, only, open, our_tree, parse_kafka_tree};
 use crate::random_history::{History, LEVELS};
 use crate::support::{samples, trees};
-use kraftlens::diff::{Action, Selection, Term};
+use kraftlens::diff::{Action, Selection, SelectionTerm};
 use kraftlens::image::State;
 use kraftlens::model::{Id, Kind, Value};
 use kraftlens::record::record;
 use std::collections::BTreeSet;
 
 #[test]
-fn between_any_two_samples_the_nodes_are_those_that_differ_in_kafkas_trees() {
-    let all: Vec<(String, State, Lines)> = trees()
+fn sample_diffs_match_kafka_trees() {
+    let all: Vec<(String, State, TreeNodes)> = trees()
         .iter()
         .map(|golden| {
             let state = open(&golden.sample, None);
-            (golden.name(), state, kafkas(&golden.text()))
+            (golden.name(), state, parse_kafka_tree(&golden.text()))
         })
         .collect();
     assert!(all.len() > 10, "{} trees", all.len());
     let mut nodes = 0;
     for (before, a, kafka_a) in &all {
         for (after, b, kafka_b) in &all {
-            nodes += judge((a, b), (kafka_a, kafka_b), &format!("{before} to {after}"));
+            nodes += assert_diff_matches_trees((a, b), (kafka_a, kafka_b), &format!("{before} to {after}"));
         }
     }
     assert!(nodes > 10_000, "{nodes} nodes differ");
 }
 
 #[test]
-fn between_two_moments_of_a_random_history_the_nodes_are_those_that_differ() {
-    let folder = tempfile::tempdir().unwrap();
+fn random_history_diffs_match_trees() {
+    let dir = tempfile::tempdir().unwrap();
     let (mut nodes, mut same) = (0, 0);
     for seed in 0..LEVELS.count() as u64 {
-        let path = folder.path().join(seed.to_string());
+        let path = dir.path().join(seed.to_string());
         let history = History::new(seed);
         history.write(&path);
         // Some ends, each with the one after it: far and near moments.
         let moments: Vec<i64> =
             history.ends.iter().enumerate().filter(|(n, _)| n % 12 < 2).map(|(_, end)| end - 1).collect();
-        let states: Vec<(State, Lines)> = moments
+        let states: Vec<(State, TreeNodes)> = moments
             .iter()
-            .map(|at| open(&path, Some(*at)))
+            .map(|offset| open(&path, Some(*offset)))
             .map(|state| {
-                let lines = ours(&state);
+                let lines = our_tree(&state);
                 (state, lines)
             })
             .collect();
@@ -56,7 +56,7 @@ fn between_two_moments_of_a_random_history_the_nodes_are_those_that_differ() {
         for (one, other) in pairs {
             let (a, b) = (&states[one], &states[other]);
             let what = format!("seed {seed}, {} to {}", moments[one], moments[other]);
-            match judge((&a.0, &b.0), (&a.1, &b.1), &what) {
+            match assert_diff_matches_trees((&a.0, &b.0), (&a.1, &b.1), &what) {
                 0 => same += 1,
                 differing => nodes += differing,
             }
@@ -66,8 +66,8 @@ fn between_two_moments_of_a_random_history_the_nodes_are_those_that_differ() {
 }
 
 #[test]
-fn a_state_is_the_same_as_itself() {
-    let everything = Selection { volatile: true, ..Selection::default() };
+fn state_equals_itself() {
+    let everything = Selection { include_volatile: true, ..Selection::default() };
     let mut seen = 0;
     for golden in trees() {
         let (one, other) = (open(&golden.sample, None), open(&golden.sample, None));
@@ -78,13 +78,13 @@ fn a_state_is_the_same_as_itself() {
     assert!(seen > 10);
 }
 
-fn kafka_4_4(at: i64) -> State {
-    let folder = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
-    open(&folder, Some(at))
+fn kafka_4_4(offset: i64) -> State {
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    open(&dir, Some(offset))
 }
 
 #[test]
-fn a_topic_that_was_created_again_is_told_as_such() {
+fn recreated_topic_is_reported_as_recreated() {
     let (before, after) = (kafka_4_4(100), kafka_4_4(200));
     let all = differences(&before, &after, &Selection::default());
     let topics = all.iter().filter(|d| d.kind() == Kind::Topic);
@@ -106,7 +106,7 @@ fn a_topic_that_was_created_again_is_told_as_such() {
 }
 
 #[test]
-fn that_a_controller_was_decommissioned_is_a_field_of_it() {
+fn decommissioning_is_controller_field() {
     let marked = |name: &str| open(&samples().join("marked-controllers").join(name), None);
     let (without, with) = (marked("option-g"), marked("option-a-and-g"));
     for (before, after, now) in [(&without, &with, true), (&with, &without, false)] {
@@ -121,7 +121,7 @@ fn that_a_controller_was_decommissioned_is_a_field_of_it() {
 }
 
 #[test]
-fn epochs_incarnations_and_leaders_are_left_out_unless_asked_for() {
+fn volatile_fields_are_hidden_by_default() {
     let (before, after) = (kafka_4_4(100), kafka_4_4(235));
     let names = |selection: &Selection| -> BTreeSet<String> {
         let all = differences(&before, &after, selection);
@@ -132,12 +132,12 @@ fn epochs_incarnations_and_leaders_are_left_out_unless_asked_for() {
     let usual = names(&Selection::default());
     assert!(usual.contains("isr") && usual.contains("elr"), "{usual:?}");
     assert!(volatile.iter().all(|name| !usual.contains(*name)));
-    let all = names(&Selection { volatile: true, ..Selection::default() });
+    let all = names(&Selection { include_volatile: true, ..Selection::default() });
     assert!(all.contains("partitionEpoch") && all.is_superset(&usual));
     assert!(names(&only(&["image"])).contains("leaderEpoch"));
     assert_eq!(names(&only(&["partitionEpoch"])), BTreeSet::from(["partitionEpoch".to_owned()]));
     let ignoring = Selection {
-        volatile: true,
+        include_volatile: true,
         ignore: vec!["isr".parse().unwrap(), "topic".parse().unwrap()],
         ..Selection::default()
     };
@@ -146,10 +146,10 @@ fn epochs_incarnations_and_leaders_are_left_out_unless_asked_for() {
 }
 
 #[test]
-fn words_select_kinds_objects_paths_and_fields() {
+fn terms_select_kinds_objects_paths_and_fields() {
     let (before, after) = (kafka_4_4(100), kafka_4_4(235));
-    let paths = |words: &[&str]| -> Vec<String> {
-        let all = differences(&before, &after, &only(words));
+    let paths = |terms: &[&str]| -> Vec<String> {
+        let all = differences(&before, &after, &only(terms));
         all.iter().map(|d| d.path()).collect()
     };
     assert_eq!(paths(&["/image/cluster/brokers/{1,3}"]).len(), 2);
@@ -164,7 +164,7 @@ fn words_select_kinds_objects_paths_and_fields() {
     assert_eq!(paths(&["broker:{1,3}"]), paths(&["/image/cluster/brokers/{1,3}"]));
     assert!(paths(&["static-configs"]).is_empty());
     assert_eq!(paths(&["partition:doomed-1"]), ["/image/topics/byName/doomed/1"]);
-    for (word, near) in [
+    for (term, near) in [
         ("partitons", " partitions?"),
         ("imag", " image?"),
         ("/imge/topics", "no object"),
@@ -173,14 +173,14 @@ fn words_select_kinds_objects_paths_and_fields() {
         ("files", "no object"),
         ("orders", "topic:NAME"),
     ] {
-        let error = word.parse::<Term>().unwrap_err();
+        let error = term.parse::<SelectionTerm>().unwrap_err();
         assert!(error.contains(near), "{error}");
     }
 }
 
 /// Its partitions are the same, and so is its name.
 #[test]
-fn a_topic_of_which_only_the_mirror_changed_is_found() {
+fn mirror_change_alone_is_found() {
     let mut records = crate::made::cluster();
     let before = crate::made::state(&records);
     let mirror = record("MirrorTopicStateChangeRecord", 0).set("TopicName", "t");
@@ -188,38 +188,41 @@ fn a_topic_of_which_only_the_mirror_changed_is_found() {
     let all = differences(&before, &crate::made::state(&records), &Selection::default());
     let [difference] = all.as_slice() else { panic!("{all:?}") };
     let fields: Vec<_> = difference.fields.iter().map(|f| (&*f.name, f.after.as_ref().unwrap().inline())).collect();
-    assert_eq!(difference.query(), "topic:t");
+    assert_eq!(difference.notation(), "topic:t");
     assert_eq!(fields, [("mirrorName", "m".to_owned()), ("mirrorDesiredState", "MIRRORING".to_owned())]);
 }
 
 /// What one command prints, others accept.
 #[test]
-fn a_difference_is_selected_by_what_it_is_called() {
-    let everything = Selection { volatile: true, ..Selection::default() };
+fn printed_notation_selects_its_difference() {
+    let everything = Selection { include_volatile: true, ..Selection::default() };
     let samples = [kafka_4_4(200), open(&samples().join("every-record"), None)];
     let [before, after] = &samples;
     let all = differences(before, after, &everything);
     let kinds: BTreeSet<Kind> = all.iter().map(|d| d.kind()).collect();
     assert!(kinds.len() > 12, "{kinds:?}");
     for difference in all {
-        for word in [difference.query(), difference.path()] {
-            let only = Selection { only: vec![word.parse().unwrap()], ..everything.clone() };
-            assert!(differences(before, after, &only).contains(&difference), "{word}");
+        for term in [difference.notation(), difference.path()] {
+            let only = Selection { only: vec![term.parse().unwrap()], ..everything.clone() };
+            assert!(differences(before, after, &only).contains(&difference), "{term}");
         }
     }
 }
 
 #[test]
-fn routine_changes_do_not_crowd_out_an_outage_or_lost_records() {
-    use crate::made::{T, change, partition, state, topic};
+fn routine_changes_do_not_hide_high_risks() {
+    use crate::made::{T, partition, partition_change, state, topic};
     // More leader changes than are shown, and more than are counted separately.
     for pairs in [30, 1100] {
         let last = 2 * pairs;
         let mut records = vec![topic("t", T)];
         records.extend((0..last + 3).map(|n| partition(T, n, &[n / 2, 9999])));
         let before = state(&records);
-        records.extend((0..=last).map(|n| change(n).set("Leader", 9999)));
-        records.extend([change(last + 1).set("Leader", -1), change(last + 2).set("LeaderRecoveryState", 1i8)]);
+        records.extend((0..=last).map(|n| partition_change(n).set("Leader", 9999)));
+        records.extend([
+            partition_change(last + 1).set("Leader", -1),
+            partition_change(last + 2).set("LeaderRecoveryState", 1i8),
+        ]);
         let after = state(&records);
         let selection = Selection::default();
         let (rows, _) = kraftlens::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();

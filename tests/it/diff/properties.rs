@@ -4,10 +4,10 @@ use crate::cli::{arg, kraftlens};
 use crate::nodes::{differences, open};
 use crate::random_history::{History, LEVELS};
 use crate::support::samples;
-use kraftlens::diff::{Comparison, Danger, Selection, facts};
+use kraftlens::diff::{Comparison, RiskLevel, Selection, write_state_lines};
 use kraftlens::ids::Offset;
 use kraftlens::image::State;
-use kraftlens::log::{Base, Log, Moment, Options};
+use kraftlens::log::{BaseSnapshot, Log, LogOptions, Moment};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -34,7 +34,7 @@ fn facts_of(change: &Value) -> Vec<Fact> {
 
 /// The expected selection comes from the keys in the unfiltered JSON, not from the code that selects.
 #[test]
-fn only_and_ignore_split_the_changes_and_the_status_follows() {
+fn only_and_ignore_partition_changes_and_set_status() {
     type Covers = fn(&Value, &str) -> bool;
     let terms: [(&str, Covers); 9] = [
         ("topics", |change, _| change["topic"].is_string()),
@@ -45,7 +45,7 @@ fn only_and_ignore_split_the_changes_and_the_status_follows() {
         ("/image/cluster", |change, _| change["kind"] == "broker" || change["kind"] == "controller"),
         ("broker:*", |change, _| {
             ["broker", "static-config"].iter().any(|kind| change["kind"] == *kind)
-                || change["resourceType"].as_str().is_some_and(|of| of.starts_with("BROKER"))
+                || change["resourceType"].as_str().is_some_and(|resource_type| resource_type.starts_with("BROKER"))
         }),
         ("quotas,isr", |change, field| change["kind"] == "quota" || field == "isr"),
         ("settings", |change, field| match change["kind"].as_str().unwrap() {
@@ -89,7 +89,7 @@ fn only_and_ignore_split_the_changes_and_the_status_follows() {
 
 fn lines(state: &State, selection: &Selection) -> String {
     let mut text = String::new();
-    let Ok(()) = facts(state.image(), selection, true, &mut |lines| {
+    let Ok(()) = write_state_lines(state.image(), selection, true, &mut |lines| {
         text.push_str(lines);
         Ok::<_, Infallible>(())
     });
@@ -119,7 +119,7 @@ fn lines_are_equal_exactly_when_diff_finds_no_change() {
 
 /// Real Kafka wrote these snapshots and logs.
 #[test]
-fn a_snapshot_and_the_log_of_every_node_give_the_same_lines() {
+fn snapshot_and_log_give_equal_lines() {
     let children = |path: &Path| std::fs::read_dir(path).into_iter().flatten().map(|entry| entry.unwrap().path());
     let mut compared = 0;
     for cluster in ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"] {
@@ -128,7 +128,8 @@ fn a_snapshot_and_the_log_of_every_node_give_the_same_lines() {
         for file in files.filter(|file| file.extension().is_some_and(|extension| extension == "checkpoint")) {
             let snapshot = open(&file, None);
             let end = snapshot.image().provenance().offset;
-            let options = Options { at: Some(Moment::Offset(end)), base: Base::Earliest, ..Options::default() };
+            let options =
+                LogOptions { at: Some(Moment::Offset(end)), base: BaseSnapshot::Earliest, ..LogOptions::default() };
             for log in nodes.iter().filter(|_| end > Offset(0)).filter_map(|node| Log::open(node, &options).ok()) {
                 let replayed = State::read(log.into());
                 if replayed.image().provenance().offset == end {
@@ -146,7 +147,7 @@ fn a_snapshot_and_the_log_of_every_node_give_the_same_lines() {
 }
 
 #[test]
-fn the_summary_has_every_high_risk() {
+fn summary_has_every_high_risk() {
     let mut seen = BTreeSet::new();
     for_each_history(|path, ends| {
         let (before, after) = (open(path, Some(ends[ends.len() / 2])), open(path, None));
@@ -154,7 +155,7 @@ fn the_summary_has_every_high_risk() {
         for comparison in [Comparison::new(&before, &after, &selection), Comparison::new(&after, &before, &selection)] {
             let (rows, totals) = comparison.summary(false, &|| true).unwrap();
             let Ok(_) = comparison.run(&mut |change| {
-                if change.danger() == Some(Danger::High) {
+                if change.risk_level() == Some(RiskLevel::High) {
                     let (id, risk) = (&change.difference.id, change.risks[0].code);
                     let mut named = rows.iter().filter(|row| row.risk == Some(risk)).flat_map(|row| &row.changes);
                     let is_it = |other: &kraftlens::model::Id| {

@@ -1,13 +1,13 @@
 //! The cases about whole clusters. Each `expect.md` gives the right answer, and what Kafka did.
 
 use crate::quorum::{assess_dir, follow};
-use crate::started::copy_folder;
+use crate::started::copy_dir;
 use crate::support::project;
 use kraftlens::diagnosis::DiagnoseOptions;
 use kraftlens::evidence::collect;
 use kraftlens::ids::Timestamp;
-use kraftlens::log::writer::{CheckpointWriter, checkpoint_name};
-use kraftlens::log::{Options, ServerProperties};
+use kraftlens::log::writer::{SnapshotWriter, snapshot_name};
+use kraftlens::log::{LogOptions, ServerProperties};
 use kraftlens::plan::{Action, Assessment, FileEdit, Safety, assess};
 use kraftlens::problem::{Code, Severity};
 use std::fs;
@@ -56,7 +56,7 @@ fn each_fault_raises_one_alarm() {
 }
 
 #[test]
-fn near_misses_raise_none() {
+fn near_misses_raise_no_alarm() {
     for name in [
         "RF-20/first-record-differs",
         "RF-29/second-disk",
@@ -79,22 +79,22 @@ fn logs_that_never_met_are_not_started_together() {
 }
 
 #[test]
-fn a_directory_of_an_unknown_topic_is_announced_as_lost() {
+fn unknown_topic_dir_is_announced_as_lost() {
     let assessment = assess_dir(&input("RF-26/never-known"));
-    assert!(assessment.diagnosis.has(Code::BROKER_DOWN));
+    assert!(assessment.diagnosis.has_code(Code::BROKER_DOWN));
     assert!(alarms(&assessment).contains(&(Code::OrphanDirectory, Severity::Warning)));
     assert_eq!(assessment.plan.loss.replicas.iter().map(|replica| &replica.topic).collect::<Vec<_>>(), ["drafts"]);
 }
 
 #[test]
-fn a_truncation_names_what_it_costs() {
+fn truncation_names_lost_objects() {
     let assessment = assess_dir(&input("BR-09"));
     let details = &assessment.diagnosis.causes[0].problem.details;
     assert!(details.iter().any(|(_, objects)| objects.contains("topic:audit")), "{details:?}");
 }
 
 #[test]
-fn a_wiped_controller_gets_the_longest_log_of_a_broker() {
+fn wiped_controller_gets_longest_broker_log() {
     let root = input("NB-21/wiped");
     let steps = assess_dir(&root).plan.steps;
     let edits = steps.iter().filter_map(|step| match &step.action {
@@ -107,10 +107,10 @@ fn a_wiped_controller_gets_the_longest_log_of_a_broker() {
 
 /// NB-12: only node 1 has offsets 640 to 899. A second fault must not hide that.
 #[test]
-fn a_second_fault_does_not_hide_records_at_risk() {
+fn second_fault_does_not_hide_records_at_risk() {
     let with = |file: &str, change: &dyn Fn(&mut Vec<u8>)| {
         let temp = tempfile::tempdir().unwrap();
-        copy_folder(&input("NB-12"), temp.path());
+        copy_dir(&input("NB-12"), temp.path());
         let mut bytes = fs::read(temp.path().join(file)).unwrap();
         change(&mut bytes);
         fs::write(temp.path().join(file), bytes).unwrap();
@@ -127,7 +127,7 @@ fn a_second_fault_does_not_hide_records_at_risk() {
         with("controller-1/__cluster_metadata-0/00000000000000000000.log", &flip),
         with("controller-2/__cluster_metadata-0/quorum-state", &add_voters),
     ] {
-        assert!(assessment.diagnosis.has(Code::RecordsAtRisk), "{:?}", alarms(&assessment));
+        assert!(assessment.diagnosis.has_code(Code::RecordsAtRisk), "{:?}", alarms(&assessment));
         assert_eq!(follow(&assessment).started, [1, 2]);
     }
 }
@@ -135,28 +135,28 @@ fn a_second_fault_does_not_hide_records_at_risk() {
 /// The nodes of a healthy cluster, to be damaged.
 fn healthy_cluster() -> tempfile::TempDir {
     let temp = tempfile::tempdir().unwrap();
-    copy_folder(&input("NB-21/kept"), temp.path());
+    copy_dir(&input("NB-21/kept"), temp.path());
     temp
 }
 
 #[test]
-fn a_wiped_broker_is_not_taken_for_a_partial_copy() {
+fn wiped_broker_differs_from_partial_copy() {
     let temp = healthy_cluster();
     let broker = temp.path().join("broker-1");
     let identity = fs::read(broker.join("meta.properties")).unwrap();
     fs::remove_dir_all(&broker).unwrap();
     fs::create_dir(&broker).unwrap();
     fs::write(broker.join("meta.properties"), identity).unwrap();
-    assert!(!assess_dir(temp.path()).diagnosis.has(Code::MissingReplica), "this may be a copy of one file");
+    assert!(!assess_dir(temp.path()).diagnosis.has_code(Code::MissingReplica), "this may be a copy of one file");
     fs::write(broker.join(".lock"), "").unwrap();
-    assert!(assess_dir(temp.path()).diagnosis.has(Code::MissingReplica));
+    assert!(assess_dir(temp.path()).diagnosis.has_code(Code::MissingReplica));
 
     // A disk that is not mounted is an empty directory.
     fs::remove_dir_all(&broker).unwrap();
     fs::create_dir_all(broker.join("data")).unwrap();
     fs::write(broker.join("server.properties"), "node.id=1\nprocess.roles=broker\nlog.dirs=data\n").unwrap();
     let assessment = assess_dir(temp.path());
-    assert!(assessment.diagnosis.has(Code::AbsentDirectory), "{:?}", alarms(&assessment));
+    assert!(assessment.diagnosis.has_code(Code::AbsentDirectory), "{:?}", alarms(&assessment));
 }
 
 #[test]
@@ -164,16 +164,16 @@ fn records_that_only_a_snapshot_has_are_at_risk() {
     let temp = healthy_cluster();
     let dir = temp.path().join("broker-1/__cluster_metadata-0");
     let (end, time) = (assess_dir(temp.path()).cluster.best_node().log_end(), Timestamp(0));
-    let mut snapshot = CheckpointWriter::new(end.0, time, time, &[]);
+    let mut snapshot = SnapshotWriter::new(end.0, time, time, &[]);
     snapshot.push(&crate::made::feature("metadata.version", 25).to_bytes().unwrap());
-    fs::write(dir.join(checkpoint_name(end.1.plus(40), end.0)), snapshot.finish()).unwrap();
-    assert!(assess_dir(temp.path()).diagnosis.has(Code::RecordsAtRisk));
+    fs::write(dir.join(snapshot_name(end.1.plus(40), end.0)), snapshot.finish()).unwrap();
+    assert!(assess_dir(temp.path()).diagnosis.has_code(Code::RecordsAtRisk));
 }
 
 #[test]
-fn the_configuration_is_not_held_against_a_log_that_the_plan_moves_away() {
+fn config_is_not_checked_against_log_that_plan_moves_away() {
     let config = ServerProperties::read(&input("NB-11/node-1.properties")).unwrap();
-    let mut clusters = collect(&[input("NB-11/node-1")], &[config], &Options::default()).clusters;
+    let mut clusters = collect(&[input("NB-11/node-1")], &[config], &LogOptions::default()).clusters;
     let assessment = assess(clusters.remove(0), &DiagnoseOptions::default(), &()).unwrap();
     assert_eq!(alarms(&assessment), [(Code::TwoMetadataLogs, Severity::Error)]);
 }

@@ -17,7 +17,7 @@ const SEGMENT: &str = "00000000000000000000.log";
 fn batches(node: &Path) -> Vec<(Vec<u8>, bool)> {
     let bytes = fs::read(metadata_dir(node).join(SEGMENT)).unwrap_or_default();
     let (mut rest, mut all) = (bytes.as_slice(), Vec::new());
-    let number = |bytes: &[u8], at: usize| u32::from_be_bytes(bytes[at..at + 4].try_into().unwrap());
+    let number = |bytes: &[u8], position: usize| u32::from_be_bytes(bytes[position..position + 4].try_into().unwrap());
     while rest.len() > 12
         && let Some((batch, after)) = rest.split_at_checked(12 + number(rest, 8) as usize)
     {
@@ -65,8 +65,8 @@ fn check(scenario: Scenario) -> Result<(), String> {
     if plan.safety == Safety::Unknown || (plan.safety == Safety::Safe) != plan.loss.is_empty() {
         return Err(format!("all voters are here, but the plan is {:?} with {:?}", plan.safety, plan.loss));
     }
-    let has_whole_log = (1..=scenario.voters).any(|id| contains(&recovered(&node(id)), TOPICS[2].as_bytes()));
-    if has_whole_log && plan.safety != Safety::Safe {
+    let has_complete_log = (1..=scenario.voters).any(|id| contains(&recovered(&node(id)), TOPICS[2].as_bytes()));
+    if has_complete_log && plan.safety != Safety::Safe {
         return Err("a node has the whole log, so a plan by hand exists".to_owned());
     }
     let promised = promised_topics(scenario, root, &assessment);
@@ -113,7 +113,7 @@ fn every_plan_resolves_its_faults_and_loses_only_what_it_announces() {
 
 /// With `KRAFTLENS_EXPORT=DIR`, this leaves the directories of all scenarios there, for new rows of the table.
 #[test]
-fn real_nodes_kept_what_the_plans_promise() {
+fn plans_match_real_node_outcomes() {
     if let Some(out) = std::env::var_os("KRAFTLENS_EXPORT") {
         for scenario in Scenario::all() {
             let root = Path::new(&out).join(scenario.name());

@@ -1,7 +1,7 @@
 //! The same files give the same problems and the same plan, however they are passed and whichever command is asked.
 
-use crate::cli::{archives::tar_of, json_of, piped::piped};
-use crate::started::copy_folder;
+use crate::cli::{archives::write_tar, piped::run_with_stdin, run_json};
+use crate::started::copy_dir;
 use crate::support::{project, samples};
 use serde_json::{Value, json};
 use std::fs;
@@ -50,30 +50,30 @@ fn differences(input: &Path) -> Vec<&'static str> {
     // A copy has no neighbors, which an archive could not have either.
     let temp = tempfile::tempdir().unwrap();
     let (dir, tar) = (temp.path().join("in/copy"), temp.path().join("copy.tar"));
-    copy_folder(input, &dir);
-    tar_of(&dir, fs::File::create(&tar).unwrap());
+    copy_dir(input, &dir);
+    write_tar(&dir, fs::File::create(&tar).unwrap());
     let ask = |command: &str, paths: &[PathBuf]| {
         let paths = paths.iter().map(|path| path.to_str().unwrap());
-        conclusions(&json_of(&[command].into_iter().chain(paths).collect::<Vec<_>>()))
+        conclusions(&run_json(&[command].into_iter().chain(paths).collect::<Vec<_>>()))
     };
-    let whole = [dir.clone()];
-    let expected = ask("audit", &whole);
-    let from_stdin = piped(&["audit", "-o", "json", "-"], fs::File::open(&tar).unwrap()).out;
+    let as_one_dir = [dir.clone()];
+    let expected = ask("audit", &as_one_dir);
+    let from_stdin = run_with_stdin(&["audit", "-o", "json", "-"], fs::File::open(&tar).unwrap()).out;
     let mut answers = vec![
         ("tar", ask("audit", &[tar])),
         ("stdin", conclusions(&serde_json::from_str(&from_stdin).unwrap())),
-        ("info", ask("info", &whole)),
+        ("info", ask("info", &as_one_dir)),
     ];
-    let mut selections = vec![("verify", ask("verify", &whole))];
+    let mut selections = vec![("verify", ask("verify", &as_one_dir))];
     if !is_node(&dir) {
         let mut paths: Vec<PathBuf> = fs::read_dir(&dir).unwrap().map(|entry| entry.unwrap().path()).collect();
         paths.retain(|path| path.is_dir() || path.ends_with("server.properties"));
         paths.sort_by(|a, b| b.cmp(a));
         answers.push(("separate paths", ask("audit", &paths)));
     }
-    let document = json_of(&["audit", dir.to_str().unwrap()]);
+    let document = run_json(&["audit", dir.to_str().unwrap()]);
     if items(&document["clusters"]).flat_map(|cluster| items(&cluster["nodes"])).count() > 1 {
-        selections.push(("compare", ask("compare", &whole)));
+        selections.push(("compare", ask("compare", &as_one_dir)));
     }
     let is_subset = |selected: &[(Vec<Value>, Value)]| {
         let mut pairs = selected.iter().zip(&expected);

@@ -1,14 +1,14 @@
 //! The directory of `--schema`: which files are taken, which skipped, and how a bad one is told.
 
-use super::{LEVEL, Setting, TOPIC_SCHEMA, VAULT_SCHEMA};
+use super::{Fixture, LEVEL, TOPIC_SCHEMA, VAULT_SCHEMA};
 use crate::support::has_facts;
 
 const REQUEST: &str = r#"{ "apiKey": 0, "type": "request", "name": "ProduceRequest",
   "validVersions": "3-13", "flexibleVersions": "9+", "fields": [] }"#;
 
 #[test]
-fn files_that_are_no_record_schemas_are_skipped_with_a_word() {
-    let here = Setting::of(
+fn other_files_are_skipped_with_note() {
+    let fixture = Fixture::new(
         &[
             ("README.md", "# not JSON"),
             ("ProduceRequest.json", REQUEST),
@@ -18,14 +18,14 @@ fn files_that_are_no_record_schemas_are_skipped_with_a_word() {
         ],
         &[LEVEL.to_vec()],
     );
-    let ran = here.with_schemas(&["ls"]);
+    let ran = fixture.with_schemas(&["ls"]);
     assert_eq!(ran.status, 0, "{}", ran.err);
     let skipped = ["--schema", "ProduceRequest.json", "request", "README.md", "numbers.json", "list", "package.json"];
     assert!(has_facts(&ran.err, &skipped) && ran.err.lines().count() == 1, "{}", ran.err);
 }
 
 #[test]
-fn a_bad_schema_is_told_with_file_line_and_hint() {
+fn invalid_schema_reports_file_line_and_hint() {
     for (text, line, facts) in [
         ("{\n  \"apiKey\": 1,,\n}", 2, &["JSON"][..]),
         ("{\n \"type\": \"metadata\", \"name\": \"A\"\n}", 1, &["apiKey", "missing"]),
@@ -37,8 +37,8 @@ fn a_bad_schema_is_told_with_file_line_and_hint() {
             &["TopicRecord", "flexible"],
         ),
     ] {
-        let here = Setting::of(&[("Bad.json", text)], &[LEVEL.to_vec()]);
-        let ran = here.with_schemas(&["ls"]);
+        let fixture = Fixture::new(&[("Bad.json", text)], &[LEVEL.to_vec()]);
+        let ran = fixture.with_schemas(&["ls"]);
         assert_eq!(ran.status, 2, "{text}");
         let line = format!("line {line}");
         assert!(has_facts(&ran.err, &[&["Bad.json", &line], facts].concat()), "{facts:?}: {}", ran.err);
@@ -47,12 +47,12 @@ fn a_bad_schema_is_told_with_file_line_and_hint() {
 }
 
 #[test]
-fn two_of_one_number_and_none_at_all_are_refused() {
+fn duplicate_api_key_and_empty_dir_are_rejected() {
     let two = [("a.json", TOPIC_SCHEMA), ("b.json", TOPIC_SCHEMA)];
-    let ran = Setting::of(&two, &[LEVEL.to_vec()]).with_schemas(&["ls"]);
+    let ran = Fixture::new(&two, &[LEVEL.to_vec()]).with_schemas(&["ls"]);
     assert_eq!(ran.status, 2);
     assert!(has_facts(&ran.err, &["b.json", "TopicRecord", "apiKey 2"]));
-    let ran = Setting::of(&[("a.json", REQUEST)], &[LEVEL.to_vec()]).with_schemas(&["ls"]);
+    let ran = Fixture::new(&[("a.json", REQUEST)], &[LEVEL.to_vec()]).with_schemas(&["ls"]);
     assert_eq!(ran.status, 2);
     assert!(ran.err.contains("no metadata record"), "{}", ran.err);
 }

@@ -4,14 +4,14 @@ mod files;
 mod newer;
 mod notation;
 
-use crate::cli::{Ran, arg, segment_of};
+use crate::cli::{RunOutput, arg, write_raw_segment};
 use crate::support::{self, Golden};
 use crate::trust::run;
 use kraftlens::image::State;
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use kraftlens::problem::Code;
 use kraftlens::record::{dynamic, json};
-use kraftlens::schema::{Default, Field, Given, Record, Schemas, Struct, Type};
+use kraftlens::schema::{Default, Field, Record, Schemas, Struct, SuppliedSchemas, Type};
 use kraftlens::tree::{Secrets, ShellTree, Tree, read_as_shell};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -21,7 +21,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// The built-in schema of a record as a file of Kafka's notation. `more` is put behind its fields.
-fn file_of(record: &Record, more: &str) -> String {
+fn schema_file(record: &Record, more: &str) -> String {
     let mut out = String::from("// Written for a test.\n{\n");
     let (key, name, versions) = (record.key, record.name(), record.versions);
     writeln!(
@@ -30,32 +30,32 @@ fn file_of(record: &Record, more: &str) -> String {
          \"{versions}\", // all that are known\n  \"flexibleVersions\": \"0+\",\n  \"fields\": ["
     )
     .unwrap();
-    fields_of(&record.layout, more, &mut out);
+    write_fields(&record.layout, more, &mut out);
     out.push_str("  ]\n}\n");
     out
 }
 
-fn fields_of(layout: &Struct, more: &str, out: &mut String) {
-    let mut fields: Vec<String> = layout.fields.iter().map(field_of).collect();
+fn write_fields(layout: &Struct, more: &str, out: &mut String) {
+    let mut fields: Vec<String> = layout.fields.iter().map(field_json).collect();
     if !more.is_empty() {
         fields.push(more.to_owned());
     }
     writeln!(out, "{}", fields.join(",\n")).unwrap();
 }
 
-fn type_of(kind: &Type) -> String {
+fn type_name(kind: &Type) -> String {
     match kind {
-        Type::Array(item) => format!("[]{}", type_of(item)),
+        Type::Array(item) => format!("[]{}", type_name(item)),
         Type::Struct(inner) => inner.name.clone(),
         simple => format!("{simple:?}").to_lowercase(),
     }
 }
 
-fn field_of(field: &Field) -> String {
+fn field_json(field: &Field) -> String {
     let mut out = format!(
         "    {{ \"name\": \"{}\", \"type\": \"{}\", \"versions\": \"{}\"",
         field.name,
-        type_of(&field.kind),
+        type_name(&field.kind),
         field.versions
     );
     if !field.nullable.is_empty() {
@@ -78,7 +78,7 @@ fn field_of(field: &Field) -> String {
     }
     if let Type::Struct(inner) = kind {
         out.push_str(", \"fields\": [\n");
-        fields_of(inner, "", &mut out);
+        write_fields(inner, "", &mut out);
         out.push_str("    ]");
     }
     out.push_str(", \"about\": \"What it is.\" }");
@@ -86,13 +86,13 @@ fn field_of(field: &Field) -> String {
 }
 
 /// The built-in schemas as files, each with one more field.
-fn given(more: impl Fn(&Record) -> String) -> Arc<Schemas> {
-    let folder = tempfile::tempdir().unwrap();
+fn supplied(more: impl Fn(&Record) -> String) -> Arc<Schemas> {
+    let dir = tempfile::tempdir().unwrap();
     for record in Schemas::builtin().all_metadata() {
-        let path = folder.path().join(format!("{}.json", record.name()));
-        fs::write(path, file_of(record, &more(record))).unwrap();
+        let path = dir.path().join(format!("{}.json", record.name()));
+        fs::write(path, schema_file(record, &more(record))).unwrap();
     }
-    Given::read(folder.path()).unwrap().schemas
+    SuppliedSchemas::load(dir.path()).unwrap().schemas
 }
 
 /// One more tagged field, so that no version of any record is what is built in.
@@ -106,28 +106,28 @@ fn one_more_tag(record: &Record) -> String {
 }
 
 fn open(path: &Path, schemas: &Arc<Schemas>) -> Arc<Log> {
-    let options = Options { schemas: Some(Arc::clone(schemas)), ..Options::default() };
+    let options = LogOptions { schemas: Some(Arc::clone(schemas)), ..LogOptions::default() };
     Arc::new(Log::open(path, &options).unwrap())
 }
 
 #[test]
-fn the_built_in_schemas_written_as_files_add_nothing() {
-    let schemas = given(|_| String::new());
-    assert_eq!(schemas.given().len(), 29);
+fn builtin_schemas_as_files_add_nothing() {
+    let schemas = supplied(|_| String::new());
+    assert_eq!(schemas.supplied().len(), 29);
     for record in Schemas::builtin().all_metadata() {
-        assert_eq!(schemas.news(record), [], "{}", record.name());
+        assert_eq!(schemas.added_versions(record), [], "{}", record.name());
         for version in record.versions.lowest()..=record.versions.highest() {
-            assert!(schemas.is_native(record.key, version));
+            assert!(schemas.uses_builtin_layout(record.key, version));
         }
     }
 }
 
 #[test]
-fn every_record_of_the_samples_reads_the_same_by_files() {
-    let schemas = given(one_more_tag);
+fn samples_decode_identically_with_schema_files() {
+    let schemas = supplied(one_more_tag);
     let mut compared = 0;
     for Golden { sample, .. } in support::files("dump.txt") {
-        let log = Log::open(&sample, &Options::default()).unwrap();
+        let log = Log::open(&sample, &LogOptions::default()).unwrap();
         for batch in log.batches().filter(|b| !b.header().is_control()) {
             for record in batch.records() {
                 let record = record.unwrap();
@@ -146,11 +146,11 @@ fn every_record_of_the_samples_reads_the_same_by_files() {
 
 /// No record is read by the typed readers here: each is read by a given schema, and applied by name.
 #[test]
-fn every_sample_has_kafkas_tree_by_given_schemas_too() {
-    let schemas = given(one_more_tag);
+fn samples_match_kafka_tree_with_supplied_schemas() {
+    let schemas = supplied(one_more_tag);
     for record in Schemas::builtin().all_metadata() {
         for version in record.versions.lowest()..=record.versions.highest() {
-            assert!(!schemas.is_native(record.key, version));
+            assert!(!schemas.uses_builtin_layout(record.key, version));
         }
     }
     for golden in support::trees() {
@@ -228,66 +228,67 @@ const VAULT_SCHEMA: &str = r#"
 "#;
 
 /// A directory of schemas and a directory of one segment.
-struct Setting {
+struct Fixture {
     temp: tempfile::TempDir,
 }
 
-impl Setting {
-    fn of(schemas: &[(&str, &str)], values: &[Vec<u8>]) -> Self {
+impl Fixture {
+    fn new(schemas: &[(&str, &str)], values: &[Vec<u8>]) -> Self {
         let temp = tempfile::tempdir().unwrap();
-        let folder = temp.path().join("schemas");
-        fs::create_dir(&folder).unwrap();
+        let dir = temp.path().join("schemas");
+        fs::create_dir(&dir).unwrap();
         for (name, text) in schemas {
-            fs::write(folder.join(name), text).unwrap();
+            fs::write(dir.join(name), text).unwrap();
         }
-        segment_of(&temp.path().join("log"), values);
+        write_raw_segment(&temp.path().join("log"), values);
         Self { temp }
     }
 
-    fn run(&self, words: &[&str]) -> Ran {
-        run(words, &self.temp.path().join("log"))
+    fn run(&self, args: &[&str]) -> RunOutput {
+        run(args, &self.temp.path().join("log"))
     }
 
-    fn with_schemas(&self, words: &[&str]) -> Ran {
-        let folder = self.temp.path().join("schemas");
-        let mut words = words.to_vec();
-        words.extend(["--schema", arg(&folder)]);
-        self.run(&words)
+    fn with_schemas(&self, args: &[&str]) -> RunOutput {
+        let dir = self.temp.path().join("schemas");
+        let mut args = args.to_vec();
+        args.extend(["--schema", arg(&dir)]);
+        self.run(&args)
     }
 
     fn state(&self, schemas: bool, assume_compatible: bool) -> State {
-        let given = || Given::read(&self.temp.path().join("schemas")).unwrap();
-        let options = Options { schemas: schemas.then(|| given().schemas), assume_compatible, ..Options::default() };
+        let supplied = || SuppliedSchemas::load(&self.temp.path().join("schemas")).unwrap();
+        let options =
+            LogOptions { schemas: schemas.then(|| supplied().schemas), assume_compatible, ..LogOptions::default() };
         State::read(Arc::new(Log::open(&self.temp.path().join("log"), &options).unwrap()))
     }
 }
 
 fn codes(state: &State) -> Vec<Code> {
-    state.defects().kept().iter().map(|f| f.code).collect()
+    state.defects().stored().iter().map(|f| f.code).collect()
 }
 
 #[test]
-fn a_record_of_a_fork_is_read_shown_counted_and_found_by_name() {
-    let here = Setting::of(&[("VaultRecord.json", VAULT_SCHEMA)], &[LEVEL.to_vec(), vault()]);
-    let plain = here.run(&["info", "-v"]);
+fn fork_record_is_decoded_counted_and_found_by_name() {
+    let fixture = Fixture::new(&[("VaultRecord.json", VAULT_SCHEMA)], &[LEVEL.to_vec(), vault()]);
+    let plain = fixture.run(&["info", "-v"]);
     assert!(plain.out.contains("unknown type 1000"), "{}", plain.out);
-    assert_eq!(here.run(&["ls", "--strict"]).status, 2);
+    assert_eq!(fixture.run(&["ls", "--strict"]).status, 2);
 
-    let info = here.with_schemas(&["info", "-v"]);
+    let info = fixture.with_schemas(&["info", "-v"]);
     assert_eq!(info.status, 0, "{}", info.err);
-    for words in ["VaultRecord", "VaultRecord (1000) versions 0 to 1"] {
-        assert!(info.out.contains(words), "{words}: {}", info.out);
+    for expected in ["VaultRecord", "VaultRecord (1000) versions 0 to 1"] {
+        assert!(info.out.contains(expected), "{expected}: {}", info.out);
     }
-    let strict = here.with_schemas(&["ls", "--strict"]);
+    let strict = fixture.with_schemas(&["ls", "--strict"]);
     assert_eq!(strict.status, 0, "{}", strict.err);
-    let state = here.state(true, false);
+    let state = fixture.state(true, false);
     assert_eq!(codes(&state), []);
     // Nobody here knows what it does to the state.
     assert_eq!(state.unapplied().records, 1);
 
-    let text = here.with_schemas(&["records", "--type", "VAULT_RECORD"]).out;
+    let text = fixture.with_schemas(&["records", "--type", "VAULT_RECORD"]).out;
     let line = text.lines().last().unwrap();
-    for words in [
+    for expected in [
         "name=abc",
         "owner=7",
         "doors=[{side=n locks=[1, 2]}, {side=s locks=[]}]",
@@ -295,13 +296,13 @@ fn a_record_of_a_fork_is_read_shown_counted_and_found_by_name() {
         "motto=hi",
         "limit=4294967294",
     ] {
-        assert!(line.contains(words), "{words}: {line}");
+        assert!(line.contains(expected), "{expected}: {line}");
     }
     assert_eq!(text.lines().count(), 2, "one batch, one record: {text}");
-    let unknown = here.run(&["records", "--type", "VaultRecord"]);
+    let unknown = fixture.run(&["records", "--type", "VaultRecord"]);
     assert_eq!(unknown.status, 2, "{}", unknown.err);
 
-    let out = here.with_schemas(&["records", "--type", "vault", "--format", "jsonl"]).out;
+    let out = fixture.with_schemas(&["records", "--type", "vault", "--format", "jsonl"]).out;
     let record: serde_json::Value = serde_json::from_str(out.lines().last().unwrap()).unwrap();
     assert_eq!(record["type"], "VAULT_RECORD");
     assert_eq!(record["version"], 1);
@@ -317,15 +318,15 @@ fn a_record_of_a_fork_is_read_shown_counted_and_found_by_name() {
 }
 
 #[test]
-fn what_a_field_means_when_it_is_absent_is_what_its_schema_says() {
+fn absent_field_takes_default_of_supplied_schema() {
     let value = [
         1, 0xe8, 0x07, 0, // frame: type 1000, version 0
         2, b'x', // Name "x"
         1,    // no Doors
         0,    // no tags
     ];
-    let here = Setting::of(&[("v.json", VAULT_SCHEMA)], &[value.to_vec()]);
-    let out = here.with_schemas(&["records", "--format", "jsonl"]).out;
+    let fixture = Fixture::new(&[("v.json", VAULT_SCHEMA)], &[value.to_vec()]);
+    let out = fixture.with_schemas(&["records", "--format", "jsonl"]).out;
     let record: serde_json::Value = serde_json::from_str(out.lines().last().unwrap()).unwrap();
     assert_eq!(record["defaults"]["motto"], "none");
     assert_eq!(record["defaults"]["limit"], 16);
@@ -333,7 +334,7 @@ fn what_a_field_means_when_it_is_absent_is_what_its_schema_says() {
 }
 
 #[test]
-fn secrets_of_given_records_are_masked() {
+fn secrets_of_supplied_records_are_masked() {
     let value = [
         1, 0xe8, 0x07, 0, // frame: type 1000, version 0
         2, b'x', // Name "x"
@@ -350,13 +351,13 @@ fn secrets_of_given_records_are_masked() {
     let other = r#"{ "apiKey": 4, "type": "metadata", "name": "SettingRecord",
         "validVersions": "0", "flexibleVersions": "0+",
         "fields": [{ "name": "Text", "type": "string", "versions": "0+" }] }"#;
-    let here = Setting::of(&[("v.json", VAULT_SCHEMA), ("s.json", other)], &[value.to_vec(), config.to_vec()]);
+    let fixture = Fixture::new(&[("v.json", VAULT_SCHEMA), ("s.json", other)], &[value.to_vec(), config.to_vec()]);
     for format in ["text", "jsonl"] {
-        let out = here.with_schemas(&["records", "--format", format]).out;
+        let out = fixture.with_schemas(&["records", "--format", format]).out;
         assert!(!out.contains("s3cr3t"), "{out}");
         assert!(!out.contains("hi\""), "{out}");
         assert_eq!(out.matches("[redacted]").count(), 2, "{out}");
-        let shown = here.with_schemas(&["records", "--format", format, "--reveal"]).out;
+        let shown = fixture.with_schemas(&["records", "--format", format, "--reveal"]).out;
         assert!(shown.contains("s3cr3t") && !shown.contains("[redacted]"), "{shown}");
     }
 }
@@ -395,29 +396,29 @@ const TOPIC_SCHEMA: &str = r#"{
 }"#;
 
 #[test]
-fn a_known_record_of_a_version_that_is_given_is_applied_by_name() {
-    let here =
-        Setting::of(&[("TopicRecord.json", TOPIC_SCHEMA)], &[LEVEL.to_vec(), TOPIC_1.to_vec(), PARTITION.to_vec()]);
-    let state = here.state(true, false);
+fn supplied_version_of_known_record_is_applied_by_name() {
+    let fixture =
+        Fixture::new(&[("TopicRecord.json", TOPIC_SCHEMA)], &[LEVEL.to_vec(), TOPIC_1.to_vec(), PARTITION.to_vec()]);
+    let state = fixture.state(true, false);
     assert_eq!(codes(&state), []);
     let topic = state.image().topics().by_name("orders").unwrap();
     assert_eq!(topic.partitions().len(), 1);
     // Its origin is the record itself.
-    let cat = here.with_schemas(&["cat", "/image/topics/byName/orders"]);
+    let cat = fixture.with_schemas(&["cat", "/image/topics/byName/orders"]);
     assert!(cat.out.contains("orders"), "{}", cat.out);
-    let out = here.with_schemas(&["records", "--object", "topic:orders"]).out;
+    let out = fixture.with_schemas(&["records", "--object", "topic:orders"]).out;
     assert!(out.contains("region=eu"), "{out}");
     // Version 0 is still known, although the file knows version 1 alone.
-    let schemas = Given::read(&here.temp.path().join("schemas")).unwrap().schemas;
-    assert!(schemas.metadata_at(2, 0).is_some() && schemas.is_native(2, 0));
+    let schemas = SuppliedSchemas::load(&fixture.temp.path().join("schemas")).unwrap().schemas;
+    assert!(schemas.metadata_for_version(2, 0).is_some() && schemas.uses_builtin_layout(2, 0));
 
     // The topic id stands where the built-in layout has it, but a field is before it: no byte may be
     // left, and the id is cut short.
     for assume in [false, true] {
-        let state = here.state(false, assume);
+        let state = fixture.state(false, assume);
         assert!(state.image().topics().by_name("orders").is_none());
         assert_eq!(codes(&state), [Code::UnknownRecordVersion, Code::UnknownTopic]);
-        let follows = &state.defects().kept()[1];
+        let follows = &state.defects().stored()[1];
         let (cause, _) = follows.because.as_ref().unwrap();
         assert_eq!(cause.offset.map(|o| o.0), Some(1));
     }
@@ -445,51 +446,51 @@ fn broker_6() -> Vec<u8> {
 }
 
 #[test]
-fn a_version_that_nobody_knows_is_applied_when_that_is_asked_for_and_no_byte_is_left() {
-    let schema = file_of(
+fn assume_compatible_applies_unknown_version_without_leftover() {
+    let schema = schema_file(
         Schemas::builtin().metadata(0).unwrap(),
         r#"{ "name": "Zone", "type": "string", "versions": "6+", "taggedVersions": "6+", "tag": 3 }"#,
     )
     .replace("\"validVersions\": \"0-5\"", "\"validVersions\": \"0-6\"");
-    let here = Setting::of(&[("r.json", &schema)], &[LEVEL.to_vec(), broker_6()]);
+    let fixture = Fixture::new(&[("r.json", &schema)], &[LEVEL.to_vec(), broker_6()]);
     let brokers = |state: &State| {
         let brokers = state.image().cluster().brokers();
         brokers.values().map(|b| (b.id, b.fenced, b.in_controlled_shutdown)).collect::<Vec<_>>()
     };
-    let not_applied = here.state(false, false);
+    let not_applied = fixture.state(false, false);
     assert_eq!(codes(&not_applied), [Code::UnknownRecordVersion]);
     assert_eq!(brokers(&not_applied), []);
-    let assumed = here.state(false, true);
+    let assumed = fixture.state(false, true);
     assert_eq!(codes(&assumed), [Code::UnknownRecordVersion]);
     assert_eq!(brokers(&assumed), [(3, false, true)]);
-    let words = &assumed.defects().kept()[0].summary;
-    assert!(words.contains("layout of version 5"), "{words}");
-    assert_eq!(here.run(&["ls", "--strict", "--assume-compatible"]).status, 2);
+    let summary = &assumed.defects().stored()[0].summary;
+    assert!(summary.contains("layout of version 5"), "{summary}");
+    assert_eq!(fixture.run(&["ls", "--strict", "--assume-compatible"]).status, 2);
 
-    let given = here.state(true, false);
-    assert_eq!(codes(&given), []);
-    assert_eq!(brokers(&given), [(3, false, true)]);
-    let rack = given.image().records().broker(given.image().cluster().brokers()[&3].registration);
+    let supplied = fixture.state(true, false);
+    assert_eq!(codes(&supplied), []);
+    assert_eq!(brokers(&supplied), [(3, false, true)]);
+    let rack = supplied.image().records().broker(supplied.image().cluster().brokers()[&3].registration);
     assert_eq!(rack.unwrap().rack.unwrap().to_str(), "r");
-    let out = here.with_schemas(&["records", "--type", "0"]).out;
+    let out = fixture.with_schemas(&["records", "--type", "0"]).out;
     assert!(out.contains("zone=z1"), "{out}");
 }
 
 #[test]
-fn a_field_of_another_type_is_told_and_nothing_of_the_record_is_applied() {
+fn field_type_mismatch_is_reported_and_not_applied() {
     let schema = TOPIC_SCHEMA.replace(r#""TopicId", "type": "uuid""#, r#""TopicId", "type": "int64""#);
     let mut value = TOPIC_1[..13].to_vec();
     value.extend([0, 0, 0, 0, 0, 0, 0, 9, 0]); // TopicId 9, no tags
-    let here = Setting::of(&[("t.json", &schema)], &[LEVEL.to_vec(), value]);
-    let state = here.state(true, false);
+    let fixture = Fixture::new(&[("t.json", &schema)], &[LEVEL.to_vec(), value]);
+    let state = fixture.state(true, false);
     assert_eq!(codes(&state), [Code::UnknownRecordVersion]);
-    let words = &state.defects().kept()[0].summary;
-    assert!(words.contains("TopicRecord.TopicId"), "{words}");
+    let summary = &state.defects().stored()[0].summary;
+    assert!(summary.contains("TopicRecord.TopicId"), "{summary}");
     assert_eq!(state.image().topics().len(), 0);
 }
 
 #[test]
-fn leftover_bytes_and_unknown_tags_of_given_records_are_told() {
+fn leftover_bytes_and_unknown_tags_of_supplied_records_are_reported() {
     let mut left = vault();
     left.push(0xaa);
     let tagged = vec![
@@ -502,11 +503,11 @@ fn leftover_bytes_and_unknown_tags_of_given_records_are_told() {
         0, // no tags
     ];
     let cut = vault()[..20].to_vec();
-    let here = Setting::of(&[("v.json", VAULT_SCHEMA)], &[LEVEL.to_vec(), left, tagged, cut]);
-    let state = here.state(true, false);
+    let fixture = Fixture::new(&[("v.json", VAULT_SCHEMA)], &[LEVEL.to_vec(), left, tagged, cut]);
+    let state = fixture.state(true, false);
     let wanted = [Code::LeftoverBytes, Code::UnknownTag, Code::BadRecord];
     assert_eq!(codes(&state), wanted);
-    let out = here.with_schemas(&["records"]).out;
+    let out = fixture.with_schemas(&["records"]).out;
     assert!(out.contains("1 bytes left over: aa"), "{out}");
     assert!(out.contains("unknown tag 9 in doors[0]: 07"), "{out}");
 }
@@ -520,9 +521,9 @@ fn raw_bytes_of_secret_fields_are_masked_too() {
         1,    // a tagged field
         3, 7, 7, b's', b'3', b'c', b'r', b'3', b't', // tag 3: ClientSecret "s3cr3t"
     ];
-    let here = Setting::of(&[("v.json", VAULT_SCHEMA)], &[value.to_vec()]);
+    let fixture = Fixture::new(&[("v.json", VAULT_SCHEMA)], &[value.to_vec()]);
     for format in ["text", "jsonl"] {
-        let out = here.with_schemas(&["records", "--raw", "--format", format]).out;
+        let out = fixture.with_schemas(&["records", "--raw", "--format", format]).out;
         let plain = out.replace(' ', "");
         assert!(!plain.contains("733363723374"), "{out}");
         assert!(out.contains("[redacted]"), "{out}");
@@ -530,7 +531,7 @@ fn raw_bytes_of_secret_fields_are_masked_too() {
 }
 
 #[test]
-fn strict_fails_every_command_on_what_is_not_understood_and_none_on_the_rest() {
+fn strict_fails_only_on_unknown_records() {
     let mut left = LEVEL.to_vec();
     left.push(7);
     let mut tagged = LEVEL.to_vec();
@@ -544,8 +545,8 @@ fn strict_fails_every_command_on_what_is_not_understood_and_none_on_the_rest() {
         (vec![1, 2, 0, 9], "bad-record"),
         (vec![2, 2, 0], "bad-frame"),
     ] {
-        let here = Setting::of(&[("v.json", VAULT_SCHEMA)], &[LEVEL.to_vec(), value]);
-        for words in [
+        let fixture = Fixture::new(&[("v.json", VAULT_SCHEMA)], &[LEVEL.to_vec(), value]);
+        for args in [
             &["info"][..],
             &["ls"],
             &["cat", "/image/features/metadataVersion"],
@@ -556,44 +557,45 @@ fn strict_fails_every_command_on_what_is_not_understood_and_none_on_the_rest() {
             &["verify"],
             &["history", "feature:metadata.version"],
         ] {
-            let mut words = words.to_vec();
-            words.push("--strict");
-            let ran = here.run(&words);
-            assert_eq!(ran.status, 2, "{words:?} on {code}: {}", ran.err);
-            assert!(ran.err.contains(code), "{words:?} on {code}: {}", ran.err);
+            let mut args = args.to_vec();
+            args.push("--strict");
+            let ran = fixture.run(&args);
+            assert_eq!(ran.status, 2, "{args:?} on {code}: {}", ran.err);
+            assert!(ran.err.contains(code), "{args:?} on {code}: {}", ran.err);
         }
     }
-    let here = Setting::of(&[("v.json", VAULT_SCHEMA)], &[LEVEL.to_vec(), vault()]);
-    for words in [&["info", "--strict"], &["records", "--strict"]] {
-        let ran = here.with_schemas(words);
-        assert_eq!(ran.status, 0, "{words:?}: {}{}", ran.out, ran.err);
+    let fixture = Fixture::new(&[("v.json", VAULT_SCHEMA)], &[LEVEL.to_vec(), vault()]);
+    for args in [&["info", "--strict"], &["records", "--strict"]] {
+        let ran = fixture.with_schemas(args);
+        assert_eq!(ran.status, 0, "{args:?}: {}{}", ran.out, ran.err);
     }
 }
 
 #[test]
-fn transactions_and_kafkas_shell_read_by_given_schemas() {
+fn transactions_and_shell_use_supplied_schemas() {
     let schema = r#"{ "apiKey": 24, "type": "metadata", "name": "EndTransactionRecord",
         "validVersions": "0-1", "flexibleVersions": "0+", "fields": [] }"#;
     let (begin, end) = (vec![1, 23, 0, 0], vec![1, 24, 1, 0]);
-    let setting = Setting::of(&[("End.json", schema)], &[LEVEL.to_vec(), begin, end]);
+    let fixture = Fixture::new(&[("End.json", schema)], &[LEVEL.to_vec(), begin, end]);
     let records = ["records", "-o", "jsonl"];
-    let is_committed = |ran: Ran| ran.out.contains(r#""state":"committed""#);
-    let offset = |schemas| support::numbers(&in_shell(&setting, schemas, "/image/provenance").unwrap())[0];
-    assert_eq!((is_committed(setting.run(&records)), offset(false)), (false, 1));
-    assert_eq!((is_committed(setting.with_schemas(&records)), offset(true)), (true, 2));
+    let is_committed = |ran: RunOutput| ran.out.contains(r#""state":"committed""#);
+    let offset = |schemas| support::numbers(&in_shell(&fixture, schemas, "/image/provenance").unwrap())[0];
+    assert_eq!((is_committed(fixture.run(&records)), offset(false)), (false, 1));
+    assert_eq!((is_committed(fixture.with_schemas(&records)), offset(true)), (true, 2));
 }
 
 #[test]
-fn kafkas_shell_does_not_take_a_patched_record_for_a_draft() {
+fn shell_does_not_treat_patched_record_as_draft() {
     let record = Schemas::builtin().metadata(0).unwrap();
     let broker = kraftlens::record::record("RegisterBrokerRecord", 3).set("BrokerId", 1).to_bytes().unwrap();
-    let setting = Setting::of(&[("Broker.json", &file_of(record, &one_more_tag(record)))], &[LEVEL.to_vec(), broker]);
-    let shown = |schemas| in_shell(&setting, schemas, "/image/cluster/brokers/1").unwrap();
+    let fixture =
+        Fixture::new(&[("Broker.json", &schema_file(record, &one_more_tag(record)))], &[LEVEL.to_vec(), broker]);
+    let shown = |schemas| in_shell(&fixture, schemas, "/image/cluster/brokers/1").unwrap();
     assert_eq!(shown(true), shown(false));
 }
 
-fn in_shell(setting: &Setting, schemas: bool, path: &str) -> Option<String> {
-    let state = read_as_shell(Arc::clone(setting.state(schemas, false).image().log()));
+fn in_shell(fixture: &Fixture, schemas: bool, path: &str) -> Option<String> {
+    let state = read_as_shell(Arc::clone(fixture.state(schemas, false).image().log()));
     let tree = ShellTree::new(Tree::new(&state, Secrets::Masked));
     tree.find(&[], path).first().map(|place| tree.text(&place.node))
 }

@@ -1,7 +1,7 @@
 //! Records of a Kafka that is newer than this program: what is said of the state, and the jar that cures it.
 
-use super::{PARTITION, Setting, file_of};
-use crate::cli::{Ran, arg, kraftlens};
+use super::{Fixture, PARTITION, schema_file};
+use crate::cli::{RunOutput, arg, kraftlens};
 use crate::made;
 use crate::support::has_facts;
 use kraftlens::ids::{Offset, Uuid};
@@ -20,27 +20,28 @@ const CHANGE_4: &[u8] = &[
 ];
 
 /// The schemas of the next release but one: as those that are built in, with one more version of changes.
-fn next_but_one() -> Vec<(String, String)> {
+fn future_schemas() -> Vec<(String, String)> {
     let change = |text: String| text.replace("\"validVersions\": \"0-3\"", "\"validVersions\": \"0-4\"");
     let all = Schemas::builtin().all_metadata().iter();
-    all.map(|record| (format!("{}.json", record.name()), change(file_of(record, "")))).collect()
+    all.map(|record| (format!("{}.json", record.name()), change(schema_file(record, "")))).collect()
 }
 
 /// A jar as Kafka's build makes it, with classes beside the schemas.
 fn jar(path: &Path) {
     let class = ("org/apache/kafka/metadata/Replicas.class".to_owned(), b"\xca\xfe\xba\xbe".to_vec());
-    let schemas = next_but_one().into_iter().map(|(name, text)| (format!("common/metadata/{name}"), text.into_bytes()));
+    let schemas =
+        future_schemas().into_iter().map(|(name, text)| (format!("common/metadata/{name}"), text.into_bytes()));
     fs::write(path, crate::zip::zip([class].into_iter().chain(schemas), true)).unwrap();
 }
 
 #[test]
-fn a_state_that_lacks_records_says_so_first_until_a_jar_reads_them() {
+fn incomplete_state_is_reported_until_jar_is_supplied() {
     let topic = made::topic("orders", Uuid([9; 16])).to_bytes().unwrap();
     let level = made::feature("metadata.version", 33).to_bytes().unwrap();
-    let here = Setting::of(&[], &[level, topic, PARTITION.to_vec(), CHANGE_4.to_vec()]);
-    let log = here.temp.path().join("log");
-    let first = |ran: &Ran| ran.out.lines().next().unwrap_or_default().to_owned();
-    for words in [
+    let fixture = Fixture::new(&[], &[level, topic, PARTITION.to_vec(), CHANGE_4.to_vec()]);
+    let log = fixture.temp.path().join("log");
+    let first = |ran: &RunOutput| ran.out.lines().next().unwrap_or_default().to_owned();
+    for command in [
         &["info"][..],
         &["ls"],
         &["list", "partitions"],
@@ -48,16 +49,16 @@ fn a_state_that_lacks_records_says_so_first_until_a_jar_reads_them() {
         &["audit"],
         &["preflight", "4.4"],
     ] {
-        let mut args = words.to_vec();
-        args.insert(if words[0] == "list" { 2 } else { 1 }, arg(&log));
+        let mut args = command.to_vec();
+        args.insert(if command[0] == "list" { 2 } else { 1 }, arg(&log));
         let ran = kraftlens(&args);
-        assert!(has_facts(&first(&ran), &["1 unknown"]), "{words:?}: {}", ran.out);
+        assert!(has_facts(&first(&ran), &["1 unknown"]), "{command:?}: {}", ran.out);
         args.extend(["--format", "json"]);
         let ran = kraftlens(&args);
-        serde_json::from_str::<serde_json::Value>(&ran.out).unwrap_or_else(|e| panic!("{words:?}: {e}: {}", ran.out));
-        assert!(has_facts(&ran.err, &["1 unknown"]), "{words:?}: {}", ran.err);
+        serde_json::from_str::<serde_json::Value>(&ran.out).unwrap_or_else(|e| panic!("{command:?}: {e}: {}", ran.out));
+        assert!(has_facts(&ran.err, &["1 unknown"]), "{command:?}: {}", ran.err);
     }
-    let info: serde_json::Value = serde_json::from_str(&here.run(&["info", "--format", "json"]).out).unwrap();
+    let info: serde_json::Value = serde_json::from_str(&fixture.run(&["info", "--format", "json"]).out).unwrap();
     let lacks = &info["clusters"][0]["nodes"][0]["incomplete"];
     assert_eq!(lacks["records"], 1);
     assert_eq!(lacks["firstOffset"], 3);
@@ -75,11 +76,11 @@ fn a_state_that_lacks_records_says_so_first_until_a_jar_reads_them() {
     assert_eq!((asked.status, &answer["accepted"]), (2, &serde_json::Value::Null), "{}", asked.out);
 
     // The jar itself, and an installation with it.
-    let libs = here.temp.path().join("kafka/libs");
+    let libs = fixture.temp.path().join("kafka/libs");
     fs::create_dir_all(&libs).unwrap();
     let path = libs.join("kafka-metadata-4.6.0.jar");
     jar(&path);
-    for schemas in [&path, &libs, &here.temp.path().join("kafka")] {
+    for schemas in [&path, &libs, &fixture.temp.path().join("kafka")] {
         let ran =
             kraftlens(["list", "partitions", arg(&log), "--columns", "leader,leaderEpoch", "--schema", arg(schemas)]);
         assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{}", ran.out);
@@ -90,16 +91,16 @@ fn a_state_that_lacks_records_says_so_first_until_a_jar_reads_them() {
 }
 
 #[test]
-fn the_cause_of_a_conflict_is_found_with_given_schemas() {
-    let schemas = next_but_one();
+fn conflict_cause_is_found_with_supplied_schemas() {
+    let schemas = future_schemas();
     let schemas: Vec<(&str, &str)> = schemas.iter().map(|(name, text)| (name.as_str(), text.as_str())).collect();
     let removed_at = |id: Uuid| {
         let removal = record("RemoveTopicRecord", 0).set("TopicId", id);
         let before = [made::feature("metadata.version", 33), made::topic("orders", id), removal];
         let values: Vec<_> = before.iter().map(|one| one.to_bytes().unwrap()).chain([CHANGE_4.to_vec()]).collect();
-        let state = Setting::of(&schemas, &values).state(true, false);
-        let conflict = state.defects().kept().iter().find(|problem| problem.code == Code::UnknownTopic).unwrap();
-        conflict.other.as_ref().and_then(|(place, _)| place.offset)
+        let state = Fixture::new(&schemas, &values).state(true, false);
+        let conflict = state.defects().stored().iter().find(|problem| problem.code == Code::UnknownTopic).unwrap();
+        conflict.conflict.as_ref().and_then(|(place, _)| place.offset)
     };
     assert_eq!([Uuid([9; 16]), made::T].map(removed_at), [Some(Offset(2)), None]);
 }

@@ -1,12 +1,12 @@
 //! The notation as Kafka's message generator takes it, and its bounds.
 
 use crate::support::has_facts;
-use kraftlens::schema::{Default, Loaded, Record, Type, load};
+use kraftlens::schema::{Default, Record, SchemaFile, Type, load};
 use std::sync::Arc;
 
 fn record(text: &str) -> Arc<Record> {
     match load(text) {
-        Ok(Loaded::Records(records)) => Arc::clone(&records[0]),
+        Ok(SchemaFile::Records(records)) => Arc::clone(&records[0]),
         other => panic!("{other:?}"),
     }
 }
@@ -18,12 +18,12 @@ fn with_fields(fields: &str) -> String {
     )
 }
 
-fn refusal(text: &str) -> String {
+fn load_error(text: &str) -> String {
     load(text).expect_err("it is refused").to_string()
 }
 
 #[test]
-fn every_key_and_type_that_kafkas_generator_knows_is_taken() {
+fn all_generator_keys_and_types_are_accepted() {
     let text = r#"/* in front */ {
       "apiKey": "1000", "type": "metadata", "name": "AllRecord",
       "listeners": ["controller"], "validVersions": "0-2", "deprecatedVersions": "0",
@@ -68,7 +68,7 @@ fn every_key_and_type_that_kafkas_generator_knows_is_taken() {
 }
 
 #[test]
-fn a_field_that_becomes_tagged_later_is_read_in_both_ways() {
+fn field_tagged_in_later_version_decodes_both_ways() {
     use kraftlens::record::{dynamic, json};
     use kraftlens::schema::Schemas;
     let text = with_fields(
@@ -76,7 +76,7 @@ fn a_field_that_becomes_tagged_later_is_read_in_both_ways() {
            { "name": "B", "type": "int8", "versions": "0+", "nullableVersions": "0" }"#,
     )
     .replace(r#", "nullableVersions": "0""#, "");
-    let schemas = Schemas::builtin().with(vec![record(&text)]);
+    let schemas = Schemas::builtin().with_supplied(vec![record(&text)]);
     for (value, wanted) in [
         // frame of type 1000 and version 0, A 7, B 8, no tags
         (vec![1, 0xe8, 7, 0, 7, 8, 0], r#"{"a":7,"b":8}"#),
@@ -92,17 +92,17 @@ fn a_field_that_becomes_tagged_later_is_read_in_both_ways() {
 }
 
 #[test]
-fn a_list_that_may_be_null_in_some_versions_only() {
+fn list_is_nullable_only_in_declared_versions() {
     use kraftlens::record::dynamic;
     use kraftlens::schema::Schemas;
     let text = with_fields(r#"{ "name": "A", "type": "[]int8", "versions": "0+", "nullableVersions": "1+" }"#);
-    let schemas = Schemas::builtin().with(vec![record(&text)]);
+    let schemas = Schemas::builtin().with_supplied(vec![record(&text)]);
     assert!(dynamic::decode(&schemas, &[1, 0xe8, 7, 0, 0, 0]).is_err());
     assert!(dynamic::decode(&schemas, &[1, 0xe8, 7, 1, 0, 0]).is_ok());
 }
 
 #[test]
-fn structs_in_themselves_and_in_too_many_places_end() {
+fn recursive_and_oversized_structs_are_rejected() {
     let text = |structs: &str| {
         format!(
             r#"{{ "apiKey": 1, "type": "metadata", "name": "DeepRecord", "validVersions": "0",
@@ -112,7 +112,7 @@ fn structs_in_themselves_and_in_too_many_places_end() {
     };
     let itself = r#"{ "name": "S0", "versions": "0+",
       "fields": [{ "name": "A", "type": "[]S0", "versions": "0+" }] }"#;
-    assert!(has_facts(&refusal(&text(itself)), &["nested", "8"]));
+    assert!(has_facts(&load_error(&text(itself)), &["nested", "8"]));
     // Seven structs, each with ten fields of the next: ten million fields when written out.
     let mut many = Vec::new();
     for n in 0..8 {
@@ -122,12 +122,12 @@ fn structs_in_themselves_and_in_too_many_places_end() {
         let fields = fields.join(",");
         many.push(format!(r#"{{ "name": "S{n}", "versions": "0+", "fields": [{fields}] }}"#));
     }
-    let error = refusal(&text(&many.join(",")));
+    let error = load_error(&text(&many.join(",")));
     assert!(error.contains("more than 4096 fields"), "{error}");
 }
 
 #[test]
-fn texts_that_mean_harm_end_in_an_error() {
+fn hostile_schema_text_is_rejected() {
     for text in [
         "[".repeat(1 << 19),
         "{\"a\":".repeat(1 << 17),
@@ -147,7 +147,7 @@ fn texts_that_mean_harm_end_in_an_error() {
     // The widest range that is closed costs nothing.
     assert!(load(&with_fields("").replace("0-2", "0-32766")).is_ok());
     // Of no version any more: nothing is made of it.
-    let Ok(Loaded::Records(none)) = load(&with_fields("").replace("0-2", "none")) else {
+    let Ok(SchemaFile::Records(none)) = load(&with_fields("").replace("0-2", "none")) else {
         panic!("it is a record schema");
     };
     assert!(none.is_empty());

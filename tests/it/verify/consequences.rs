@@ -1,8 +1,8 @@
 //! What follows from what: records that cannot apply because of damage before them, what a start does not
 //! come to, and whether the rest would load.
 
-use super::inputs::{Folder, codes, level, topic};
-use super::{Report, grave, report, told};
+use super::inputs::{MetadataDir, assert_codes, level, topic};
+use super::{Report, describe, report, serious_problems};
 use crate::support::{has_facts, project};
 use kraftlens::ids::{Offset, Uuid};
 use kraftlens::problem::{Code, Defect, Severity, StartupEffect};
@@ -22,91 +22,91 @@ fn partition(topic: u8) -> Vec<u8> {
         .unwrap()
 }
 
-fn of(report: &Report, code: Code) -> &Defect {
-    let mut all = report.problems.kept().iter();
-    all.find(|f| f.code == code).unwrap_or_else(|| panic!("{code}:\n{}", told(report)))
+fn find_problem(report: &Report, code: Code) -> &Defect {
+    let mut all = report.problems.stored().iter();
+    all.find(|f| f.code == code).unwrap_or_else(|| panic!("{code}:\n{}", describe(report)))
 }
 
 /// The topic stands in a batch with a wrong CRC: the batch is named as the cause, and weighs most.
 #[test]
-fn what_follows_from_a_batch_that_is_left_out_points_to_it() {
-    let mut folder = Folder::new();
-    folder.data(1, &[level()]);
-    let bad = folder.segment.len();
-    folder.data(1, &[topic("orders", 7)]);
-    let flipped = folder.segment.len() - 3;
-    folder.data(1, &[partition(7)]);
-    folder.data(1, &[partition(9)]);
-    folder.segment[flipped] ^= 1;
-    let report = folder.report();
+fn symptoms_of_skipped_batch_point_to_it() {
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    let bad = dir.segment.len();
+    dir.data(1, &[topic("orders", 7)]);
+    let flipped = dir.segment.len() - 3;
+    dir.data(1, &[partition(7)]);
+    dir.data(1, &[partition(9)]);
+    dir.segment[flipped] ^= 1;
+    let report = dir.report();
     // The last byte of the id was hit, so the first partition finds nothing that was meant for it either.
-    codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic), (WARNING, Code::UnknownTopic)]);
-    let mut folder = Folder::new();
-    folder.data(1, &[level()]);
-    folder.data(1, &[topic("orders", 7)]);
-    folder.segment[bad + 73] ^= 1; // in the name
-    folder.data(1, &[partition(7)]);
-    let report = folder.report();
-    codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic)]);
-    let follow = of(&report, Code::UnknownTopic);
-    let (place, why) = follow.because.as_ref().unwrap();
-    assert_eq!(place.position.map(|p| p.0), Some(bad as u64));
-    assert_eq!(place.offset, Some(Offset(2)));
+    assert_codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic), (WARNING, Code::UnknownTopic)]);
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    dir.data(1, &[topic("orders", 7)]);
+    dir.segment[bad + 73] ^= 1; // in the name
+    dir.data(1, &[partition(7)]);
+    let report = dir.report();
+    assert_codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic)]);
+    let follow = find_problem(&report, Code::UnknownTopic);
+    let (location, why) = follow.because.as_ref().unwrap();
+    assert_eq!(location.position.map(|p| p.0), Some(bad as u64));
+    assert_eq!(location.offset, Some(Offset(2)));
     assert!(why.contains("TopicRecord"), "{why}");
     // A start cuts the log at the bad batch, so a controller does not come to the partition.
     assert_eq!(follow.rest_loads, None);
-    let said = follow.kafka.as_deref().unwrap();
-    assert!(said.contains("never reaches"), "{said}");
+    let message = follow.kafka.as_deref().unwrap();
+    assert!(message.contains("never reaches"), "{message}");
     let effects = report.effects();
     assert_eq!(effects, [StartupEffect::Truncates]);
 }
 
 #[test]
-fn what_follows_from_a_gap_or_an_unknown_record_points_to_it() {
+fn symptoms_of_gap_or_unknown_record_point_to_it() {
     // The batch of the topic is missing.
-    let mut folder = Folder::new();
-    folder.data(1, &[level()]);
-    let from = folder.segment.len();
-    folder.data(1, &[topic("orders", 7)]);
-    folder.segment.truncate(from);
-    folder.data(1, &[partition(7)]);
-    let report = folder.report();
-    codes(&report, &[(ERROR, Code::OffsetGap), (WARNING, Code::UnknownTopic)]);
-    let (_, why) = of(&report, Code::UnknownTopic).because.as_ref().unwrap();
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    let from = dir.segment.len();
+    dir.data(1, &[topic("orders", 7)]);
+    dir.segment.truncate(from);
+    dir.data(1, &[partition(7)]);
+    let report = dir.report();
+    assert_codes(&report, &[(ERROR, Code::OffsetGap), (WARNING, Code::UnknownTopic)]);
+    let (_, why) = find_problem(&report, Code::UnknownTopic).because.as_ref().unwrap();
     assert!(why.contains("of offset 2"), "{why}");
 
     // The topic is there in a version that nobody knows.
     let mut later = topic("orders", 7);
     later[2] = 9;
-    let mut folder = Folder::new();
-    folder.data(1, &[level(), later, partition(7)]);
-    let report = folder.report();
-    codes(&report, &[(WARNING, Code::UnknownRecordVersion), (WARNING, Code::UnknownTopic)]);
-    let (place, _) = of(&report, Code::UnknownTopic).because.as_ref().unwrap();
-    assert_eq!(place.offset, Some(Offset(2)));
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level(), later, partition(7)]);
+    let report = dir.report();
+    assert_codes(&report, &[(WARNING, Code::UnknownRecordVersion), (WARNING, Code::UnknownTopic)]);
+    let (location, _) = find_problem(&report, Code::UnknownTopic).because.as_ref().unwrap();
+    assert_eq!(location.offset, Some(Offset(2)));
 
     // Another type that is not known explains nothing.
-    let mut folder = Folder::new();
+    let mut dir = MetadataDir::new();
     let broker = vec![1, 0, 9, 0];
-    folder.data(1, &[level(), broker, partition(7)]);
-    let report = folder.report();
-    codes(&report, &[(WARNING, Code::UnknownRecordVersion), (ERROR, Code::UnknownTopic)]);
-    assert_eq!(of(&report, Code::UnknownTopic).because, None);
+    dir.data(1, &[level(), broker, partition(7)]);
+    let report = dir.report();
+    assert_codes(&report, &[(WARNING, Code::UnknownRecordVersion), (ERROR, Code::UnknownTopic)]);
+    assert_eq!(find_problem(&report, Code::UnknownTopic).because, None);
 
     // Damage behind a record does not explain it.
-    let mut folder = Folder::new();
-    folder.data(1, &[level(), partition(7)]);
-    folder.data(1, &[topic("orders", 7)]);
-    let end = folder.segment.len() - 3;
-    folder.segment[end] ^= 1;
-    let report = folder.report();
-    codes(&report, &[(ERROR, Code::CrcMismatch), (ERROR, Code::UnknownTopic)]);
-    assert_eq!(of(&report, Code::UnknownTopic).because, None);
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level(), partition(7)]);
+    dir.data(1, &[topic("orders", 7)]);
+    let end = dir.segment.len() - 3;
+    dir.segment[end] ^= 1;
+    let report = dir.report();
+    assert_codes(&report, &[(ERROR, Code::CrcMismatch), (ERROR, Code::UnknownTopic)]);
+    assert_eq!(find_problem(&report, Code::UnknownTopic).because, None);
 }
 
 /// By the inputs of the cases: without each record, does all after it load?
 #[test]
-fn whether_the_rest_loads_is_told_of_each_record() {
+fn each_bad_record_reports_whether_rest_loads() {
     for (case, expected) in [
         ("BR-16-broker-epoch-mismatch/a-change", &[(9_915_570, true)][..]),
         ("BR-16-broker-epoch-mismatch/b-fence-unfence", &[(5, false), (6, true)]),
@@ -122,15 +122,15 @@ fn whether_the_rest_loads_is_told_of_each_record() {
     ] {
         let path = project().join("tests/cases").join(case).join("__cluster_metadata-0");
         let report = report(&path);
-        let all = report.problems.kept().iter();
-        let found: Vec<_> = all.filter_map(|f| Some((f.place.offset?.0, f.rest_loads?))).collect();
-        assert_eq!(found, expected, "{case}:\n{}", told(&report));
+        let all = report.problems.stored().iter();
+        let found: Vec<_> = all.filter_map(|f| Some((f.location.offset?.0, f.rest_loads?))).collect();
+        assert_eq!(found, expected, "{case}:\n{}", describe(&report));
         let step = report
             .at_start
             .iter()
             .find(|s| matches!(s.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsReading));
         assert_eq!(
-            step.and_then(|s| s.place.offset).map(|o| o.0),
+            step.and_then(|s| s.location.offset).map(|o| o.0),
             expected.first().map(|e| e.0),
             "{case}: a node stops at the first of them"
         );
@@ -139,27 +139,27 @@ fn whether_the_rest_loads_is_told_of_each_record() {
 
 /// What KafkaRaftLog of 4.4.0 did with logs damaged in these ways, and its Raft reader after it.
 #[test]
-fn what_kafka_makes_of_a_log() {
-    let made = |damage: &dyn Fn(&mut Folder, usize)| {
-        let mut folder = Folder::new();
-        folder.data(1, &[level()]);
-        let at = folder.segment.len();
-        folder.data(1, &[topic("orders", 7)]);
-        folder.data(1, &[topic("audit", 8)]);
-        damage(&mut folder, at);
-        folder
+fn damaged_log_predicts_startup_effect() {
+    let made = |damage: &dyn Fn(&mut MetadataDir, usize)| {
+        let mut dir = MetadataDir::new();
+        dir.data(1, &[level()]);
+        let position = dir.segment.len();
+        dir.data(1, &[topic("orders", 7)]);
+        dir.data(1, &[topic("audit", 8)]);
+        damage(&mut dir, position);
+        dir
     };
-    let patched = |at: usize, bytes: &'static [u8]| {
-        move |folder: &mut Folder, batch: usize| {
-            let place = batch + at;
-            folder.segment[place..place + bytes.len()].copy_from_slice(bytes);
-            let size = &folder.segment[batch + 8..batch + 12];
+    let patched = |position: usize, bytes: &'static [u8]| {
+        move |dir: &mut MetadataDir, batch: usize| {
+            let location = batch + position;
+            dir.segment[location..location + bytes.len()].copy_from_slice(bytes);
+            let size = &dir.segment[batch + 8..batch + 12];
             let size = i32::from_be_bytes(size.try_into().unwrap());
             let end = batch + 12 + usize::try_from(size).unwrap();
-            kraftlens::log::writer::seal(&mut folder.segment[batch..end]);
+            kraftlens::log::writer::update_crc(&mut dir.segment[batch..end]);
         }
     };
-    let rows: [(&str, Folder, &[StartupEffect]); 9] = [
+    let rows: [(&str, MetadataDir, &[StartupEffect]); 9] = [
         ("sound", made(&|_, _| {}), &[]),
         ("an epoch that falls", made(&patched(12, &[0, 0, 0, 0])), &[]),
         ("more offsets than records", made(&patched(23, &[0, 0, 0, 5])), &[]),
@@ -167,25 +167,25 @@ fn what_kafka_makes_of_a_log() {
         ("more records than counted", made(&patched(57, &[0, 0, 0, 0])), &[StartupEffect::FailsReading]),
         ("gzip that is none", made(&patched(21, &[0, 1])), &[StartupEffect::FailsReading]),
         ("codec 7", made(&patched(21, &[0, 7])), &[StartupEffect::FailsReading]),
-        ("a flipped bit", made(&|folder, at| folder.segment[at + 65] ^= 1), &[StartupEffect::Truncates]),
+        ("a flipped bit", made(&|dir, position| dir.segment[position + 65] ^= 1), &[StartupEffect::Truncates]),
         (
             "a cut",
-            made(&|folder, _| {
-                let end = folder.segment.len() - 1;
-                folder.segment.truncate(end);
+            made(&|dir, _| {
+                let end = dir.segment.len() - 1;
+                dir.segment.truncate(end);
             }),
             &[StartupEffect::Truncates],
         ),
     ];
-    for (what, folder, expected) in rows {
-        let report = folder.report();
+    for (what, dir, expected) in rows {
+        let report = dir.report();
         let effects = report.effects();
-        assert_eq!(effects, expected, "{what}: {}", told(&report));
-        assert_eq!(grave(&report).is_empty(), what == "sound", "{what}: {}", told(&report));
+        assert_eq!(effects, expected, "{what}: {}", describe(&report));
+        assert_eq!(serious_problems(&report).is_empty(), what == "sound", "{what}: {}", describe(&report));
     }
     // Magic 3 has no part in the CRC: recovery keeps the batch, and the reader stops at it.
-    let folder = made(&|folder, at| folder.segment[at + 16] = 3);
-    let effects = folder.report().effects();
+    let dir = made(&|dir, position| dir.segment[position + 16] = 3);
+    let effects = dir.report().effects();
     assert_eq!(effects, [StartupEffect::FailsReading]);
     // Small files that do not read.
     for (name, text) in [
@@ -194,79 +194,79 @@ fn what_kafka_makes_of_a_log() {
         ("partition.metadata", "garbage"),
         ("partition.metadata", "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg"),
     ] {
-        let folder = made(&|_, _| {});
-        folder.beside(name, text);
-        let report = folder.report();
+        let dir = made(&|_, _| {});
+        dir.write_file(name, text);
+        let report = dir.report();
         let effects = report.effects();
-        assert_eq!(effects, [StartupEffect::Refuses], "{name}: {}", told(&report));
+        assert_eq!(effects, [StartupEffect::Refuses], "{name}: {}", describe(&report));
     }
 }
 
 /// What KafkaRaftLog of 4.4.0 kept of three segments, the first of which is damaged: with the index that
 /// it has on a node, and without, as in many a copy.
 #[test]
-fn later_segments_go_with_a_cut() {
-    let mut damaged = Folder::new();
+fn truncation_deletes_later_segments() {
+    let mut damaged = MetadataDir::new();
     damaged.data(1, &[level()]);
-    let at = damaged.segment.len();
+    let position = damaged.segment.len();
     damaged.data(1, &[topic("orders", 7)]);
-    let whole = damaged.segment.clone();
-    let later = |folder: &mut Folder| {
-        folder.segment.clear();
-        folder.data(1, &[topic("audit", 8)]);
-        folder.data(1, &[topic("payments", 9)]);
-        std::mem::take(&mut folder.segment)
+    let intact = damaged.segment.clone();
+    let later = |dir: &mut MetadataDir| {
+        dir.segment.clear();
+        dir.data(1, &[topic("audit", 8)]);
+        dir.data(1, &[topic("payments", 9)]);
+        std::mem::take(&mut dir.segment)
     };
     let segment = later(&mut damaged);
-    damaged.beside("00000000000000000003.log", segment);
+    damaged.write_file("00000000000000000003.log", segment);
     let lost = |report: &Report| {
         let [step] = &report.at_start[..] else {
-            panic!("{}", told(report));
+            panic!("{}", describe(report));
         };
         assert_eq!(step.effect, StartupEffect::Truncates);
         let offsets = step.lost.as_ref().and_then(|lost| lost.offsets);
         (offsets.map(|(from, to)| (from.0, to.0)), step.description.clone())
     };
-    let mut flipped = whole.clone();
-    flipped[at + 65] ^= 1;
-    let zeros = [&whole[..], &[0; 40]].concat();
-    for (bytes, gone) in [(whole[..whole.len() - 3].to_vec(), (2, 4)), (flipped, (2, 4)), (zeros, (3, 4))] {
+    let mut flipped = intact.clone();
+    flipped[position + 65] ^= 1;
+    let zeros = [&intact[..], &[0; 40]].concat();
+    for (bytes, gone) in [(intact[..intact.len() - 3].to_vec(), (2, 4)), (flipped, (2, 4)), (zeros, (3, 4))] {
         damaged.segment = bytes;
-        let (offsets, words) = lost(&damaged.report());
-        assert_eq!(offsets, Some(gone), "{words}");
-        assert!(has_facts(&words, &["deletes", "later"]), "{words}");
-        assert!(has_facts(&words, &["00000000000000000000.index", "as here"]), "{words}");
+        let (offsets, message) = lost(&damaged.report());
+        assert_eq!(offsets, Some(gone), "{message}");
+        assert!(has_facts(&message, &["deletes", "later"]), "{message}");
+        assert!(has_facts(&message, &["00000000000000000000.index", "as here"]), "{message}");
     }
-    damaged.beside("00000000000000000000.index", "");
-    let (_, words) = lost(&damaged.report());
-    assert!(!words.contains("as here"), "{words}");
+    damaged.write_file("00000000000000000000.index", "");
+    let (_, message) = lost(&damaged.report());
+    assert!(!message.contains("as here"), "{message}");
 }
 
 /// Batches that only a search finds are cut off like others.
 #[test]
-fn what_is_found_behind_a_hole_goes_with_a_cut() {
-    let mut folder = Folder::new();
-    folder.data(1, &[level()]);
-    let at = folder.segment.len();
-    folder.data(1, &[topic("orders", 7)]);
-    folder.data(1, &[topic("audit", 8)]);
-    folder.segment[at + 8] = 0x7f; // a length that leads nowhere
-    let report = folder.report();
-    codes(&report, &[(ERROR, Code::NotABatch)]);
+fn truncation_loses_salvageable_batches() {
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    let position = dir.segment.len();
+    dir.data(1, &[topic("orders", 7)]);
+    dir.data(1, &[topic("audit", 8)]);
+    dir.segment[position + 8] = 0x7f; // a length that leads nowhere
+    let report = dir.report();
+    assert_codes(&report, &[(ERROR, Code::NotABatch)]);
     let lost = report.at_start[0].lost.as_ref().unwrap();
     // Both topics: the log ends before the damaged batch.
     assert_eq!(lost.offsets, Some((Offset(2), Offset(3))));
 }
 
 #[test]
-fn a_topic_that_is_created_again_loses_its_partitions() {
+fn recreated_topic_loses_its_partitions() {
     for (name, rest_loads, topics) in [("orders", Some(true), &["orders"][..]), ("audit", None, &["audit", "orders"])] {
-        let mut folder = Folder::new();
-        folder.data(1, &[level(), topic("orders", 7), partition(7)]);
-        folder.data(1, &[topic(name, 7)]);
-        let report = folder.report();
-        codes(&report, &[(ERROR, Code::DuplicateTopicId)]);
-        let problem = of(&report, Code::DuplicateTopicId);
+        let mut dir = MetadataDir::new();
+        dir.data(1, &[level(), topic("orders", 7), partition(7)]);
+        dir.data(1, &[topic(name, 7)]);
+        let report = dir.report();
+        assert_codes(&report, &[(ERROR, Code::DuplicateTopicId)]);
+        let problem = find_problem(&report, Code::DuplicateTopicId);
         assert_eq!(problem.rest_loads, rest_loads, "{name}");
         let named =
             problem.summary.split(|c: char| !c.is_alphabetic()).filter(|word| ["orders", "audit"].contains(word));

@@ -1,8 +1,8 @@
 //! Records that read well and at which a controller of 4.4.0 stops. It was started on such folders: what
 //! it said stands beside each.
 
-use super::inputs::{Folder, level, topic};
-use super::{report, told};
+use super::inputs::{MetadataDir, level, topic};
+use super::{describe, report};
 use crate::made::{feature, producer_ids};
 use crate::support::{has_facts, project};
 use kraftlens::ids::{Offset, Uuid};
@@ -20,7 +20,7 @@ fn broker(id: i32, version: i16, directory: u8) -> Vec<u8> {
         .unwrap()
 }
 
-fn broker_at(security_protocol: i16) -> Vec<u8> {
+fn broker_with_protocol(security_protocol: i16) -> Vec<u8> {
     let listener = fields()
         .set("Name", "PLAINTEXT")
         .set("Host", "broker-1.example")
@@ -34,7 +34,7 @@ fn no_credential() -> Vec<u8> {
 }
 
 #[test]
-fn records_that_stop_a_controller_are_named() {
+fn records_that_stop_controller_are_reported() {
     let level_of = |name, n| feature(name, n).to_bytes().unwrap();
     let ids = |next| producer_ids(next).to_bytes().unwrap();
     let rows = [
@@ -50,7 +50,7 @@ fn records_that_stop_a_controller_are_named() {
         // "BUG: directory AAAAAAAAAAAAAAAAAAAAAA already assigned to broker 1", also for reserved ids.
         (Code::SharedDirectory, Severity::Error, vec![level(), broker(1, 3, 0), broker(2, 3, 0)]),
         // "Unknown security protocol 42 in listener PLAINTEXT".
-        (Code::InvalidValue, Severity::Error, vec![level(), broker_at(42)]),
+        (Code::InvalidValue, Severity::Error, vec![level(), broker_with_protocol(42)]),
         // "this controller only supports versions 0-1".
         (Code::UnsupportedLevel, Severity::Warning, vec![level(), level_of("kraft.version", 9)]),
         // "Unable to find credential to delete".
@@ -59,27 +59,27 @@ fn records_that_stop_a_controller_are_named() {
         (Code::DraftVersion, Severity::Info, vec![level(), broker(1, 5, 7)]),
     ];
     for (code, severity, records) in rows {
-        let mut folder = Folder::new();
+        let mut dir = MetadataDir::new();
         let last = Offset(records.len() as i64);
         for record in records {
-            folder.data(1, &[record]);
+            dir.data(1, &[record]);
         }
-        let report = folder.report();
-        let found = report.problems.kept().iter().find(|f| f.code == code);
-        let found = found.unwrap_or_else(|| panic!("{code}:\n{}", told(&report)));
-        assert_eq!((found.severity, found.place.offset), (severity, Some(last)), "{code}");
+        let report = dir.report();
+        let found = report.problems.stored().iter().find(|f| f.code == code);
+        let found = found.unwrap_or_else(|| panic!("{code}:\n{}", describe(&report)));
+        assert_eq!((found.severity, found.location.offset), (severity, Some(last)), "{code}");
         let [step] = &report.at_start[..] else {
             panic!("{code}: {:?}", report.at_start);
         };
-        assert_eq!((step.effect, step.place.offset), (StartupEffect::FailsAtRecord, Some(last)));
+        assert_eq!((step.effect, step.location.offset), (StartupEffect::FailsAtRecord, Some(last)));
     }
 }
 
 #[test]
-fn records_that_a_controller_takes_are_not() {
+fn records_that_controller_accepts_are_not_reported() {
     let level_of = |name, n| feature(name, n).to_bytes().unwrap();
     let ids = |next| producer_ids(next).to_bytes().unwrap();
-    let mut folder = Folder::new();
+    let mut dir = MetadataDir::new();
     for record in [
         level(),
         level_of("group.version", 1),
@@ -92,15 +92,15 @@ fn records_that_a_controller_takes_are_not() {
         // The same broker again, after a restart.
         broker(1, 3, 7),
     ] {
-        folder.data(1, &[record]);
+        dir.data(1, &[record]);
     }
-    let report = folder.report();
-    assert!(report.at_start.is_empty(), "{}", told(&report));
+    let report = dir.report();
+    assert!(report.at_start.is_empty(), "{}", describe(&report));
 }
 
 /// What stopped a controller after it had read all.
 #[test]
-fn a_state_that_no_controller_starts_with_is_told() {
+fn unloadable_state_is_reported() {
     let of = |n| feature("metadata.version", n).to_bytes().unwrap();
     let controller = record("RegisterControllerRecord", 0).set("ControllerId", 9);
     let begin = record("BeginTransactionRecord", 0).set("Name", "x");
@@ -112,88 +112,88 @@ fn a_state_that_no_controller_starts_with_is_told() {
         // "the metadata.version 3.6-IV0 does not support transactions. Cannot continue."
         (Code::OpenTransaction, vec![of(12), begin.to_bytes().unwrap(), topic("orders", 7)]),
     ] {
-        let mut folder = Folder::new();
-        folder.data(1, &records);
-        let report = folder.report();
-        let told = told(&report);
-        let found = report.problems.kept().iter().find(|f| f.code == code);
-        assert_eq!(found.map(|f| f.severity), Some(Severity::Error), "{told}");
+        let mut dir = MetadataDir::new();
+        dir.data(1, &records);
+        let report = dir.report();
+        let description = describe(&report);
+        let found = report.problems.stored().iter().find(|f| f.code == code);
+        assert_eq!(found.map(|f| f.severity), Some(Severity::Error), "{description}");
         let stops = report.at_start.iter().any(|step| step.effect == StartupEffect::FailsAfterLoading);
-        assert!(stops, "{told}");
+        assert!(stops, "{description}");
     }
 }
 
 /// "Unknown KRaft feature level: 9".
 #[test]
-fn a_kraft_version_that_nobody_knows_is_told() {
+fn unknown_kraft_version_is_reported() {
     let version = record("KRaftVersionRecord", 0).set("KRaftVersion", 9i16);
     let value = version.to_bytes().unwrap();
-    let mut folder = Folder::new();
-    folder.batch(1, |b| b.control().record(Some(&control_key(5)), Some(&value)));
-    folder.data(1, &[level()]);
-    let report = folder.report();
-    let found = report.problems.kept().iter().any(|f| f.code == Code::UnsupportedLevel);
-    assert!(found && report.at_start.len() == 1, "{}", told(&report));
+    let mut dir = MetadataDir::new();
+    dir.batch(1, |b| b.control().record(Some(&control_key(5)), Some(&value)));
+    dir.data(1, &[level()]);
+    let report = dir.report();
+    let found = report.problems.stored().iter().any(|f| f.code == Code::UnsupportedLevel);
+    assert!(found && report.at_start.len() == 1, "{}", describe(&report));
 }
 
 /// "The metadata log appears to be empty. Appending 1 bootstrap record(s)": controllers register before the
 /// first leader has written a level.
 #[test]
-fn a_log_that_has_only_begun_needs_no_level() {
+fn new_log_needs_no_metadata_version() {
     let controller = record("RegisterControllerRecord", 0).set("ControllerId", 1);
     let noop = record("NoOpRecord", 0);
-    let mut folder = Folder::new();
-    folder.data(1, &[noop.to_bytes().unwrap(), controller.to_bytes().unwrap()]);
-    let report = folder.report();
-    assert!(report.at_start.is_empty(), "{}", told(&report));
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[noop.to_bytes().unwrap(), controller.to_bytes().unwrap()]);
+    let report = dir.report();
+    assert!(report.at_start.is_empty(), "{}", describe(&report));
 }
 
 /// "Unable to delete topic ... no such topic found" at 103: the batch from 100 on is applied again from its
 /// beginning, although the snapshot holds all before 105.
 #[test]
-fn a_batch_that_is_applied_twice_stops_a_controller() {
+fn batch_applied_twice_stops_controller() {
     let report = report(&project().join("tests/cases/BR-14-snapshot-inside-a-batch"));
     let [step] = &report.at_start[..] else {
         panic!("{:?}", report.at_start);
     };
-    assert_eq!((step.effect, step.place.offset), (StartupEffect::FailsAtRecord, Some(Offset(103))));
+    assert_eq!((step.effect, step.location.offset), (StartupEffect::FailsAtRecord, Some(Offset(103))));
 }
 
 /// A change that comes after the removal of its topic names the topic and the record that removed it.
 #[test]
-fn a_change_that_comes_too_late_names_the_removal() {
+fn change_after_removal_names_removal() {
     let id = Uuid([7; 16]);
     let removed = record("RemoveTopicRecord", 0).set("TopicId", id);
     let change = record("PartitionChangeRecord", 0).set("PartitionId", 3).set("TopicId", id);
-    let mut folder = Folder::new();
+    let mut dir = MetadataDir::new();
     for record in [level(), topic("orders", 7), removed.to_bytes().unwrap(), change.to_bytes().unwrap()] {
-        folder.data(1, &[record]);
+        dir.data(1, &[record]);
     }
-    let report = folder.report();
-    let [problem] = report.problems.kept() else {
-        panic!("{}", told(&report));
+    let report = dir.report();
+    let [problem] = report.problems.stored() else {
+        panic!("{}", describe(&report));
     };
     assert_eq!(problem.code, Code::UnknownTopic);
 
     assert!(has_facts(&problem.summary, &["partition 3", "orders", "offset 3"]), "{}", problem.summary);
-    let (place, _) = problem.other.as_ref().unwrap();
-    assert_eq!(place.offset, Some(Offset(3)));
+    let (location, _) = problem.conflict.as_ref().unwrap();
+    assert_eq!(location.offset, Some(Offset(3)));
 }
 
 /// "Unable to apply BrokerRegistrationChangeRecord record at offset 4", not that of the registration.
 #[test]
-fn a_directory_is_shared_from_the_record_on_that_names_it() {
-    let mut folder = Folder::new();
+fn shared_directory_is_reported_at_registering_record() {
+    let mut dir = MetadataDir::new();
     let moves = record("BrokerRegistrationChangeRecord", 2)
         .set("BrokerId", 2)
         .set("BrokerEpoch", 1i64)
         .set("LogDirs", vec![Uuid([7; 16])]);
     for value in [level(), broker(1, 3, 7), broker(2, 3, 8), moves.to_bytes().unwrap()] {
-        folder.data(1, &[value]);
+        dir.data(1, &[value]);
     }
-    let report = folder.report();
+    let report = dir.report();
     let [stops] = &report.at_start[..] else {
-        panic!("{}", told(&report));
+        panic!("{}", describe(&report));
     };
-    assert_eq!(stops.place.offset, Some(Offset(4)), "{}", stops.description);
+    assert_eq!(stops.location.offset, Some(Offset(4)), "{}", stops.description);
 }

@@ -1,6 +1,6 @@
 //! Directories made for one check each: what is wrong, and the nearest thing that is not.
 
-use super::{Report, grave, report, told};
+use super::{Report, describe, report, serious_problems};
 use crate::support::has_facts;
 use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::log::writer::{BatchWriter, control_key, segment_name};
@@ -12,18 +12,18 @@ use std::path::PathBuf;
 pub(super) const TIME: Timestamp = Timestamp(1_700_000_000_000);
 
 /// A metadata directory that is filled piece by piece.
-pub(super) struct Folder {
+pub(super) struct MetadataDir {
     temp: tempfile::TempDir,
     pub(super) segment: Vec<u8>,
     next: i64,
 }
 
-impl Folder {
+impl MetadataDir {
     /// With the leader change that begins epoch 1.
     pub(super) fn new() -> Self {
-        let mut folder = Self { temp: tempfile::tempdir().unwrap(), segment: Vec::new(), next: 0 };
-        folder.leader(1, 1);
-        folder
+        let mut dir = Self { temp: tempfile::tempdir().unwrap(), segment: Vec::new(), next: 0 };
+        dir.leader(1, 1);
+        dir
     }
 
     pub(super) fn path(&self) -> PathBuf {
@@ -53,7 +53,7 @@ impl Folder {
         report(&path)
     }
 
-    pub(super) fn beside(&self, name: &str, bytes: impl AsRef<[u8]>) {
+    pub(super) fn write_file(&self, name: &str, bytes: impl AsRef<[u8]>) {
         fs::create_dir_all(self.path()).unwrap();
         fs::write(self.path().join(name), bytes).unwrap();
     }
@@ -79,49 +79,49 @@ pub(super) fn topic(name: &str, id: u8) -> Vec<u8> {
 
 /// Codes of what weighs more than a remark.
 #[track_caller]
-pub(super) fn codes(report: &Report, expected: &[(Severity, Code)]) {
-    let found: Vec<_> = grave(report).into_iter().map(|f| (f.0, f.1)).collect();
-    assert_eq!(found, expected, "{}", told(report));
+pub(super) fn assert_codes(report: &Report, expected: &[(Severity, Code)]) {
+    let found: Vec<_> = serious_problems(report).into_iter().map(|f| (f.0, f.1)).collect();
+    assert_eq!(found, expected, "{}", describe(report));
 }
 
 #[track_caller]
-pub(super) fn remarks(report: &Report, code: Code) -> u64 {
+pub(super) fn info_count(report: &Report, code: Code) -> u64 {
     let counts = report.problems.counts();
     counts.filter(|c| c.0 == code).map(|c| c.2).sum()
 }
 
 /// A leader change at 0, a level at 1, two topics at 2 and 3 in one batch; where the batches begin.
-fn usual() -> (Folder, [i32; 3]) {
-    let mut folder = Folder::new();
-    let second = i32::try_from(folder.segment.len()).unwrap();
-    folder.data(1, &[level()]);
-    let third = i32::try_from(folder.segment.len()).unwrap();
-    folder.data(1, &[topic("orders", 7), topic("audit", 8)]);
-    (folder, [0, second, third])
+fn sample_log() -> (MetadataDir, [i32; 3]) {
+    let mut dir = MetadataDir::new();
+    let second = i32::try_from(dir.segment.len()).unwrap();
+    dir.data(1, &[level()]);
+    let third = i32::try_from(dir.segment.len()).unwrap();
+    dir.data(1, &[topic("orders", 7), topic("audit", 8)]);
+    (dir, [0, second, third])
 }
 
 #[test]
-fn only_an_index_beyond_the_log_shows_a_missing_segment() {
+fn only_index_past_log_end_shows_missing_segment() {
     // Kafka deletes an index that has no segment.
-    let (folder, _) = usual();
-    folder.beside("00000000000000000001.index", [0, 0, 0, 1, 0, 0, 0, 1]);
-    codes(&folder.report(), &[]);
+    let (dir, _) = sample_log();
+    dir.write_file("00000000000000000001.index", [0, 0, 0, 1, 0, 0, 0, 1]);
+    assert_codes(&dir.report(), &[]);
     // One at the end of the log had a segment when the node ran.
-    let (folder, _) = usual();
-    folder.beside("00000000000000000004.index", [0, 0, 0, 1, 0, 0, 0, 1]);
-    codes(&folder.report(), &[(Severity::Warning, Code::MissingEnd)]);
+    let (dir, _) = sample_log();
+    dir.write_file("00000000000000000004.index", [0, 0, 0, 1, 0, 0, 0, 1]);
+    assert_codes(&dir.report(), &[(Severity::Warning, Code::MissingEnd)]);
 }
 
 #[test]
 fn epochs_agree_with_leader_epoch_checkpoint() {
     // Epoch 1 from 0, epoch 3 from 4; the log ends at 6.
     let made = || {
-        let (mut folder, _) = usual();
-        folder.leader(3, 2);
-        folder.data(3, &[topic("late", 9)]);
-        folder
+        let (mut dir, _) = sample_log();
+        dir.leader(3, 2);
+        dir.data(3, &[topic("late", 9)]);
+        dir
     };
-    for (entries, wrong, remarked) in [
+    for (entries, wrong, noted) in [
         ("0\n2\n1 0\n3 4\n", false, 0),
         // A leader that has not written yet.
         ("0\n3\n1 0\n3 4\n4 6\n", false, 0),
@@ -133,18 +133,18 @@ fn epochs_agree_with_leader_epoch_checkpoint() {
         // Entries before the start of the log go with it.
         ("0\n1\n3 4\n", false, 0),
     ] {
-        let folder = made();
-        folder.beside("leader-epoch-checkpoint", entries);
-        let report = folder.report();
+        let dir = made();
+        dir.write_file("leader-epoch-checkpoint", entries);
+        let report = dir.report();
         let expected: &[_] = if wrong { &[(Severity::Warning, Code::SideFileMismatch)] } else { &[] };
-        codes(&report, expected);
-        let all = remarks(&report, Code::SideFileMismatch);
-        assert_eq!(all, u64::from(wrong) + remarked, "{entries:?}: {}", told(&report));
+        assert_codes(&report, expected);
+        let all = info_count(&report, Code::SideFileMismatch);
+        assert_eq!(all, u64::from(wrong) + noted, "{entries:?}: {}", describe(&report));
     }
 }
 
 #[test]
-fn quorum_state_agrees_with_the_leaders_of_the_log() {
+fn quorum_state_is_checked_against_log_leaders() {
     let state = |epoch: i32, leader: i32, voters: &str| {
         format!(
             r#"{{"clusterId":"","leaderId":{leader},"leaderEpoch":{epoch},"votedId":-1,"appliedOffset":0,"currentVoters":[{voters}],"data_version":0}}"#
@@ -160,69 +160,69 @@ fn quorum_state_agrees_with_the_leaders_of_the_log() {
         (state(1, 2, both), true),
         (state(1, 1, r#"{"voterId":1}"#), true),
     ] {
-        let (folder, _) = usual();
-        folder.beside("quorum-state", &text);
+        let (dir, _) = sample_log();
+        dir.write_file("quorum-state", &text);
         let expected: &[_] = if wrong { &[(Severity::Warning, Code::SideFileMismatch)] } else { &[] };
-        codes(&folder.report(), expected);
+        assert_codes(&dir.report(), expected);
     }
 }
 
 #[test]
-fn the_folder_has_the_topic_id_of_the_metadata() {
+fn metadata_dir_needs_metadata_topic_id() {
     for (id, wrong) in [("AAAAAAAAAAAAAAAAAAAAAQ", false), ("AAAAAAAAAAAAAAAAAAAAAg", true)] {
-        let (folder, _) = usual();
-        folder.beside("partition.metadata", format!("version: 0\ntopic_id: {id}\n"));
+        let (dir, _) = sample_log();
+        dir.write_file("partition.metadata", format!("version: 0\ntopic_id: {id}\n"));
         let expected: &[_] = if wrong { &[(Severity::Error, Code::SideFileMismatch)] } else { &[] };
-        codes(&folder.report(), expected);
+        assert_codes(&dir.report(), expected);
     }
 }
 
 #[test]
-fn an_epoch_begins_with_one_leader_change() {
+fn epoch_begins_with_one_leader_change() {
     // The next leader: none, one, another one in the same epoch, the same one again.
-    let (mut folder, _) = usual();
-    folder.leader(2, 2);
-    folder.data(2, &[topic("late", 9)]);
-    codes(&folder.report(), &[]);
+    let (mut dir, _) = sample_log();
+    dir.leader(2, 2);
+    dir.data(2, &[topic("late", 9)]);
+    assert_codes(&dir.report(), &[]);
 
-    let (mut folder, _) = usual();
-    folder.data(2, &[topic("late", 9)]);
+    let (mut dir, _) = sample_log();
+    dir.data(2, &[topic("late", 9)]);
     let warning = (Severity::Warning, Code::LeaderChangeMismatch);
-    codes(&folder.report(), &[warning]);
+    assert_codes(&dir.report(), &[warning]);
 
-    let (mut folder, _) = usual();
-    folder.leader(1, 1);
-    codes(&folder.report(), &[warning]);
+    let (mut dir, _) = sample_log();
+    dir.leader(1, 1);
+    assert_codes(&dir.report(), &[warning]);
 
-    let (mut folder, _) = usual();
-    folder.leader(1, 2);
-    codes(&folder.report(), &[(Severity::Error, Code::LeaderChangeMismatch)]);
+    let (mut dir, _) = sample_log();
+    dir.leader(1, 2);
+    assert_codes(&dir.report(), &[(Severity::Error, Code::LeaderChangeMismatch)]);
 
     // Whether the next epoch began behind the damage is not known.
-    let (mut folder, [_, second, _]) = usual();
-    folder.leader(2, 2);
-    folder.data(2, &[level()]);
+    let (mut dir, [_, second, _]) = sample_log();
+    dir.leader(2, 2);
+    dir.data(2, &[level()]);
     let flipped = usize::try_from(second).unwrap() + 62;
-    folder.segment[flipped] ^= 1;
-    let report = folder.report();
-    codes(&report, &[(Severity::Error, Code::CrcMismatch)]);
+    dir.segment[flipped] ^= 1;
+    let report = dir.report();
+    assert_codes(&report, &[(Severity::Error, Code::CrcMismatch)]);
 }
 
 #[test]
-fn strings_that_are_no_utf_8_are_told() {
-    let (mut folder, _) = usual();
+fn invalid_utf8_is_reported() {
+    let (mut dir, _) = sample_log();
     let mut value = topic("caf\u{e9}", 9);
-    folder.data(1, &[value.clone()]);
-    codes(&folder.report(), &[]);
+    dir.data(1, &[value.clone()]);
+    assert_codes(&dir.report(), &[]);
     // The two bytes of the letter become one that stands for nothing.
-    let at = value.windows(2).position(|w| w == [0xc3, 0xa9]).unwrap();
-    value[at] = b'f';
-    let (mut folder, _) = usual();
-    folder.data(1, &[value]);
-    let report = folder.report();
-    codes(&report, &[(Severity::Warning, Code::BadUtf8)]);
-    let said = &report.problems.kept()[0].summary;
-    assert!(said.contains("TopicRecord") && has_facts(said, &["byte 3", "value"]), "{said}");
+    let position = value.windows(2).position(|w| w == [0xc3, 0xa9]).unwrap();
+    value[position] = b'f';
+    let (mut dir, _) = sample_log();
+    dir.data(1, &[value]);
+    let report = dir.report();
+    assert_codes(&report, &[(Severity::Warning, Code::BadUtf8)]);
+    let message = &report.problems.stored()[0].summary;
+    assert!(message.contains("TopicRecord") && has_facts(message, &["byte 3", "value"]), "{message}");
 }
 
 /// Encodings that Kafka reads and does not write.
@@ -260,9 +260,9 @@ fn unusual_encodings_are_harmless() {
         // the count of tagged fields in two bytes
         vec![1, 20, 0, 0x80, 0],
     ] {
-        let (mut folder, _) = usual();
-        folder.data(1, &[partition.clone(), value]);
-        codes(&folder.report(), &[]);
+        let (mut dir, _) = sample_log();
+        dir.data(1, &[partition.clone(), value]);
+        assert_codes(&dir.report(), &[]);
     }
 }
 
@@ -270,8 +270,8 @@ fn unusual_encodings_are_harmless() {
 fn batch_attributes_that_no_leader_sets_are_harmless() {
     // A producer's transaction, a delete horizon, LogAppendTime, and an unused bit.
     for bits in [0x10, 0x40, 0x08, 0x80] {
-        let mut folder = Folder::new();
-        folder.batch(1, |b| b.attributes(bits).record(None, Some(&level())));
-        codes(&folder.report(), &[]);
+        let mut dir = MetadataDir::new();
+        dir.batch(1, |b| b.attributes(bits).record(None, Some(&level())));
+        assert_codes(&dir.report(), &[]);
     }
 }

@@ -12,7 +12,7 @@ mod starts;
 
 use crate::support::{project, samples, trees};
 use kraftlens::evidence::Node;
-use kraftlens::log::{Log, Options};
+use kraftlens::log::{Log, LogOptions};
 use kraftlens::predict::{Startup, StartupEvent};
 use kraftlens::problem::{Code, Defect, Defects, Severity, StartupEffect};
 use kraftlens::verify::check_every_record;
@@ -29,7 +29,7 @@ struct Report {
 
 impl Report {
     fn is_sound(&self) -> bool {
-        self.problems.worst() <= Some(Severity::Info)
+        self.problems.max_severity() <= Some(Severity::Info)
     }
 
     fn is_damaged(&self) -> bool {
@@ -42,39 +42,39 @@ impl Report {
 }
 
 fn report(path: &Path) -> Report {
-    let log = Log::open(path, &Options::default()).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let log = Log::open(path, &LogOptions::default()).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     let node = Node::from_log(Arc::new(log));
     let mut problems = node.defects().clone();
-    problems.extend(check_every_record(&node.log).beyond(&problems));
+    problems.extend(check_every_record(&node.log).without(&problems));
     Report { problems, at_start: Startup::predict(&node).events, batches: node.log.batch_count() }
 }
 
 /// What was found, with byte and offset; -1 where there is none.
-fn found(report: &Report) -> Vec<(Severity, Code, i64, i64)> {
-    let all = report.problems.kept().iter();
-    let place = |f: &Defect| {
-        let byte = f.place.position.map_or(-1, |p| i64::try_from(p.0).unwrap());
-        (byte, f.place.offset.map_or(-1, |o| o.0))
+fn all_problems(report: &Report) -> Vec<(Severity, Code, i64, i64)> {
+    let all = report.problems.stored().iter();
+    let location = |f: &Defect| {
+        let byte = f.location.position.map_or(-1, |p| i64::try_from(p.0).unwrap());
+        (byte, f.location.offset.map_or(-1, |o| o.0))
     };
-    all.map(|f| (f.severity, f.code, place(f).0, place(f).1)).collect()
+    all.map(|f| (f.severity, f.code, location(f).0, location(f).1)).collect()
 }
 
 /// What weighs more than a remark.
-fn grave(report: &Report) -> Vec<(Severity, Code, i64, i64)> {
-    let mut all = found(report);
+fn serious_problems(report: &Report) -> Vec<(Severity, Code, i64, i64)> {
+    let mut all = all_problems(report);
     all.retain(|f| f.0 > Severity::Info);
     all
 }
 
-fn told(report: &Report) -> String {
-    let all = report.problems.kept().iter();
-    let lines: Vec<_> = all.map(|f| format!("{} {} {}: {}", f.severity, f.code, f.place, f.summary)).collect();
+fn describe(report: &Report) -> String {
+    let all = report.problems.stored().iter();
+    let lines: Vec<_> = all.map(|f| format!("{} {} {}: {}", f.severity, f.code, f.location, f.summary)).collect();
     lines.join("\n")
 }
 
 /// Files of running and stopped nodes of 3.3.2 to 4.4.0, read by Kafka without a word.
 #[test]
-fn nothing_grave_is_found_on_what_kafka_wrote() {
+fn files_written_by_kafka_have_no_serious_problem() {
     let mut paths: Vec<_> = trees().into_iter().map(|tree| tree.sample).collect();
     for node in ["kafka-3.3.2-static/broker-1/d1", "kafka-3.9.2-static/controller-3002"] {
         paths.push(samples().join(node));
@@ -89,7 +89,7 @@ fn nothing_grave_is_found_on_what_kafka_wrote() {
             continue;
         }
         let report = report(&path);
-        assert!(report.is_sound(), "{}:\n{}", path.display(), told(&report));
+        assert!(report.is_sound(), "{}:\n{}", path.display(), describe(&report));
         assert!(report.batches > 0, "{}", path.display());
         checked += 1;
     }
@@ -111,10 +111,10 @@ const CASES: &[Expected] = &[
     ("BR-10-zero-tail/a", &[(Severity::Warning, Code::ZeroTail, 1332, 17)]),
     ("BR-10-zero-tail/b", &[(Severity::Warning, Code::ZeroTail, 1332, 17)]),
     ("BR-10-zero-tail/c", &[(Severity::Error, Code::NotABatch, 1332, 17)]),
-    ("BR-12-half-written-last-batch/a", &[(Severity::Warning, Code::CutBatch, 940, 12)]),
-    ("BR-12-half-written-last-batch/a2", &[(Severity::Warning, Code::CutBatch, 940, 12)]),
-    ("BR-12-half-written-last-batch/b", &[(Severity::Warning, Code::CutBatch, 940, 12)]),
-    ("BR-12-half-written-last-batch/c", &[(Severity::Warning, Code::CutBatch, 940, 12)]),
+    ("BR-12-half-written-last-batch/a", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
+    ("BR-12-half-written-last-batch/a2", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
+    ("BR-12-half-written-last-batch/b", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
+    ("BR-12-half-written-last-batch/c", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
     ("BR-14-snapshot-inside-a-batch", &[(Severity::Info, Code::SnapshotInsideBatch, 171, 100)]),
     ("BR-16-broker-epoch-mismatch/a-change", &[(Severity::Error, Code::BrokerEpochMismatch, 8390, 9_915_570)]),
     (
@@ -192,20 +192,20 @@ fn every_case_gives_its_problems_and_no_others() {
     let starts = cases.join("starts");
     // Of other cases tests/it/diagnosis.rs has the right answers.
     let others = ["KF-", "NB-", "RF-"];
-    let is_other = |folder: &Path| {
-        let case = folder.strip_prefix(&cases).unwrap().to_str().unwrap();
-        folder.starts_with(&starts) || others.iter().any(|kind| case.starts_with(kind))
+    let is_other = |dir: &Path| {
+        let case = dir.strip_prefix(&cases).unwrap().to_str().unwrap();
+        dir.starts_with(&starts) || others.iter().any(|kind| case.starts_with(kind))
     };
-    let folders: BTreeSet<_> = logs.filter(|f| f.ends_with("__cluster_metadata-0") && !is_other(f)).collect();
+    let dirs: BTreeSet<_> = logs.filter(|f| f.ends_with("__cluster_metadata-0") && !is_other(f)).collect();
     let mut met = 0;
-    for folder in &folders {
-        let case = folder.parent().unwrap().strip_prefix(&cases).unwrap();
+    for dir in &dirs {
+        let case = dir.parent().unwrap().strip_prefix(&cases).unwrap();
         let row = CASES.iter().find(|row| Path::new(row.0) == case);
         met += usize::from(row.is_some());
         let expected = row.map_or(&[][..], |row| row.1);
-        let report = report(folder);
-        assert_eq!(found(&report), expected, "{}:\n{}", case.display(), told(&report));
+        let report = report(dir);
+        assert_eq!(all_problems(&report), expected, "{}:\n{}", case.display(), describe(&report));
     }
     assert_eq!(met, CASES.len(), "every row is a case");
-    assert!(folders.len() > 55, "{} folders", folders.len());
+    assert!(dirs.len() > 55, "{} folders", dirs.len());
 }

@@ -1,24 +1,24 @@
 //! What lies in a metadata directory under a name, or with words, that a node stumbles over. A controller of 4.4.0
 //! was started on each.
 
-use super::inputs::{Folder, level};
-use super::{Report, told};
+use super::inputs::{MetadataDir, level};
+use super::{Report, describe};
 use kraftlens::problem::{Code, Severity, StartupEffect};
 
-fn with(name: &str, bytes: &[u8]) -> Report {
-    let mut folder = Folder::new();
-    folder.data(1, &[level()]);
-    folder.beside(name, bytes);
-    folder.report()
+fn report_with_file(name: &str, bytes: &[u8]) -> Report {
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    dir.write_file(name, bytes);
+    dir.report()
 }
 
-fn refused(report: &Report) -> bool {
+fn is_refused(report: &Report) -> bool {
     report.at_start.iter().any(|step| step.effect == StartupEffect::Refuses)
 }
 
 /// `NumberFormatException` and `StringIndexOutOfBoundsException` of `LogLoader` and `Snapshots.parse`.
 #[test]
-fn a_name_without_its_offset_keeps_a_node_from_starting() {
+fn file_name_without_offset_prevents_start() {
     for name in [
         "backup.log",
         "00000000000000000000 (copy).log",
@@ -30,8 +30,8 @@ fn a_name_without_its_offset_keeps_a_node_from_starting() {
         "backup.checkpoint.deleted",
         "bootstrap.checkpoint",
     ] {
-        let report = with(name, b"");
-        assert!(refused(&report), "{name}: {}", told(&report));
+        let report = report_with_file(name, b"");
+        assert!(is_refused(&report), "{name}: {}", describe(&report));
     }
     for name in [
         "backup.log.deleted",
@@ -42,24 +42,24 @@ fn a_name_without_its_offset_keeps_a_node_from_starting() {
         "00000000000000000000.copy.log",
         "00000000000000000040-0000000001.checkpoint.bak",
     ] {
-        let report = with(name, b"");
-        assert!(report.at_start.is_empty(), "{name}: {}", told(&report));
+        let report = report_with_file(name, b"");
+        assert!(report.at_start.is_empty(), "{name}: {}", describe(&report));
     }
 }
 
 /// It made an empty segment beside `2.log`.
 #[test]
-fn a_segment_under_a_short_name_is_not_found() {
-    let report = with("2.log", b"");
-    let found = report.problems.kept().iter().find(|f| f.code == Code::MisnamedFile);
-    let found = found.unwrap_or_else(|| panic!("{}", told(&report)));
+fn segment_with_short_name_is_not_loaded() {
+    let report = report_with_file("2.log", b"");
+    let found = report.problems.stored().iter().find(|f| f.code == Code::MisnamedFile);
+    let found = found.unwrap_or_else(|| panic!("{}", describe(&report)));
     assert_eq!(found.severity, Severity::Warning);
     assert!(found.rename.as_ref().unwrap().1.ends_with("00000000000000000002.log"));
-    assert!(!refused(&report));
+    assert!(!is_refused(&report));
 }
 
 #[test]
-fn small_files_are_taken_and_refused_as_by_kafka() {
+fn side_files_are_accepted_and_refused_as_in_kafka() {
     let identity = |rest: &str| format!("version=1\nnode.id=1\n{rest}");
     for (name, text, refuses) in [
         // "New epoch entry ... caused truncation of conflicting entries", and it started.
@@ -74,19 +74,19 @@ fn small_files_are_taken_and_refused_as_by_kafka() {
         ("meta.properties", "version=0\nbroker.id=1\n".to_owned(), true),
         ("meta.properties", "version=0\nbroker.id=1\ncluster.id=c\n".to_owned(), false),
     ] {
-        let report = with(name, text.as_bytes());
-        assert_eq!(refused(&report), refuses, "{text}: {}", told(&report));
+        let report = report_with_file(name, text.as_bytes());
+        assert_eq!(is_refused(&report), refuses, "{text}: {}", describe(&report));
     }
 }
 
 /// Kafka cut the segment at byte 0 and began as a new node.
 #[test]
-fn a_segment_of_zero_bytes_is_a_loss() {
-    let mut folder = Folder::new();
-    folder.segment = vec![0; 973];
-    let report = folder.report();
-    let [problem] = report.problems.kept() else {
-        panic!("{}", told(&report));
+fn zeroed_segment_is_a_loss() {
+    let mut dir = MetadataDir::new();
+    dir.segment = vec![0; 973];
+    let report = dir.report();
+    let [problem] = report.problems.stored() else {
+        panic!("{}", describe(&report));
     };
     assert_eq!((problem.code, problem.severity), (Code::ZeroTail, Severity::Error));
     let [cut] = &report.at_start[..] else {
@@ -98,11 +98,11 @@ fn a_segment_of_zero_bytes_is_a_loss() {
 
 /// "Batch must contain at least one record"; one that counts fewer than it has is read as far as it counts.
 #[test]
-fn a_batch_without_records_stops_the_reader() {
-    let mut folder = Folder::new();
-    folder.data(1, &[level()]);
-    folder.data(1, &[]);
-    let report = folder.report();
+fn batch_without_records_stops_reader() {
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    dir.data(1, &[]);
+    let report = dir.report();
     let effects = report.effects();
-    assert_eq!(effects, [StartupEffect::FailsReading], "{}", told(&report));
+    assert_eq!(effects, [StartupEffect::FailsReading], "{}", describe(&report));
 }

@@ -1,14 +1,14 @@
 //! Snapshots held against the log that they stand for.
 
-use super::inputs::{Folder, TIME, level, topic};
-use super::{report, told};
+use super::inputs::{MetadataDir, TIME, level, topic};
+use super::{describe, report};
 use crate::assessed::{assess_path, case};
 use crate::support::{has_facts, samples};
 use kraftlens::ids::{Epoch, Offset, Uuid};
 use kraftlens::image::State;
-use kraftlens::log::writer::CheckpointWriter;
-use kraftlens::log::{Base, Log, Options};
-use kraftlens::problem::{Code, Defect, Severity};
+use kraftlens::log::writer::SnapshotWriter;
+use kraftlens::log::{BaseSnapshot, Log, LogOptions};
+use kraftlens::problem::{Code, Problem, Severity};
 use kraftlens::record::record;
 use kraftlens::verify::check_snapshot;
 use std::fs;
@@ -16,7 +16,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// What the diagnosis finds between a directory's newest snapshot and its log.
-fn differences(path: &Path) -> Vec<kraftlens::problem::Problem> {
+fn differences(path: &Path) -> Vec<Problem> {
     let answer = assess_path(path);
     let all = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
     all.filter(|problem| problem.code == Code::SnapshotDiffers).cloned().collect()
@@ -24,7 +24,7 @@ fn differences(path: &Path) -> Vec<kraftlens::problem::Problem> {
 
 /// Snapshots of 3.3.2, 3.9.2, 4.3.1 and 4.4.0 beside the log that their nodes wrote them from.
 #[test]
-fn checkpoints_of_real_nodes_are_what_their_logs_give() {
+fn real_snapshots_match_their_logs() {
     for (node, unproven) in [
         ("kafka-3.3.2-static/broker-1/d1", 0),
         ("kafka-3.3.2-static/controller-3001", 0),
@@ -39,15 +39,15 @@ fn checkpoints_of_real_nodes_are_what_their_logs_give() {
         ("kafka-4.4.0-dynamic/controller-3002", 0),
         ("kafka-4.4.0-dynamic/controller-3003", 0),
     ] {
-        let log = Log::open(&samples().join(node), &Options::default()).unwrap();
+        let log = Log::open(&samples().join(node), &LogOptions::default()).unwrap();
         // Every snapshot of the directory but those that `format` wrote.
         let ends =
             log.snapshot_paths().filter_map(|path| path.file_name()?.to_str()?.get(..20)?.parse().ok().map(Offset));
         let ends: Vec<_> = ends.filter(|end| end.0 > 0).collect();
         let mut compared = 0;
         for end in &ends {
-            let open = |base| Arc::new(log.again(Some(end.plus(-1)), base).unwrap());
-            let (earliest, newest) = (open(Base::Earliest), open(Base::Newest));
+            let open = |base| Arc::new(log.reopen(Some(end.plus(-1)), base).unwrap());
+            let (earliest, newest) = (open(BaseSnapshot::Earliest), open(BaseSnapshot::Newest));
             assert_eq!(newest.apply_from(), *end, "{node}");
             compared += usize::from(earliest.apply_from() < *end);
             let problems = check_snapshot(&State::read(earliest), &State::read(newest));
@@ -58,17 +58,17 @@ fn checkpoints_of_real_nodes_are_what_their_logs_give() {
 }
 
 #[test]
-fn controllers_that_a_checkpoint_lost_are_named() {
+fn controllers_missing_from_snapshot_are_named() {
     // A snapshot of level 14 cannot hold them.
-    for (folder, severity) in [("level-16", Severity::Warning), ("level-14", Severity::Info)] {
-        let path = case("BR-29-checkpoint-lost-controllers").join(folder);
+    for (dir, severity) in [("level-16", Severity::Warning), ("level-14", Severity::Info)] {
+        let path = case("BR-29-checkpoint-lost-controllers").join(dir);
         let found = differences(&path);
-        assert_eq!(found.len(), 3, "{folder}: {found:?}");
+        assert_eq!(found.len(), 3, "{dir}: {found:?}");
         for (controller, found) in (1..=3).zip(found) {
             assert!(has_facts(&found.summary, &["controller", &controller.to_string()]), "{}", found.summary);
             assert_eq!(found.severity, severity);
-            let (place, _) = found.other.as_ref().unwrap();
-            assert_eq!(place.offset.unwrap().0, 4 + controller);
+            let (location, _) = found.conflict.as_ref().unwrap();
+            assert_eq!(location.offset.unwrap().0, 4 + controller);
         }
         // Nothing says that the log is damaged.
         assert!(report(&path).is_sound());
@@ -107,33 +107,33 @@ fn partition(isr: Vec<i32>, elr: Option<Vec<i32>>) -> Vec<u8> {
 }
 
 /// A log of these values after its level, and a snapshot of those.
-fn folder(log: &[Vec<u8>], checkpoint: &[Vec<u8>]) -> Folder {
-    let mut folder = Folder::new();
-    folder.data(1, &[level()]);
-    folder.data(1, log);
+fn dir(log: &[Vec<u8>], snapshot: &[Vec<u8>]) -> MetadataDir {
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    dir.data(1, log);
     let end = 2 + log.len();
-    folder.data(1, &[topic("late", 99)]);
-    let mut writer = CheckpointWriter::new(Epoch(1), TIME, TIME, &[]);
+    dir.data(1, &[topic("late", 99)]);
+    let mut writer = SnapshotWriter::new(Epoch(1), TIME, TIME, &[]);
     writer.push(&level());
-    for value in checkpoint {
+    for value in snapshot {
         writer.push(value);
     }
-    folder.beside(&format!("{end:020}-0000000001.checkpoint"), writer.finish());
-    let all = folder.report();
-    assert!(all.is_sound(), "{}", told(&all));
-    folder
+    dir.write_file(&format!("{end:020}-0000000001.checkpoint"), writer.finish());
+    let all = dir.report();
+    assert!(all.is_sound(), "{}", describe(&all));
+    dir
 }
 
 /// What differs, and whether that has a cause: `PartitionRegistration.toRecord` leaves ELR out while the
 /// feature is off, and Kafka since 4.2 keeps no config keys that it does not know.
 #[test]
-fn what_kafkas_writer_drops_is_told_from_what_is_wrong() {
+fn expected_snapshot_omissions_are_only_info() {
     let orders = || topic("orders", 7);
     let with_elr = || partition(vec![1], Some(vec![2]));
     let without = || partition(vec![1], None);
     let elr_on = || feature("eligible.leader.replicas.version", 1);
     let object = "orders-0";
-    for (log, checkpoint, expected) in [
+    for (log, snapshot, expected) in [
         (vec![orders(), with_elr()], vec![orders(), with_elr()], None),
         (vec![orders(), with_elr()], vec![orders(), without()], Some((Severity::Info, object, "elr 2", "elr none"))),
         (
@@ -163,33 +163,33 @@ fn what_kafkas_writer_drops_is_told_from_what_is_wrong() {
             Some((Severity::Error, "retention.ms", "1000", "2000")),
         ),
     ] {
-        let folder = folder(&log, &checkpoint);
-        let all = differences(&folder.path());
-        let words = format!("{all:?}");
-        assert_eq!(all.len(), usize::from(expected.is_some()), "{words}");
+        let dir = dir(&log, &snapshot);
+        let all = differences(&dir.path());
+        let message = format!("{all:?}");
+        assert_eq!(all.len(), usize::from(expected.is_some()), "{message}");
         let (Some((severity, object, before, after)), Some(found)) = (expected, all.first()) else { continue };
-        assert_eq!(found.severity, severity, "{words}");
-        assert!(found.summary.contains(object), "{words}");
-        let says = |text: &Option<String>, part: &str| {
-            assert!(text.as_deref().unwrap_or_default().contains(part), "{words}");
+        assert_eq!(found.severity, severity, "{message}");
+        assert!(found.summary.contains(object), "{message}");
+        let contains_text = |text: &Option<String>, part: &str| {
+            assert!(text.as_deref().unwrap_or_default().contains(part), "{message}");
         };
-        says(&found.expected, before);
-        says(&found.found, after);
+        contains_text(&found.expected, before);
+        contains_text(&found.found, after);
     }
 }
 
 #[test]
-fn a_snapshot_that_cannot_be_compared_does_not_differ() {
+fn incomparable_snapshot_reports_no_difference() {
     let log = [topic("orders", 7)];
     // The snapshot by itself, and beyond the end of its log.
-    let whole = folder(&log, &log);
+    let intact = dir(&log, &log);
     let name = format!("{:020}-0000000001.checkpoint", 3);
-    let file = whole.path().join(&name);
+    let file = intact.path().join(&name);
     assert_eq!(differences(&file), []);
-    fs::rename(&file, whole.path().join(name.replace('3', "9"))).unwrap();
-    assert_eq!(differences(&whole.path()), []);
+    fs::rename(&file, intact.path().join(name.replace('3', "9"))).unwrap();
+    assert_eq!(differences(&intact.path()), []);
     // A damaged log may lack what the snapshot has.
-    let damaged = folder(&log, &log);
+    let damaged = dir(&log, &log);
     let mut bytes = damaged.segment.clone();
     bytes[damaged.segment.len() - 150] ^= 1;
     fs::write(damaged.path().join("00000000000000000000.log"), bytes).unwrap();

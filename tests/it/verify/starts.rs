@@ -2,10 +2,10 @@
 //! 4.4.0 did with each: whether it came up, and where its log went on.
 
 use super::inputs::{TIME, leader_change, level, topic};
-use super::{Report, report, told};
+use super::{Report, describe, report};
 use kraftlens::ids::{Epoch, Offset};
-use kraftlens::log::writer::{BatchWriter, CheckpointWriter, control_key, segment_name};
-use kraftlens::log::{Log, Options, Trust};
+use kraftlens::log::writer::{BatchWriter, SnapshotWriter, control_key, segment_name};
+use kraftlens::log::{Log, LogOptions, Trust};
 use kraftlens::problem::{Code, StartupEffect};
 use std::fs;
 use std::path::PathBuf;
@@ -25,8 +25,8 @@ fn batch(base: i64, epoch: i32, values: &[Vec<u8>]) -> Vec<u8> {
     bytes
 }
 
-fn checkpoint(values: &[Vec<u8>]) -> Vec<u8> {
-    let mut writer = CheckpointWriter::new(Epoch(1), TIME, TIME, &[]);
+fn snapshot(values: &[Vec<u8>]) -> Vec<u8> {
+    let mut writer = SnapshotWriter::new(Epoch(1), TIME, TIME, &[]);
     values.iter().for_each(|value| writer.push(value));
     writer.finish()
 }
@@ -47,9 +47,9 @@ impl Node {
         for (name, bytes) in SEGMENTS.iter().zip([first, second, third]) {
             node.write(name, bytes);
         }
-        node.write(OLDER, checkpoint(&[level()]));
+        node.write(OLDER, snapshot(&[level()]));
         let all = [level(), topic("a", 1), topic("b", 2), topic("c", 3)];
-        node.write(NEWEST, checkpoint(&all));
+        node.write(NEWEST, snapshot(&all));
         node
     }
 
@@ -72,38 +72,38 @@ impl Node {
     }
 
     /// The offset at which the log goes on after a start.
-    fn goes_on(&self) -> i64 {
-        let options = Options { trust: Trust::AsKafka, ..Options::default() };
+    fn log_end(&self) -> i64 {
+        let options = LogOptions { trust: Trust::AsKafka, ..LogOptions::default() };
         let log = Log::open(&self.path(""), &options).unwrap();
         log.end().unwrap().0
     }
 }
 
 /// How long the batch is that begins a file, or follows that many bytes.
-fn length(bytes: &[u8], at: usize) -> usize {
-    let size = &bytes[at + 8..at + 12];
+fn length(bytes: &[u8], position: usize) -> usize {
+    let size = &bytes[position + 8..position + 12];
     12 + usize::try_from(i32::from_be_bytes(size.try_into().unwrap())).unwrap()
 }
 
 #[track_caller]
-fn expect(damage: impl FnOnce(&Node), expected: &[StartupEffect], goes_on: i64) -> Report {
+fn expect(damage: impl FnOnce(&Node), expected: &[StartupEffect], log_end: i64) -> Report {
     let node = Node::new();
     damage(&node);
     let report = report(&node.path(""));
-    assert_eq!(report.effects(), expected, "{}", told(&report));
-    assert_eq!(node.goes_on(), goes_on, "{}", told(&report));
+    assert_eq!(report.effects(), expected, "{}", describe(&report));
+    assert_eq!(node.log_end(), log_end, "{}", describe(&report));
     report
 }
 
 #[test]
-fn a_folder_that_is_whole_is_opened() {
+fn intact_dir_starts() {
     let report = expect(|_| {}, &[], 6);
-    assert!(report.problems.is_empty(), "{}", told(&report));
+    assert!(report.problems.is_empty(), "{}", describe(&report));
 }
 
 /// "Unknown metadata version for FeaturesImage": the newest snapshot is loaded although the log would do.
 #[test]
-fn a_checkpoint_without_its_first_data_stops_a_node() {
+fn snapshot_without_first_data_batch_stops_node() {
     for keep in [0, 30] {
         let cut = |node: &Node| {
             node.edit(NEWEST, |bytes| {
@@ -125,7 +125,7 @@ fn a_checkpoint_without_its_first_data_stops_a_node() {
 
 /// Fewer bytes than the offset and the size of a batch, or than a batch announces, are the end of a snapshot.
 #[test]
-fn few_bytes_behind_a_checkpoint_are_not_read() {
+fn short_tail_after_snapshot_is_ignored() {
     for (tail, expected) in [
         (vec![0; 11], &[][..]),
         (vec![0; 12], &[StartupEffect::FailsLoading]),
@@ -139,11 +139,11 @@ fn few_bytes_behind_a_checkpoint_are_not_read() {
 }
 
 #[test]
-fn of_the_checkpoints_only_the_newest_stops_a_node() {
+fn only_newest_snapshot_stops_node() {
     let twice = |name: &'static str| {
         move |node: &Node| {
             let all = [level(), topic("a", 1), topic("b", 2), topic("c", 3), topic("a", 1)];
-            node.write(name, checkpoint(&all));
+            node.write(name, snapshot(&all));
         }
     };
     expect(twice(OLDER), &[], 6);
@@ -152,7 +152,7 @@ fn of_the_checkpoints_only_the_newest_stops_a_node() {
 
 /// "First control record is not a snapshot header".
 #[test]
-fn a_segment_is_no_checkpoint() {
+fn segment_named_as_snapshot_is_rejected() {
     let damage = |node: &Node| {
         fs::copy(node.path(SEGMENTS[0]), node.path(NEWEST)).unwrap();
     };
@@ -160,7 +160,7 @@ fn a_segment_is_no_checkpoint() {
 }
 
 #[test]
-fn a_segment_that_is_none_ends_the_log() {
+fn invalid_segment_ends_log() {
     let report =
         expect(|node| node.write(SEGMENTS[1], "1\n0\n1 0\n"), &[StartupEffect::Truncates, StartupEffect::DropsLog], 5);
     // The snapshot has what was before.
@@ -170,20 +170,20 @@ fn a_segment_that_is_none_ends_the_log() {
 
 /// Offsets of batches are not under their CRC. Kafka reads the log from the segment on that the snapshot leads to.
 #[test]
-fn a_batch_before_the_checkpoint_is_not_read_for_its_number() {
+fn misnumbered_batch_before_snapshot_is_not_read() {
     let damage = |node: &Node| {
         node.edit(SEGMENTS[1], |bytes| {
             bytes[..8].copy_from_slice(&70i64.to_be_bytes());
         });
     };
     let report = expect(damage, &[], 6);
-    let mut all = report.problems.kept().iter();
+    let mut all = report.problems.stored().iter();
     assert!(all.any(|f| f.code == Code::MisnumberedBatch));
 }
 
 /// `KRaftControlRecordStateMachine` asked for offset 4 for ever.
 #[test]
-fn a_segment_whose_last_batch_is_not_its_end_is_read_for_ever() {
+fn segment_with_lower_last_offset_is_read_in_loop() {
     let damage = |node: &Node| {
         fs::remove_file(node.path(OLDER)).unwrap();
         fs::remove_file(node.path(NEWEST)).unwrap();
@@ -197,19 +197,19 @@ fn a_segment_whose_last_batch_is_not_its_end_is_read_for_ever() {
 
 /// "Can't create a new in-memory snapshot at epoch 8 because there is already a snapshot with epoch 40".
 #[test]
-fn a_checkpoint_beyond_a_later_epoch_keeps_a_controller_from_leading() {
+fn snapshot_ahead_of_newer_epoch_prevents_leading() {
     let damage = |node: &Node| {
         node.rename(NEWEST, "00000000000000000040-0000000001.checkpoint");
         node.write(SEGMENTS[2], batch(5, 2, &[topic("d", 4)]));
     };
     let report = expect(damage, &[StartupEffect::FailsAfterLoading], 40);
-    let words = told(&report);
-    assert!(!words.contains("by its name"), "{words}");
+    let message = describe(&report);
+    assert!(!message.contains("by its name"), "{message}");
 }
 
 /// "Unknown metadata version for FeaturesImage".
 #[test]
-fn a_log_that_lost_its_beginning_stops_a_node() {
+fn log_without_beginning_stops_node() {
     let damage = |node: &Node| {
         fs::remove_file(node.path(OLDER)).unwrap();
         fs::remove_file(node.path(NEWEST)).unwrap();
@@ -220,14 +220,14 @@ fn a_log_that_lost_its_beginning_stops_a_node() {
 
 /// Epochs of batches are not under their CRC. The log kept its latest one, and was not dropped.
 #[test]
-fn a_batch_with_an_earlier_epoch_does_not_cost_the_log() {
+fn batch_with_earlier_epoch_keeps_log() {
     let damage = |node: &Node| node.write(SEGMENTS[2], batch(5, 0, &[topic("d", 4)]));
     expect(damage, &[], 6);
 }
 
 /// The index of a segment takes the last offsets of batches.
 #[test]
-fn a_segment_may_be_named_by_any_offset_of_its_first_batch() {
+fn segment_name_may_be_any_offset_of_first_batch() {
     for (to, expected) in [(3, &[][..]), (4, &[StartupEffect::Refuses])] {
         expect(|node| node.rename(SEGMENTS[1], &segment_name(Offset(to))), expected, 6);
     }
@@ -235,7 +235,7 @@ fn a_segment_may_be_named_by_any_offset_of_its_first_batch() {
 
 /// The swap file was there instead of the segment afterwards, unless one was being cleaned before it.
 #[test]
-fn a_segment_that_waits_takes_the_place_of_others() {
+fn swap_segment_replaces_others() {
     let swap = |node: &Node| node.write("00000000000000000002.log.swap", batch(2, 1, &[topic("e", 5)]));
     expect(swap, &[StartupEffect::SwapsSegment], 6);
     let cleaned = |node: &Node| {
@@ -247,7 +247,7 @@ fn a_segment_that_waits_takes_the_place_of_others() {
 
 /// "No readable meta.properties files found". Copies often lack it, so other files have to tell of a whole log dir.
 #[test]
-fn a_log_dir_without_its_identity_does_not_start() {
+fn log_dir_without_meta_properties_does_not_start() {
     let beside = |node: &Node, name: &str| fs::write(node.0.path().join(name), "").unwrap();
     expect(|node| beside(node, ".lock"), &[StartupEffect::Refuses], 6);
     let both = |node: &Node| {
@@ -259,7 +259,7 @@ fn a_log_dir_without_its_identity_does_not_start() {
 }
 
 #[test]
-fn a_record_that_recovery_cuts_off_stops_nobody() {
+fn truncated_bad_record_does_not_stop_node() {
     for is_cut_off in [true, false] {
         let node = Node::new();
         node.edit(SEGMENTS[2], |bytes| {

@@ -4,24 +4,24 @@
 mod filter;
 mod rows;
 
-use super::grid::{Cells, Column, Grid};
-use super::{Object, Step, Target, View};
+use super::grid::{Column, Grid, GridRow};
+use super::{Response, Selection, Target, View};
 use crate::ids::Uuid;
 use crate::image::Image;
-use crate::model::{Field, Form, Id, Kind, Line as Text, Type, Value};
-use crate::table::Row;
+use crate::model::{Field, FieldType, Id, Kind, Value, ValueFormat, ValueWriter as Text};
+use crate::table::RowIndex;
 use crate::text::{Thousands, escape};
 use crate::tree::{Node, quote};
 use crate::tui::keys::Command;
-use crate::tui::list::List;
+use crate::tui::list::ListCursor;
 use crate::tui::matcher::Matcher;
 use crate::tui::pen::Canvas;
 use crate::tui::theme::{self, Status};
 use crate::tui::work::{Task, take_result};
-use crate::tui::world::World;
-use filter::Typed;
+use crate::tui::world::Context;
+use filter::FilterInput;
 use ratatui::text::{Line, Span};
-use rows::Found;
+use rows::QueryResult;
 
 /// The part of a table that was drilled into.
 #[derive(Clone, Debug)]
@@ -29,24 +29,24 @@ pub(in crate::tui) struct Scope {
     /// Escaped.
     title: String,
     /// The rows, as `--where` takes them.
-    test: String,
+    condition: String,
     /// The topic whose partitions they are: they are contiguous and need no search.
     topic: Option<Uuid>,
 }
 
 /// The selection to restore in another state. It is kept by path, which survives recreating a topic.
 #[derive(Clone, Debug)]
-struct Kept {
+struct SavedSelection {
     path: String,
     /// The fallback cursor position.
-    place: usize,
+    index: usize,
 }
 
 #[derive(Debug)]
 pub(in crate::tui) struct TableView {
     kind: Kind,
     scope: Option<Scope>,
-    typed: Typed,
+    filter_input: FilterInput,
     /// The field of each column.
     fields: Vec<&'static Field>,
     /// Whether those are all fields, or the usual ones.
@@ -57,58 +57,58 @@ pub(in crate::tui) struct TableView {
     width: usize,
     /// How many rows there were last, without the filter.
     total: usize,
-    found: Option<Found>,
-    task: Option<Task<Found>>,
-    list: List,
+    result: Option<QueryResult>,
+    task: Option<Task<QueryResult>>,
+    list: ListCursor,
     /// The row to stay at while a filter is typed.
-    anchor: Option<Row>,
+    anchor: Option<RowIndex>,
     /// What to stay at in another state.
-    kept: Option<Kept>,
+    saved_selection: Option<SavedSelection>,
     /// Whether the first row is to be selected, whichever that will be.
-    at_top: bool,
-    lines: Vec<Cells>,
+    select_first: bool,
+    lines: Vec<GridRow>,
 }
 
 impl TableView {
-    pub(in crate::tui) fn open(kind: Kind, world: &World) -> Box<dyn View> {
-        Box::new(Self::new(kind, None, world))
+    pub(in crate::tui) fn open(kind: Kind, context: &Context) -> Box<dyn View> {
+        Box::new(Self::new(kind, None, context))
     }
 
     /// The rows that meet a condition, under a title of their own.
-    pub(in crate::tui) fn open_where(kind: Kind, title: &str, condition: &str, world: &World) -> Box<dyn View> {
-        let scope = Scope { title: escape(title).into_owned(), test: condition.to_owned(), topic: None };
-        Box::new(Self::new(kind, Some(scope), world))
+    pub(in crate::tui) fn open_where(kind: Kind, title: &str, condition: &str, context: &Context) -> Box<dyn View> {
+        let scope = Scope { title: escape(title).into_owned(), condition: condition.to_owned(), topic: None };
+        Box::new(Self::new(kind, Some(scope), context))
     }
 
     /// The partitions of a topic.
-    pub(in crate::tui) fn open_topic(id: Uuid, world: &World) -> Box<dyn View> {
-        let name = world.state.image().topics().by_id(id).map_or("", |topic| topic.name());
+    pub(in crate::tui) fn open_topic(id: Uuid, context: &Context) -> Box<dyn View> {
+        let name = context.state.image().topics().by_id(id).map_or("", |topic| topic.name());
         let scope =
-            Scope { title: escape(&quote(name)).into_owned(), test: format!("topicId = {id}"), topic: Some(id) };
-        Box::new(Self::new(Kind::Partition, Some(scope), world))
+            Scope { title: escape(&quote(name)).into_owned(), condition: format!("topicId = {id}"), topic: Some(id) };
+        Box::new(Self::new(Kind::Partition, Some(scope), context))
     }
 
-    fn new(kind: Kind, scope: Option<Scope>, world: &World) -> Self {
+    fn new(kind: Kind, scope: Option<Scope>, context: &Context) -> Self {
         let mut view = Self {
             kind,
             scope,
-            typed: Typed::default(),
+            filter_input: FilterInput::default(),
             fields: Vec::new(),
             all_fields: false,
             sorted: None,
             grid: Grid::default(),
             width: 0,
             total: 0,
-            found: None,
+            result: None,
             task: None,
-            list: List::under(1),
+            list: ListCursor::with_header(1),
             anchor: None,
-            kept: None,
-            at_top: false,
+            saved_selection: None,
+            select_first: false,
             lines: Vec::new(),
         };
         view.set_columns();
-        view.search(world);
+        view.run_query(context);
         view
     }
 
@@ -116,11 +116,14 @@ impl TableView {
         let is_one_topic = self.scope.as_ref().is_some_and(|scope| scope.topic.is_some());
         // Ids of 16 bytes and epochs take much room and say little: the details have them.
         let is_usual = |field: &Field| {
-            field.usual && field.kind != Type::Id && !field.volatile && !(is_one_topic && field.name == "topic")
+            field.usual
+                && field.value_type != FieldType::Id
+                && !field.volatile
+                && !(is_one_topic && field.name == "topic")
         };
         self.fields = self.kind.fields().filter(|field| self.all_fields || is_usual(field)).collect();
         let column = |(index, field): (usize, &&Field)| match field.name {
-            _ if field.kind.is_amount() => Column::number(&column_title(field)),
+            _ if field.value_type.is_numeric() => Column::number(&column_title(field)),
             name if index == 0 || ["name", "resource", "resourceName", "user"].contains(&name) => {
                 Column::subject(&column_title(field))
             }
@@ -130,8 +133,8 @@ impl TableView {
     }
 
     /// What the selected row contains.
-    fn enter(&self, world: &World) -> Step {
-        Step::Go(match self.node(self.list.cursor(), world) {
+    fn enter(&self, context: &Context) -> Response {
+        Response::Go(match self.node(self.list.cursor(), context) {
             Some(node @ Node::Topic(..)) => Target::Node(node),
             Some(Node::Object(Id::Broker(id))) => Target::Table {
                 kind: Kind::Partition,
@@ -139,30 +142,35 @@ impl TableView {
                 condition: format!("{id} in replicas"),
             },
             Some(_) => Target::Details,
-            None => return Step::Stay,
+            None => return Response::Handled,
         })
     }
 
     /// The cells of the rows on the screen.
-    fn read_lines(&mut self, world: &World, height: usize) {
-        let rows: Vec<Row> = (self.list.top()..self.len()).take(height).filter_map(|at| self.row(at)).collect();
-        let Some(found) = &self.found else { return };
-        let (tree, image) = (world.tree(), world.state.image());
-        self.lines = found.sheet.with_dependent(|_, table| {
+    fn read_lines(&mut self, context: &Context, height: usize) {
+        let rows: Vec<RowIndex> =
+            (self.list.top()..self.len()).take(height).filter_map(|index| self.row(index)).collect();
+        let Some(result) = &self.result else { return };
+        let (tree, image) = (context.tree(), context.state.image());
+        self.lines = result.owned_table.with_dependent(|_, table| {
             let mut cursor = table.cursor();
             let line = |row| {
-                let object = cursor.at(row)?;
+                let object = cursor.seek(row)?;
                 let node = tree.node(object.id().clone());
                 let cell = |field: &&Field| {
                     if ["replicas", "isr"].contains(&field.name)
-                        && !world.is_stopped()
+                        && !context.is_stopped()
                         && let Value::List(ids) = table.value(field, object)
                         && !ids.is_empty()
                     {
                         return broker_list(&ids, image);
                     }
                     let mut text = String::new();
-                    field.write(object, Some(table.derived()), &mut Text::new(&mut text, Form::Cell, table.reveals()));
+                    field.write(
+                        object,
+                        Some(table.derived()),
+                        &mut Text::new(&mut text, ValueFormat::Cell, table.reveals_secrets()),
+                    );
                     // The directory is the same for most files, and the name is what tells them apart.
                     if field.name == "path"
                         && let Some((_, name)) = text.rsplit_once('/')
@@ -176,11 +184,11 @@ impl TableView {
                         .cluster()
                         .brokers()
                         .get(id)
-                        .map_or(Status::Plain, |broker| super::overview::broker_state(broker, world).0),
-                    _ => world.status(&tree.note(&node)),
+                        .map_or(Status::Plain, |broker| super::overview::broker_state(broker, context).0),
+                    _ => context.status(&tree.annotation(&node)),
                 };
-                let style = if world.changed.contains(&node) { theme::CHANGED } else { theme::TEXT };
-                Some(Cells { status, style, cells: self.fields.iter().map(cell).collect() })
+                let style = if context.changed.contains(&node) { theme::CHANGED } else { theme::TEXT };
+                Some(GridRow { status, style, cells: self.fields.iter().map(cell).collect() })
             };
             rows.into_iter().filter_map(line).collect()
         });
@@ -191,7 +199,7 @@ impl TableView {
 /// `1,2,3`, with the brokers that are down struck out.
 fn broker_list(ids: &[Value], image: &Image) -> Line<'static> {
     let is_up = |id: &Value| {
-        let broker = id.number().and_then(|id| image.cluster().brokers().get(&id.try_into().ok()?));
+        let broker = id.as_i64().and_then(|id| image.cluster().brokers().get(&id.try_into().ok()?));
         broker.is_some_and(|broker| !broker.fenced)
     };
     let spans = ids
@@ -222,10 +230,10 @@ fn column_title(field: &Field) -> String {
 }
 
 impl View for TableView {
-    fn offers(&self) -> &'static [Command] {
+    fn commands(&self) -> &'static [Command] {
         match self.kind {
-            Kind::Topic | Kind::Broker => &[Command::Details, Command::Configs, Command::Sort, Command::All],
-            _ => &[Command::Sort, Command::All],
+            Kind::Topic | Kind::Broker => &[Command::Details, Command::Configs, Command::Sort, Command::ToggleAll],
+            _ => &[Command::Sort, Command::ToggleAll],
         }
     }
 
@@ -243,10 +251,10 @@ impl View for TableView {
         }
     }
 
-    fn summary(&self, _: &World) -> Option<String> {
-        let (shown, all) = (Thousands(self.len() as u64), Thousands(self.found.as_ref()?.all as u64));
+    fn summary(&self, _: &Context) -> Option<String> {
+        let (shown, all) = (Thousands(self.len() as u64), Thousands(self.result.as_ref()?.total as u64));
         Some(match &self.scope {
-            _ if self.typed.is_on() => format!("{shown} of {all} {}", self.typed.describe()),
+            _ if self.filter_input.is_active() => format!("{shown} of {all} {}", self.filter_input.describe()),
             Some(_) => crate::text::counted(shown, self.kind.name(), self.kind.plural()),
             None => shown.to_string(),
         })
@@ -256,49 +264,49 @@ impl View for TableView {
         self.total + usize::from(self.total > 0)
     }
 
-    fn selected(&self, world: &World) -> Option<Object> {
-        self.node(self.list.cursor(), world).map(Object::Node)
+    fn selected(&self, context: &Context) -> Option<Selection> {
+        self.node(self.list.cursor(), context).map(Selection::Node)
     }
 
-    fn act(&mut self, command: Command, world: &World, height: usize) -> Step {
+    fn handle(&mut self, command: Command, context: &Context, height: usize) -> Response {
         match command {
-            Command::Open => return self.enter(world),
+            Command::Open => return self.enter(context),
             Command::Left | Command::Right => self.grid.scroll(command == Command::Right),
-            Command::All => {
+            Command::ToggleAll => {
                 self.all_fields = !self.all_fields;
                 self.set_columns();
             }
-            _ => drop(self.list.go(command, height)),
+            _ => drop(self.list.handle(command, height)),
         }
-        Step::Stay
+        Response::Handled
     }
 
-    fn update(&mut self, world: &World, (width, height): (usize, usize)) {
+    fn update(&mut self, context: &Context, (width, height): (usize, usize)) {
         self.width = width;
-        if let Some(found) = take_result(&mut self.task) {
-            self.take(found, world);
+        if let Some(result) = take_result(&mut self.task) {
+            self.set_result(result, context);
         }
-        self.total = self.found.as_ref().map_or(self.total, |found| found.all);
+        self.total = self.result.as_ref().map_or(self.total, |result| result.total);
         self.grid.sorted = self
             .sorted
             .and_then(|(by, descending)| Some((self.fields.iter().position(|field| *field == by)?, descending)));
         self.list.fit(self.len(), height);
-        self.read_lines(world, self.list.page(height));
+        self.read_lines(context, self.list.page(height));
     }
 
-    fn draw(&self, _: &World, canvas: &mut Canvas<'_>) {
-        match (self.lines.is_empty(), &self.found) {
+    fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
+        match (self.lines.is_empty(), &self.result) {
             (false, _) => self.grid.draw(&self.lines, &self.list, canvas),
             (true, Some(_)) => Grid::draw_empty("none", canvas),
             (true, None) => Grid::draw_empty("reading …", canvas),
         }
     }
 
-    fn list(&self) -> &List {
+    fn list(&self) -> &ListCursor {
         &self.list
     }
 
-    fn list_mut(&mut self) -> &mut List {
+    fn list_mut(&mut self) -> &mut ListCursor {
         &mut self.list
     }
 
@@ -310,103 +318,103 @@ impl View for TableView {
     }
 
     /// Stays at the top unless the user has moved the cursor.
-    fn sort(&mut self, column: usize, world: &World) {
+    fn sort(&mut self, column: usize, context: &Context) {
         let Some(&field) = self.fields.get(column) else { return };
         // Counts have a plural unit, such as bytes, and start with the greatest; ids do not.
-        let is_count = field.kind.is_amount() && field.unit.ends_with('s');
+        let is_count = field.value_type.is_numeric() && field.unit.ends_with('s');
         let current = self.sorted.filter(|(by, _)| *by == field);
         self.sorted = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
-        self.at_top = self.list.cursor() == 0;
-        self.search(world);
+        self.select_first = self.list.cursor() == 0;
+        self.run_query(context);
     }
 
     fn has_rows(&self) -> bool {
-        self.found.is_some() && self.task.is_none()
+        self.result.is_some() && self.task.is_none()
     }
 
-    fn click(&mut self, (column, line): (usize, usize), double: bool, world: &World) -> Step {
+    fn click(&mut self, (column, line): (usize, usize), double: bool, context: &Context) -> Response {
         if line == 0 {
-            if let Some(place) = self.grid.column_at(column, self.width) {
-                self.sort(place, world);
+            if let Some(index) = self.grid.column_at(column, self.width) {
+                self.sort(index, context);
             }
-            return Step::Stay;
+            return Response::Handled;
         }
         let inside = self.list.select_line(line);
-        if inside && double { self.enter(world) } else { Step::Stay }
+        if inside && double { self.enter(context) } else { Response::Handled }
     }
 
-    fn busy(&self) -> Option<usize> {
+    fn progress(&self) -> Option<usize> {
         self.task.as_ref().map(Task::percent)
     }
 
     fn filter(&self) -> Option<&Matcher> {
-        Some(&self.typed.matcher)
+        Some(&self.filter_input.matcher)
     }
 
     fn begin_filter(&mut self) {
         self.anchor = self.row(self.list.cursor());
     }
 
-    fn set_filter(&mut self, text: &str, world: &World) {
-        if self.typed.set(text, self.kind) {
-            self.search(world);
+    fn set_filter(&mut self, text: &str, context: &Context) {
+        if self.filter_input.set(text, self.kind) {
+            self.run_query(context);
         }
     }
 
-    fn end_filter(&mut self, keep: bool, world: &World) -> Step {
-        let wrong = self.typed.wrong().map(str::to_owned);
-        if !keep || wrong.is_some() {
-            self.set_filter("", world);
+    fn end_filter(&mut self, keep: bool, context: &Context) -> Response {
+        let error = self.filter_input.error().map(str::to_owned);
+        if !keep || error.is_some() {
+            self.set_filter("", context);
         }
         self.anchor = None;
-        match wrong {
-            Some(wrong) if keep => Step::Say(wrong),
-            _ => Step::Stay,
+        match error {
+            Some(error) if keep => Response::Message(error),
+            _ => Response::Handled,
         }
     }
 
     fn filter_hint(&self) -> String {
-        if let Some(wrong) = self.typed.wrong() {
-            return wrong.to_owned();
+        if let Some(error) = self.filter_input.error() {
+            return error.to_owned();
         }
-        match (&self.task, self.typed.is_on()) {
+        match (&self.task, self.filter_input.is_active()) {
             (Some(task), _) => format!("{}%", task.percent()),
             (None, false) => filter::hint(self.kind).to_owned(),
-            (None, true) if self.len() == 0 && self.kind == Kind::Partition && self.typed.is_text() => {
+            (None, true) if self.len() == 0 && self.kind == Kind::Partition && self.filter_input.is_text() => {
                 "no topic or broker matches; for other columns use a condition: leader = 3, 2 in isr".to_owned()
             }
             (None, true) => format!("{} found", Thousands(self.len() as u64)),
         }
     }
 
-    fn reveal(&mut self, object: &Object, world: &World) -> bool {
-        let Object::Node(node) = object else { return false };
-        if self.found.is_none() {
+    fn reveal(&mut self, object: &Selection, context: &Context) -> bool {
+        let Selection::Node(node) = object else { return false };
+        if self.result.is_none() {
             // It is selected when the rows are there.
-            self.kept = Some(Kept { path: world.tree().path(node), place: 0 });
+            self.saved_selection = Some(SavedSelection { path: context.tree().path(node), index: 0 });
             return true;
         }
         self.select_node(node)
     }
 
-    fn reload(&mut self, world: &World) {
+    fn reload(&mut self, context: &Context) {
         // Handles of rows mean nothing in another state.
-        self.kept = self.to_keep(world);
-        self.found = None;
+        self.saved_selection = self.save_selection(context);
+        self.result = None;
         self.anchor = None;
         self.lines.clear();
-        self.search(world);
+        self.run_query(context);
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        let mut words = vec!["list".to_owned(), self.kind.plural().to_owned()];
-        let tests = self.scope.iter().map(|scope| scope.test.clone());
-        for test in tests.chain(self.typed.as_test(self.kind)) {
-            words.extend(["--where".to_owned(), test]);
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        let mut args = vec!["list".to_owned(), self.kind.plural().to_owned()];
+        let conditions = self.scope.iter().map(|scope| scope.condition.clone());
+        for condition in conditions.chain(self.filter_input.as_condition(self.kind)) {
+            args.extend(["--where".to_owned(), condition]);
         }
         if let Some((column, descending)) = self.sorted {
-            words.extend(["--sort".to_owned(), format!("{}{}", if descending { "-" } else { "" }, column.name)]);
+            args.extend(["--sort".to_owned(), format!("{}{}", if descending { "-" } else { "" }, column.name)]);
         }
-        words
+        args
     }
 }

@@ -1,177 +1,177 @@
 //! Filters and sorts the rows of a table, and tracks the selection.
 
-use super::{Kept, Scope, TableView};
+use super::{SavedSelection, Scope, TableView};
 use crate::model::Id;
-use crate::table::{Filter, Row, select, sort};
+use crate::table::{Filter, RowIndex, select, sort};
 use crate::tree::{Node, Tree};
-use crate::tui::world::{Sheet, World};
+use crate::tui::world::{Context, OwnedTable};
 use std::ops::Range;
 use std::sync::Arc;
 
 /// Which rows there are.
 #[derive(Debug)]
-pub(super) enum Rows {
+pub(super) enum RowSet {
     /// These of the table, in its order.
-    Places(Range<Row>),
+    Range(Range<RowIndex>),
     /// Those that a filter left, or in another order.
-    Chosen(Arc<Vec<Row>>),
+    Listed(Arc<Vec<RowIndex>>),
 }
 
-impl Rows {
+impl RowSet {
     /// The position of a row among them.
-    pub(super) fn place(&self, row: Row) -> Option<usize> {
+    pub(super) fn index_of(&self, row: RowIndex) -> Option<usize> {
         match self {
-            Self::Places(places) => places.contains(&row).then(|| row.saturating_sub(places.start) as usize),
-            Self::Chosen(rows) => rows.iter().position(|other| *other == row),
+            Self::Range(row_range) => row_range.contains(&row).then(|| row.saturating_sub(row_range.start) as usize),
+            Self::Listed(rows) => rows.iter().position(|other| *other == row),
         }
     }
 }
 
 /// What a task found.
 #[derive(Debug)]
-pub(super) struct Found {
-    pub(super) sheet: Arc<Sheet>,
-    pub(super) rows: Rows,
+pub(super) struct QueryResult {
+    pub(super) owned_table: Arc<OwnedTable>,
+    pub(super) rows: RowSet,
     /// How many there would be without the filter.
-    pub(super) all: usize,
+    pub(super) total: usize,
 }
 
 impl TableView {
     pub(super) fn len(&self) -> usize {
-        match self.found.as_ref().map(|found| &found.rows) {
-            Some(Rows::Places(places)) => places.len(),
-            Some(Rows::Chosen(rows)) => rows.len(),
+        match self.result.as_ref().map(|result| &result.rows) {
+            Some(RowSet::Range(row_range)) => row_range.len(),
+            Some(RowSet::Listed(rows)) => rows.len(),
             None => 0,
         }
     }
 
     /// The row at a place of what is shown.
-    pub(super) fn row(&self, place: usize) -> Option<Row> {
-        match &self.found.as_ref()?.rows {
-            Rows::Chosen(rows) => rows.get(place).copied(),
-            Rows::Places(places) => places.clone().nth(place),
+    pub(super) fn row(&self, index: usize) -> Option<RowIndex> {
+        match &self.result.as_ref()?.rows {
+            RowSet::Listed(rows) => rows.get(index).copied(),
+            RowSet::Range(row_range) => row_range.clone().nth(index),
         }
     }
 
-    fn id(&self, place: usize) -> Option<Id> {
-        let (row, found) = (self.row(place)?, self.found.as_ref()?);
-        found.sheet.with_dependent(|_, table| Some(table.cursor().at(row)?.id().clone()))
+    fn id(&self, index: usize) -> Option<Id> {
+        let (row, result) = (self.row(index)?, self.result.as_ref()?);
+        result.owned_table.with_dependent(|_, table| Some(table.cursor().seek(row)?.id().clone()))
     }
 
-    pub(super) fn node(&self, place: usize, world: &World) -> Option<Node> {
-        Some(world.tree().node(self.id(place)?))
+    pub(super) fn node(&self, index: usize, context: &Context) -> Option<Node> {
+        Some(context.tree().node(self.id(index)?))
     }
 
     /// Recomputes the rows, in the background unless the table is cached and unfiltered. Cancels earlier work.
-    pub(super) fn search(&mut self, world: &World) {
+    pub(super) fn run_query(&mut self, context: &Context) {
         self.task = None;
         let (kind, scope) = (self.kind, self.scope.clone());
-        let filter = self.typed.filter(kind);
+        let filter = self.filter_input.filter(kind);
         let sorted = self.sorted;
-        let test = scope.as_ref().is_some_and(|scope| scope.topic.is_none());
+        let has_condition = scope.as_ref().is_some_and(|scope| scope.topic.is_none());
         if filter.is_none()
             && sorted.is_none()
-            && !test
-            && let Some(sheet) = world.cached_sheet(kind)
+            && !has_condition
+            && let Some(owned_table) = context.cached_table(kind)
         {
-            let places = places(&sheet, scope.as_ref());
-            let found = Found { sheet, all: places.len(), rows: Rows::Places(places) };
-            self.take(found, world);
+            let row_range = row_range(&owned_table, scope.as_ref());
+            let result = QueryResult { owned_table, total: row_range.len(), rows: RowSet::Range(row_range) };
+            self.set_result(result, context);
             return;
         }
-        let shared = world.clone();
-        self.task = Some(world.work.start(move |watch| {
-            let sheet = shared.sheet(kind);
-            let places = places(&sheet, scope.as_ref());
-            let go_on = |done| watch.go_on(done);
-            let rows = sheet.with_dependent(|_, table| {
-                let tests: Vec<_> = scope
+        let shared = context.clone();
+        self.task = Some(context.executor.spawn(move |progress| {
+            let owned_table = shared.table(kind);
+            let row_range = row_range(&owned_table, scope.as_ref());
+            let advance = |done| progress.advance(done);
+            let rows = owned_table.with_dependent(|_, table| {
+                let conditions: Vec<_> = scope
                     .iter()
                     .filter(|scope| scope.topic.is_none())
-                    .filter_map(|scope| Filter::parse(&scope.test, kind).ok())
+                    .filter_map(|scope| Filter::parse(&scope.condition, kind).ok())
                     .collect();
-                let mut all = places.len();
+                let mut all = row_range.len();
                 let mut rows = None;
-                watch.expect(places.len());
-                if !tests.is_empty() {
-                    let kept = select(table, places.clone(), &tests, &go_on)?;
-                    all = kept.len();
-                    rows = Some(kept);
+                progress.set_total(row_range.len());
+                if !conditions.is_empty() {
+                    let saved = select(table, row_range.clone(), &conditions, &advance)?;
+                    all = saved.len();
+                    rows = Some(saved);
                 }
                 if let Some(filter) = filter {
-                    watch.expect(places.len());
-                    let filters: Vec<_> = tests.into_iter().chain([filter]).collect();
-                    rows = Some(select(table, places.clone(), &filters, &go_on)?);
+                    progress.set_total(row_range.len());
+                    let filters: Vec<_> = conditions.into_iter().chain([filter]).collect();
+                    rows = Some(select(table, row_range.clone(), &filters, &advance)?);
                 }
                 if let Some(sorted) = sorted {
                     let unsorted = match rows {
                         Some(rows) => rows,
-                        None => places.clone().collect(),
+                        None => row_range.clone().collect(),
                     };
-                    watch.expect(unsorted.len());
-                    rows = Some(sort(table, unsorted, &[sorted], &go_on)?);
+                    progress.set_total(unsorted.len());
+                    rows = Some(sort(table, unsorted, &[sorted], &advance)?);
                 }
-                Some((all, rows.map_or(Rows::Places(places), |rows| Rows::Chosen(rows.into()))))
+                Some((all, rows.map_or(RowSet::Range(row_range), |rows| RowSet::Listed(rows.into()))))
             });
             let (all, rows) = rows?;
-            Some(Found { sheet, rows, all })
+            Some(QueryResult { owned_table, rows, total: all })
         }));
     }
 
     /// Selects the row of a node. Returns whether there is one.
     pub(super) fn select_node(&mut self, node: &Node) -> bool {
-        let place = self.found.as_ref().and_then(|found| {
+        let index = self.result.as_ref().and_then(|result| {
             let id = node.object()?;
-            found.rows.place(found.sheet.with_dependent(|_, table| table.row_of(&id))?)
+            result.rows.index_of(result.owned_table.with_dependent(|_, table| table.find_row(&id))?)
         });
-        self.list.select(place.unwrap_or(self.list.cursor()));
-        place.is_some()
+        self.list.select(index.unwrap_or(self.list.cursor()));
+        index.is_some()
     }
 
     /// Shows what was found, at the row that was selected where it is still there.
-    pub(super) fn take(&mut self, found: Found, world: &World) {
+    pub(super) fn set_result(&mut self, result: QueryResult, context: &Context) {
         let before = self.anchor.or_else(|| self.row(self.list.cursor()));
-        let place = before.and_then(|row| found.rows.place(row));
-        self.found = Some(found);
+        let index = before.and_then(|row| result.rows.index_of(row));
+        self.result = Some(result);
         self.list.fit(self.len(), 0);
-        if std::mem::take(&mut self.at_top) && self.kept.is_none() {
+        if std::mem::take(&mut self.select_first) && self.saved_selection.is_none() {
             self.list.select(0);
             return;
         }
-        let Some(kept) = &mut self.kept else {
-            self.list.select(place.unwrap_or(0));
+        let Some(saved) = &mut self.saved_selection else {
+            self.list.select(index.unwrap_or(0));
             return;
         };
-        let node = world.tree().find(&kept.path).into_iter().next();
-        let place = kept.place;
+        let node = context.tree().find(&saved.path).into_iter().next();
+        let index = saved.index;
         if node.is_some_and(|node| self.select_node(&node)) {
-            self.kept = None;
+            self.saved_selection = None;
             return;
         }
         // The object does not exist in this state. Keep the cursor, and look again in the next one.
-        self.list.select(place);
-        if let Some(kept) = &mut self.kept {
-            kept.place = self.list.cursor();
+        self.list.select(index);
+        if let Some(saved) = &mut self.saved_selection {
+            saved.index = self.list.cursor();
         }
     }
 
     /// The selection to restore in another state.
-    pub(super) fn to_keep(&self, world: &World) -> Option<Kept> {
-        let place = self.list.cursor();
-        let waits = self.kept.as_ref().filter(|kept| kept.place == place);
-        if waits.is_some() || self.found.is_none() {
-            return self.kept.clone();
+    pub(super) fn save_selection(&self, context: &Context) -> Option<SavedSelection> {
+        let index = self.list.cursor();
+        let pending = self.saved_selection.as_ref().filter(|saved| saved.index == index);
+        if pending.is_some() || self.result.is_none() {
+            return self.saved_selection.clone();
         }
-        let tree = Tree::new(self.found.as_ref()?.sheet.borrow_owner(), world.secrets);
-        let path = tree.path(&tree.node(self.id(place)?));
-        Some(Kept { path, place })
+        let tree = Tree::new(self.result.as_ref()?.owned_table.borrow_owner(), context.secrets);
+        let path = tree.path(&tree.node(self.id(index)?));
+        Some(SavedSelection { path, index })
     }
 }
 
 /// The positions of the rows that may be shown.
-fn places(sheet: &Sheet, scope: Option<&Scope>) -> Range<Row> {
-    sheet.with_dependent(|_, table| match scope.and_then(|scope| scope.topic) {
-        Some(topic) => table.rows_of_topic(topic),
+fn row_range(owned_table: &OwnedTable, scope: Option<&Scope>) -> Range<RowIndex> {
+    owned_table.with_dependent(|_, table| match scope.and_then(|scope| scope.topic) {
+        Some(topic) => table.topic_rows(topic),
         None => table.rows(),
     })
 }

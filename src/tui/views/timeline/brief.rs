@@ -1,29 +1,29 @@
 //! The overview's panels of time: the latest events, and the lanes. Both lead to the timeline.
 
 use super::super::grid::{Column, Grid};
-use super::super::listing::{ListView, Listing, Row, Source};
-use super::super::{Object, Step, Target, View, arguments, rounded};
-use super::lanes::{self, FIXED, LABEL, Window};
-use super::{event_time, why_empty};
+use super::super::listing::{ListRow, ListView, Listing, RowSource};
+use super::super::{Response, Selection, Target, View, round_duration, split_args};
+use super::lanes::{self, FIXED_LINES, LABEL_WIDTH, Window};
+use super::{empty_message, event_time};
 use crate::tui::keys::Command;
-use crate::tui::list::List;
+use crate::tui::list::ListCursor;
 use crate::tui::pen::Canvas;
 use crate::tui::theme;
-use crate::tui::work::Watch;
-use crate::tui::world::World;
+use crate::tui::work::TaskProgress;
+use crate::tui::world::Context;
 
 const MAX_EVENTS: usize = 100;
 const MAX_BROKER_LANES: usize = 6;
 
 #[derive(Debug)]
-struct Latest;
+struct LatestEvents;
 
 /// The events up to the moment being shown, newest first.
-pub(in crate::tui::views) fn open_latest(world: &World) -> Box<dyn View> {
-    ListView::open(Latest, world)
+pub(in crate::tui::views) fn open_latest(context: &Context) -> Box<dyn View> {
+    ListView::open(LatestEvents, context)
 }
 
-impl Source for Latest {
+impl RowSource for LatestEvents {
     fn title(&self) -> String {
         "Latest events".to_owned()
     }
@@ -32,94 +32,96 @@ impl Source for Latest {
         vec![Column::number(""), Column::text("")]
     }
 
-    fn load(&self, world: &World, _: bool, _: &Watch) -> Option<Listing> {
-        let events = world.events.iter().flat_map(|log| log.top_level().rev());
-        let rows =
-            events.filter(|(_, event)| event.start.offset <= world.here.offset).take(MAX_EVENTS).map(|(_, event)| {
-                let row = Row::new(event.status, [&event_time(event.start.time, world.here.time), &event.summary]);
-                row.styled(0, theme::DIM).leading_to(Target::Event(event.start.offset))
-            });
-        Some(Listing::new(rows.collect(), why_empty(world)).with_summary(""))
+    fn load(&self, context: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
+        let events = context.events.iter().flat_map(|log| log.top_level().rev());
+        let rows = events.filter(|(_, event)| event.start.offset <= context.moment.offset).take(MAX_EVENTS).map(
+            |(_, event)| {
+                let row =
+                    ListRow::new(event.status, [&event_time(event.start.time, context.moment.time), &event.summary]);
+                row.styled(0, theme::DIM).with_target(Target::Event(event.start.offset))
+            },
+        );
+        Some(Listing::new(rows.collect(), empty_message(context)).with_summary(""))
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        arguments("history")
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("history")
     }
 }
 
 #[derive(Debug, Default)]
-struct Strip {
+struct TimelineStrip {
     width: usize,
     height: usize,
-    list: List,
+    list: ListCursor,
 }
 
 pub(in crate::tui::views) fn open_strip() -> Box<dyn View> {
-    Box::new(Strip::default())
+    Box::new(TimelineStrip::default())
 }
 
-impl View for Strip {
+impl View for TimelineStrip {
     fn title(&self) -> String {
         "Timeline".to_owned()
     }
 
-    fn summary(&self, world: &World) -> Option<String> {
-        let (first, last) = world.events.as_ref()?.range?;
-        Some(rounded(last.since(first)).to_string())
+    fn summary(&self, context: &Context) -> Option<String> {
+        let (first, last) = context.events.as_ref()?.range?;
+        Some(round_duration(last.millis_since(first)).to_string())
     }
 
     fn height(&self) -> usize {
         self.height
     }
 
-    fn selected(&self, _: &World) -> Option<Object> {
+    fn selected(&self, _: &Context) -> Option<Selection> {
         None
     }
 
-    fn act(&mut self, command: Command, world: &World, _: usize) -> Step {
-        if command == Command::Open { Step::Go(Target::Event(world.here.offset)) } else { Step::Stay }
+    fn handle(&mut self, command: Command, context: &Context, _: usize) -> Response {
+        if command == Command::Open { Response::Go(Target::Event(context.moment.offset)) } else { Response::Handled }
     }
 
-    fn click(&mut self, (column, _): (usize, usize), _: bool, world: &World) -> Step {
-        let event = world.events.as_ref().and_then(|log| {
-            let time = Window::new(log.range?, 0, 0, self.width).time(column.checked_sub(LABEL)? as isize);
+    fn click(&mut self, (column, _): (usize, usize), _: bool, context: &Context) -> Response {
+        let event = context.events.as_ref().and_then(|log| {
+            let time = Window::new(log.range?, 0, 0, self.width).time(column.checked_sub(LABEL_WIDTH)? as isize);
             log.top_level().rfind(|(_, event)| event.start.time.0 <= time)
         });
-        event.map_or(Step::Stay, |(_, event)| Step::Go(Target::Event(event.start.offset)))
+        event.map_or(Response::Handled, |(_, event)| Response::Go(Target::Event(event.start.offset)))
     }
 
-    fn update(&mut self, world: &World, (width, _): (usize, usize)) {
+    fn update(&mut self, context: &Context, (width, _): (usize, usize)) {
         self.width = width;
         // While the log is being read, the room for its lanes is kept free.
-        let brokers = match &world.events {
+        let brokers = match &context.events {
             Some(log) => log.range.map(|_| log.brokers.len()),
-            None => Some(world.state.image().cluster().brokers().len()),
+            None => Some(context.state.image().cluster().brokers().len()),
         };
-        self.height =
-            brokers.map_or(1, |brokers| FIXED - usize::from(world.here.is_end) + brokers.clamp(1, MAX_BROKER_LANES));
+        self.height = brokers
+            .map_or(1, |brokers| FIXED_LINES - usize::from(context.moment.is_end) + brokers.clamp(1, MAX_BROKER_LANES));
     }
 
-    fn draw(&self, world: &World, canvas: &mut Canvas<'_>) {
-        match world.events.as_ref().and_then(|log| Some((log, log.range?))) {
+    fn draw(&self, context: &Context, canvas: &mut Canvas<'_>) {
+        match context.events.as_ref().and_then(|log| Some((log, log.range?))) {
             Some((log, range)) => {
-                let cursor = world.here.time.filter(|_| !world.here.is_end).map(|time| time.0);
+                let cursor = context.moment.time.filter(|_| !context.moment.is_end).map(|time| time.0);
                 lanes::draw(log, Window::new(range, 0, 0, self.width), cursor, canvas);
             }
-            None => Grid::draw_empty(why_empty(world), canvas),
+            None => Grid::draw_empty(empty_message(context), canvas),
         }
     }
 
-    fn reload(&mut self, _: &World) {}
+    fn reload(&mut self, _: &Context) {}
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        arguments("history")
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("history")
     }
 
-    fn list(&self) -> &List {
+    fn list(&self) -> &ListCursor {
         &self.list
     }
 
-    fn list_mut(&mut self) -> &mut List {
+    fn list_mut(&mut self) -> &mut ListCursor {
         &mut self.list
     }
 }

@@ -10,7 +10,7 @@
 //!                                         12:36:02 ▲
 //! ```
 
-use crate::history::{BrokerState, Interval, IntervalKind, Point};
+use crate::history::{BrokerPhase, Interval, IntervalKind, LogPoint};
 use crate::ids::Timestamp;
 use crate::text::Clock;
 use crate::tui::events::EventLog;
@@ -24,10 +24,10 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 /// Columns for the names of the lanes.
-pub(super) const LABEL: usize = 15;
+pub(super) const LABEL_WIDTH: usize = 15;
 /// The lines besides those of brokers: axis, leader, out of sync, offline, changes and cursor.
-pub(super) const FIXED: usize = 6;
-const DAY: i64 = 86_400_000;
+pub(super) const FIXED_LINES: usize = 6;
+const DAY_MS: i64 = 86_400_000;
 
 /// The stretch of time on the screen, in milliseconds. Timestamps come from the log, so they may be anything.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,12 +41,12 @@ pub(super) struct Window {
 
 impl Window {
     /// The range, halved `zoom` times and placed around `center`, in a pane `width` wide.
-    pub(super) fn new((first, last): (Point, Point), zoom: u32, center: i64, width: usize) -> Self {
-        let whole = last.since(first).max(1);
-        let length = (whole >> zoom).max(1);
-        let latest = first.time.0.saturating_add(whole - length);
+    pub(super) fn new((first, last): (LogPoint, LogPoint), zoom: u32, center: i64, width: usize) -> Self {
+        let full_length = last.millis_since(first).max(1);
+        let length = (full_length >> zoom).max(1);
+        let latest = first.time.0.saturating_add(full_length - length);
         let start = center.saturating_sub(length / 2).clamp(first.time.0, latest);
-        Self { start, length, columns: width.saturating_sub(LABEL + 1).max(1) }
+        Self { start, length, columns: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
     }
 
     pub(super) fn length(self) -> i64 {
@@ -71,7 +71,7 @@ impl Window {
     }
 
     /// The columns that a stretch of time touches, so that even the shortest outage gets one.
-    fn columns(self, start: Point, end: Point) -> Option<RangeInclusive<usize>> {
+    fn columns(self, start: LogPoint, end: LogPoint) -> Option<RangeInclusive<usize>> {
         let (start, end) = (start.time.0, end.time.0.max(start.time.0));
         let is_visible = end >= self.start && start.saturating_sub(self.start) <= self.length;
         is_visible.then(|| self.column(start)..=self.column(end))
@@ -175,7 +175,7 @@ pub(super) fn draw(log: &EventLog, window: Window, cursor: Option<i64>, canvas: 
                 let (column, clock) = (window.column(time), format!("{:#}", Clock(Timestamp(time))));
                 let mut pen = canvas.line(line);
                 let fits_right = column + clock.len() + 2 <= window.columns;
-                pen.skip((LABEL + column).saturating_sub(if fits_right { 0 } else { clock.len() + 1 }));
+                pen.skip((LABEL_WIDTH + column).saturating_sub(if fits_right { 0 } else { clock.len() + 1 }));
                 pen.write(&if fits_right { format!("▲ {clock}") } else { format!("{clock} ▲") }, theme::ACCENT);
             }
         }
@@ -198,7 +198,7 @@ fn broker_lanes(
         return Vec::new();
     }
     let failed = visible.iter().filter_map(|(interval, _)| match interval.kind {
-        IntervalKind::Broker { id, state: BrokerState::Down } if log.brokers.len() > room => Some(id),
+        IntervalKind::Broker { id, state: BrokerPhase::Down } if log.brokers.len() > room => Some(id),
         _ => None,
     });
     let failed: BTreeSet<i32> = failed.collect();
@@ -223,9 +223,9 @@ fn broker_lanes(
             && let Some((_, cells)) = lane_of.get(&id).and_then(|lane| lanes.get_mut(*lane))
         {
             let cell = match state {
-                BrokerState::Up => Cell::Up,
-                BrokerState::ShuttingDown | BrokerState::Stopped | BrokerState::Starting => Cell::Stopped,
-                BrokerState::Down => Cell::Down,
+                BrokerPhase::Up => Cell::Up,
+                BrokerPhase::ShuttingDown | BrokerPhase::Stopped | BrokerPhase::Starting => Cell::Stopped,
+                BrokerPhase::Down => Cell::Down,
             };
             fill(cells, columns, cell);
         }
@@ -235,7 +235,7 @@ fn broker_lanes(
 
 fn draw_cells(name: &str, cells: &[Cell], line: usize, canvas: &mut Canvas<'_>) {
     let mut pen = canvas.line(line);
-    pen.write_cell(&format!(" {name}"), LABEL, false, theme::TEXT);
+    pen.write_cell(&format!(" {name}"), LABEL_WIDTH, false, theme::TEXT);
     for run in cells.chunk_by(|a, b| a == b) {
         let (glyph, style) = run.first().map_or(Cell::Absent, |cell| *cell).glyph();
         pen.write(&glyph.repeat(run.len()), style);
@@ -267,7 +267,7 @@ fn draw_leaders(
         let (id, first) = (id.to_string(), columns.clone().find(|column| cells.get(*column) == Some(&Cell::Up)));
         if let Some(first) = first.filter(|first| first + id.len() < *columns.end()) {
             let mut pen = canvas.line(line);
-            pen.skip(LABEL + first);
+            pen.skip(LABEL_WIDTH + first);
             pen.write(&id, theme::TITLE);
         }
     }
@@ -275,17 +275,21 @@ fn draw_leaders(
 
 /// A lane of bars. The scale is the square root, and any count gets a bar, so that one of thousands still shows.
 fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[Cell], line: usize, canvas: &mut Canvas<'_>) {
-    let greatest = counts.iter().copied().max().unwrap_or(0).max(4);
-    let levels = counts.iter().map(|count| ((*count as f64 / greatest as f64).sqrt() * 8.0).ceil() as u64);
-    let area =
-        Rect { x: canvas.area.x + LABEL as u16, y: canvas.area.y + line as u16, width: counts.len() as u16, height: 1 };
+    let max_count = counts.iter().copied().max().unwrap_or(0).max(4);
+    let levels = counts.iter().map(|count| ((*count as f64 / max_count as f64).sqrt() * 8.0).ceil() as u64);
+    let area = Rect {
+        x: canvas.area.x + LABEL_WIDTH as u16,
+        y: canvas.area.y + line as u16,
+        width: counts.len() as u16,
+        height: 1,
+    };
     canvas.line(line).write(&format!(" {name}"), theme::TEXT);
     Sparkline::default().data(levels).max(8).style(style).render(area.intersection(canvas.area), canvas.buffer);
     for (column, _) in
         unknown.iter().zip(counts).enumerate().filter(|(_, (cell, count))| **cell == Cell::Unknown && **count == 0)
     {
         let mut pen = canvas.line(line);
-        pen.skip(LABEL + column);
+        pen.skip(LABEL_WIDTH + column);
         pen.write("?", theme::DIM.fg(ratatui::style::Color::Reset));
     }
 }
@@ -294,19 +298,19 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[Cell], line:
 fn draw_axis(window: Window, line: usize, canvas: &mut Canvas<'_>) {
     const STEPS: [i64; 18] =
         [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400];
-    let least = (window.length / window.columns as i64).saturating_mul(10);
+    let min_step = (window.length / window.columns as i64).saturating_mul(10);
     let step = STEPS
         .into_iter()
         .map(|seconds| seconds * 1000)
-        .find(|step| *step >= least)
-        .unwrap_or((least / DAY).saturating_add(1).saturating_mul(DAY));
+        .find(|step| *step >= min_step)
+        .unwrap_or((min_step / DAY_MS).saturating_add(1).saturating_mul(DAY_MS));
     let start = Clock(Timestamp(window.start)).to_string();
     canvas.line(line).write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
     let first = window.start.saturating_add((step - window.start.rem_euclid(step)) % step);
     let ticks = std::iter::successors(Some(first), |time| time.checked_add(step));
     for time in ticks.take_while(|time| window.contains(*time)) {
         // `2026-03-02 17:45:10`
-        let part = if time % DAY == 0 && step >= 60_000 {
+        let part = if time % DAY_MS == 0 && step >= 60_000 {
             5..10
         } else if step >= 60_000 {
             11..16
@@ -315,8 +319,8 @@ fn draw_axis(window: Window, line: usize, canvas: &mut Canvas<'_>) {
         };
         let label = format!("╷{}", Clock(Timestamp(time)).to_string().get(part).unwrap_or_default());
         let mut pen = canvas.line(line);
-        pen.skip(LABEL + window.column(time));
-        if label.chars().count() <= pen.left() {
+        pen.skip(LABEL_WIDTH + window.column(time));
+        if label.chars().count() <= pen.remaining() {
             pen.write(&label, theme::DIM);
         }
     }
@@ -328,8 +332,8 @@ mod tests {
     use crate::ids::Offset;
 
     #[test]
-    fn columns_and_times_agree_whatever_the_clock_says() {
-        let point = |time| Point { offset: Offset(0), time: Timestamp(time) };
+    fn columns_and_times_round_trip_for_any_range() {
+        let point = |time| LogPoint { offset: Offset(0), time: Timestamp(time) };
         for (first, last) in [(0, 1000), (17, 1_000_003), (i64::MIN, i64::MAX), (0, i64::MAX)] {
             for zoom in [0, 3] {
                 let window = Window::new((point(first), point(last)), zoom, 500, 100);

@@ -5,28 +5,28 @@ mod lanes;
 
 pub(super) use brief::{open_latest, open_strip};
 
-use super::grid::{Cells, Column, Grid};
+use super::grid::{Column, Grid, GridRow};
 use super::records::{is_at_offset, record_at};
-use super::{About, Object, Step, Target, View, arguments, rounded};
+use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::ids::{Offset, Timestamp};
 use crate::page::{Page, Row, Tone};
 use crate::text::{Clock, Thousands, counted, escape};
 use crate::tui::events::{EventLog, EventRow};
 use crate::tui::keys::Command;
 use crate::tui::layout::Placement;
-use crate::tui::list::List;
+use crate::tui::list::ListCursor;
 use crate::tui::matcher::Matcher;
 use crate::tui::pen::Canvas;
 use crate::tui::theme::{self, Status};
-use crate::tui::world::World;
-use lanes::{FIXED, LABEL, Window};
+use crate::tui::world::Context;
+use lanes::{FIXED_LINES, LABEL_WIDTH, Window};
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use std::collections::HashSet;
 use std::sync::Arc;
 
 /// The narrowest window, in milliseconds.
-const MIN_WINDOW: i64 = 2000;
+const MIN_WINDOW_MS: i64 = 2000;
 /// The most steps of an event that its details list.
 const MAX_STEPS: usize = 200;
 
@@ -41,9 +41,9 @@ struct TimelineView {
     shown: Vec<(usize, bool)>,
     /// How many rows there are while nothing is unfolded or filtered.
     event_count: usize,
-    list: List,
+    list: ListCursor,
     grid: Grid,
-    lines: Vec<Cells>,
+    lines: Vec<GridRow>,
     /// The cursor's time while it is moved along the lanes, and the line that this selected. Otherwise the cursor is
     /// at the selected event.
     cursor: Option<(i64, usize)>,
@@ -54,18 +54,18 @@ struct TimelineView {
     /// The lines of the lanes and the rule below them.
     lanes_height: usize,
     /// The offset whose event is to be selected once the events are there.
-    wanted: Option<Offset>,
-    details: Option<(usize, Arc<About>)>,
+    pending_offset: Option<Offset>,
+    details: Option<(usize, Arc<CustomDetails>)>,
 }
 
-pub(super) fn open(world: &World) -> Box<dyn View> {
+pub(super) fn open(context: &Context) -> Box<dyn View> {
     let grid = Grid::new(vec![Column::number(""), Column::text("")]);
-    Box::new(TimelineView { grid, wanted: Some(world.here.offset), ..TimelineView::default() })
+    Box::new(TimelineView { grid, pending_offset: Some(context.moment.offset), ..TimelineView::default() })
 }
 
 /// Why there are no events.
-fn why_empty(world: &World) -> &'static str {
-    match &world.events {
+fn empty_message(context: &Context) -> &'static str {
+    match &context.events {
         None => "reading the log …",
         Some(log) if log.range.is_none() => "A snapshot without a log has no timeline.",
         Some(_) => "No event in this log.",
@@ -107,20 +107,20 @@ impl TimelineView {
         let (mut index, mut inside_match) = (0, 0);
         while let Some(row) = log.rows.get(index) {
             let matches = index < inside_match || has_hit(index, index + 1);
-            let is_shown = matches || !self.matcher.negated && has_hit(index, row.next);
-            let is_unfolded = is_shown && row.next > index + 1 && matches == self.toggled.contains(&index);
+            let is_shown = matches || !self.matcher.negated && has_hit(index, row.subtree_end);
+            let is_unfolded = is_shown && row.subtree_end > index + 1 && matches == self.toggled.contains(&index);
             self.shown.extend(is_shown.then_some((index, is_unfolded)));
-            inside_match = inside_match.max(if matches { row.next } else { 0 });
-            index = if is_unfolded { index + 1 } else { row.next };
+            inside_match = inside_match.max(if matches { row.subtree_end } else { 0 });
+            index = if is_unfolded { index + 1 } else { row.subtree_end };
         }
         self.list.fit(self.shown.len(), 0);
         self.list.select(self.shown.partition_point(|(index, _)| *index <= selected).saturating_sub(1));
     }
 
     /// Selects the last visible event that passes a test, or else the first.
-    fn select_last(&mut self, test: impl Fn(&EventRow) -> bool) {
-        let is_it = |line: &usize| self.row(*line).is_some_and(|row| row.title.is_some() && test(row));
-        self.list.select((0..self.shown.len()).rfind(is_it).unwrap_or(0));
+    fn select_last(&mut self, predicate: impl Fn(&EventRow) -> bool) {
+        let is_match = |line: &usize| self.row(*line).is_some_and(|row| row.title.is_some() && predicate(row));
+        self.list.select((0..self.shown.len()).rfind(is_match).unwrap_or(0));
     }
 
     /// Moves the cursor to a column of the lanes, and selects the event that was then the latest.
@@ -137,22 +137,23 @@ impl TimelineView {
         // On a row that has nothing inside, fold the event that it belongs to.
         let index = self.shown.get(cursor)?.0;
         let mut above = self.shown.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
-        let index = above.find(|above| log.rows.get(*above).is_some_and(|row| row.next > index.max(above + 1)))?;
+        let index =
+            above.find(|above| log.rows.get(*above).is_some_and(|row| row.subtree_end > index.max(above + 1)))?;
         if !self.toggled.remove(&index) {
             self.toggled.insert(index);
         }
         let before = self.shown.len();
         self.list_rows();
-        self.list.look_ahead(self.shown.len().saturating_sub(before), self.height);
+        self.list.show_after(self.shown.len().saturating_sub(before), self.height);
         Some(())
     }
 
-    fn cells(&self, line: usize, world: &World) -> Option<Cells> {
+    fn cells(&self, line: usize, context: &Context) -> Option<GridRow> {
         let (log, (index, is_unfolded), row) = (self.log.as_ref()?, *self.shown.get(line)?, self.row(line)?);
         let time = row.title.as_ref().map(|_| event_time(row.start.time, log.range.map(|(_, last)| last.time)));
         let (arrow, text) = match (&row.title, is_unfolded) {
             (Some(title), true) => ("▾ ", title),
-            _ if row.next > index + 1 => ("▸ ", &row.summary),
+            _ if row.subtree_end > index + 1 => ("▸ ", &row.summary),
             _ => ("  ", &row.summary),
         };
         let text = Line::from_iter([
@@ -160,33 +161,33 @@ impl TimelineView {
             Span::raw(escape(text).into_owned()),
         ]);
         // At the moment being shown it has not happened yet.
-        let style = if row.start.offset > world.here.offset { theme::DIM } else { theme::TEXT };
-        Some(Cells {
+        let style = if row.start.offset > context.moment.offset { theme::DIM } else { theme::TEXT };
+        Some(GridRow {
             status: row.status,
             style,
             cells: vec![Span::styled(time.unwrap_or_default(), theme::DIM).into(), text],
         })
     }
 
-    fn describe(&self, index: usize, world: &World) -> Option<About> {
+    fn describe(&self, index: usize, context: &Context) -> Option<CustomDetails> {
         let log = self.log.as_ref()?;
         // An effect is described by its event.
         let index = log.rows.get(..=index)?.iter().rposition(|row| row.title.is_some())?;
         let event = log.rows.get(index)?;
         let (start, end) = (event.start, event.end);
         let tone = match event.status {
-            Status::Error => Tone::Bad,
-            Status::Warning => Tone::Notice,
+            Status::Error => Tone::Error,
+            Status::Warning => Tone::Warning,
             _ => Tone::Heading,
         };
         let mut page = Page::default();
         page.line(event.title.as_ref()?, tone);
-        let inside = log.rows.get(index + 1..event.next)?.iter().filter(|row| row.depth == event.depth + 1);
+        let inside = log.rows.get(index + 1..event.subtree_end)?.iter().filter(|row| row.depth == event.depth + 1);
         let (timed, effects): (Vec<_>, Vec<_>) =
-            inside.take(MAX_STEPS).partition(|row| row.title.is_some() && end.since(start) >= 1000);
+            inside.take(MAX_STEPS).partition(|row| row.title.is_some() && end.millis_since(start) >= 1000);
         effects.iter().for_each(|row| page.line(format!("• {}", row.summary), None));
         let steps = timed.iter().map(|row| Row::new(event_time(row.start.time, Some(start.time)), &row.summary));
-        let until = if end.since(start) < 1000 {
+        let until = if end.millis_since(start) < 1000 {
             String::new()
         } else {
             format!(" to {}", event_time(end.time, Some(start.time)))
@@ -198,12 +199,12 @@ impl TimelineView {
         };
         let mut rows: Vec<Row> = steps.collect();
         rows.push(Row::new("when", format!("{}{until} UTC", Clock(start.time))));
-        rows.push(Row::new("offsets", offsets).leading_to(format!("@{}", start.offset)));
-        rows.extend(event.object.as_ref().map(|object| Row::new("object", object).leading_to(object)));
+        rows.push(Row::new("offsets", offsets).with_link(format!("@{}", start.offset)));
+        rows.extend(event.object.as_ref().map(|object| Row::new("object", object).with_link(object)));
         page.rows(rows);
         let record =
-            record_at(world.state.image().log(), start.offset).filter(|at| is_at_offset(world, *at, start.offset));
-        Some(About { title: "Event".to_owned(), path: event.object.clone().unwrap_or_default(), record, page })
+            record_at(context.state.image().log(), start.offset).filter(|at| is_at_offset(context, *at, start.offset));
+        Some(CustomDetails { title: "Event".to_owned(), path: event.object.clone().unwrap_or_default(), record, page })
     }
 }
 
@@ -212,14 +213,15 @@ impl View for TimelineView {
         "Timeline".to_owned()
     }
 
-    fn summary(&self, _: &World) -> Option<String> {
+    fn summary(&self, _: &Context) -> Option<String> {
         let (log, window) = (self.log.as_ref()?, self.window()?);
         let (first, last) = log.range?;
         let events = counted(Thousands(log.times.len() as u64), "event", "events");
-        let zoom = if self.zoom > 0 { format!(", zoomed to {}", rounded(window.length())) } else { String::new() };
+        let zoom =
+            if self.zoom > 0 { format!(", zoomed to {}", round_duration(window.length())) } else { String::new() };
         let filter =
             if self.matcher.is_empty() { String::new() } else { format!(", with {}", escape(self.matcher.text())) };
-        Some(format!("{events} in {}{zoom}{filter}", rounded(last.since(first))))
+        Some(format!("{events} in {}{zoom}{filter}", round_duration(last.millis_since(first))))
     }
 
     fn height(&self) -> usize {
@@ -230,7 +232,7 @@ impl View for TimelineView {
         Placement::BelowIfTall
     }
 
-    fn offers(&self) -> &'static [Command] {
+    fn commands(&self) -> &'static [Command] {
         &[Command::Unfold, Command::Diff, Command::Zoom(true), Command::Zoom(false)]
     }
 
@@ -238,52 +240,53 @@ impl View for TimelineView {
         "go there"
     }
 
-    fn selected(&self, _: &World) -> Option<Object> {
-        self.details.as_ref().map(|(_, about)| Object::About(about.clone()))
+    fn selected(&self, _: &Context) -> Option<Selection> {
+        self.details.as_ref().map(|(_, about)| Selection::Custom(about.clone()))
     }
 
-    fn act(&mut self, command: Command, world: &World, height: usize) -> Step {
+    fn handle(&mut self, command: Command, context: &Context, height: usize) -> Response {
         let event = self.row(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
         match (command, self.window().zip(self.cursor_time()), event) {
             (Command::Open, Some((_, time)), _) if self.cursor.is_some() => {
-                return Step::Go(Target::Time(Timestamp(time)));
+                return Response::Go(Target::Time(Timestamp(time)));
             }
-            (Command::Open, _, Some((_, last))) => return Step::Go(Target::Moment(last)),
-            (Command::Diff, ..) if world.mark.is_some() => return Step::Go(Target::View(super::ViewId::Changes)),
-            (Command::Diff, _, Some((first, last))) => return Step::Go(Target::Changes(first.plus(-1), last)),
+            (Command::Open, _, Some((_, last))) => return Response::Go(Target::Moment(last)),
+            (Command::Diff, ..) if context.mark.is_some() => return Response::Go(Target::View(super::ViewId::Changes)),
+            (Command::Diff, _, Some((first, last))) => return Response::Go(Target::Changes(first.plus(-1), last)),
             (Command::Unfold, ..) => drop(self.toggle()),
             (Command::Left, Some((window, time)), _) => drop(self.move_to(window.column(time) as isize - 1)),
             (Command::Right, Some((window, time)), _) => drop(self.move_to(window.column(time) as isize + 1)),
             (Command::Zoom(closer), Some((window, time)), _) => {
-                let deeper = self.zoom + u32::from(window.length() >= 2 * MIN_WINDOW);
+                let deeper = self.zoom + u32::from(window.length() >= 2 * MIN_WINDOW_MS);
                 (self.zoom, self.center) = (if closer { deeper } else { self.zoom.saturating_sub(1) }, time);
             }
-            _ if self.list.go(command, height) => self.cursor = None,
+            _ if self.list.handle(command, height) => self.cursor = None,
             _ => {}
         }
-        Step::Stay
+        Response::Handled
     }
 
-    fn click(&mut self, (column, line): (usize, usize), double: bool, world: &World) -> Step {
+    fn click(&mut self, (column, line): (usize, usize), double: bool, context: &Context) -> Response {
         if line < self.lanes_height {
-            column.checked_sub(LABEL).and_then(|column| self.move_to(column as isize));
+            column.checked_sub(LABEL_WIDTH).and_then(|column| self.move_to(column as isize));
         } else if self.list.select_line(line) {
             self.cursor = None;
         }
-        if double { self.act(Command::Open, world, 1) } else { Step::Stay }
+        if double { self.handle(Command::Open, context, 1) } else { Response::Handled }
     }
 
-    fn update(&mut self, world: &World, (width, height): (usize, usize)) {
-        if self.log.as_ref().map(Arc::as_ptr) != world.events.as_ref().map(Arc::as_ptr) {
+    fn update(&mut self, context: &Context, (width, height): (usize, usize)) {
+        if self.log.as_ref().map(Arc::as_ptr) != context.events.as_ref().map(Arc::as_ptr) {
             // Indexes mean nothing in another history. The last event stays the last while the log is followed.
             let selected = self.row(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.shown.len());
-            self.wanted = self.wanted.or(selected.map(|row| row.start.offset)).or(Some(world.here.offset));
+            self.pending_offset =
+                self.pending_offset.or(selected.map(|row| row.start.offset)).or(Some(context.moment.offset));
             (self.log, self.toggled, self.details, self.shown) =
-                (world.events.clone(), HashSet::new(), None, Vec::new());
+                (context.events.clone(), HashSet::new(), None, Vec::new());
             self.event_count = self.log.as_ref().map_or(0, |log| log.top_level().count());
             self.list_rows();
         }
-        if let Some(offset) = self.wanted.take_if(|_| self.log.is_some()) {
+        if let Some(offset) = self.pending_offset.take_if(|_| self.log.is_some()) {
             self.select_last(|row| row.start.offset <= offset);
             self.cursor = None;
         }
@@ -293,23 +296,26 @@ impl View for TimelineView {
         {
             self.center = time;
         }
-        let lanes =
-            self.log.as_ref().filter(|log| log.range.is_some() && height >= 8).map(|log| FIXED + log.brokers.len() + 1);
+        let lanes = self
+            .log
+            .as_ref()
+            .filter(|log| log.range.is_some() && height >= 8)
+            .map(|log| FIXED_LINES + log.brokers.len() + 1);
         // The lanes also get the room that a short list of events leaves.
         let room = (height * 11 / 20).max(height.saturating_sub(self.shown.len().max(self.event_count) + 1));
         self.lanes_height = lanes.map_or(0, |lanes| lanes.min(room));
         self.list.set_header(self.lanes_height);
         self.list.fit(self.shown.len(), height);
         self.lines =
-            (self.list.top()..).take(self.list.page(height)).map_while(|line| self.cells(line, world)).collect();
+            (self.list.top()..).take(self.list.page(height)).map_while(|line| self.cells(line, context)).collect();
         self.grid.measure(&self.lines);
         let index = self.shown.get(self.list.cursor()).map(|(index, _)| *index);
         if index != self.details.as_ref().map(|(index, _)| *index) {
-            self.details = index.and_then(|index| Some((index, Arc::new(self.describe(index, world)?))));
+            self.details = index.and_then(|index| Some((index, Arc::new(self.describe(index, context)?))));
         }
     }
 
-    fn draw(&self, world: &World, canvas: &mut Canvas<'_>) {
+    fn draw(&self, context: &Context, canvas: &mut Canvas<'_>) {
         let (area, focus) = (canvas.area, canvas.focus);
         let upper = (self.lanes_height as u16).min(area.height);
         if let (Some(log), Some(window), 1..) = (&self.log, self.window(), upper) {
@@ -317,8 +323,8 @@ impl View for TimelineView {
             lanes::draw(log, window, self.cursor_time(), &mut Canvas { buffer: canvas.buffer, area: lanes, focus });
             let mut pen = canvas.line(usize::from(upper - 1));
             let legend = " ━ up  · stopped  × down  ? unknown ─";
-            pen.write_right(if pen.left() > 60 { legend } else { "" }, theme::DIM);
-            pen.write(&"─".repeat(pen.left()), theme::DIM);
+            pen.write_right(if pen.remaining() > 60 { legend } else { "" }, theme::DIM);
+            pen.write(&"─".repeat(pen.remaining()), theme::DIM);
         }
         let mut lower = Canvas {
             buffer: canvas.buffer,
@@ -327,16 +333,16 @@ impl View for TimelineView {
         };
         match (self.lines.is_empty(), self.matcher.is_empty()) {
             (false, _) => self.grid.draw(&self.lines, &self.list, &mut lower),
-            (true, true) => Grid::draw_empty(why_empty(world), &mut lower),
+            (true, true) => Grid::draw_empty(empty_message(context), &mut lower),
             (true, false) => Grid::draw_empty("no match", &mut lower),
         }
     }
 
-    fn list(&self) -> &List {
+    fn list(&self) -> &ListCursor {
         &self.list
     }
 
-    fn list_mut(&mut self) -> &mut List {
+    fn list_mut(&mut self) -> &mut ListCursor {
         &mut self.list
     }
 
@@ -348,23 +354,23 @@ impl View for TimelineView {
         Some(&self.matcher)
     }
 
-    fn set_filter(&mut self, text: &str, _: &World) {
+    fn set_filter(&mut self, text: &str, _: &Context) {
         self.matcher = Matcher::new(text);
         self.toggled.clear();
         self.list_rows();
     }
 
-    fn reveal_event(&mut self, offset: Offset, world: &World) {
-        self.set_filter("", world);
-        self.wanted = Some(offset);
+    fn reveal_event(&mut self, offset: Offset, context: &Context) {
+        self.set_filter("", context);
+        self.pending_offset = Some(offset);
     }
 
-    fn reload(&mut self, _: &World) {
+    fn reload(&mut self, _: &Context) {
         // The handle of its record belongs to the old state.
         self.details = None;
     }
 
-    fn command_line(&self, _: &World) -> Vec<String> {
-        arguments("history")
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("history")
     }
 }

@@ -2,12 +2,12 @@
 //! and the top count rows that are shown; a filter hides rows, it never closes any.
 
 use crate::tree::{Child, Node, Tree};
-use crate::tui::list::List;
+use crate::tui::list::ListCursor;
 use crate::tui::matcher::Matcher;
 use std::collections::HashSet;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Row {
+pub(super) struct TreeRow {
     /// 0 for the root.
     pub(super) depth: u16,
     /// Its name, raw.
@@ -15,36 +15,42 @@ pub(super) struct Row {
     /// What it represents.
     pub(super) node: Node,
     /// Whether it has children rather than a value.
-    pub(super) directory: bool,
+    pub(super) is_directory: bool,
     /// Whether its children are rows.
-    pub(super) open: bool,
+    pub(super) is_open: bool,
     /// Whether its children are shown whatever the filter says: it was opened under it.
-    whole: bool,
+    shows_all: bool,
 }
 
 /// What a filter leaves.
 #[derive(Clone, Debug)]
-struct Shown {
+struct FilteredRows {
     rows: Vec<usize>,
     hits: usize,
 }
 
 /// The rows with cursor and top.
 #[derive(Clone, Debug)]
-pub(super) struct Rows {
-    rows: Vec<Row>,
+pub(super) struct TreeRows {
+    rows: Vec<TreeRow>,
     pub(super) filter: Matcher,
-    shown: Option<Shown>,
-    pub(super) list: List,
+    shown: Option<FilteredRows>,
+    pub(super) list: ListCursor,
 }
 
-impl Rows {
+impl TreeRows {
     /// The rows of the root and of these directories, where they are reachable from it.
     pub(super) fn new(tree: &Tree<'_>, open: &HashSet<Node>) -> Self {
-        let mut rows =
-            vec![Row { depth: 0, name: "/".to_owned(), node: Node::Root, directory: true, open: true, whole: false }];
+        let mut rows = vec![TreeRow {
+            depth: 0,
+            name: "/".to_owned(),
+            node: Node::Root,
+            is_directory: true,
+            is_open: true,
+            shows_all: false,
+        }];
         fill(tree, &Node::Root, 1, open, &mut rows);
-        Self { rows, filter: Matcher::default(), shown: None, list: List::default() }
+        Self { rows, filter: Matcher::default(), shown: None, list: ListCursor::default() }
     }
 
     /// How many rows are shown; never 0, for the root always is.
@@ -58,29 +64,29 @@ impl Rows {
     }
 
     /// A row that is shown, by its index.
-    pub(super) fn get(&self, place: usize) -> Option<&Row> {
-        self.rows.get(self.index(place)?)
+    pub(super) fn get(&self, line: usize) -> Option<&TreeRow> {
+        self.rows.get(self.index(line)?)
     }
 
     /// The selected row.
-    pub(super) fn selected(&self) -> Option<&Row> {
+    pub(super) fn selected(&self) -> Option<&TreeRow> {
         self.get(self.list.cursor())
     }
 
     pub(super) fn opened(&self) -> HashSet<Node> {
-        let open = self.rows.iter().filter(|row| row.open);
+        let open = self.rows.iter().filter(|row| row.is_open);
         open.map(|row| row.node.clone()).collect()
     }
 
-    fn index(&self, place: usize) -> Option<usize> {
+    fn index(&self, line: usize) -> Option<usize> {
         match &self.shown {
-            Some(shown) => shown.rows.get(place).copied(),
-            None => Some(place),
+            Some(shown) => shown.rows.get(line).copied(),
+            None => Some(line),
         }
     }
 
     /// The place at which a row is shown.
-    fn place(&self, index: usize) -> Option<usize> {
+    fn line_of(&self, index: usize) -> Option<usize> {
         match &self.shown {
             Some(shown) => shown.rows.binary_search(&index).ok(),
             None => (index < self.rows.len()).then_some(index),
@@ -88,9 +94,9 @@ impl Rows {
     }
 
     /// Selects a row by its index, the last one when there is none.
-    pub(super) fn select(&mut self, place: usize) {
+    pub(super) fn select(&mut self, line: usize) {
         self.list.fit(self.len(), 0);
-        self.list.select(place);
+        self.list.select(line);
     }
 
     /// Opens the selected directory. Returns whether that changed anything.
@@ -102,16 +108,16 @@ impl Rows {
         let Some(row) = self.rows.get_mut(index) else {
             return false;
         };
-        if !row.directory {
+        if !row.is_directory {
             return false;
         }
-        let changed = !row.open || (filtered && !row.whole);
-        row.whole |= filtered;
-        if !row.open {
+        let changed = !row.is_open || (filtered && !row.shows_all);
+        row.shows_all |= filtered;
+        if !row.is_open {
             self.open_index(tree, index);
         }
         if changed && filtered {
-            self.show_again(index);
+            self.refilter(index);
         }
         changed
     }
@@ -120,10 +126,10 @@ impl Rows {
         let Some(row) = self.rows.get_mut(index) else {
             return;
         };
-        if row.open || !row.directory {
+        if row.is_open || !row.is_directory {
             return;
         }
-        row.open = true;
+        row.is_open = true;
         let depth = row.depth.saturating_add(1);
         let children = tree.children(&row.node);
         let after = index.saturating_add(1);
@@ -135,21 +141,21 @@ impl Rows {
         let Some(index) = self.index(self.list.cursor()).filter(|index| *index > 0) else {
             return false;
         };
-        let end = self.end(index);
-        let Some(row) = self.rows.get_mut(index).filter(|row| row.open) else {
+        let end = self.subtree_end(index);
+        let Some(row) = self.rows.get_mut(index).filter(|row| row.is_open) else {
             return false;
         };
-        row.open = false;
-        row.whole = false;
+        row.is_open = false;
+        row.shows_all = false;
         self.rows.drain(index.saturating_add(1)..end);
         if self.shown.is_some() {
-            self.show_again(index);
+            self.refilter(index);
         }
         true
     }
 
     /// The index after the last row below this one.
-    fn end(&self, index: usize) -> usize {
+    fn subtree_end(&self, index: usize) -> usize {
         let Some(depth) = self.rows.get(index).map(|row| row.depth) else {
             return index;
         };
@@ -166,7 +172,7 @@ impl Rows {
         let depth = self.rows.get(index).map_or(0, |row| row.depth);
         let before = self.rows.get(..index).unwrap_or_default();
         if let Some(parent) = before.iter().rposition(|row| row.depth < depth) {
-            self.select(self.place(parent).unwrap_or(0));
+            self.select(self.line_of(parent).unwrap_or(0));
         }
     }
 
@@ -184,21 +190,21 @@ impl Rows {
     /// Expands the path to a node and selects it, or its nearest ancestor. Clears a filter that hides it. Returns
     /// whether it exists.
     pub(super) fn reveal(&mut self, tree: &Tree<'_>, node: &Node) -> bool {
-        let mut way = Vec::new();
-        let mut at = node.clone();
-        while at != Node::Root {
-            let parent = tree.parent(&at);
-            way.push(at);
-            at = parent;
+        let mut path = Vec::new();
+        let mut current = node.clone();
+        while current != Node::Root {
+            let parent = tree.parent(&current);
+            path.push(current);
+            current = parent;
         }
         let mut index = 0;
         let mut found = true;
-        for step in way.iter().rev() {
+        for step in path.iter().rev() {
             self.open_index(tree, index);
-            let (from, end) = (index.saturating_add(1), self.end(index));
+            let (from, end) = (index.saturating_add(1), self.subtree_end(index));
             let below = self.rows.get(from..end).unwrap_or_default();
             match below.iter().position(|row| row.node == *step) {
-                Some(at) => index = from.saturating_add(at),
+                Some(position) => index = from.saturating_add(position),
                 None => {
                     found = false;
                     break;
@@ -208,10 +214,10 @@ impl Rows {
         if self.shown.is_some() {
             self.shown = Some(self.filtered());
         }
-        if self.place(index).is_none() {
+        if self.line_of(index).is_none() {
             self.set_filter("");
         }
-        self.select(self.place(index).unwrap_or(0));
+        self.select(self.line_of(index).unwrap_or(0));
         found
     }
 
@@ -223,28 +229,28 @@ impl Rows {
         let index = self.index(self.list.cursor()).unwrap_or(0);
         self.filter = Matcher::new(filter);
         for row in &mut self.rows {
-            row.whole = false;
+            row.shows_all = false;
         }
         if self.filter.is_empty() {
             self.shown = None;
             self.select(index);
             return;
         }
-        self.show_again(index);
+        self.refilter(index);
         if !self.selected().is_some_and(|row| self.is_hit(row)) {
             self.select_hit(true);
         }
     }
 
     /// Selects a row by its index or the nearest one shown after it.
-    fn show_again(&mut self, index: usize) {
+    fn refilter(&mut self, index: usize) {
         let shown = self.filtered();
-        let place = shown.rows.partition_point(|shown| *shown < index);
+        let line = shown.rows.partition_point(|shown| *shown < index);
         self.shown = Some(shown);
-        self.select(place);
+        self.select(line);
     }
 
-    /// The index of the selected row, to come back to with [`Rows::select_index`] while no directory is
+    /// The index of the selected row, to come back to with [`TreeRows::select_index`] while no directory is
     /// opened or closed.
     pub(super) fn selected_index(&self) -> usize {
         self.index(self.list.cursor()).unwrap_or(0)
@@ -252,10 +258,10 @@ impl Rows {
 
     /// Selects a row by its index, the first one when it is not shown.
     pub(super) fn select_index(&mut self, index: usize) {
-        self.select(self.place(index).unwrap_or(0));
+        self.select(self.line_of(index).unwrap_or(0));
     }
 
-    fn is_hit(&self, row: &Row) -> bool {
+    fn is_hit(&self, row: &TreeRow) -> bool {
         !self.filter.is_empty() && self.filter.keeps([&row.name])
     }
 
@@ -264,53 +270,60 @@ impl Rows {
         let cursor = self.list.cursor();
         let mut hits = (cursor + 1..self.len())
             .chain(0..cursor)
-            .filter(|place| self.get(*place).is_some_and(|row| self.is_hit(row)));
+            .filter(|line| self.get(*line).is_some_and(|row| self.is_hit(row)));
         let hit = if forward { hits.next() } else { hits.next_back() };
         self.select(hit.unwrap_or(cursor));
     }
 
-    fn filtered(&self) -> Shown {
-        struct Above {
+    fn filtered(&self) -> FilteredRows {
+        struct Ancestor {
             index: usize,
             depth: u16,
             shown: bool,
-            whole: bool,
+            shows_all: bool,
         }
         let mut rows = Vec::new();
         let mut hits = 0usize;
-        let mut above: Vec<Above> = Vec::new();
+        let mut ancestors: Vec<Ancestor> = Vec::new();
         for (index, row) in self.rows.iter().enumerate() {
-            while above.last().is_some_and(|a| a.depth >= row.depth) {
-                above.pop();
+            while ancestors.last().is_some_and(|a| a.depth >= row.depth) {
+                ancestors.pop();
             }
             let hit = self.is_hit(row);
             hits = hits.saturating_add(usize::from(hit));
-            let covered = above.last().is_some_and(|a| a.whole);
+            let covered = ancestors.last().is_some_and(|a| a.shows_all);
             let shown = hit || covered || index == 0;
             if shown {
-                for a in above.iter_mut().filter(|a| !a.shown) {
+                for a in ancestors.iter_mut().filter(|a| !a.shown) {
                     a.shown = true;
                     rows.push(a.index);
                 }
                 rows.push(index);
             }
-            if row.open {
-                above.push(Above { index, depth: row.depth, shown, whole: row.whole || covered });
+            if row.is_open {
+                ancestors.push(Ancestor { index, depth: row.depth, shown, shows_all: row.shows_all || covered });
             }
         }
-        Shown { rows, hits }
+        FilteredRows { rows, hits }
     }
 }
 
-fn new_row(child: Child, depth: u16) -> Row {
-    Row { depth, directory: child.node.is_directory(), name: child.name, node: child.node, open: false, whole: false }
+fn new_row(child: Child, depth: u16) -> TreeRow {
+    TreeRow {
+        depth,
+        is_directory: child.node.is_directory(),
+        name: child.name,
+        node: child.node,
+        is_open: false,
+        shows_all: false,
+    }
 }
 
-fn fill(tree: &Tree<'_>, node: &Node, depth: u16, open: &HashSet<Node>, rows: &mut Vec<Row>) {
+fn fill(tree: &Tree<'_>, node: &Node, depth: u16, open: &HashSet<Node>, rows: &mut Vec<TreeRow>) {
     for child in tree.children(node) {
         let mut row = new_row(child, depth);
-        row.open = row.directory && open.contains(&row.node);
-        let inside = row.open.then(|| row.node.clone());
+        row.is_open = row.is_directory && open.contains(&row.node);
+        let inside = row.is_open.then(|| row.node.clone());
         rows.push(row);
         if let Some(node) = inside {
             fill(tree, &node, depth.saturating_add(1), open, rows);
