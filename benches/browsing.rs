@@ -3,12 +3,12 @@
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
 
-use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::image::Timeline;
-use kraftlens::log::LogOptions;
-use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::record::{OwnedValue, record};
-use kraftlens::tui::HeadlessApp;
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::image::Timeline;
+use kraftlens::internal::log::LogOptions;
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::record::{OwnedValue, record};
+use kraftlens::internal::tui::HeadlessApp;
 use std::path::Path;
 use std::time::{Duration, Instant};
 

@@ -9,8 +9,8 @@
 
 #![allow(missing_docs, clippy::panic, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
 
-use kraftlens::image::State;
-use kraftlens::log::{Log, LogOptions};
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::{Log, LogOptions};
 use std::fs;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};

@@ -1,5 +1,5 @@
 //! The `kraftlens` command.
 
 fn main() -> std::process::ExitCode {
-    kraftlens::cli::main()
+    kraftlens::internal::cli::main()
 }

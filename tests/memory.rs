@@ -4,8 +4,8 @@
 
 mod large;
 
-use kraftlens::image::State;
-use kraftlens::log::{Log, LogOptions};
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::{Log, LogOptions};
 use peak_alloc::PeakAlloc;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -63,7 +63,7 @@ fn changed_partition_takes_no_more_memory() {
 #[cfg(feature = "tui")]
 #[test]
 fn browser_takes_at_most_25_bytes_per_partition() {
-    use kraftlens::tui::HeadlessApp;
+    use kraftlens::internal::tui::HeadlessApp;
     // The buffers of threads, filters and the fuzzy matcher.
     const FIXED: usize = 1 << 20;
     let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
@@ -126,7 +126,7 @@ fn shell_commands_free_their_memory() {
     let path = large::write_snapshot(dir.path(), 200, 20);
     let path = path.to_str().unwrap();
     for args in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--compat"]] {
-        let command = kraftlens::cli::InProcessCommand::new([&["shell", path], args].concat()).unwrap();
+        let command = kraftlens::internal::cli::InProcessCommand::new([&["shell", path], args].concat()).unwrap();
         assert!(!command.run().unwrap()[0].is_empty(), "{args:?}");
         let before = HEAP.current_usage();
         command.run().unwrap();
@@ -145,10 +145,11 @@ fn diff_of_all_partitions_retains_few_changes() {
         let path = large::write_snapshot_with_shrunk_isr(dir.path(), topics, partitions, shrunk);
         State::read(Arc::new(Log::open(&path, &LogOptions::default()).unwrap()))
     });
-    let selection = kraftlens::diff::Selection::default();
+    let selection = kraftlens::internal::diff::Selection::default();
     let held = HEAP.current_usage();
     HEAP.reset_peak_usage();
-    let (_, totals) = kraftlens::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
+    let (_, totals) =
+        kraftlens::internal::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
     assert_eq!(totals.changes, u64::from(topics * partitions));
     // 1 GB for 2 million partitions is 500 bytes each, and the two states take 130 of them.
     let per_partition = (HEAP.peak_usage() - held) / (topics * partitions) as usize;

@@ -1,8 +1,8 @@
 //! A small cluster with hostile names, and what may happen to it. Its records refer to each other, which chance would
 //! not achieve. An empty value ends a batch.
 
-use kraftlens::ids::Uuid;
-use kraftlens::record::{Fields, RecordBuilder, fields, record};
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 
 /// The value of every secret.
 pub const PASSWORD: &str = "hunter2-sesame";

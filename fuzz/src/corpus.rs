@@ -2,7 +2,7 @@
 
 use super::cluster;
 use super::targets::{COMMANDS, SEPARATOR};
-use kraftlens::log::{BatchHeader, Codec, Log, LogOptions};
+use kraftlens::internal::log::{BatchHeader, Codec, Log, LogOptions};
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -147,7 +147,7 @@ impl Seeds {
             "archive" => self.archives(),
             "properties" => self.properties(),
             "server_log" => {
-                let messages = kraftlens::problem::Code::ALL.iter().flat_map(|code| code.messages());
+                let messages = kraftlens::internal::base::problem::Code::ALL.iter().flat_map(|code| code.messages());
                 messages
                     .map(|message| format!("[2026-01-01] ERROR\n{message}\n\tat Kafka.main\n").into_bytes())
                     .collect()

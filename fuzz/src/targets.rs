@@ -1,20 +1,20 @@
 //! One function for each target, with one subject, so that a run is short. What it asserts must hold for any bytes.
 
 use super::cluster;
-use kraftlens::diagnosis::DiagnoseOptions;
-use kraftlens::diff::{Selection, diff};
-use kraftlens::evidence::collect;
-use kraftlens::ids::{Epoch, Offset, Timestamp};
-use kraftlens::image::State;
-use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
-use kraftlens::log::{self, BatchHeader, Codec, Log, LogOptions, Trust};
-use kraftlens::model::Kind;
-use kraftlens::problem::Defects;
-use kraftlens::record::{self, SpanSink, dynamic, json};
-use kraftlens::schema::{self, Schemas};
-use kraftlens::table::{Filter, Table, select};
-use kraftlens::text;
-use kraftlens::tree::{self, Pattern, Secrets, Tree};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::base::problem::Defects;
+use kraftlens::internal::base::text;
+use kraftlens::internal::diagnosis::DiagnoseOptions;
+use kraftlens::internal::diff::{Selection, diff};
+use kraftlens::internal::evidence::collect;
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
+use kraftlens::internal::log::{self, BatchHeader, Codec, Log, LogOptions, Trust};
+use kraftlens::internal::model::Kind;
+use kraftlens::internal::query::table::{Filter, Table, select};
+use kraftlens::internal::query::tree::{self, Pattern, Secrets, Tree};
+use kraftlens::internal::record::schema::{self, Schemas};
+use kraftlens::internal::record::{self, SpanSink, dynamic, json};
 use std::hint::black_box;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -87,7 +87,7 @@ pub fn update_crcs(bytes: &mut [u8]) {
         let Some(covered) = bytes.get(position + 21..end) else {
             return;
         };
-        let crc = kraftlens::bytes::crc32c(covered);
+        let crc = kraftlens::internal::base::bytes::crc32c(covered);
         bytes[position + 17..position + 21].copy_from_slice(&crc.to_be_bytes());
         position = end;
     }
@@ -129,7 +129,8 @@ fn with_files(files: &[(String, Vec<u8>)], act: impl FnOnce(&Path)) {
 /// Finds the nodes in a path, diagnoses their clusters and plans the repairs.
 fn assess(path: &Path, options: &LogOptions) {
     for cluster in collect(&[path.into()], &[], options).clusters {
-        let answer = kraftlens::plan::assess(cluster, &DiagnoseOptions::default(), &()).expect("nothing cancels it");
+        let answer =
+            kraftlens::internal::plan::assess(cluster, &DiagnoseOptions::default(), &()).expect("nothing cancels it");
         black_box((answer.headline(), answer.next_step()));
         for step in &answer.plan.steps {
             black_box(step.describe(&answer.cluster));
@@ -281,7 +282,7 @@ fn assert_harmless(text: &str) {
 /// first byte chooses the command, the second is the shape of the files.
 #[cfg(feature = "tui")]
 pub fn audit(data: &[u8]) {
-    use kraftlens::cli::InProcessCommand;
+    use kraftlens::internal::cli::InProcessCommand;
     use std::cell::OnceCell;
     thread_local! {
         static PARSED: [OnceCell<InProcessCommand>; COMMANDS.len()] = const { [const { OnceCell::new() }; COMMANDS.len()] };
@@ -506,7 +507,7 @@ pub fn properties(data: &[u8]) {
 
 /// A server log: what is recognized is in the line that it names.
 pub fn server_log(data: &[u8]) {
-    for message in kraftlens::audit::find_known_messages(data).expect("memory can be read") {
+    for message in kraftlens::internal::diagnosis::audit::find_known_messages(data).expect("memory can be read") {
         let line = data.split(|byte| *byte == b'\n').nth(message.line as usize - 1).expect("the line exists");
         let start: String = message.text.chars().take_while(char::is_ascii).collect();
         assert!(String::from_utf8_lossy(line).contains(&start), "{message:?}");
@@ -643,7 +644,7 @@ pub fn filter(data: &[u8]) {
 /// passwords are masked. Only the last screen is drawn, since the earlier ones are those of shorter inputs.
 #[cfg(feature = "tui")]
 pub fn browser(data: &[u8]) {
-    use kraftlens::tui::ScriptRunner;
+    use kraftlens::internal::tui::ScriptRunner;
     thread_local! {
         static STAGE: (ScriptRunner, tempfile::TempDir) = {
             let dir = tempfile::tempdir().expect("a temporary folder");

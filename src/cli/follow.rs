@@ -1,8 +1,8 @@
 //! `--follow`: polls a log until the user interrupts or stdout is closed.
 
-use super::common::GlobalArgs;
+use super::args::global::GlobalArgs;
 use super::outcome::{Failure, usage};
-use crate::ids::Offset;
+use crate::base::ids::Offset;
 use crate::image::{LiveState, LiveUpdate};
 use crate::log::{BaseSnapshot, Divergence, LogOptions};
 use std::path::Path;

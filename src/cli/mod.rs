@@ -5,65 +5,32 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
-mod browse;
-mod cat;
-mod check;
-mod common;
-mod completions;
-mod console;
-mod copies;
-mod diff;
-mod explain;
-mod fail_on;
-mod find;
+pub mod args;
+pub mod commands;
 mod follow;
-mod given;
-mod growth;
-mod growth_report;
-mod help;
-mod history;
-mod impact;
-mod incomplete;
-mod json;
-mod kept;
-mod layout;
-mod list;
-mod ls;
-mod misplaced;
-mod nodes;
-mod outcome;
-mod pager;
-mod pieces;
-mod pipe;
-mod preflight;
-mod progress;
-mod records;
-mod rehearsal;
+mod in_process;
 #[cfg(test)]
-mod schemas;
-mod selection;
-mod sheet;
-mod shell;
+mod json_schemas;
+mod outcome;
+pub mod output;
 mod signal;
-mod suggest;
-mod tree;
-mod when;
+mod usage_hints;
 
-use crate::error::{Error, ErrorKind};
+use crate::base::error::{Error, ErrorKind};
+use crate::base::text::{Utc, escape_sentence};
 use crate::log::Moment;
-use crate::text::{Utc, escape_sentence};
+use args::global::{AtArg, GlobalArgs};
+use args::when::When;
 use clap::error::{ContextKind, ErrorKind as Unparsed};
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
-use common::{AtArg, GlobalArgs};
-use console::Console;
-use incomplete::WarningWriter;
 use outcome::{CommandResult, Failure, Outcome};
-use pager::Pager;
+use output::console::Console;
+use output::pager::Pager;
+use output::warnings::WarningWriter;
 use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use when::When;
 
 /// Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down
 #[derive(Debug, Parser)]
@@ -102,29 +69,29 @@ const LONG_VERSION: &str = concat!(
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    Info(check::InfoArgs),
-    List(list::ListArgs),
-    Records(records::RecordsArgs),
-    History(history::HistoryArgs),
-    Ls(ls::LsArgs),
-    Cat(cat::CatArgs),
-    Find(find::FindArgs),
-    Tree(tree::TreeArgs),
-    Shell(shell::ShellArgs),
-    Audit(check::AuditArgs),
-    Compare(check::CompareArgs),
-    Preflight(preflight::PreflightArgs),
-    Diff(diff::DiffArgs),
-    Whatif(impact::WhatifArgs),
-    Growth(growth::GrowthArgs),
-    Explain(explain::ExplainArgs),
-    Verify(check::VerifyArgs),
-    Completions(completions::CompletionsArgs),
-    Help(help::HelpArgs),
+    Info(commands::check::InfoArgs),
+    List(commands::list::ListArgs),
+    Records(commands::records::RecordsArgs),
+    History(commands::history::HistoryArgs),
+    Ls(commands::tree::ls::LsArgs),
+    Cat(commands::tree::cat::CatArgs),
+    Find(commands::tree::find::FindArgs),
+    Tree(commands::tree::TreeArgs),
+    Shell(commands::shell::ShellArgs),
+    Audit(commands::check::AuditArgs),
+    Compare(commands::check::CompareArgs),
+    Preflight(commands::preflight::PreflightArgs),
+    Diff(commands::diff::DiffArgs),
+    Whatif(commands::whatif::WhatifArgs),
+    Growth(commands::growth::GrowthArgs),
+    Explain(commands::explain::ExplainArgs),
+    Verify(commands::check::VerifyArgs),
+    Completions(commands::completions::CompletionsArgs),
+    Help(commands::help::HelpArgs),
     #[command(hide = true)]
-    Complete(completions::CompleteArgs),
+    Complete(commands::completions::CompleteArgs),
     #[command(hide = true)]
-    Pages(completions::ManPagesArgs),
+    Pages(commands::completions::ManPagesArgs),
 }
 
 impl Command {
@@ -159,8 +126,8 @@ fn command() -> clap::Command {
     Cli::command()
 }
 
-pub use help::pages as help_pages;
-pub use rehearsal::InProcessCommand;
+pub use commands::help::pages as help_pages;
+pub use in_process::InProcessCommand;
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
@@ -169,7 +136,7 @@ pub fn main() -> ExitCode {
     let terminal = stdout.is_terminal();
     // A pipe that holds whole pieces of an answer saves up to a third of the time. Anything else refuses.
     #[cfg(target_os = "linux")]
-    let _ = rustix::pipe::fcntl_setpipe_size(&stdout, 2 * pieces::CHUNK_BYTES);
+    let _ = rustix::pipe::fcntl_setpipe_size(&stdout, 2 * crate::render::formats::chunks::CHUNK_BYTES);
     // Neither stream is locked: the browser's threads and the panic hook write to them too.
     let mut out = BufWriter::with_capacity(1 << 16, stdout);
     let mut console = Console::new(&mut out, &mut stderr, terminal);
@@ -194,15 +161,15 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let common = cli.common.clone();
     let is_paged = console.is_terminal && !common.no_pager && is_finite(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
-    let outlives_reader = pipe::has_verdict(&name) && is_finite(&matches);
-    let mut out = pipe::DiscardingWriter::new(&mut pager, &common, outlives_reader);
+    let outlives_reader = output::pipe::has_verdict(&name) && is_finite(&matches);
+    let mut out = output::pipe::DiscardingWriter::new(&mut pager, &common, outlives_reader);
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
         Ok(()) if is_at_misplaced => Err(outcome::usage("--at goes after the command")),
         Ok(()) => run_with_warnings(cli, is_text(&matches), &mut paged),
         Err(error) => Err(error),
     };
-    let ended = pipe::ignore_closed(pager.finish());
+    let ended = output::pipe::ignore_closed(pager.finish());
     let answer = answer.and_then(|outcome| Ok(ended.map(|()| outcome)?));
     let is_usage_error = |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
@@ -238,11 +205,11 @@ fn handle_parse_error(mut error: clap::Error, name: &str, tokens: &[String], con
     let answer = match error.kind() {
         Unparsed::DisplayHelp => {
             let is_long = tokens.iter().any(|token| token == "--help");
-            help::command_help(&command(), name, is_long).unwrap_or_else(help::program_help)
+            commands::help::command_help(&command(), name, is_long).unwrap_or_else(commands::help::program_help)
         }
         Unparsed::DisplayVersion => error.render().to_string(),
         Unparsed::DisplayHelpOnMissingArgumentOrSubcommand => {
-            let _ = console.err.write_all(help::program_help().as_bytes());
+            let _ = console.err.write_all(commands::help::program_help().as_bytes());
             return outcome::EXIT_ERROR;
         }
         Unparsed::UnknownArgument if tokens.iter().any(|token| token.starts_with("--bootstrap-")) => {
@@ -295,7 +262,7 @@ fn is_text(matches: &ArgMatches) -> bool {
 }
 
 fn hint_misplaced(tokens: &[String], console: &mut Console<'_>) {
-    if let Some(hint) = misplaced::hint(&Cli::command(), tokens) {
+    if let Some(hint) = usage_hints::hint(&Cli::command(), tokens) {
         let _ = writeln!(console.err, "hint: {}", escape_sentence(&hint));
     }
 }
@@ -336,30 +303,30 @@ fn dispatch(
         (Some(_), Some(path)) => {
             Err(outcome::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
         }
-        (Some(Command::Info(args)), None) => check::info(&args, common, console),
-        (Some(Command::Ls(args)), None) => ls::run(&args, common, console),
-        (Some(Command::Cat(args)), None) => cat::run(&args, common, console),
-        (Some(Command::Find(args)), None) => find::run(&args, common, console),
-        (Some(Command::Tree(args)), None) => tree::run(&args, common, console),
-        (Some(Command::Shell(args)), None) => shell::run(&args, common, console),
-        (Some(Command::Records(args)), None) => records::run(&args, common, console),
-        (Some(Command::History(args)), None) => history::run(&args, common, console),
-        (Some(Command::List(args)), None) => list::run(&args, common, console),
-        (Some(Command::Verify(args)), None) => check::verify(&args, common, console),
-        (Some(Command::Compare(args)), None) => check::compare(&args, common, console),
-        (Some(Command::Audit(args)), None) => check::audit(&args, common, console),
-        (Some(Command::Preflight(args)), None) => preflight::run(&args, common, console),
-        (Some(Command::Diff(args)), None) => diff::run(&args, common, console),
-        (Some(Command::Whatif(args)), None) => impact::run(&args, common, console),
-        (Some(Command::Growth(args)), None) => growth::run(&args, common, console),
-        (Some(Command::Explain(args)), None) => explain::run(&args, console),
-        (Some(Command::Completions(args)), None) => completions::run(&args, console),
-        (Some(Command::Help(args)), None) => help::run(&args, console),
-        (Some(Command::Complete(args)), None) => completions::complete(&args, common, console),
-        (Some(Command::Pages(args)), None) => completions::write_man_pages(&args),
-        (None, Some(_)) => browse::run(paths, common, console),
+        (Some(Command::Info(args)), None) => commands::check::info(&args, common, console),
+        (Some(Command::Ls(args)), None) => commands::tree::ls::run(&args, common, console),
+        (Some(Command::Cat(args)), None) => commands::tree::cat::run(&args, common, console),
+        (Some(Command::Find(args)), None) => commands::tree::find::run(&args, common, console),
+        (Some(Command::Tree(args)), None) => commands::tree::run(&args, common, console),
+        (Some(Command::Shell(args)), None) => commands::shell::run(&args, common, console),
+        (Some(Command::Records(args)), None) => commands::records::run(&args, common, console),
+        (Some(Command::History(args)), None) => commands::history::run(&args, common, console),
+        (Some(Command::List(args)), None) => commands::list::run(&args, common, console),
+        (Some(Command::Verify(args)), None) => commands::check::verify(&args, common, console),
+        (Some(Command::Compare(args)), None) => commands::check::compare(&args, common, console),
+        (Some(Command::Audit(args)), None) => commands::check::audit(&args, common, console),
+        (Some(Command::Preflight(args)), None) => commands::preflight::run(&args, common, console),
+        (Some(Command::Diff(args)), None) => commands::diff::run(&args, common, console),
+        (Some(Command::Whatif(args)), None) => commands::whatif::run(&args, common, console),
+        (Some(Command::Growth(args)), None) => commands::growth::run(&args, common, console),
+        (Some(Command::Explain(args)), None) => commands::explain::run(&args, console),
+        (Some(Command::Completions(args)), None) => commands::completions::run(&args, console),
+        (Some(Command::Help(args)), None) => commands::help::run(&args, console),
+        (Some(Command::Complete(args)), None) => commands::completions::complete(&args, common, console),
+        (Some(Command::Pages(args)), None) => commands::completions::write_man_pages(&args),
+        (None, Some(_)) => commands::browse::run(paths, common, console),
         (None, None) => {
-            console.err.write_all(help::program_help().as_bytes())?;
+            console.err.write_all(commands::help::program_help().as_bytes())?;
             Ok(Outcome::failed())
         }
     }

@@ -1,11 +1,11 @@
 //! How a command ends: its exit status, and what stderr says about it.
 
-use super::common::GlobalArgs;
-use super::console::Console;
-use super::pipe;
-use crate::error::{Error, ErrorKind, Location, PermissionDenied};
-use crate::problem::{Code, Defect, Defects, Severity};
-use crate::text::{Escaped, Thousands, shell_quote};
+use super::args::global::GlobalArgs;
+use super::output::console::Console;
+use super::output::pipe;
+use crate::base::error::{Error, ErrorKind, Location, PermissionDenied};
+use crate::base::problem::{Code, Defect, Defects, Severity};
+use crate::base::text::{Escaped, Thousands, shell_quote};
 use std::io::{self, Write};
 use std::path::Path;
 
@@ -138,7 +138,7 @@ pub(crate) fn print_notes(common: &GlobalArgs, err: &mut dyn Write) {
 pub(crate) fn describe_denied(dirs: &[std::path::PathBuf]) -> Option<String> {
     let names: Vec<_> = dirs.iter().map(|dir| dir.display()).collect();
     let reason = "permission denied, and other copies may be there";
-    (!names.is_empty()).then(|| format!("not searched: {} ({reason})", crate::text::join_and(&names)))
+    (!names.is_empty()).then(|| format!("not searched: {} ({reason})", crate::base::text::join_and(&names)))
 }
 
 /// Prints an error and its hint, ignoring a closed stderr.

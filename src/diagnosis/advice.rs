@@ -1,7 +1,7 @@
 //! Turns what the readers found into problems, with advice where the general help of a code is not specific enough.
 
-use crate::error::PermissionDenied;
-use crate::problem::{Circumstance, Code, Defect, Fix, Problem, Severity};
+use crate::base::error::PermissionDenied;
+use crate::base::problem::{Circumstance, Code, Defect, Fix, Problem, Severity};
 
 impl From<Defect> for Problem {
     fn from(defect: Defect) -> Self {

@@ -1,11 +1,11 @@
 //! Assesses a copy as a backup.
 
-use crate::ids::Offset;
+use crate::base::ids::Offset;
+use crate::base::problem::{Code, Defect, Severity};
+use crate::base::text::{counted, join_and};
 use crate::image::State;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::is_secret_config;
-use crate::problem::{Code, Defect, Severity};
-use crate::text::{counted, join_and};
 use serde::Serialize;
 
 /// How usable a copy is as a backup.

@@ -1,10 +1,10 @@
 //! Groups problems under their causes, so that one fault raises one alarm.
 
-use crate::error::Location;
+use crate::base::error::Location;
+use crate::base::problem::{Code, ConsequenceKind, Problem, Severity};
+use crate::base::text::{Thousands, counted, sentence};
 use crate::evidence::{Cluster, NodeRef};
 use crate::log::FileKind;
-use crate::problem::{Code, ConsequenceKind, Problem, Severity};
-use crate::text::{Thousands, counted, sentence};
 use serde::Serialize;
 
 /// What a problem is about. Commands select by it.

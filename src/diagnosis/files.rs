@@ -1,16 +1,16 @@
 //! The problems of one node's metadata files, ranked by what they do to its next start.
 
 use super::DiagnoseOptions;
-use crate::error::Location;
+use crate::base::error::Location;
+use crate::base::ids::Offset;
+use crate::base::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect};
+use crate::base::text::join_and;
+use crate::evidence::checks::{check_every_record, check_snapshot};
 use crate::evidence::{Node, NodeRef};
-use crate::ids::Offset;
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log};
 use crate::predict::{Election, StartupEvent, lost_objects};
-use crate::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect};
 use crate::source::EntryKind;
-use crate::text::join_and;
-use crate::verify::{check_every_record, check_snapshot};
 use std::cmp::Reverse;
 use std::sync::Arc;
 

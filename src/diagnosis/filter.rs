@@ -1,9 +1,9 @@
 //! Selects the causes that a command shows. A filter hides problems; it never changes the plan.
 
 use super::{Cause, Scope};
-use crate::audit::{Baseline, symptom_code};
+use crate::base::problem::Problem;
+use crate::diagnosis::audit::{Baseline, symptom_code};
 use crate::evidence::Cluster;
-use crate::problem::Problem;
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -1,16 +1,16 @@
 //! The problems of one node's log directories: whose they are, and whether their partitions fit the metadata.
 
-use crate::error::Location;
-use crate::evidence::{Cluster, Node, NodeRef};
-use crate::ids::Uuid;
-use crate::image::State;
-use crate::log::BaseSnapshot;
-use crate::log_dirs::{
+use crate::base::error::Location;
+use crate::base::ids::Uuid;
+use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity};
+use crate::base::text::{counted, join_and};
+use crate::evidence::log_dirs::{
     DirSuffix, DiskReport, LogDir, MissingReplica, PartitionDir, ReferenceState, TopicIdFile, missing, registered_dirs,
     survey,
 };
-use crate::problem::{Code, Defect, Fix, Problem, Problems, Severity};
-use crate::text::{counted, join_and};
+use crate::evidence::{Cluster, Node, NodeRef};
+use crate::image::State;
+use crate::log::BaseSnapshot;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

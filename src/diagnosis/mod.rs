@@ -3,12 +3,14 @@
 //! `info`, `audit`, `verify`, `compare` and the browser all call [`diagnose`], and only select from its result.
 
 mod advice;
+pub mod audit;
 mod backup;
 mod cause;
 mod files;
 mod filter;
 mod log_dirs;
 mod quorum;
+pub(crate) mod rules;
 #[cfg(test)]
 mod schema;
 mod situation;
@@ -20,15 +22,15 @@ pub use log_dirs::load_reference_state;
 pub use quorum::name_voters;
 pub use situation::Situation;
 
-use crate::audit::{self, Audit, AuditOptions};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::problem::{Code, Problems, Severity};
+use crate::base::text::{Thousands, counted, join_and};
+use crate::evidence::checks::{check_snapshot, total_size};
+use crate::evidence::log_dirs::DiskReport;
 use crate::evidence::{Cluster, Node, NodeRef};
-use crate::ids::{Offset, Timestamp};
 use crate::image::{Progress, State};
-use crate::log_dirs::DiskReport;
 use crate::predict::{Election, Startup};
-use crate::problem::{Code, Problems, Severity};
-use crate::text::{Thousands, counted, join_and};
-use crate::verify::{check_snapshot, total_size};
+use audit::{Audit, AuditOptions};
 use serde::Serialize;
 use std::cmp::Reverse;
 

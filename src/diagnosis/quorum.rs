@@ -2,13 +2,13 @@
 
 use super::files::objects_at_risk;
 use super::{Cause, Scope};
-use crate::error::Location;
+use crate::base::error::Location;
+use crate::base::ids::{NodeId, Offset};
+use crate::base::problem::{Code, DataLoss, Defect, Fix, Problem, Severity, StartupEffect};
+use crate::base::text::{Thousands, Utc, counted, join_and};
+use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{Cluster, Fork, ForkKind, NodeRef, compare_snapshots, overlap};
-use crate::ids::{NodeId, Offset};
-use crate::log_dirs::registered_dirs;
 use crate::predict::Election;
-use crate::problem::{Code, DataLoss, Defect, Fix, Problem, Severity, StartupEffect};
-use crate::text::{Thousands, Utc, counted, join_and};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -1,9 +1,9 @@
 //! JSON schemas for types with custom serialization.
 
-use crate::analysis::ConfigSource;
-use crate::ids::{Timestamp, Uuid};
+use crate::base::ids::{Timestamp, Uuid};
+use crate::base::problem::{Code, Problem};
+use crate::model::analysis::ConfigSource;
 use crate::model::{Fields, Value};
-use crate::problem::{Code, Problem};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use std::borrow::Cow;
 

@@ -1,12 +1,12 @@
 //! What state a cluster was in when its log ended.
 
 use super::PointInTime;
-use crate::activity::{NodeExit, Stop};
-use crate::audit::Audit;
-use crate::ids::{Offset, Timestamp};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::problem::Code;
+use crate::base::text::{Utc, counted};
+use crate::diagnosis::audit::Audit;
+use crate::history::activity::{NodeExit, Stop};
 use crate::log::{FileKind, Log, LogFile, METADATA_DIR};
-use crate::problem::Code;
-use crate::text::{Utc, counted};
 use serde::Serialize;
 use std::path::Path;
 
@@ -78,7 +78,7 @@ impl Situation {
         if counts.any(|(code, ..)| code == Code::MissingEnd) && !log.has_later_records() {
             return known.map_or(Self::LogGone, |last| Self::LogCut { last });
         }
-        if audit.rule_problems.iter().any(|problem| crate::audit::means_no_leader(problem.code)) {
+        if audit.rule_problems.iter().any(|problem| crate::diagnosis::audit::means_no_leader(problem.code)) {
             return Self::NoLeader { last: known };
         }
         // The end offset of a renamed snapshot is unknown.

@@ -1,8 +1,8 @@
 //! Separates real differences from those that unreadable records would explain.
 
 use super::Difference;
+use crate::base::problem::{Code, Defect, Severity};
 use crate::image::State;
-use crate::problem::{Code, Defect, Severity};
 
 /// The defects that make a state unfit for comparison: damaged files, and records that are missing or not understood.
 /// A half-written last batch is not among them, since every copy of a running node may end in one.

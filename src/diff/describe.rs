@@ -1,12 +1,12 @@
 //! Describes changes in plain language.
 
 use super::{Action, Change, Difference, RiskCode, RiskLevel};
-use crate::ids::Uuid;
+use crate::base::ids::Uuid;
+use crate::base::text::{Thousands, counted, format_config_unit, join_and};
 use crate::image::{Broker, Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, entity_name};
-use crate::text::{Thousands, counted, format_config_unit, join_and};
 
 /// Describes the changes between two images. Equal changes get equal messages, so that they can be grouped.
 #[derive(Clone, Copy, Debug)]

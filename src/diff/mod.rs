@@ -5,29 +5,28 @@
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
 mod comparison;
+mod cross_cluster;
 mod damage;
 mod describe;
-mod facts;
-mod other_cluster;
 mod pairs;
-pub mod restore;
 mod risk;
-mod select;
+mod selection;
+mod state_lines;
 mod summary;
 
 pub use comparison::{Change, Comparison, Totals};
+pub use cross_cluster::are_different_clusters;
 pub use damage::damage_problems;
 pub use describe::describe_change;
-pub use facts::write_state_lines;
-pub use other_cluster::are_different_clusters;
 pub use risk::{Risk, RiskAssessor, RiskCode, RiskLevel};
-pub use select::{Selection, SelectionTerm};
+pub use selection::{Selection, SelectionTerm};
+pub use state_lines::write_state_lines;
 pub use summary::SummaryRow;
 
+use crate::base::text::named;
 use crate::image::{self, Image, State};
 use crate::model::{self, FieldChange, Id, Kind, Object, ObjectData, Value, for_each_change};
 use crate::source::RecordRef;
-use crate::text::named;
 use pairs::{ImagePair, Pair};
 use rayon::prelude::*;
 
@@ -95,7 +94,7 @@ impl Difference {
     }
 
     /// Whether a field changed to true.
-    fn became_true(&self, name: &str) -> bool {
+    pub(crate) fn became_true(&self, name: &str) -> bool {
         self.field(name).is_some_and(|field| field.after == Some(Value::Bool(true)))
     }
 }
@@ -129,7 +128,7 @@ fn for_each_difference<T: Send, E>(
     let mut pairs =
         states.pairs(Kind::ALL.iter().copied().filter(|kind| kind.is_compared() && is_wanted(*kind)).collect());
     let map = |difference, object: &Object<'_>| {
-        map(if by_name { other_cluster::strip_cluster_specific(difference)? } else { difference }, object)
+        map(if by_name { cross_cluster::strip_cluster_specific(difference)? } else { difference }, object)
     };
     let mut compared: Vec<Option<T>> = Vec::new();
     loop {

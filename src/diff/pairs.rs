@@ -1,6 +1,6 @@
 //! Pairs up the corresponding objects of two states.
 
-use crate::ids::Uuid;
+use crate::base::ids::Uuid;
 use crate::image::{Image, KRAFT_VERSION, Topic};
 use crate::model::{Id, Kind, Object, ObjectData, diff_fields, find_data_in_image, ids_in_image};
 use crate::record::MetadataRecord;

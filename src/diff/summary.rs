@@ -4,9 +4,9 @@
 
 use super::describe::{Describer, kind_nouns, subject};
 use super::{Action, Change, RiskCode, RiskLevel};
+use crate::base::text::{Thousands, join_and};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
-use crate::text::{Thousands, join_and};
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 

@@ -5,12 +5,12 @@
 //! it). Anything else is only a possibility.
 
 use super::Node;
+use super::damaged_header::find_damaged_header;
 use super::fork::{Fork, find_fork};
-use super::header::find_damaged_header;
-use super::lineage::normalize_id;
+use super::grouping::normalize_id;
 use super::overlap::overlap;
-use crate::error::Location;
-use crate::ids::{NodeId, Offset, Uuid};
+use crate::base::error::Location;
+use crate::base::ids::{NodeId, Offset, Uuid};
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -1,10 +1,10 @@
 //! Finds the nodes in a set of paths, and decides which directories and files belong to which node.
 
-use super::lineage::{IdCollision, find_collisions, group};
+use super::grouping::{IdCollision, find_collisions, group};
 use super::{Cluster, Node};
-use crate::error::{Error, ErrorKind};
+use crate::base::error::{Error, ErrorKind};
+use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::log::{DiscoveredDirs, Log, LogOptions, ServerProperties, discover};
-use crate::log_dirs::{LogDir, registered_dirs};
 use crate::source::Files;
 use std::collections::BTreeSet;
 use std::io;

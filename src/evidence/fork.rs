@@ -2,9 +2,9 @@
 
 use super::overlap::{RecordDifference, overlap};
 use super::{Node, NodeRef};
-use crate::ids::{NodeId, Offset};
+use crate::base::ids::{NodeId, Offset};
+use crate::base::text::join_and;
 use crate::image::EpochLeader;
-use crate::text::join_and;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::sync::Arc;

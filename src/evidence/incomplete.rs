@@ -1,12 +1,12 @@
 //! States with unknown records that could not be applied. Every answer must say so first.
 
-use crate::ids::Offset;
+use crate::base::ids::Offset;
+use crate::base::text::{Thousands, counted};
 use crate::image::{DecodedRecord, State};
 use crate::log::Log;
 use crate::model::TopicNames;
 use crate::record::{self, Frame, decode_as_newest, reencode_as_builtin};
 use crate::source::RecordRef;
-use crate::text::{Thousands, counted};
 use serde::Serialize;
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
 //! What the nodes of a cluster are called in messages.
 
 use super::{Cluster, NodeRef};
-use crate::text::join_and;
+use crate::base::text::join_and;
 use std::path::Path;
 
 impl Cluster {

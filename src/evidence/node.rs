@@ -1,13 +1,13 @@
 //! One node's files: its copy of the metadata log, its log directories and its configuration.
 
-use crate::error::Result;
-use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
+use crate::base::error::Result;
+use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
+use crate::base::problem::{Code, Defects, Severity};
+use crate::evidence::checks::{check_epochs, check_loaded};
+use crate::evidence::log_dirs::LogDir;
 use crate::image::State;
 use crate::log::{Batch, FileKind, Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
-use crate::log_dirs::LogDir;
-use crate::problem::{Code, Defects, Severity};
 use crate::record::{Frame, NoOpRecord};
-use crate::verify::{check_epochs, check_loaded};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 

@@ -1,7 +1,7 @@
 //! Compares two logs record by record, up to the first difference.
 
 use super::node::is_no_op;
-use crate::ids::{Epoch, Offset};
+use crate::base::ids::{Epoch, Offset};
 use crate::log::{Batch, Log, Record, Records};
 use crate::source::RecordRef;
 

@@ -4,8 +4,8 @@
 //! nodes that start from them diverge permanently, even if their logs agree.
 
 use super::{Cluster, NodeRef};
+use crate::base::ids::Offset;
 use crate::diff::{Difference, Selection, diff};
-use crate::ids::Offset;
 use crate::image::State;
 use crate::log::{FileKind, Log};
 use std::collections::BTreeMap;

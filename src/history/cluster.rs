@@ -1,12 +1,12 @@
 //! The history of a whole cluster: its events, and the intervals between them.
 
 use super::{ClusterEvent, Elapsed, HistoryBounds, HistoryRecorder, LogPoint};
+use crate::base::ids::{Epoch, NodeId, Offset};
+use crate::base::problem::Severity;
+use crate::base::text::named;
 use crate::diff::Selection;
-use crate::ids::{Epoch, NodeId, Offset};
 use crate::image::{Pass, Progress};
 use crate::log::{BaseSnapshot, Log};
-use crate::problem::Severity;
-use crate::text::named;
 use std::sync::Arc;
 
 /// What happened to a cluster, as far as its log shows. Nothing in a snapshot is an event, since its time is unknown.

@@ -1,10 +1,10 @@
 //! The events in the history of a cluster.
 
+use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
+use crate::base::problem::Severity;
+use crate::base::text::named;
 use crate::diff::Action;
-use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::model::{Id, ObjectKey, Value};
-use crate::problem::Severity;
-use crate::text::named;
 use std::sync::Arc;
 
 /// A record's place in the log.

@@ -6,8 +6,8 @@ use super::{
     BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, DecommissionForm, Elapsed, Interval,
     IntervalKind, ObjectUpdate, PartitionEffects, ReleaseChange,
 };
+use crate::base::text::{Clock, HumanDuration, Thousands, counted, join_and};
 use crate::model::{self, Id, Value};
-use crate::text::{Clock, HumanDuration, Thousands, counted, join_and};
 use std::collections::BTreeSet;
 use std::fmt;
 

@@ -7,12 +7,13 @@
 
 #![deny(clippy::indexing_slicing)]
 
+pub mod activity;
 mod cluster;
 mod cluster_event;
 mod describe;
-mod event;
 mod fold;
-mod notes;
+mod log_events;
+mod object_event;
 mod recorder;
 
 pub use cluster::{
@@ -22,10 +23,11 @@ pub use cluster_event::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, DecommissionForm, Elapsed, LogPoint, ObjectUpdate,
     PartitionEffects, ReleaseChange,
 };
-pub use event::{ObjectEvent, ObjectEventKind};
+pub use object_event::{ObjectEvent, ObjectEventKind};
 pub use recorder::HistoryRecorder;
 
-use crate::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
+use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
+use crate::base::problem::Defect;
 use crate::image::{
     Change, DecodedRecord, Image, METADATA_VERSION, Observer, Pass, Progress, Records, State, Transaction,
 };
@@ -33,9 +35,8 @@ use crate::log::{Batch, Log, Moment};
 use crate::model::{
     FieldChange, Id, Object, ObjectChange, ObjectData, Selector, Subject, TopicNames, diff_fields, for_each_change,
 };
-use crate::problem::Defect;
+use crate::record::schema::Schemas;
 use crate::record::{self, Frame, MetadataRecord};
-use crate::schema::Schemas;
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::iter::Peekable;
@@ -94,7 +95,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             bounds,
             names: TopicNames::default(),
             leaders: BTreeMap::new(),
-            log_events: notes::log_events(log, log.ignored_files(), Offset(i64::MIN)).into_iter().peekable(),
+            log_events: log_events::log_events(log, log.ignored_files(), Offset(i64::MIN)).into_iter().peekable(),
             sink,
             skips_unselected: false,
             event_count: 0,
@@ -105,7 +106,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     /// [`Log::ignored_files`], and `met` the number of events so far.
     pub fn resume_from(mut self, before: &'a Image, files: Range<usize>, event_count: u64) -> Self {
         let files = self.log.ignored_files().get(files).unwrap_or_default();
-        self.log_events = notes::log_events(self.log, files, before.provenance().offset).into_iter().peekable();
+        self.log_events = log_events::log_events(self.log, files, before.provenance().offset).into_iter().peekable();
         self.names = TopicNames::from_image(before);
         self.leaders = before.quorum().leaders().iter().map(|l| (l.epoch, l.leader)).collect();
         self.event_count = event_count;

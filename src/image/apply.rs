@@ -1,11 +1,11 @@
 //! What each metadata record does to the image.
 
 use super::{Change, Conflict, Image, Partition, Records};
-use crate::ids::Uuid;
-use crate::problem::Code;
+use crate::base::ids::Uuid;
+use crate::base::problem::Code;
+use crate::base::text::Quoted;
 use crate::record::{DelegationTokenRecord, MetadataRecord, Text};
 use crate::source::RecordRef;
-use crate::text::Quoted;
 
 impl Image {
     pub(super) fn apply_partition(&mut self, topic: Uuid, partition: Partition) -> Result<Change, Conflict> {

@@ -3,13 +3,13 @@
 //! History, follow mode, growth and the browser all consume this stream. A change holds handles and shared data, so it
 //! is cheap to create. Consumers compare fields themselves if they need to.
 
-use super::cluster::{Broker, Controller};
-use super::configs::{Resource, ResourceConfigs};
-use super::partition::Partition;
-use super::quorum::{EpochLeader, VoterSet};
-use super::quotas::{Entity, Quota};
-use super::topics::Topic;
-use crate::ids::Uuid;
+use super::objects::cluster::{Broker, Controller};
+use super::objects::configs::{Resource, ResourceConfigs};
+use super::objects::partition::Partition;
+use super::objects::quorum::{EpochLeader, VoterSet};
+use super::objects::quotas::{Entity, Quota};
+use super::objects::topics::Topic;
+use crate::base::ids::Uuid;
 use crate::source::RecordRef;
 use std::sync::Arc;
 

@@ -1,8 +1,8 @@
 //! Conflicts between a record and the state that it is applied to.
 
-use crate::error::Location;
+use crate::base::error::Location;
+use crate::base::problem::{Code, Defect, Severity};
 use crate::log::Log;
-use crate::problem::{Code, Defect, Severity};
 use crate::source::RecordRef;
 
 /// A record that the image rejects, or applies but reports.

@@ -9,58 +9,39 @@
 
 mod apply;
 mod change;
-mod cluster;
-mod configs;
+pub mod checks;
 mod conflict;
-mod decoded;
-mod directories;
-mod features;
-mod followed;
-mod lists;
+mod live;
 pub mod names;
-mod observer;
-mod parallel;
-mod partition;
-mod quorum;
-mod quotas;
-mod reader;
-mod record_map;
+pub mod objects;
 mod records;
-mod replay;
-mod retired_records;
-mod root_cause;
-mod state;
-mod sums;
-mod tally;
+pub mod replay;
 mod timeline;
-mod topics;
-mod unapplied;
-mod unsupported_by_level;
 
 pub use change::Change;
-pub use cluster::{Broker, BrokerState, BrokerView, Cluster, Controller, Decommission};
-pub use configs::{Configs, Resource, ResourceConfigs};
 pub use conflict::{Conflict, record_location};
-pub use decoded::DecodedRecord;
-pub use features::{Features, KRAFT_VERSION, METADATA_VERSION};
-pub use followed::{LiveState, LiveUpdate};
-pub use lists::BrokerList;
-pub use observer::{EventFilter, NoObserver, Observer};
-pub use partition::{Directories, Partition, PartitionView};
-pub use quorum::{Endpoint, EpochLeader, Quorum, QuorumKind, Voter, VoterSet};
-pub use quotas::{Entity, EntityQuotas, Quota, Quotas};
-pub use reader::{parse_error_defect, unknown_tags_defect};
-pub use record_map::RecordMap;
+pub use live::{LiveState, LiveUpdate};
+pub use objects::broker_lists::BrokerList;
+pub use objects::cluster::{Broker, BrokerState, BrokerView, Cluster, Controller, Decommission};
+pub use objects::configs::{Configs, Resource, ResourceConfigs};
+pub use objects::features::{Features, KRAFT_VERSION, METADATA_VERSION};
+pub use objects::partition::{Directories, Partition, PartitionView};
+pub use objects::partition_counts::PartitionCounts;
+pub use objects::quorum::{Endpoint, EpochLeader, Quorum, QuorumKind, Voter, VoterSet};
+pub use objects::quotas::{Entity, EntityQuotas, Quota, Quotas};
+pub use objects::record_map::RecordMap;
+pub use objects::topics::{Topic, Topics};
 pub use records::Records;
-pub use replay::{Replay, Transaction, TransactionEnd};
-pub use state::{Pass, State};
-pub use sums::PartitionCounts;
-pub use tally::{Tally, TypeTally};
+pub use replay::decoded::DecodedRecord;
+pub use replay::observer::{EventFilter, NoObserver, Observer};
+pub use replay::reader::{parse_error_defect, unknown_tags_defect};
+pub use replay::state::{Pass, State};
+pub use replay::tally::{Tally, TypeTally};
+pub use replay::transactions::{Replay, Transaction, TransactionEnd};
+pub use replay::unapplied::UnappliedRecords;
 pub use timeline::{ChangeList, Progress, Stride, Timeline, TimelinePoint};
-pub use topics::{Topic, Topics};
-pub use unapplied::UnappliedRecords;
 
-use crate::ids::{Epoch, Offset, Timestamp, Uuid};
+use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::log::Log;
 use crate::source::RecordRef;
 use std::sync::Arc;
@@ -246,7 +227,7 @@ impl Image {
     /// lists.
     #[inline]
     pub fn has_broker(&self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
-        lists::contains_broker(partition, list, broker, self.records())
+        objects::broker_lists::contains_broker(partition, list, broker, self.records())
     }
 
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.

@@ -1,6 +1,6 @@
 //! Resolves the image's handles to records.
 
-use super::lists::{self, BrokerList};
+use super::objects::broker_lists::{self, BrokerList};
 use super::{Broker, BrokerView, Partition, PartitionView, Topic};
 use crate::kafka::codes::MirrorState;
 use crate::kafka::levels::{self, Level};
@@ -118,7 +118,7 @@ impl<'a> Records<'a> {
     /// lists.
     #[inline]
     pub fn has_broker(self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
-        lists::contains_broker(partition, list, broker, self)
+        broker_lists::contains_broker(partition, list, broker, self)
     }
 
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.

@@ -357,7 +357,7 @@ mod tests {
         assert_eq!(first_to_write(30, 0).map(|l| l.level), Some(35));
         assert_eq!(first_to_write(2, 0), None);
         // Types up to 21 came with 3.3 at the latest.
-        for record in crate::schema::Schemas::builtin().all_metadata().iter().filter(|record| record.key > 21) {
+        for record in crate::record::schema::Schemas::builtin().all_metadata().iter().filter(|record| record.key > 21) {
             assert!(first_to_write(record.key, 0).is_some(), "{} came with a level: name it here", record.name());
         }
         assert!(writes(11, 11, 0) && !writes(10, 22, 0));

@@ -2,8 +2,8 @@
 //!
 //! The options are those of Kafka 4.4. Whether a release has a command at all is for the caller to check.
 
-use crate::ids::{NodeId, Uuid};
-use crate::problem::Command;
+use crate::base::ids::{NodeId, Uuid};
+use crate::base::problem::Command;
 
 /// Where the admin tools can connect, as `host:port`. A command shows `HOST:PORT` in place of an unknown address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

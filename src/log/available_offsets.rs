@@ -1,10 +1,10 @@
 //! The offsets at which the state can be reconstructed: from offset 0 or a snapshot, for as long as the log is
 //! contiguous.
 
-use super::expand::DecompressionLimits;
-use super::scan::{SnapshotMarkers, find_markers, scan};
+use super::batch::limits::DecompressionLimits;
+use super::batch::scan::{SnapshotMarkers, find_markers, scan};
 use super::{BatchHeader, FileKind, Log};
-use crate::ids::{Offset, Timestamp};
+use crate::base::ids::{Offset, Timestamp};
 use crate::source::{Files, Source};
 use std::path::Path;
 

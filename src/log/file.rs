@@ -1,6 +1,6 @@
 //! Segment and snapshot files, and the parsing of their names.
 
-use crate::ids::{Epoch, Offset, Position, Timestamp};
+use crate::base::ids::{Epoch, Offset, Position, Timestamp};
 use crate::source::BufferId;
 use std::path::Path;
 use std::sync::Arc;

@@ -3,18 +3,19 @@
 //! The caller polls; nothing here waits or watches. Even an idle metadata log grows twice a second, so notifications
 //! would save no work, and network and container file systems do not deliver them.
 
-use super::batch::HEADER_SIZE;
-use super::chain::ScannedFile;
-use super::continuity::check_continuity_after;
-use super::directory::{append_entries, is_not_found};
-use super::expand::DecompressionLimits;
-use super::listing::DirListing;
-use super::scan::{SnapshotMarkers, ready_length, resume_scan};
-use super::side_files::SideFiles;
-use super::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, Truncation, trust};
-use crate::error::{Error, ErrorKind, Location, Result};
-use crate::ids::{Offset, Position};
-use crate::problem::Defects;
+use super::batch::header::HEADER_SIZE;
+use super::batch::limits::DecompressionLimits;
+use super::batch::scan::{SnapshotMarkers, ready_length, resume_scan};
+use super::checks::continuity::check_continuity_after;
+use super::checks::files::ScannedFile;
+use super::directory::listing::DirListing;
+use super::directory::open::{append_entries, is_not_found};
+use super::directory::side_files::SideFiles;
+use super::salvage::trust;
+use super::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, Truncation};
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::ids::{Offset, Position};
+use crate::base::problem::Defects;
 use crate::source::{BufferId, Source};
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};

@@ -7,70 +7,50 @@
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
 mod available_offsets;
-mod batch;
-mod chain;
-mod checkpoint_probe;
-mod checkpoint_selection;
-mod codec;
-mod continuity;
-mod deleted;
-mod directory;
-mod expand;
+pub mod batch;
+pub mod checks;
+pub mod directory;
 mod file;
 mod follow;
-mod kind;
-pub mod legacy;
-mod listing;
-mod lz4;
-mod misnamed;
-mod missing;
+mod locate;
 mod moment;
-mod places;
-mod record;
 mod recovery;
 mod reencoded;
-mod resync;
-mod runs;
-mod scan;
-mod search;
-mod server_properties;
-mod side_files;
-mod span_crc;
-mod table;
-mod truncation_evidence;
-mod trust;
+pub mod salvage;
 pub mod writer;
 
 #[cfg(test)]
 mod tests;
 
 pub use available_offsets::OffsetRange;
-pub use batch::{BatchHeader, Codec, TimestampType};
-pub use codec::{DecompressError, decompress};
+pub use batch::codec::{DecompressError, decompress};
+pub use batch::header::{BatchHeader, Codec, TimestampType};
+pub use batch::records::{Headers, Record, RecordError, RecordErrorKind, Records};
+pub use batch::scan::control_type;
+pub use batch::table::{Batch, Origin};
+pub(crate) use checks::file_names::parse_log_file_offset;
+pub(crate) use directory::discovery::METADATA_DIR;
+pub use directory::discovery::{DiscoveredDirs, discover};
+pub use directory::server_properties::{STATIC_VOTERS, ServerProperties, parse_voter_ids};
+pub(crate) use directory::side_files::EMPTY_FILE_MESSAGE;
+pub use directory::side_files::{
+    LeaderEpochs, MetaProperties, PartitionMetadata, QuorumState, SideFileError, SideFiles,
+};
 pub use file::{FileKind, LogFile};
 pub use follow::{Divergence, Follower, LogUpdate};
-pub(crate) use misnamed::parse_log_file_offset;
 pub use moment::Moment;
-pub use record::{Headers, Record, RecordError, RecordErrorKind, Records};
 pub use recovery::{RecoveredLog, RecoveryFailure, recover};
-pub use scan::control_type;
-pub(crate) use search::METADATA_DIR;
-pub use search::{DiscoveredDirs, discover};
-pub use server_properties::{STATIC_VOTERS, ServerProperties, parse_voter_ids};
-pub(crate) use side_files::EMPTY_FILE_MESSAGE;
-pub use side_files::{LeaderEpochs, MetaProperties, PartitionMetadata, QuorumState, SideFileError, SideFiles};
-pub use table::{Batch, Origin};
-pub use trust::{Truncation, Trust};
+pub use salvage::trust::{Truncation, Trust};
 
-use crate::error::Result;
-use crate::ids::{Offset, Position};
-use crate::problem::{Defects, Severity};
-use crate::schema::Schemas;
+use crate::base::error::Result;
+use crate::base::ids::{Offset, Position};
+use crate::base::problem::{Defects, Severity};
+use crate::record::schema::Schemas;
 use crate::source::{ArchiveCache, BudgetLease, BufferId, Files, LoadOptions, Overlay, RecordRef, Source};
-use runs::ChunkedList;
+use batch::chunked_list::ChunkedList;
+use batch::table::BatchEntry;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use table::BatchEntry;
 
 /// How a log is opened.
 #[derive(Clone, Debug)]
@@ -121,8 +101,15 @@ pub enum BaseSnapshot {
 impl LogOptions {
     /// Resolves a path to the disk or an archive.
     pub(crate) fn storage(&self, path: &Path) -> Result<Files> {
-        let resolve =
-            |path| Files::for_path(path, &self.archives, self.load_options, self.max_expanded, kind::retain_policy);
+        let resolve = |path| {
+            Files::for_path(
+                path,
+                &self.archives,
+                self.load_options,
+                self.max_expanded,
+                directory::content::retain_policy,
+            )
+        };
         let Some(overlay) = &self.overlay else { return resolve(path) };
         // The path may exist only in the overlay.
         let base = path.ancestors().find_map(|path| resolve(path).ok()).unwrap_or_default();
@@ -178,7 +165,7 @@ impl IgnoredFile {
 
 /// What a buffer holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum BufferOwner {
+pub(crate) enum BufferOwner {
     File(usize),
     Batch(usize),
 }
@@ -206,7 +193,7 @@ pub struct Log {
     /// Explains how damage affected the choice of snapshot.
     snapshot_note: Option<String>,
     reencoded: Arc<reencoded::ReencodedValues>,
-    record_cache: Arc<places::RecordLookupCache>,
+    record_cache: Arc<locate::RecordLookupCache>,
     unreadable_dirs: Vec<PathBuf>,
     defects: Defects,
     side_files: SideFiles,
@@ -220,7 +207,7 @@ impl Log {
     /// On an I/O error, or when the file is not metadata, there is not exactly one metadata directory, or the directory
     /// keeps changing.
     pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
-        directory::open(path, options)
+        directory::open::open(path, options)
     }
 
     /// Opens a log directory that has no metadata directory. The log is empty, or has what formatting wrote.
@@ -228,7 +215,7 @@ impl Log {
     /// # Errors
     /// When the path does not exist.
     pub fn open_log_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {
-        directory::open_log_dir(log_dir, &options.storage(log_dir)?, options)
+        directory::open::open_log_dir(log_dir, &options.storage(log_dir)?, options)
     }
 
     /// Reopens the same path with a different last offset or base.
@@ -506,8 +493,8 @@ impl Log {
     pub fn value(&self, reference: RecordRef) -> Option<&[u8]> {
         let position = usize::try_from(reference.position().0).ok()?;
         let bytes = self.source.bytes(reference.buffer());
-        record::typical_value(bytes, position).or_else(|| {
-            let frame = record::RecordParser::without_header(reference.buffer());
+        batch::records::typical_value(bytes, position).or_else(|| {
+            let frame = batch::records::RecordParser::without_header(reference.buffer());
             let read = frame.read(bytes, position, 0);
             read.ok().and_then(|(record, _)| record.value())
         })
@@ -516,7 +503,7 @@ impl Log {
     /// Rereads a record. Returns `None` if it is unreadable.
     pub fn record(&self, reference: RecordRef) -> Option<Record<'_>> {
         let batch = self.record_batch(reference)?;
-        let frame = record::RecordParser::new(&batch.header, batch.entry.record_buffer);
+        let frame = batch::records::RecordParser::new(&batch.header, batch.entry.record_buffer);
         if frame.buffer != reference.buffer() {
             return None;
         }

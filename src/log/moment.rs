@@ -1,11 +1,11 @@
 //! A point in a log, given as an offset or a time.
 
-use super::batch::BatchHeader;
-use super::chain::ScannedFile;
-use crate::error::{Error, ErrorKind, Location};
-use crate::ids::{Offset, Timestamp};
+use super::batch::header::BatchHeader;
+use super::checks::files::ScannedFile;
+use crate::base::error::{Error, ErrorKind, Location};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::text::Rfc3339;
 use crate::source::Source;
-use crate::text::Rfc3339;
 use std::fmt;
 use std::path::Path;
 

@@ -3,18 +3,18 @@
 //! Only names, lengths, checksums and epochs matter here. Record contents are checked later.
 // Kafka: LogLoader, LogSegment.recover, LeaderEpochFileCache, KafkaRaftLog.createLog.
 
-use super::expand::DecompressionLimits;
+use super::batch::limits::DecompressionLimits;
+use super::batch::scan::scan;
+use super::batch::table::BatchEntry;
+use super::checks::file_names::{parse_log_file_offset, parse_snapshot_id};
+use super::directory::side_files::{LeaderEpochs, SideFileError};
 use super::file::FileKind;
-use super::misnamed::{parse_log_file_offset, parse_snapshot_id};
-use super::scan::scan;
-use super::side_files::{LeaderEpochs, SideFileError};
-use super::table::BatchEntry;
-use super::trust::Truncation;
+use super::salvage::trust::Truncation;
 use super::writer::segment_name;
 use super::{Log, LogOptions};
-use crate::error::Location;
-use crate::ids::{Epoch, Offset, Position};
-use crate::problem::Defects;
+use crate::base::error::Location;
+use crate::base::ids::{Epoch, Offset, Position};
+use crate::base::problem::Defects;
 use crate::source::{Files, Source};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -321,7 +321,7 @@ fn summarize_file(storage: &Files, path: &Path, base: Offset) -> SegmentSummary 
 ///
 /// # Errors
 /// The outer error if the path cannot be opened; the inner one if the node would not start.
-pub fn recover(dir: &Path, options: &LogOptions) -> crate::error::Result<Result<RecoveredLog, RecoveryFailure>> {
+pub fn recover(dir: &Path, options: &LogOptions) -> crate::base::error::Result<Result<RecoveredLog, RecoveryFailure>> {
     let storage = options.storage(dir)?;
     let epochs = read_leader_epochs(&storage, dir);
     Ok(RecoveredLog::from_dir(&storage, dir, epochs, |_, _| None))

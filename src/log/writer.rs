@@ -1,8 +1,8 @@
 //! Writes batches, segments and snapshots as Kafka writes them: uncompressed, magic 2.
 
-use super::batch::{CRC_START, HEADER_SIZE, LOG_OVERHEAD};
-use crate::bytes::{crc32c, put_varlong};
-use crate::ids::{Epoch, Offset, Timestamp};
+use super::batch::header::{CRC_START, HEADER_SIZE, LOG_OVERHEAD};
+use crate::base::bytes::{crc32c, put_varlong};
+use crate::base::ids::{Epoch, Offset, Timestamp};
 
 /// Key of a control record: version 0, then its type.
 pub fn control_key(kind: i16) -> [u8; 4] {

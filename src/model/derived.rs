@@ -1,11 +1,11 @@
 //! Values derived from a whole state, computed once on first use.
 
 use super::{Id, Kind, Object, ObjectData, diff_fields};
-use crate::analysis::{BrokerConfigs, ConfigAgreement, ControllerLifecycle, EventTime, MinIsr, NodeHistory};
-use crate::ids::Uuid;
+use crate::base::ids::Uuid;
 use crate::image::State;
 use crate::kafka::codes::{AclPatternType, AclResourceType};
 use crate::log::{BaseSnapshot, ServerProperties};
+use crate::model::analysis::{BrokerConfigs, ConfigAgreement, ControllerLifecycle, EventTime, MinIsr, NodeHistory};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use std::collections::{HashMap, HashSet};

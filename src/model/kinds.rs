@@ -2,10 +2,10 @@
 
 use super::fields::{Field, brokers, configs, features, files, quorum, security, topics};
 use super::{DerivedState, ObjectData, SideFile};
-use crate::ids::{Epoch, NodeId, Uuid};
+use crate::base::ids::{Epoch, NodeId, Uuid};
+use crate::base::text::{Append as _, edit_distance, path};
 use crate::image::{Entity, Image, KRAFT_VERSION, METADATA_VERSION, Resource, State, Topic, names};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
-use crate::text::{Append as _, edit_distance, path};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;

@@ -1,12 +1,12 @@
 //! A view of one object: its data in the image, and its records, which are decoded once on first use.
 
 use super::{DerivedState, Fields, Id, NamedValue, find_data};
+use crate::base::problem::{Defect, Problem};
 use crate::image::{
     Broker, BrokerView, Controller, EpochLeader, Partition, PartitionView, Provenance, Records, State, Topic,
     Transaction, Voter,
 };
 use crate::log::{IgnoredFile, Log, LogFile, Origin};
-use crate::problem::{Defect, Problem};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use std::cell::OnceCell;

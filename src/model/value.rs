@@ -3,12 +3,12 @@
 //! A field writes its value to a [`ValueSink`], which prints or stores it. A [`Value`] is the stored form, used for
 //! comparing, sorting and showing a single object.
 
-use super::line::{ValueFormat, ValueWriter};
-use crate::analysis::EventTime;
-use crate::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
+use super::value_writer::{ValueFormat, ValueWriter};
+use crate::base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
+use crate::base::text::{JavaDouble, Rfc3339};
 use crate::kafka::{codes, secrets};
+use crate::model::analysis::EventTime;
 use crate::record::{Array, Text};
-use crate::text::{JavaDouble, Rfc3339};
 use serde::ser::{Serialize, SerializeMap, SerializeSeq, Serializer};
 use std::borrow::Cow;
 

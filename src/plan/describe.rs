@@ -1,11 +1,11 @@
 //! Steps, conditions and losses in English. Text is output only: nothing reads it back.
 
 use super::{Action, Condition, FileEdit, Plan, Safety, Step};
+use crate::base::problem::Command;
+use crate::base::text::{Thousands, counted, join_and, shell_quote};
 use crate::diagnosis::name_voters;
 use crate::evidence::{Cluster, NodeRef};
 use crate::predict::{Loss, ReplicaFate};
-use crate::problem::Command;
-use crate::text::{Thousands, counted, join_and, shell_quote};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

@@ -7,18 +7,19 @@
 mod describe;
 mod planner;
 mod repair;
+pub mod restore;
 mod simulation;
 
 pub use planner::plan;
 pub use simulation::Simulation;
 
+use crate::base::ids::{NodeId, Offset, Uuid};
+use crate::base::problem::{Command, Fix};
+use crate::base::text::{sentence, serialize_path, serialize_paths};
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, diagnose};
 use crate::evidence::{Cluster, NodeRef};
-use crate::ids::{NodeId, Offset, Uuid};
 use crate::image::Progress;
 use crate::predict::Loss;
-use crate::problem::{Command, Fix};
-use crate::text::{sentence, serialize_path, serialize_paths};
 use serde::Serialize;
 use std::path::PathBuf;
 

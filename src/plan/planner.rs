@@ -3,17 +3,17 @@
 
 use super::repair::{fall_back_to_snapshot, repair_node};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
-use crate::analysis::admin_endpoints;
-use crate::audit::means_no_leader;
+use crate::base::ids::Offset;
+use crate::base::problem::{Code, Fix, Severity};
+use crate::base::text::clause;
+use crate::diagnosis::audit::means_no_leader;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation, load_reference_state};
 use crate::evidence::{Cluster, ForkKind, Node, NodeRef, Voters};
-use crate::ids::Offset;
 use crate::image::State;
 use crate::kafka::tools::AdminCommand;
 use crate::log::Log;
+use crate::model::analysis::admin_endpoints;
 use crate::predict::{Election, Loss, ReplicaFate};
-use crate::problem::{Code, Fix, Severity};
-use crate::text::clause;
 use std::sync::Arc;
 
 /// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.

@@ -1,11 +1,11 @@
 //! Repairs that a node can make with its own files. Each is only a guess until the simulation shows that it helps.
 
 use super::{FileEdit, Simulation};
+use crate::base::problem::{Code, Problem, Severity, StartupEffect};
 use crate::diagnosis::Cause;
 use crate::evidence::{Node, NodeRef};
 use crate::log::FileKind;
 use crate::predict::Startup;
-use crate::problem::{Code, Problem, Severity, StartupEffect};
 use std::path::{Path, PathBuf};
 
 /// Each try reads the node again, and a directory can have thousands of bad files.

@@ -3,9 +3,9 @@
 // compares the log that a node has now, whatever it once acknowledged (KAFKA-14205).
 
 use super::Startup;
-use crate::activity::Shutdown;
+use crate::base::ids::Offset;
 use crate::evidence::{Cluster, NodeRef, Voters, first_difference, state_changes};
-use crate::ids::Offset;
+use crate::history::activity::Shutdown;
 use crate::image::DecodedRecord;
 use crate::log::{FileKind, LogFile, Record};
 use std::cmp::Reverse;

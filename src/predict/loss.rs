@@ -1,12 +1,12 @@
 //! What a cluster loses if it goes on from a given log: records, objects, and replicas on the brokers' disks.
 
+use crate::base::ids::Offset;
+use crate::base::problem::{Code, Severity};
+use crate::evidence::log_dirs::{DirClass, DirFate, DirSuffix, ReferenceState, TopicIdFile, survey};
 use crate::evidence::{Cluster, ForkKind, Node, NodeRef, first_difference, state_changes};
-use crate::ids::Offset;
 use crate::image::{DecodedRecord, State};
 use crate::log::Log;
-use crate::log_dirs::{DirClass, DirFate, DirSuffix, ReferenceState, TopicIdFile, survey};
 use crate::model::{Id, TopicNames};
-use crate::problem::{Code, Severity};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -34,7 +34,7 @@ pub struct ReplicaLoss {
     pub node: NodeRef,
     pub topic: String,
     pub partition: i32,
-    #[serde(serialize_with = "crate::text::serialize_path")]
+    #[serde(serialize_with = "crate::base::text::serialize_path")]
     pub path: PathBuf,
     pub fate: ReplicaFate,
 }

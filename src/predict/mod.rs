@@ -4,9 +4,11 @@
 
 mod election;
 mod loss;
+pub mod outage;
 mod read_loop;
 mod reapplied_records;
 mod startup;
+pub mod upgrade;
 
 pub use election::Election;
 pub use loss::{Loss, ReplicaFate, ReplicaLoss, lost_objects};

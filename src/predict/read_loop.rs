@@ -2,9 +2,9 @@
 //! one.
 
 use super::StartupEvent;
-use crate::ids::Offset;
+use crate::base::ids::Offset;
+use crate::base::problem::{Code, StartupEffect};
 use crate::log::{Batch, FileKind, Log, LogFile};
-use crate::problem::{Code, StartupEffect};
 
 /// Finds the first such segment, which prevents the node from starting.
 // Kafka: KRaftControlRecordStateMachine.handleLog reads on from the end of the last batch, and gets the rest of the

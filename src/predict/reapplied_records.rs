@@ -1,10 +1,10 @@
 //! Detects records that Kafka applies twice because the snapshot ends inside their batch.
 
 use super::StartupEvent;
+use crate::base::problem::{Code, StartupEffect};
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Log};
 use crate::model::Id;
-use crate::problem::{Code, StartupEffect};
 use crate::record::MetadataRecord;
 use std::collections::BTreeMap;
 
@@ -72,7 +72,7 @@ pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
         if exists != (effect == ObjectEffect::Creates) {
             continue;
         }
-        let schema = crate::schema::Schemas::builtin().metadata(api_key);
+        let schema = crate::record::schema::Schemas::builtin().metadata(api_key);
         let name = schema.map_or("record", |schema| schema.name());
         let description = format!(
             "stops as a controller at offset {}: it applies offsets {} to {} again, and a {name} cannot apply twice",

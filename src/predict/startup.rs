@@ -1,12 +1,12 @@
 //! Predicts what Kafka would do with a node's metadata at its next start, given all its defects together.
 
 use super::{read_loop, reapplied_records};
-use crate::error::Location;
+use crate::base::error::Location;
+use crate::base::ids::{Epoch, Offset, Position};
+use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
 use crate::evidence::{LogEnd, Node};
-use crate::ids::{Epoch, Offset, Position};
 use crate::image::State;
 use crate::log::{Batch, FileKind, Log, LogFile};
-use crate::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
 use serde::Serialize;
 use std::borrow::Borrow;
 use std::path::Path;

@@ -4,7 +4,7 @@ use super::generated::control::{
     KRaftVersionRecord, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, VotersRecord,
 };
 use super::value::SpanSink;
-use crate::bytes::{Cursor, CursorError, CursorResult};
+use crate::base::bytes::{Cursor, CursorError, CursorResult};
 use std::fmt;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -141,7 +141,7 @@ fn read_control_body<'a, S: SpanSink>(
     let coordinator_epoch = |cursor: &mut Cursor<'a>| {
         let version = cursor.i16()?;
         if version < 0 {
-            return Err(CursorError { position: 0, kind: crate::bytes::CursorErrorKind::Version(version) });
+            return Err(CursorError { position: 0, kind: crate::base::bytes::CursorErrorKind::Version(version) });
         }
         cursor.i32()
     };

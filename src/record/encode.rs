@@ -3,9 +3,9 @@
 
 use super::owned::{Fields, OwnedValue};
 use super::value::MAX_STRING_BYTES;
-use crate::bytes::put_uvarint;
-use crate::ids::Uuid;
-use crate::schema::{Default, Field, Record, Schemas, Struct, Type};
+use crate::base::bytes::put_uvarint;
+use crate::base::ids::Uuid;
+use crate::record::schema::{Default, Field, Record, Schemas, Struct, Type};
 use std::fmt;
 
 /// Why a record cannot be written.
@@ -61,10 +61,10 @@ type EncodeResult<T> = Result<T, EncodeError>;
 /// A record to be written, by its schema name.
 ///
 /// ```
-/// use kraftlens::{ids::Uuid, record::record};
+/// use kraftlens::internal::{ids::Uuid, record::record};
 /// let topic = record("TopicRecord", 0).set("Name", "orders").set("TopicId", Uuid::LOST);
 /// let value = topic.to_bytes()?;
-/// # Ok::<(), kraftlens::record::EncodeFault>(())
+/// # Ok::<(), kraftlens::internal::record::EncodeFault>(())
 /// ```
 #[derive(Clone, Debug, PartialEq)]
 pub struct RecordBuilder {

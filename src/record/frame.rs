@@ -1,7 +1,7 @@
 //! The frame of a metadata record: three unsigned varints before the body.
 
-use crate::bytes::{Cursor, CursorError};
-use crate::text::named;
+use crate::base::bytes::{Cursor, CursorError};
+use crate::base::text::named;
 use std::fmt;
 
 /// The frame of a value, with its body not yet read.
@@ -102,7 +102,7 @@ impl<'a> Frame<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bytes::CursorErrorKind;
+    use crate::base::bytes::CursorErrorKind;
 
     #[test]
     fn short_and_long_frames_parse() {

@@ -6,8 +6,7 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
-mod as_kafka;
-mod by_name;
+pub mod byte_labels;
 mod control;
 pub mod dynamic;
 mod encode;
@@ -16,27 +15,26 @@ pub mod generated;
 mod java_utf8;
 pub mod json;
 mod owned;
-pub mod pieces;
-mod plan;
+pub mod schema;
 mod tags;
 mod value;
 
-pub use as_kafka::{KafkaDecodeError, decode_as_kafka};
-pub use by_name::{decode_as_newest, reencode_as_builtin};
 pub use control::{
     ControlRecord, ControlRecordError, ParsedControlRecord, control_schema_version, control_type, read_control,
     read_control_with,
 };
+pub use dynamic::lenient::{KafkaDecodeError, decode_as_kafka};
+pub use dynamic::reencode::{decode_as_newest, reencode_as_builtin};
 pub use encode::{EncodeError, EncodeErrorKind, RecordBuilder, control_key, encode, put_frame, record};
 pub use frame::{Frame, FrameError, FrameField};
 pub use generated::control::*;
 pub use generated::metadata::*;
+pub use json::template::JsonTemplate;
 pub use owned::{Fields, OwnedValue, fields};
-pub use plan::JsonTemplate;
 pub use tags::Tags;
 pub use value::{Array, ArrayIter, Field, MAX_STRING_BYTES, SpanSink, Text, Wire};
 
-use crate::bytes::{Cursor, CursorError};
+use crate::base::bytes::{Cursor, CursorError};
 use value::UnknownTagCounter;
 
 /// A metadata record that was read to its last byte.
@@ -155,8 +153,8 @@ fn read_body<'a, T: Wire<'a>, S: SpanSink>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bytes::CursorErrorKind;
-    use crate::ids::Uuid;
+    use crate::base::bytes::CursorErrorKind;
+    use crate::base::ids::Uuid;
 
     /// `partition_list` hard-codes part of the layout, so compare it with the generated reader.
     #[test]

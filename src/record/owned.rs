@@ -1,6 +1,6 @@
 //! Owned records as a tree of named fields. Used as encoder input, and to compare the results of different decoders.
 
-use crate::ids::Uuid;
+use crate::base::ids::Uuid;
 
 /// The value of a field.
 #[derive(Clone, Debug, PartialEq)]
@@ -22,7 +22,7 @@ pub enum OwnedValue {
 /// The explicitly set fields of a record or nested struct. Absent fields have their schema default.
 ///
 /// ```
-/// use kraftlens::record::fields;
+/// use kraftlens::internal::record::fields;
 /// let endpoint = fields().set("Name", "PLAINTEXT").set("Host", "broker-1").set("Port", 9092);
 /// ```
 #[derive(Clone, Debug, Default, PartialEq)]

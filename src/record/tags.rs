@@ -1,7 +1,7 @@
 //! Tagged fields at the end of a struct. Known ones are decoded into the typed record; unknown ones are kept as bytes.
 
 use super::value::{SpanSink, Wire, field};
-use crate::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
+use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
 use std::fmt;
 
 /// The tagged fields of a struct that its schema does not know.

@@ -2,8 +2,8 @@
 //!
 //! All values were validated when the record was decoded, so reading them again cannot fail.
 
-use crate::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
-use crate::ids::Uuid;
+use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
+use crate::base::ids::Uuid;
 use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;

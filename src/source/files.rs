@@ -3,8 +3,8 @@
 use super::archive::{Archive, MemberClassifier, is_archive};
 use super::overlay::{Overlay, ResolvedPath};
 use super::{BudgetLease, Buffer, BufferId, Bytes, LoadOptions, MemoryBudget, STDIN, Source, is_device};
-use crate::error::{Error, Location, Result};
-use crate::problem::{Code, Defect, Defects};
+use crate::base::error::{Error, Location, Result};
+use crate::base::problem::{Code, Defect, Defects};
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};

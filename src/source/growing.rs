@@ -4,7 +4,7 @@ use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-pub(super) struct GrowingBuffer {
+pub(crate) struct GrowingBuffer {
     /// Address space reserved for the maximum size. Only written pages use memory.
     memory: memmap2::MmapRaw,
     /// The length of the published prefix, which is never written again.

@@ -1,16 +1,16 @@
 //! Drives the browser without a terminal, for benchmarks, random walks and fuzzing.
 
+use super::app::{Action, Content, LoadingState, Mode, Model};
+use super::data::context::{LoadedState, Settings};
 use super::keys::{BINDINGS, Command, Key};
 use super::layout::content_area;
-use super::model::{Action, Content, LoadingState, Mode, Model};
+use super::task::{Executor, TaskProgress};
 use super::theme::Theme;
-use super::work::{Executor, TaskProgress};
-use super::world::{LoadedState, Settings};
 use super::{Event, frame};
-use crate::error::Result;
+use crate::base::error::Result;
 use crate::image::State;
 use crate::log::LogOptions;
-use crate::tree::Secrets;
+use crate::query::tree::Secrets;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};

@@ -1,14 +1,14 @@
 //! The keymap: one table that leads from keys to commands, and makes the footer, the help and the guide.
 
 use super::views::{TAB_COUNT, VIEWS, ViewId};
+use crate::base::text::named;
 use crate::image::Stride;
-use crate::text::named;
 use std::fmt;
 use tui_input::InputRequest;
 
 /// A key as the browser knows it, whatever terminal it came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Key {
+pub(crate) enum Key {
     Char(char),
     Ctrl(char),
     Up,
@@ -57,7 +57,7 @@ impl fmt::Display for Key {
 
 /// What a key asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Command {
+pub(crate) enum Command {
     Up,
     Down,
     HalfUp,

@@ -6,34 +6,18 @@
 
 #![deny(clippy::indexing_slicing)]
 
-mod browser;
-mod changes;
-mod command;
-mod copy;
+mod app;
+pub mod data;
 mod detail;
-mod events;
-mod find;
-mod fit;
 mod frame;
-mod goto;
 mod headless;
-mod health;
 mod keys;
 mod layout;
-mod list;
-mod matcher;
-mod model;
-mod pager;
-mod pen;
-mod prompt;
-#[cfg(unix)]
-mod signals;
+mod task;
 mod terminal;
 mod theme;
-mod time;
 mod views;
-mod work;
-mod world;
+pub mod widgets;
 
 #[cfg(test)]
 mod tests;
@@ -43,19 +27,19 @@ pub use headless::{HeadlessApp, ScriptRunner};
 pub(crate) use terminal::{restore_terminal, stop_drawing};
 pub use theme::Theme;
 
-use crate::error::{Error, ErrorKind, PermissionDenied};
-use crate::ids::Timestamp;
+use crate::base::error::{Error, ErrorKind, PermissionDenied};
+use crate::base::ids::Timestamp;
 use crate::log;
-use crate::tree::Secrets;
+use crate::query::tree::Secrets;
+use app::{Action, Content, Effect, LoadingState, Model};
+use data::context::{LoadedState, Settings};
 use keys::{Command, Key};
-use model::{Action, Content, Effect, LoadingState, Model};
 use std::fmt;
 use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-use work::{Executor, TaskProgress};
-use world::{LoadedState, Settings};
+use task::{Executor, TaskProgress};
 
 #[derive(Clone, Debug, Default)]
 pub struct Options {
@@ -114,7 +98,7 @@ impl From<std::io::Error> for BrowseError {
 }
 
 #[derive(Debug)]
-enum Event {
+pub(crate) enum Event {
     Key(Key),
     Action(Action),
     Loaded(Result<Box<LoadedState>, Error>),
@@ -155,7 +139,7 @@ pub fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseError> {
     let watch = TaskProgress::default();
     spawn_load(paths.clone(), None, options.log_options.clone(), watch.clone(), sender.clone());
     #[cfg(unix)]
-    signals::spawn_listener(sender.clone())?;
+    terminal::signals::spawn_listener(sender.clone())?;
     let mut next = match events.recv_timeout(FIRST_FRAME_DELAY) {
         // Report an unreadable path before taking over the screen.
         Ok(Event::Loaded(Err(error))) => return Err(BrowseError::Load(error)),

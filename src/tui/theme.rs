@@ -1,8 +1,8 @@
 //! Text styles, in the terminal's own palette. Color means state, and is never the only cue: every state also has a
 //! symbol or a word.
 
-use crate::problem::Severity;
-use crate::tree::StatusMark;
+use crate::base::problem::Severity;
+use crate::query::tree::StatusMark;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier, Style};
 
@@ -42,7 +42,7 @@ pub(super) const CHANGED: Style = TITLE.add_modifier(Modifier::UNDERLINED);
 
 /// How much of the focus a pane has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum PaneFocus {
+pub(crate) enum PaneFocus {
     None,
     /// The details of its selection have the focus.
     Details,
@@ -62,7 +62,7 @@ pub(super) fn selection(status: Status, focus: PaneFocus) -> Style {
 
 /// The state of the object that a row is about.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Status {
+pub(crate) enum Status {
     /// Former, stopped or left at its default.
     Inactive,
     Decommissioned,

@@ -2,12 +2,12 @@
 
 use super::Edition;
 use super::disk::{MetadataLog, directory_id, uuid};
-use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::kafka::configs::{self, Scope};
-use kraftlens::kafka::features::supported_ranges;
-use kraftlens::kafka::marks::DECOMMISSIONED;
-use kraftlens::kafka::releases::Release;
-use kraftlens::record::{Fields, RecordBuilder, fields, record};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::kafka::configs::{self, Scope};
+use kraftlens::internal::kafka::decommission::DECOMMISSIONED;
+use kraftlens::internal::kafka::features::supported_ranges;
+use kraftlens::internal::kafka::releases::Release;
+use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 

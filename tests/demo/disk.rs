@@ -1,8 +1,8 @@
 //! The metadata log of the demo, and the directories of the controllers that hold it.
 
-use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
-use kraftlens::record::RecordBuilder;
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
+use kraftlens::internal::record::RecordBuilder;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 

@@ -6,7 +6,7 @@ mod cluster;
 mod disk;
 
 use cluster::{ALL, DESCRIBE, DemoCluster, GROUP, LITERAL, PREFIXED, READ, TOPIC, WRITE};
-use kraftlens::kafka::releases::Release;
+use kraftlens::internal::kafka::releases::Release;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};

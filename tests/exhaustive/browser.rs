@@ -1,7 +1,7 @@
 //! A million random keys, clicks and sizes of the screen: the browser neither panics nor hangs, draws inside
 //! its screen, and keeps its cursor in sight.
 
-use kraftlens::tui::ScriptRunner;
+use kraftlens::internal::tui::ScriptRunner;
 use rayon::prelude::*;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;

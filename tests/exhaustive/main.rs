@@ -10,12 +10,12 @@ mod browser;
 #[path = "../hostile/mod.rs"]
 mod hostile;
 
-use kraftlens::ids::Position;
-use kraftlens::image::State;
-use kraftlens::log::{Log, LogOptions};
-use kraftlens::model::DerivedState;
-use kraftlens::problem::Code;
-use kraftlens::tree::{Node, Secrets, Tree};
+use kraftlens::internal::base::ids::Position;
+use kraftlens::internal::base::problem::Code;
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::{Log, LogOptions};
+use kraftlens::internal::model::DerivedState;
+use kraftlens::internal::query::tree::{Node, Secrets, Tree};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -2,8 +2,8 @@
 //! an image shows: a fault in kraftlens cannot hide in a like fault here.
 
 use super::random::Random;
-use kraftlens::ids::Uuid;
-use kraftlens::record::RecordBuilder;
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::record::RecordBuilder;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Whom a quota is for: types with names, where no name is everyone without a quota of their own.
@@ -136,7 +136,7 @@ impl Cluster {
             94..96 => self.change_feature(step),
             96..97 => self.clear_elr(step),
             97..98 => self.zookeeper(step),
-            _ => step.push(kraftlens::record::record("NoOpRecord", 0)),
+            _ => step.push(kraftlens::internal::record::record("NoOpRecord", 0)),
         }
     }
 }

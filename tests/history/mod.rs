@@ -12,9 +12,9 @@ mod settings;
 mod topics;
 
 use cluster::{Cluster, Step, Unpublished};
-use kraftlens::ids::{Epoch, Offset, Timestamp};
-use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::record::{Fields, RecordBuilder, fields, record};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 use random::Random;
 use std::fs;
 use std::io::Write as _;

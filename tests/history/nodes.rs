@@ -2,8 +2,8 @@
 
 use super::MAX_VOTERS;
 use super::cluster::{Broker, Cluster, Step, broker_version};
-use kraftlens::ids::Uuid;
-use kraftlens::record::{Fields, RecordBuilder, fields, record};
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 
 const BROKERS: &[i32] = &[0, 1, 2, 3, 10, 11, 100, i32::MAX];
 const LISTENERS: &[&str] = &["PLAINTEXT", "EXTERNAL", "CONTROLLER", "SSL-2", "b.internal", "Ünter"];

@@ -1,6 +1,6 @@
 //! Numbers from a seed: the same seed gives the same numbers on every machine.
 
-use kraftlens::ids::Uuid;
+use kraftlens::internal::base::ids::Uuid;
 
 /// A SplitMix64 generator.
 #[derive(Clone, Debug)]

@@ -1,7 +1,7 @@
 //! Access rules, SCRAM users and delegation tokens.
 
 use super::cluster::{Cluster, Step};
-use kraftlens::record::record;
+use kraftlens::internal::record::record;
 
 const PRINCIPALS: &[&str] =
     &["User:alice", "User:*", "User:CN=a,OU=b c,O=d", "Group:ops", "User:", "User:größe", "a:b:c"];

@@ -2,7 +2,7 @@
 //! for.
 
 use super::cluster::{Cluster, Step};
-use kraftlens::record::{Fields, fields, record};
+use kraftlens::internal::record::{Fields, fields, record};
 
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
@@ -188,7 +188,7 @@ impl Cluster {
     }
 }
 
-pub(super) fn feature(name: &str, level: i16) -> kraftlens::record::RecordBuilder {
+pub(super) fn feature(name: &str, level: i16) -> kraftlens::internal::record::RecordBuilder {
     record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level)
 }
 

@@ -1,8 +1,8 @@
 //! Topics and their partitions, in every form of change.
 
 use super::cluster::{Cluster, Partition, Step, Topic, partition_version};
-use kraftlens::ids::Uuid;
-use kraftlens::record::{RecordBuilder, record};
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::record::{RecordBuilder, record};
 
 const NAMES: &[&str] = &[
     "orders",

@@ -3,8 +3,8 @@
 use super::files::{HostileFile, MAX_FILE_SIZE};
 use flate2::Compression;
 use flate2::write::{DeflateEncoder, GzEncoder};
-use kraftlens::ids::{Epoch, Offset, Timestamp};
-use kraftlens::log::writer::BatchWriter;
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::log::writer::BatchWriter;
 use std::io::Write as _;
 use tar::{EntryType, Header};
 

@@ -1,8 +1,8 @@
 //! Files of at most 1 MiB made to cost as much as they can, by name.
 
-use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::writer::{BatchWriter, control_key, update_crc};
-use kraftlens::record::{RecordBuilder, fields, record};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::log::writer::{BatchWriter, control_key, update_crc};
+use kraftlens::internal::record::{RecordBuilder, fields, record};
 use std::io::Write as _;
 
 /// The greatest file.

@@ -2,11 +2,11 @@
 
 use crate::started::copy_dir;
 use crate::support::project;
-use kraftlens::diagnosis::DiagnoseOptions;
-use kraftlens::evidence::{Cluster, Evidence, NodeRef, collect};
-use kraftlens::log::{Log, LogOptions, ServerProperties};
-use kraftlens::plan::{Action, Assessment, FileEdit, assess};
-use kraftlens::problem::{Problem, Severity};
+use kraftlens::internal::base::problem::{Problem, Severity};
+use kraftlens::internal::diagnosis::DiagnoseOptions;
+use kraftlens::internal::evidence::{Cluster, Evidence, NodeRef, collect};
+use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
+use kraftlens::internal::plan::{Action, Assessment, FileEdit, assess};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 

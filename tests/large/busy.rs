@@ -4,9 +4,9 @@
 //! An hour before the end brokers 1, 2 and 3 die, and partitions go offline.
 
 use super::{END, TIME, set_partition, topic_id, uuid};
-use kraftlens::ids::{Epoch, Offset, Timestamp};
-use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
-use kraftlens::record::{RecordBuilder, fields, record};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
+use kraftlens::internal::record::{RecordBuilder, fields, record};
 use std::collections::HashMap;
 use std::path::Path;
 

@@ -3,9 +3,9 @@
 #[allow(dead_code, reason = "only benchmarks take it")]
 pub(crate) mod busy;
 
-use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
-use kraftlens::record::{OwnedValue, record};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
+use kraftlens::internal::record::{OwnedValue, record};
 use std::path::{Path, PathBuf};
 
 /// The end of the checkpoint, and when all was written.

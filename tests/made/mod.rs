@@ -1,10 +1,10 @@
 //! A small cluster made of records, and what more records make of it.
 
-use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::image::State;
-use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::log::{Log, LogOptions};
-use kraftlens::record::{Fields, RecordBuilder, fields, record};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::log::{Log, LogOptions};
+use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 use std::path::Path;
 use std::sync::Arc;
 

@@ -1,12 +1,12 @@
 //! Nodes of Kafka's tree, and what `diff --only image` must say of two trees: a difference for every node
 //! that differs, and no difference without one.
 
-use kraftlens::diff::{Action, Difference, Selection, diff};
-use kraftlens::ids::Offset;
-use kraftlens::image::State;
-use kraftlens::log::{Log, LogOptions, Moment};
-use kraftlens::model::Kind;
-use kraftlens::tree::{Component, Secrets, Tree, split};
+use kraftlens::internal::base::ids::Offset;
+use kraftlens::internal::diff::{Action, Difference, Selection, diff};
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::{Log, LogOptions, Moment};
+use kraftlens::internal::model::Kind;
+use kraftlens::internal::query::tree::{Component, Secrets, Tree, split};
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::path::Path;

@@ -3,10 +3,10 @@
 use crate::harness;
 use crate::random_history::History;
 use crate::support::trees;
-use kraftlens::analysis::PartitionCounts;
-use kraftlens::image::State;
+use kraftlens::internal::image::State;
+use kraftlens::internal::model::analysis::PartitionCounts;
 
-use kraftlens::log::{Log, LogOptions};
+use kraftlens::internal::log::{Log, LogOptions};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -3,8 +3,8 @@
 use crate::harness;
 use crate::random_history::{History, LEVELS};
 use crate::support::walk;
-use kraftlens::ids::{Epoch, Offset};
-use kraftlens::log::writer::{segment_name, snapshot_name};
+use kraftlens::internal::base::ids::{Epoch, Offset};
+use kraftlens::internal::log::writer::{segment_name, snapshot_name};
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::fs;

@@ -3,8 +3,8 @@
 
 use crate::harness;
 use crate::nodes::{open, our_tree, parse_kafka_tree};
-use kraftlens::image::{LiveState, LiveUpdate};
-use kraftlens::log::LogOptions;
+use kraftlens::internal::image::{LiveState, LiveUpdate};
+use kraftlens::internal::log::LogOptions;
 use std::fs;
 use std::time::{Duration, Instant};
 

@@ -4,19 +4,19 @@
 use crate::harness;
 use crate::made;
 use crate::random_history::random::Random;
-use kraftlens::ids::Offset;
-use kraftlens::image::State;
-use kraftlens::kafka::features::{FEATURES, supported_range, supported_ranges};
-use kraftlens::kafka::levels::{self, METADATA_VERSION};
-use kraftlens::kafka::releases::Release;
-use kraftlens::log::writer::segment_name;
-use kraftlens::log::{Log, LogOptions};
-use kraftlens::preflight::{
+use kraftlens::internal::base::ids::Offset;
+use kraftlens::internal::base::problem::{Code, Severity};
+use kraftlens::internal::image::State;
+use kraftlens::internal::kafka::features::{FEATURES, supported_range, supported_ranges};
+use kraftlens::internal::kafka::levels::{self, METADATA_VERSION};
+use kraftlens::internal::kafka::releases::Release;
+use kraftlens::internal::log::writer::segment_name;
+use kraftlens::internal::log::{Log, LogOptions};
+use kraftlens::internal::predict::upgrade::{
     BlockingNode, FeatureChange, FeatureState, FeatureVerdict, KafkaVariant, Overrides, RangeSource, Refusal, Request,
     UpgradeType, VoterSource, decide,
 };
-use kraftlens::problem::{Code, Severity};
-use kraftlens::record::{Fields, RecordBuilder, fields, record};
+use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;

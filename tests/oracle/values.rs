@@ -2,11 +2,11 @@
 
 use crate::harness;
 use crate::random_history::random::Random;
-use kraftlens::ids::{Epoch, Offset, Timestamp};
-use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::record::json::record_json;
-use kraftlens::record::{Fields, OwnedValue, decode_as_kafka, encode, put_frame};
-use kraftlens::schema::{Record, Schemas, Struct, Type};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::record::json::record_json;
+use kraftlens::internal::record::schema::{Record, Schemas, Struct, Type};
+use kraftlens::internal::record::{Fields, OwnedValue, decode_as_kafka, encode, put_frame};
 use std::ffi::OsString;
 use std::fs;
 

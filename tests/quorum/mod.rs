@@ -4,13 +4,13 @@
 //! these directories.
 
 use crate::made::{feature, topic};
-use kraftlens::diagnosis::DiagnoseOptions;
-use kraftlens::evidence::collect;
-use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::LogOptions;
-use kraftlens::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
-use kraftlens::plan::{Action, Assessment, Condition, FileEdit, assess};
-use kraftlens::record::{Fields, RecordBuilder, fields, record};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::diagnosis::DiagnoseOptions;
+use kraftlens::internal::evidence::collect;
+use kraftlens::internal::log::LogOptions;
+use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
+use kraftlens::internal::plan::{Action, Assessment, Condition, FileEdit, assess};
+use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 use std::fs;
 use std::path::{Path, PathBuf};
 

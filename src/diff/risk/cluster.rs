@@ -1,10 +1,10 @@
 //! Risks from changes to nodes, voters and features.
 
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
+use crate::base::text::{Thousands, counted};
 use crate::image::KRAFT_VERSION;
 use crate::kafka::codes::SecurityProtocol;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
-use crate::text::{Thousands, counted};
 use std::collections::HashMap;
 
 pub(super) fn assess_broker(difference: &Difference, id: i32, assessor: &RiskAssessor<'_>, found: &mut RiskList) {

@@ -1,6 +1,6 @@
 //! Risk codes, worst first.
 
-use crate::text::named;
+use crate::base::text::named;
 
 named! {
     /// The severity of a risk.

@@ -11,8 +11,8 @@ mod security;
 pub use code::{RiskCode, RiskLevel};
 
 use super::{Action, Difference};
-use crate::analysis::MinIsr;
 use crate::image::{Image, State};
+use crate::model::analysis::MinIsr;
 use crate::model::{Id, Value};
 use std::collections::HashMap;
 use std::sync::OnceLock;

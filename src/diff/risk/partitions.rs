@@ -1,10 +1,10 @@
 //! Risks to the records of a partition.
 
 use super::{Difference, RiskAssessor, RiskCode as R, RiskList, Value};
-use crate::analysis::MinIsr;
-use crate::ids::Uuid;
+use crate::base::ids::Uuid;
 use crate::image::{Image, Partition, Topic};
 use crate::model::Id;
+use crate::model::analysis::MinIsr;
 use std::collections::BTreeSet;
 
 /// A partition in one of the two states.

@@ -1,15 +1,15 @@
 //! The events and intervals of brokers, controllers and the quorum.
 
 use super::HistoryRecorder;
-use crate::activity::has_clean_shutdown_file;
-use crate::analysis::RangeForm;
+use crate::base::ids::{Epoch, NodeId};
+use crate::history::activity::has_clean_shutdown_file;
 use crate::history::{
     BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, DecommissionForm, IntervalKind, LogPoint,
     ReleaseChange,
 };
-use crate::ids::{Epoch, NodeId};
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
+use crate::model::analysis::RangeForm;
 use crate::model::{Id, Object, ObjectData, Subject, TopicNames};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};

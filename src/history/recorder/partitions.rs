@@ -5,9 +5,9 @@
 //! (`ReplicationControlManager.handleBrokerFenced`). So changes wait here until their cause is known.
 
 use super::HistoryRecorder;
+use crate::base::ids::{NodeId, Uuid};
 use crate::history::cluster_event::MAX_NAMES;
 use crate::history::{BrokerChange, ClusterEvent, ClusterEventKind, Elapsed, IntervalKind, LogPoint};
-use crate::ids::{NodeId, Uuid};
 use crate::image::{Change, Partition, Topic};
 use crate::model::{FieldChange, Id, Kind, Subject};
 use crate::record::Text;

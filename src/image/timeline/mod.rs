@@ -1,19 +1,19 @@
 //! Navigation through a log's history: the reachable offsets and the state at each.
 
+mod cache;
 mod steps;
-mod stretch;
 
 pub use steps::Stride;
 
 use super::{Change, State};
-use crate::error::{Error, ErrorKind, Location, Result};
-use crate::ids::{Offset, Timestamp};
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::text::Rfc3339;
 use crate::log::{self, BaseSnapshot, Divergence, Follower, Log, LogOptions, Moment, OffsetRange};
 use crate::source::RecordRef;
-use crate::text::Rfc3339;
+use cache::ReplayCache;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
-use stretch::ReplayCache;
 
 /// Provides the state after any record of a log at low cost. Images are cached, densely near the last requested moment
 /// and more sparsely further away, and the records in between are replayed. However a moment is reached, its image

@@ -1,7 +1,7 @@
 //! Stepping through a timeline.
 
 use super::{Progress, Timeline};
-use crate::ids::Offset;
+use crate::base::ids::Offset;
 use crate::log::{Batch, Log, Record};
 use crate::record::{Frame, NoOpRecord};
 

@@ -2,10 +2,10 @@
 
 use super::topics::DirectoryId;
 use super::{Field, FieldType as T};
-use crate::analysis::{ControllerLifecycle, ControllerState, EventTime, RangeForm};
-use crate::ids::NodeId;
+use crate::base::ids::NodeId;
 use crate::image::METADATA_VERSION;
-use crate::kafka::{levels, marks};
+use crate::kafka::{decommission, levels};
+use crate::model::analysis::{ControllerLifecycle, ControllerState, EventTime, RangeForm};
 use crate::model::{DerivedState, Id, Object, ObjectData, Value, ValueSink};
 use crate::record::{MetadataRecord, Text};
 
@@ -46,7 +46,7 @@ const VERSION_MIN: Field = Field::new("metadataVersionMin", T::Number, "level", 
 const VERSION_MAX: Field = Field::new("metadataVersionMax", T::Number, "level", "highest metadata.version it supports")
     .compute(|o, to| to.put(metadata_version_range(o).map(|(_, max)| max)));
 
-pub(in crate::model) static BROKER: &[Field] = &[
+pub(crate) static BROKER: &[Field] = &[
     Field::new("id", T::Number, "broker id", "its node.id").usual().identity().read(write_node_id),
     // Kafka: BrokerRegistrationState: fenced takes precedence over controlled shutdown.
     Field::new("status", T::Text, "", "active, fenced, or in controlled shutdown")
@@ -82,7 +82,7 @@ pub(in crate::model) static BROKER: &[Field] = &[
     Field::new("logDirs", T::Ids, "", "its log directories").read(|o, to| {
         // Kafka: BrokerRegistration sorts them.
         let mut dirs: Vec<_> = o.broker().into_iter().flat_map(|b| b.log_dirs.iter()).collect();
-        dirs.sort_by(crate::ids::Uuid::java_cmp);
+        dirs.sort_by(crate::base::ids::Uuid::java_cmp);
         to.all(dirs.into_iter().map(DirectoryId));
     }),
     Field::new("cordonedLogDirs", T::Ids, "", "directories that take no new replicas; null if not reported").read(
@@ -117,7 +117,7 @@ pub(in crate::model) static BROKER: &[Field] = &[
     }),
 ];
 
-pub(in crate::model) static CONTROLLER: &[Field] = &[
+pub(crate) static CONTROLLER: &[Field] = &[
     Field::new("id", T::Number, "controller id", "its node.id").usual().identity().read(write_node_id),
     Field::new("state", T::Text, "", "leader, voter, not a voter, decommissioned; registered if voters are unknown")
         .one_of(|| ControllerState::ALL.map(ControllerState::name).into())
@@ -232,7 +232,7 @@ fn visit_registration<'a>(object: &Object<'a>, visit: &mut dyn FnMut(Registratio
 
 /// Whether this is the decommissioning feature entry with its usual range, which is shown as a separate field.
 fn is_decommission_entry(name: Text<'_>, range: (i16, i16)) -> bool {
-    name == *marks::DECOMMISSIONED && range == marks::DECOMMISSIONED_RANGE
+    name == *decommission::DECOMMISSIONED && range == decommission::DECOMMISSIONED_RANGE
 }
 
 /// The levels of metadata.version that a node supports.

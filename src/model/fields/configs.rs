@@ -1,11 +1,11 @@
 //! Fields of dynamic, static and effective configs, quotas and producer ids.
 
 use super::{Field, FieldType as T};
-use crate::analysis::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
 use crate::image::Entity;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets;
+use crate::model::analysis::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
 use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, entity_name};
 use crate::record::{MetadataRecord, Text};
 use std::borrow::Cow;
@@ -56,7 +56,7 @@ const FIRST_RELEASE: Field = Field::new("firstRelease", T::Text, "", "first rele
 const LAST_RELEASE: Field = Field::new("lastRelease", T::Text, "", "last release up to 4.4 that defines it")
     .compute(|o, to| to.put(definition(o).map(|known| known.last)));
 
-pub(in crate::model) static CONFIG: &[Field] = &[
+pub(crate) static CONFIG: &[Field] = &[
     Field::new("type", T::Text, "", "TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS or GROUP")
         .one_of(ConfigResourceType::names)
         .usual()
@@ -89,7 +89,7 @@ pub(in crate::model) static CONFIG: &[Field] = &[
     }),
 ];
 
-pub(in crate::model) static STATIC_CONFIG: &[Field] = &[
+pub(crate) static STATIC_CONFIG: &[Field] = &[
     BROKER,
     NAME,
     Field::new("value", T::Text, "", "its value; null when it is sensitive or not set").usual().read(write_value),
@@ -100,7 +100,7 @@ pub(in crate::model) static STATIC_CONFIG: &[Field] = &[
     LAST_RELEASE,
 ];
 
-pub(in crate::model) static EFFECTIVE_CONFIG: &[Field] = &[
+pub(crate) static EFFECTIVE_CONFIG: &[Field] = &[
     BROKER,
     NAME,
     Field::new("value", T::Text, "", "the value in force")
@@ -130,7 +130,7 @@ pub(in crate::model) static EFFECTIVE_CONFIG: &[Field] = &[
     ),
 ];
 
-pub(in crate::model) static CONFIG_DIFFERENCE: &[Field] = &[
+pub(crate) static CONFIG_DIFFERENCE: &[Field] = &[
     NAME,
     Field::new("most", T::Text, "", "the most common value, and its brokers; static unless only dynamic ones differ")
         .usual()
@@ -155,7 +155,7 @@ pub(in crate::model) static CONFIG_DIFFERENCE: &[Field] = &[
         .derive(|o, d, to| to.all(minority_groups(o, d).into_iter().flat_map(|group| group.brokers))),
 ];
 
-pub(in crate::model) static QUOTA: &[Field] = &[
+pub(crate) static QUOTA: &[Field] = &[
     Field::new("entity", T::Text, "", "the entity that the quota applies to")
         .usual()
         .identity()
@@ -184,7 +184,7 @@ pub(in crate::model) static QUOTA: &[Field] = &[
     }),
 ];
 
-pub(in crate::model) static PRODUCER_IDS: &[Field] =
+pub(crate) static PRODUCER_IDS: &[Field] =
     &[Field::new("nextProducerId", T::Number, "producer id", "the first id of the next block").usual().read(
         |o, to| match o.data() {
             ObjectData::ProducerIds(next, _) => to.put(next),

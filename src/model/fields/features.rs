@@ -5,7 +5,7 @@ use crate::image::{KRAFT_VERSION, METADATA_VERSION, QuorumKind};
 use crate::kafka::levels;
 use crate::model::{Id, Object, ObjectData};
 
-pub(in crate::model) static FEATURE: &[Field] = &[
+pub(crate) static FEATURE: &[Field] = &[
     Field::new("name", T::Text, "", "its name").usual().identity().read(|o, to| to.put(feature(o))),
     Field::new("level", T::Number, "level", "its finalized level").usual().read(|o, to| match o.data() {
         ObjectData::Level(level, _) => to.put(level),

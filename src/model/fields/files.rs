@@ -1,19 +1,21 @@
 //! Fields of files, problems, transactions and record origins.
 
 use super::{Field, FieldType as T};
-use crate::error::Location;
+use crate::base::error::Location;
+use crate::base::problem::{
+    AffectedObject, AffectedObjects, Code, Consequence, Defect, Fix, Problem, SalvageableBatch,
+};
+use crate::base::text::{Hex, named};
 use crate::image::{Image, TransactionEnd};
 use crate::kafka::secrets;
 use crate::log::{FileKind, LogFile, Origin, SideFiles};
 use crate::model::{Fields, Id, NamedValue, Object, ObjectData, Value, ValueSink};
-use crate::problem::{AffectedObject, AffectedObjects, Code, Consequence, Defect, Fix, Problem, SalvageableBatch};
 use crate::record::Frame;
 use crate::source::RecordRef;
-use crate::text::{Hex, named};
 use serde::{Serialize, Serializer};
 
 /// The record that last set an object.
-pub(in crate::model) static ORIGIN: &[Field] = &[
+pub(crate) static ORIGIN: &[Field] = &[
     Field::new("originFile", T::Text, "", "file of the record that last set it")
         .same_per_snapshot()
         .compute(|o, to| to.put(o.origin().map(|origin| origin.file.to_string_lossy()))),
@@ -110,7 +112,7 @@ pub fn file_kind_name(kind: FileKind) -> &'static str {
     }
 }
 
-pub(in crate::model) static FILE: &[Field] = &[
+pub(crate) static FILE: &[Field] = &[
     Field::new("path", T::Text, "", "its path").usual().identity().read(|o, to| match o.data() {
         ObjectData::File(file) => to.put(file.path().to_string_lossy()),
         ObjectData::IgnoredFile(file) => to.put(file.path.to_string_lossy()),
@@ -154,7 +156,7 @@ pub(in crate::model) static FILE: &[Field] = &[
         .read(|o, to| to.put(side_file(o).as_ref())),
 ];
 
-pub(in crate::model) static TRANSACTION: &[Field] = &[
+pub(crate) static TRANSACTION: &[Field] = &[
     Field::new("name", T::Text, "", "its name").usual().read(|o, to| match o.data() {
         ObjectData::Transaction(t) => to.put(t.name.as_deref()),
         _ => to.null(),
@@ -186,7 +188,7 @@ pub(in crate::model) static TRANSACTION: &[Field] = &[
     Field::new("endTime", T::Time, "", "when it ended").read(|o, to| to.put(end_origin(o).map(|origin| origin.time))),
 ];
 
-pub(in crate::model) static PROBLEM: &[Field] = &[
+pub(crate) static PROBLEM: &[Field] = &[
     Field::new("severity", T::Text, "", "info, warning or error")
         .one_of(|| vec!["info", "warning", "error"])
         .usual()

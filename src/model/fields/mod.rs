@@ -9,10 +9,10 @@ pub(super) mod security;
 pub(super) mod topics;
 
 use super::{DerivedState, Object, ObjectData, Value, ValueBuilder, ValueSink};
-use crate::ids::Uuid;
+use crate::base::ids::Uuid;
+use crate::base::problem::{Defect, Problem};
+use crate::base::text::named;
 use crate::image::{BrokerList, Directories, Partition};
-use crate::problem::{Defect, Problem};
-use crate::text::named;
 use std::fmt;
 
 named! {

@@ -5,7 +5,7 @@ use crate::image::{EpochLeader, Voter};
 use crate::kafka::codes::ZkMigrationState;
 use crate::model::{Id, Object, ObjectData, Value};
 
-pub(in crate::model) static PROVENANCE: &[Field] = &[
+pub(crate) static PROVENANCE: &[Field] = &[
     Field::new("offset", T::Number, "offset", "the last record").usual().volatile().read(|o, to| match o.data() {
         ObjectData::Provenance(p) => to.put(p.offset),
         _ => to.null(),
@@ -20,7 +20,7 @@ pub(in crate::model) static PROVENANCE: &[Field] = &[
     }),
 ];
 
-pub(in crate::model) static VOTER: &[Field] = &[
+pub(crate) static VOTER: &[Field] = &[
     Field::new("id", T::Number, "controller id", "its node.id").usual().identity().read(|o, to| to.put(voter_id(o))),
     Field::new("source", T::Text, "", "voters-record if the quorum is dynamic, else leader-change or quorum-state")
         .usual()
@@ -55,7 +55,7 @@ pub(in crate::model) static VOTER: &[Field] = &[
     }),
 ];
 
-pub(in crate::model) static EPOCH_LEADER: &[Field] = &[
+pub(crate) static EPOCH_LEADER: &[Field] = &[
     Field::new("epoch", T::Number, "epoch", "the leader epoch")
         .usual()
         .identity()
@@ -77,7 +77,7 @@ pub(in crate::model) static EPOCH_LEADER: &[Field] = &[
         .compute(|o, to| to.put(o.origin().map(|origin| origin.time))),
 ];
 
-pub(in crate::model) static ZK_MIGRATION: &[Field] = &[
+pub(crate) static ZK_MIGRATION: &[Field] = &[
     Field::new("state", T::Text, "", "NONE, PRE_MIGRATION, MIGRATION, POST_MIGRATION")
         .one_of(ZkMigrationState::names)
         .usual()

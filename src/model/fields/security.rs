@@ -1,16 +1,16 @@
 //! Fields of ACLs, SCRAM credentials and delegation tokens.
 
 use super::{Field, FieldType as T};
-use crate::ids::Timestamp;
+use crate::base::ids::Timestamp;
+use crate::base::text::Hex;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism};
 use crate::model::{Id, Object, ValueSink};
 use crate::record::{
     AccessControlEntryRecord, DelegationTokenRecord, FeatureLevelRecord, Frame, MetadataRecord,
     UserScramCredentialRecord,
 };
-use crate::text::Hex;
 
-pub(in crate::model) static ACL: &[Field] = &[
+pub(crate) static ACL: &[Field] = &[
     Field::new("id", T::Id, "", "its id").identity().read(|o, to| match o.id() {
         Id::Acl(id) => to.put(*id),
         _ => to.null(),
@@ -40,7 +40,7 @@ pub(in crate::model) static ACL: &[Field] = &[
         .read(|o, to| to.put(acl(o).map(|r| r.host))),
 ];
 
-pub(in crate::model) static SCRAM: &[Field] = &[
+pub(crate) static SCRAM: &[Field] = &[
     Field::new("user", T::Text, "", "the user").usual().identity().read(|o, to| match o.id() {
         Id::Scram(_, user) => to.put(&**user),
         _ => to.null(),
@@ -67,7 +67,7 @@ pub(in crate::model) static SCRAM: &[Field] = &[
     Field::new("serverKey", T::Text, "", "secret").read(|o, to| write_secret(scram(o).map(|r| r.server_key), to)),
 ];
 
-pub(in crate::model) static TOKEN: &[Field] = &[
+pub(crate) static TOKEN: &[Field] = &[
     Field::new("tokenId", T::Text, "", "its id").usual().identity().read(|o, to| match o.id() {
         Id::Token(id) => to.put(&**id),
         _ => to.null(),

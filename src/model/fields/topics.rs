@@ -1,13 +1,13 @@
 //! Fields of topics and partitions.
 
 use super::{Field, FieldType as T};
-use crate::analysis::ConfigSource;
 use crate::image::{BrokerList, Partition, Resource, Topic};
 use crate::kafka::codes::{ConfigResourceType, MirrorState};
+use crate::model::analysis::ConfigSource;
 use crate::model::{DerivedState, Object, ObjectData, Value, ValueSink, WriteValue};
 use std::borrow::Cow;
 
-pub(in crate::model) static TOPIC: &[Field] = &[
+pub(crate) static TOPIC: &[Field] = &[
     Field::new("name", T::Text, "", "its name").usual().read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
     Field::new("id", T::Id, "", "its id").usual().read(|o, to| to.put(o.topic().map(Topic::id))),
     Field::new("mirrorName", T::Text, "", "the cluster mirror that it is in; a draft of Kafka 4.5")
@@ -54,7 +54,7 @@ pub(in crate::model) static TOPIC: &[Field] = &[
         .derive(|o, d, to| to.put(o.topic().map(|topic| !d.state().image().topics().is_reachable_by_name(topic)))),
 ];
 
-pub(in crate::model) static PARTITION: &[Field] = &[
+pub(crate) static PARTITION: &[Field] = &[
     Field::new("topic", T::Text, "", "name of its topic")
         .usual()
         .same_per_topic()
@@ -133,7 +133,7 @@ pub(in crate::model) static PARTITION: &[Field] = &[
 ];
 
 /// The id of a log directory.
-pub(super) struct DirectoryId(pub(super) crate::ids::Uuid);
+pub(super) struct DirectoryId(pub(super) crate::base::ids::Uuid);
 
 impl WriteValue for DirectoryId {
     fn put(self, to: &mut dyn ValueSink) {

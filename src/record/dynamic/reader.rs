@@ -1,14 +1,14 @@
 //! Walks a record's bytes according to its schema.
 
 use super::{List, Struct, Value};
-use crate::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
+use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
+use crate::record::schema::{self, Record, Type};
 use crate::record::value::{MAX_STRING_BYTES, Text};
-use crate::schema::{self, Record, Type};
 use std::ops::Range;
 
 /// What counts as well-formed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::record) enum Strictness {
+pub(crate) enum Strictness {
     /// All declared sizes must match.
     Strict,
     /// What Kafka's generated readers accept: known tagged fields are read by type whatever their size.

@@ -1,7 +1,7 @@
 //! Indexes an archive's members when it is opened.
 
-use super::expand::DeferredMember;
-use super::keep::{Chunk, RetainPolicy, RetainedFile, TOPIC_DATA};
+use super::member::DeferredMember;
+use super::retain::{Chunk, RetainPolicy, RetainedFile, TOPIC_DATA};
 use super::tar::{self, ArchiveDamage, TarEntryKind, TarInput, TarReader, fill_until_error};
 use super::{Archive, Member, MemberData, zip};
 use crate::source::{Bytes, FilePermissions};

@@ -1,7 +1,7 @@
 //! Reads tar members sequentially, from a file or a decompressing stream.
 
 use super::index::resolve_inside;
-use super::keep::{Chunk, ChunkConsumer};
+use super::retain::{Chunk, ChunkConsumer};
 use crate::source::FilePermissions;
 use std::io::{self, BufRead, Read};
 use std::path::{Path, PathBuf};

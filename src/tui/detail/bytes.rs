@@ -10,19 +10,19 @@
 //! 4743  00 02 00 00 00 03 00 00  …
 //! ```
 
+use crate::base::text::{counted, display_width, escape};
 use crate::image::State;
 use crate::model::{Fields, Value};
-use crate::record_text::bytes::{ByteField, record_fields};
-use crate::record_text::secrecy::REDACTED;
+use crate::query::tree::Secrets;
+use crate::render::records::byte_fields::{ByteField, record_fields};
+use crate::render::records::redaction::REDACTED;
 use crate::source::RecordRef;
-use crate::text::{counted, display_width, escape};
-use crate::tree::Secrets;
 use crate::tui::file_name;
-use crate::tui::fit::truncate_start;
 use crate::tui::keys::{Command, line_delta};
-use crate::tui::list::ListCursor;
-use crate::tui::pen::Canvas;
 use crate::tui::theme;
+use crate::tui::widgets::canvas::Canvas;
+use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::truncate::truncate_start;
 use ratatui::style::Modifier;
 use std::ops::Range;
 

@@ -1,14 +1,14 @@
 //! The history of an object, newest first, read from the earliest available state.
 
+use crate::base::text::Thousands;
 use crate::history::{HistoryBounds, ObjectEvent, ObjectEventKind, ObjectHistory};
 use crate::log::BaseSnapshot;
 use crate::model::Selector;
-use crate::page::{Page, Row, Tone, event_summary, event_tone};
-use crate::text::Thousands;
-use crate::tree::Secrets;
+use crate::query::tree::Secrets;
+use crate::render::{Page, Row, Tone, event_summary, event_tone};
+use crate::tui::data::context::Context;
+use crate::tui::task::TaskProgress;
 use crate::tui::views::event_time;
-use crate::tui::work::TaskProgress;
-use crate::tui::world::Context;
 use std::collections::VecDeque;
 use std::sync::Arc;
 

@@ -4,21 +4,21 @@ mod bytes;
 mod history;
 mod summary;
 
+use super::data::context::Context;
 use super::keys::Command;
-use super::pager::Pager;
-use super::pen::Canvas;
+use super::task::{Task, take_result};
 use super::theme;
 use super::views::{Response, Selection, Target};
-use super::work::{Task, take_result};
-use super::world::Context;
-use crate::ids::Offset;
+use super::widgets::canvas::Canvas;
+use super::widgets::pager::Pager;
+use crate::base::ids::Offset;
+use crate::base::text::escape;
 use crate::model::{Selector, TopicNames};
-use crate::page::{Page, Tone};
+use crate::query::tree::Node;
 use crate::record::Text;
-use crate::record_text::with_record;
+use crate::render::records::with_record;
+use crate::render::{Page, Tone};
 use crate::source::RecordRef;
-use crate::text::escape;
-use crate::tree::Node;
 use bytes::HexView;
 
 /// What the pane shows.

@@ -1,16 +1,17 @@
 //! The page that describes the selection: that of `kraftlens cat`, with links to related objects.
 
 use super::bytes::HexView;
-use crate::ids::Offset;
+use crate::base::ids::Offset;
+use crate::base::text::Thousands;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{DerivedState, Id, origin_fields};
-use crate::page::{Page, Row, Tone, details};
-use crate::text::Thousands;
-use crate::tree::{Node, TopicsBy, Tree};
+use crate::query::tree::{Node, TopicsBy, Tree};
+use crate::render::details;
+use crate::render::{Page, Row, Tone};
+use crate::tui::data::context::Context;
+use crate::tui::task::TaskProgress;
 use crate::tui::views::Selection;
 use crate::tui::views::overview::broker_state;
-use crate::tui::work::TaskProgress;
-use crate::tui::world::Context;
 
 /// The most entries of a directory that are listed.
 const MAX_CHILDREN: usize = 100;

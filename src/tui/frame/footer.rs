@@ -1,13 +1,13 @@
 //! The footer: the prompt or the available keys, and above them a message, which grows upwards instead of being cut.
 
-use crate::text::{display_width, escape};
-use crate::tui::browser::Browser;
-use crate::tui::fit::truncate_start;
+use crate::base::text::{display_width, escape};
+use crate::tui::app::browser::Browser;
+use crate::tui::app::{Mode, Model};
 use crate::tui::keys::{Command, binding};
 use crate::tui::layout::Layout;
-use crate::tui::model::{Mode, Model};
-use crate::tui::pen::LineWriter;
 use crate::tui::theme;
+use crate::tui::widgets::canvas::LineWriter;
+use crate::tui::widgets::truncate::truncate_start;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Text;
@@ -88,7 +88,7 @@ fn hints(browser: &Browser, width: u16) -> Vec<Hint> {
 }
 
 /// The command whose hint is at a column.
-pub(in crate::tui) fn command_at(browser: &Browser, width: u16, column: u16) -> Option<Command> {
+pub(crate) fn command_at(browser: &Browser, width: u16, column: u16) -> Option<Command> {
     let mut end = 0;
     let is_hit = |hint: &Hint| {
         end += hint_width(hint);

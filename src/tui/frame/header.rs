@@ -5,17 +5,17 @@
 //!  1 Overview  2 Timeline  3 Topics  4 Nodes  5 Configs  6 Security  7 Tree  8 Records  9 Problems
 //! ```
 
-use crate::ids::Timestamp;
+use crate::base::ids::Timestamp;
+use crate::base::problem::Severity;
+use crate::base::text::{Clock, counted, display_width, escape};
 use crate::log::Trust;
-use crate::problem::Severity;
-use crate::text::{Clock, counted, display_width, escape};
-use crate::tui::browser::Browser;
+use crate::tui::app::browser::Browser;
+use crate::tui::data::context::Context;
 use crate::tui::file_name;
 use crate::tui::layout::Layout;
-use crate::tui::pen::LineWriter;
 use crate::tui::theme::{self, Status};
 use crate::tui::views::{TAB_COUNT, VIEWS, ViewId, round_duration};
-use crate::tui::world::Context;
+use crate::tui::widgets::canvas::LineWriter;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Modifier, Style};
 use ratatui::text::{Line, Span};
@@ -112,7 +112,7 @@ fn titles(current: Option<ViewId>, width: u16) -> Vec<Line<'static>> {
 }
 
 /// The view whose tab is at a column.
-pub(in crate::tui) fn tab_at(current: Option<ViewId>, width: u16, column: u16) -> Option<ViewId> {
+pub(crate) fn tab_at(current: Option<ViewId>, width: u16, column: u16) -> Option<ViewId> {
     let mut end = 0;
     let found = titles(current, width).iter().position(|title| {
         end += title.width();

@@ -1,8 +1,8 @@
 //! The help, made from the keymap: first the keys that work here, then all of them.
 
-use crate::text::PadRight;
+use crate::base::text::PadRight;
+use crate::tui::app::{Content, Mode, Model};
 use crate::tui::keys::{self, Command, Group, Key, binding};
-use crate::tui::model::{Content, Mode, Model};
 use crate::tui::theme::{self, Status};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Rect};
@@ -71,12 +71,12 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
 }
 
 /// Lines on a screen of a size.
-pub(in crate::tui) fn height(size: (u16, u16)) -> usize {
+pub(crate) fn height(size: (u16, u16)) -> usize {
     size.1.saturating_sub(2).into()
 }
 
 /// The first line when the last one is at the bottom.
-pub(in crate::tui) fn last_top(model: &Model) -> usize {
+pub(crate) fn last_top(model: &Model) -> usize {
     match model.mode {
         Mode::Help { .. } => lines(model).len().saturating_sub(height(model.size)),
         _ => 0,

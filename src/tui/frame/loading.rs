@@ -1,7 +1,7 @@
 //! The loading screen.
 
-use crate::text::escape;
-use crate::tui::model::LoadingState;
+use crate::base::text::escape;
+use crate::tui::app::LoadingState;
 use crate::tui::theme;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Rect};

@@ -4,15 +4,15 @@ pub(super) mod footer;
 pub(super) mod header;
 pub(super) mod help;
 mod loading;
-pub(super) mod time;
+pub(super) mod time_bar;
 
-use super::browser::Browser;
-use super::fit::{truncate_end, truncate_start};
+use super::app::browser::Browser;
+use super::app::{Content, Focus, Mode, Model};
 use super::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
-use super::model::{Content, Focus, Mode, Model};
-use super::pen::{Canvas, LineWriter};
 use super::theme::{self, PaneFocus, Theme};
-use crate::text::display_width;
+use super::widgets::canvas::{Canvas, LineWriter};
+use super::widgets::truncate::{truncate_end, truncate_start};
+use crate::base::text::display_width;
 use ratatui::Frame;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect};
@@ -96,7 +96,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
         _ => draw_border(("Details", ""), "", false, area, buffer),
     }
     if !layout.time.is_empty() {
-        time::draw(browser, layout.time, buffer);
+        time_bar::draw(browser, layout.time, buffer);
     }
     let above = Rect { height: layout.keys.y - layout.body.y - u16::from(footer::has_hint(model)), ..layout.body };
     match &model.mode {

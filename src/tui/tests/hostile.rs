@@ -1,13 +1,13 @@
 //! Names that would act on a terminal, or take other room than they seem to.
 
 use super::{keys, loading_model, screen};
-use crate::ids::{Epoch, Offset, Timestamp, Uuid};
+use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::image::State;
 use crate::log::writer::{SnapshotWriter, snapshot_name};
 use crate::log::{Log, LogOptions};
 use crate::record::record;
-use crate::tui::model::Action;
-use crate::tui::world::LoadedState;
+use crate::tui::app::Action;
+use crate::tui::data::context::LoadedState;
 use std::sync::Arc;
 
 const NAMES: [&str; 4] = ["\x1b[2J", "日本語", "a\u{202e}b", "e\u{301}\n"];

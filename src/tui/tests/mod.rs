@@ -1,25 +1,25 @@
 //! The browser without a terminal: what actions lead to, what screens look like, and that no keys
 //! bring it down.
 
+mod command_line;
 mod hostile;
-mod outside;
 pub(super) mod pictures;
+mod prompt;
 mod records;
 mod tasks;
-mod time;
+mod time_travel;
 mod tree;
-mod typed;
 mod views;
 
-use super::browser::Browser;
+use super::app::browser::Browser;
+use super::app::{Action, Content, Effect, Focus, LoadingState, Mode, Model};
+use super::data::context::{LoadedState, Settings};
 use super::headless::{self, parse_keys};
 use super::keys::{self, Group, Key};
-use super::model::{Action, Content, Effect, Focus, LoadingState, Mode, Model};
+use super::task::{Executor, TaskProgress};
 use super::theme::Theme;
-use super::work::{Executor, TaskProgress};
-use super::world::{LoadedState, Settings};
 use super::{ScriptRunner, frame};
-use crate::tree::Secrets;
+use crate::query::tree::Secrets;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Cell;

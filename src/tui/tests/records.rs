@@ -1,8 +1,8 @@
 //! The log as a table, the bytes of a record, and the history of an object.
 
 use super::{DYNAMIC, breadcrumbs, focus, keys, line_with, open_tree, sample, screen, selection, settings};
-use crate::tree::Secrets;
-use crate::tui::model::{Action, Focus, LoadingState, Model};
+use crate::query::tree::Secrets;
+use crate::tui::app::{Action, Focus, LoadingState, Model};
 use ratatui::style::Modifier;
 
 /// Offset 233 is a NoOp record, as are 235 and most between 165 and 200.

@@ -2,8 +2,8 @@
 //! the demo.
 
 use super::{DEMO, breadcrumbs, browser, keys, line_with, open_overview, selection};
+use crate::tui::app::Model;
 use crate::tui::headless::parse_keys;
-use crate::tui::model::Model;
 
 #[track_caller]
 fn after(typed: &str) -> Model {

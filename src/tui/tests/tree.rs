@@ -1,7 +1,7 @@
 //! The tree with its detail: moving, opening, filtering, and staying where one was.
 
 use super::{DECOMMISSIONED, DYNAMIC, breadcrumbs, focus, keys, open_tree, sample, selection};
-use crate::tui::model::{Action, Focus, Mode, Model};
+use crate::tui::app::{Action, Focus, Mode, Model};
 
 /// Presses each run of keys after the last and compares where that leads.
 fn walk(model: &mut Model, steps: &[(&str, (&str, usize, usize))]) {

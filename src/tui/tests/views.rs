@@ -4,9 +4,9 @@ use super::{
     DEMO, DYNAMIC, breadcrumbs, click_on, keys, line_with, open_overview, open_tree, sample, screen, selection,
     settings,
 };
-use crate::tree::Secrets;
-use crate::tui::model::{Action, LoadingState, Model};
-use crate::tui::world::Settings;
+use crate::query::tree::Secrets;
+use crate::tui::app::{Action, LoadingState, Model};
+use crate::tui::data::context::Settings;
 
 /// The command line that `$` shows is what `list` takes.
 #[test]

@@ -1,17 +1,17 @@
 //! Present and former controllers: their role, since when, and which upgrades their registration blocks.
 
-use super::grid::Column;
 use super::listing::{ListRow, ListView, Listing, RowSource};
 use super::timeline::event_time;
 use super::{Target, View, split_args};
-use crate::analysis::{ControllerLifecycle, ControllerState, EventTime};
+use crate::base::text::Thousands;
 use crate::model::Id;
-use crate::page::{self, Page, Tone};
-use crate::text::Thousands;
-use crate::tree::Node;
+use crate::model::analysis::{ControllerLifecycle, ControllerState, EventTime};
+use crate::query::tree::Node;
+use crate::render::{self, Page, Tone};
+use crate::tui::data::context::Context;
+use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
-use crate::tui::work::TaskProgress;
-use crate::tui::world::Context;
+use crate::tui::widgets::grid::Column;
 
 #[derive(Debug)]
 struct Controllers {
@@ -19,7 +19,7 @@ struct Controllers {
     is_brief: bool,
 }
 
-pub(in crate::tui) fn open(context: &Context) -> Box<dyn View> {
+pub(crate) fn open(context: &Context) -> Box<dyn View> {
     ListView::open(Controllers { is_brief: false }, context)
 }
 
@@ -120,11 +120,11 @@ fn describe(life: &ControllerLifecycle, node: &Node, context: &Context) -> Page 
         ("release", life.release().map(|release| release.to_string())),
         ("endpoints", field("endpoints")),
     ];
-    let mut rows: Vec<page::Row> =
-        facts.into_iter().filter_map(|(label, text)| Some(page::Row::new(label, text?))).collect();
+    let mut rows: Vec<render::Row> =
+        facts.into_iter().filter_map(|(label, text)| Some(render::Row::new(label, text?))).collect();
     let records = life.events.iter().filter(|(_, since)| since.is_exact);
     rows.extend(records.map(|(event, since)| {
-        page::Row::new(event.name(), format!("offset {}", since.offset)).with_link(format!("@{}", since.offset))
+        render::Row::new(event.name(), format!("offset {}", since.offset)).with_link(format!("@{}", since.offset))
     }));
     page.rows(rows);
     page

@@ -1,15 +1,15 @@
 //! The nodes' copies of the metadata, and how far each is behind the newest. Enter opens one.
 
-use super::grid::Column;
 use super::listing::{ListRow, ListView, Listing, RowSource};
 use super::{Target, View, bar, split_args};
-use crate::page::{self, Page};
-use crate::text::{Clock, HumanDuration, Thousands, counted};
-use crate::tui::health::NodeCopy;
+use crate::base::text::{Clock, HumanDuration, Thousands, counted};
+use crate::render::{self, Page};
+use crate::tui::data::context::Context;
+use crate::tui::data::health::NodeCopy;
 use crate::tui::keys::Command;
+use crate::tui::task::TaskProgress;
 use crate::tui::theme::{self, Status};
-use crate::tui::work::TaskProgress;
-use crate::tui::world::Context;
+use crate::tui::widgets::grid::Column;
 
 #[derive(Debug)]
 struct Copies;
@@ -75,7 +75,7 @@ impl RowSource for Copies {
                     Some(copy.end.clone().map_or_else(|why| why, |_| format!("{time} UTC (offset {offset})"))),
                 ),
             ];
-            details.rows(facts.into_iter().filter_map(|(label, text)| Some(page::Row::new(label, text?))).collect());
+            details.rows(facts.into_iter().filter_map(|(label, text)| Some(render::Row::new(label, text?))).collect());
             let node = copy.node.map_or("-".to_owned(), |id| id.to_string());
             let row = ListRow::new(
                 status,

@@ -1,21 +1,21 @@
 //! What changed between two states, in the lines of `kraftlens diff`. The details have the fields and the risks.
 
-use super::grid::Column;
 use super::listing::{ListRow, ListView, Listing, RowSource};
 use super::timeline::event_time;
 use super::{View, split_args};
+use crate::base::ids::Offset;
+use crate::base::text::{Thousands, counted};
 use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_problems};
-use crate::ids::Offset;
 use crate::image::{State, Stride, Timeline};
-use crate::page::{self, Page, Tone, action_mark, field_rows};
-use crate::text::{Thousands, counted};
-use crate::tui::fit::truncate_start;
+use crate::render::{self, Page, Tone, action_mark, field_rows};
+use crate::tui::data::context::Context;
+use crate::tui::data::time_travel::{LogPosition, Mark};
 use crate::tui::keys::Command;
-use crate::tui::pager::tone_style;
+use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
-use crate::tui::time::{LogPosition, Mark};
-use crate::tui::work::TaskProgress;
-use crate::tui::world::Context;
+use crate::tui::widgets::grid::Column;
+use crate::tui::widgets::pager::tone_style;
+use crate::tui::widgets::truncate::truncate_start;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -36,11 +36,11 @@ pub(super) fn open(context: &Context) -> Box<dyn View> {
     ListView::open(DiffSource::Mark, context)
 }
 
-pub(in crate::tui) fn open_between(from: Offset, to: Offset, context: &Context) -> Box<dyn View> {
+pub(crate) fn open_between(from: Offset, to: Offset, context: &Context) -> Box<dyn View> {
     ListView::open(DiffSource::Offsets(from, to), context)
 }
 
-pub(in crate::tui) fn open_against(path: PathBuf, context: &Context) -> Box<dyn View> {
+pub(crate) fn open_against(path: PathBuf, context: &Context) -> Box<dyn View> {
     ListView::open(DiffSource::Path(path), context)
 }
 
@@ -106,9 +106,12 @@ fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {
     for change in &line.changes {
         let difference = &change.difference;
         let mut rows =
-            vec![page::Row::new(difference.action.name(), difference.describe()).with_link(difference.path())];
+            vec![render::Row::new(difference.action.name(), difference.describe()).with_link(difference.path())];
         rows.extend(
-            change.risks.iter().map(|risk| page::Row::new(format!("{} risk", risk.code.danger().name()), &risk.reason)),
+            change
+                .risks
+                .iter()
+                .map(|risk| render::Row::new(format!("{} risk", risk.code.danger().name()), &risk.reason)),
         );
         rows.extend(field_rows(Some(&difference.id), &difference.fields, reveal));
         details.blank_line();

@@ -1,17 +1,17 @@
 //! Finalized features, and for each later release whether the cluster can be upgraded to it. Enter on a release says
 //! who is in the way and what to do.
 
-use super::grid::Column;
 use super::listing::{ListRow, ListView, Listing, RowSource};
 use super::{View, split_args};
 use crate::kafka::levels;
 use crate::model;
-use crate::page;
-use crate::preflight::{self, BlockingNode, KafkaVariant, Overrides, Request, UpgradeType, preflight};
-use crate::tree::{Node, level_name};
+use crate::predict::upgrade::{self, BlockingNode, KafkaVariant, Overrides, Request, UpgradeType, preflight};
+use crate::query::tree::{Node, level_name};
+use crate::render;
+use crate::tui::data::context::Context;
+use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
-use crate::tui::work::TaskProgress;
-use crate::tui::world::Context;
+use crate::tui::widgets::grid::Column;
 
 #[derive(Debug)]
 struct Features;
@@ -56,7 +56,7 @@ impl RowSource for Features {
                 files,
             );
             let (status, verdict) = describe(&result.answers);
-            let details = page::preflight(&result, false);
+            let details = render::preflight(&result, false);
             let title = format!("upgrade to {release}");
             entries
                 .push(ListRow::new(status, [&*title, &level_name(level), &verdict]).with_details(title, details, None));
@@ -73,7 +73,7 @@ impl RowSource for Features {
 }
 
 /// What stock Kafka answers, and a patched one where that differs.
-fn describe(answers: &[preflight::VariantAnswer]) -> (Status, String) {
+fn describe(answers: &[upgrade::VariantAnswer]) -> (Status, String) {
     let Some((stock, others)) = answers.split_first() else {
         return (Status::Plain, String::new());
     };
@@ -83,7 +83,7 @@ fn describe(answers: &[preflight::VariantAnswer]) -> (Status, String) {
     }
     let nodes: Vec<BlockingNode> = stock.blockers.iter().map(|blocker| blocker.node).collect();
     let message =
-        if nodes.is_empty() { "refused".to_owned() } else { format!("blocked by {}", preflight::name_nodes(&nodes)) };
+        if nodes.is_empty() { "refused".to_owned() } else { format!("blocked by {}", upgrade::name_nodes(&nodes)) };
     match others.iter().any(|other| other.accepted) {
         true => (Status::Warning, format!("{message}; possible with patched Kafka")),
         false => (Status::Error, message),

@@ -1,18 +1,18 @@
 //! A list of computed rows. Implement [`RowSource`] to get columns, filtering, details and navigation.
 
-use super::grid::{Column, Grid, GridRow};
 use super::{CustomDetails, Response, Selection, Target, View};
-use crate::page::Page;
-use crate::text::{Thousands, escape};
-use crate::tree::Node;
+use crate::base::text::{Thousands, escape};
+use crate::query::tree::Node;
+use crate::render::Page;
+use crate::tui::data::context::Context;
 use crate::tui::keys::Command;
 use crate::tui::layout::Placement;
-use crate::tui::list::ListCursor;
-use crate::tui::matcher::Matcher;
-use crate::tui::pen::Canvas;
+use crate::tui::task::{Task, TaskProgress, take_result};
 use crate::tui::theme::Status;
-use crate::tui::work::{Task, TaskProgress, take_result};
-use crate::tui::world::Context;
+use crate::tui::widgets::canvas::Canvas;
+use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::grid::{Column, Grid, GridRow};
+use crate::tui::widgets::matcher::Matcher;
 use ratatui::text::Line;
 use std::sync::Arc;
 

@@ -4,13 +4,12 @@
 //! of one or more views; from it follow the number key, the name at `:`, the tab and the line in the help. Views know
 //! nothing of each other; they say with a [`Response`] where a key leads.
 
-mod configs;
+mod broker_configs;
 pub(super) mod controllers;
 mod copies;
 pub(super) mod diff;
+pub(super) mod effective_configs;
 mod features;
-mod grid;
-pub(super) mod in_force;
 mod listing;
 pub(super) mod overview;
 pub(super) mod paths;
@@ -20,18 +19,18 @@ pub(super) mod table;
 mod timeline;
 mod tree;
 
+use super::data::context::Context;
 use super::keys::Command;
 use super::layout::Placement;
-use super::list::ListCursor;
-use super::matcher::Matcher;
-use super::pen::Canvas;
-use super::world::Context;
-use crate::ids::{Offset, Timestamp};
+use super::widgets::canvas::Canvas;
+use super::widgets::cursor::ListCursor;
+use super::widgets::matcher::Matcher;
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::text::HumanDuration;
 use crate::model::Kind;
-use crate::page::Page;
+use crate::query::tree::Node;
+use crate::render::Page;
 use crate::source::RecordRef;
-use crate::text::HumanDuration;
-use crate::tree::Node;
 use std::path::PathBuf;
 use std::sync::Arc;
 use table::TableView;
@@ -39,7 +38,7 @@ pub(super) use timeline::event_time;
 
 /// A screen of the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum ViewId {
+pub(crate) enum ViewId {
     Overview,
     Timeline,
     Topics,
@@ -85,7 +84,7 @@ pub(super) static VIEWS: &[ViewEntry] = &[
         vec![controllers::open(w), TableView::open(Kind::Broker, w), copies::open(w)]
     }),
     entry(ViewId::Configs, "Configs", "broker configs that differ; dynamic configs", |w| {
-        vec![configs::open_brokers(w), TableView::open(Kind::Config, w)]
+        vec![broker_configs::open_brokers(w), TableView::open(Kind::Config, w)]
     }),
     entry(ViewId::Security, "Security", "ACLs, SCRAM users, quotas and delegation tokens", |w| {
         [Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(|kind| TableView::open(kind, w)).into()
@@ -164,7 +163,7 @@ pub(super) struct CustomDetails {
 
 /// Something that can be opened.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Target {
+pub(crate) enum Target {
     /// The details of the selection.
     Details,
     View(ViewId),
@@ -207,7 +206,7 @@ impl Target {
 
 /// Where a key leads.
 #[derive(Debug)]
-pub(super) enum Response {
+pub(crate) enum Response {
     /// It is done, or the view has no use for it.
     Handled,
     /// Stay, and show a message.

@@ -1,24 +1,24 @@
 //! The first screen: the verdict, and panels that each lead to a view with more.
 
-use super::grid::Column;
 use super::listing::{ListRow, ListView, Listing, RowSource};
 use super::{Target, View, ViewId, bar, controllers, problems, round_duration, split_args, timeline};
+use crate::base::problem::Severity;
+use crate::base::text::{ByteSize, Quoted, Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
 use crate::image::{Broker, BrokerState, Topic};
 use crate::model::{Id, Kind};
-use crate::page::{Page, Tone};
-use crate::problem::Severity;
-use crate::text::{ByteSize, Quoted, Thousands, counted};
-use crate::tree::{Node, TopicsBy, level_name};
+use crate::query::tree::{Node, TopicsBy, level_name};
+use crate::render::{Page, Tone};
+use crate::tui::data::context::Context;
+use crate::tui::task::TaskProgress;
 use crate::tui::theme::{self, Status};
-use crate::tui::work::TaskProgress;
-use crate::tui::world::Context;
+use crate::tui::widgets::grid::Column;
 use foldhash::HashMap;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// The panel that has the focus at first: the problems.
-pub(in crate::tui) const FIRST_PANEL: usize = 2;
+pub(crate) const FIRST_PANEL: usize = 2;
 /// With more brokers than this, those that are up are grouped by rack.
 const MAX_BROKERS: usize = 12;
 const MAX_TOPICS: usize = 100;
@@ -38,7 +38,7 @@ pub(super) fn open(context: &Context) -> Vec<Box<dyn View>> {
 }
 
 /// The text above the panels of a screen: the verdict, or why everything looks offline.
-pub(in crate::tui) fn banner(screen: Option<ViewId>, context: &Context) -> Page {
+pub(crate) fn banner(screen: Option<ViewId>, context: &Context) -> Page {
     let mut page = Page::default();
     let earlier = "Press L to see the cluster before the shutdown.";
     match (screen, &context.health) {
@@ -136,7 +136,7 @@ impl RowSource for BrokerPanel {
 }
 
 /// `down 48m`. A time that only a snapshot gives is a lower bound.
-pub(in crate::tui) fn broker_state(broker: &Broker, context: &Context) -> (Status, String) {
+pub(crate) fn broker_state(broker: &Broker, context: &Context) -> (Status, String) {
     match broker.state() {
         BrokerState::Active => (Status::Good, "up".to_owned()),
         _ if context.is_stopped() => (Status::Inactive, "stopped".to_owned()),

@@ -1,13 +1,13 @@
 //! The nodes that `find`, or a pattern, leads to.
 
-use super::grid::Column;
 use super::listing::{ListRow, ListView, Listing, RowSource};
 use super::{Target, View, split_args};
-use crate::text::{Thousands, escape};
-use crate::tree::Node;
+use crate::base::text::{Thousands, escape};
+use crate::query::tree::Node;
+use crate::tui::data::context::Context;
 use crate::tui::layout::Placement;
-use crate::tui::work::TaskProgress;
-use crate::tui::world::Context;
+use crate::tui::task::TaskProgress;
+use crate::tui::widgets::grid::Column;
 
 /// The tree of a large cluster has millions of nodes.
 const MAX_LISTED: usize = 20_000;
@@ -20,7 +20,7 @@ struct Paths {
 }
 
 /// Lists `roots` and, if `recursive`, everything below them.
-pub(in crate::tui) fn open(title: String, roots: Vec<Node>, recursive: bool, context: &Context) -> Box<dyn View> {
+pub(crate) fn open(title: String, roots: Vec<Node>, recursive: bool, context: &Context) -> Box<dyn View> {
     ListView::open(Paths { title, roots, recursive }, context)
 }
 

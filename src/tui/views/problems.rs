@@ -1,14 +1,14 @@
 //! The problems, a line each. The details have their consequences, fixes and objects.
 
-use super::grid::Column;
 use super::listing::{ListRow, ListView, Listing, RowSource};
 use super::{View, split_args};
-use crate::problem::Severity;
-use crate::text::counted;
+use crate::base::problem::Severity;
+use crate::base::text::counted;
+use crate::tui::data::context::Context;
 use crate::tui::keys::Command;
+use crate::tui::task::TaskProgress;
 use crate::tui::theme;
-use crate::tui::work::TaskProgress;
-use crate::tui::world::Context;
+use crate::tui::widgets::grid::Column;
 
 #[derive(Debug)]
 struct Problems {

@@ -2,8 +2,8 @@
 
 use super::{Case, contains_all, input};
 use crate::cli::{arg, kraftlens};
-use kraftlens::ids::{Epoch, Offset, Position};
-use kraftlens::problem::{Code, Severity};
+use kraftlens::internal::base::ids::{Epoch, Offset, Position};
+use kraftlens::internal::base::problem::{Code, Severity};
 
 #[test]
 fn flipped_bit_loses_one_batch() {

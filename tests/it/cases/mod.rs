@@ -3,7 +3,7 @@
 
 mod advice;
 mod damage;
-mod folders;
+mod directories;
 mod migration;
 mod nodes;
 mod old_formats;
@@ -15,12 +15,12 @@ mod transactions;
 mod versions;
 
 use crate::cli::{arg, case as input, kraftlens, only_cluster};
-use kraftlens::image::State;
-use kraftlens::log::{Log, LogOptions};
-use kraftlens::model::DerivedState;
-use kraftlens::problem::{Code, Defect, Severity};
-use kraftlens::text::Rfc3339;
-use kraftlens::tree::{Node, Secrets, Tree};
+use kraftlens::internal::base::problem::{Code, Defect, Severity};
+use kraftlens::internal::base::text::Rfc3339;
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::{Log, LogOptions};
+use kraftlens::internal::model::DerivedState;
+use kraftlens::internal::query::tree::{Node, Secrets, Tree};
 use serde_json::Value;
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Logs without a metadata.version, preview frames, withdrawn records.
 
 use super::{Case, contains_all};
-use kraftlens::problem::{Code, Severity};
+use kraftlens::internal::base::problem::{Code, Severity};
 use serde_json::Value;
 
 #[test]

@@ -2,10 +2,10 @@
 
 use super::{Case, LOG, contains_all, input};
 use crate::cli::{arg, kraftlens};
-use kraftlens::ids::{Epoch, Offset, Timestamp};
-use kraftlens::image::TypeTally;
-use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::problem::{Code, Severity};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::base::problem::{Code, Severity};
+use kraftlens::internal::image::TypeTally;
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 
 #[test]
 fn change_with_wrong_broker_epoch_is_not_applied() {

@@ -2,7 +2,7 @@
 
 use super::{Case, input};
 use crate::cli::{arg, kraftlens};
-use kraftlens::problem::Severity;
+use kraftlens::internal::base::problem::Severity;
 use serde_json::json;
 
 #[test]

@@ -2,8 +2,8 @@
 
 use super::{Case, contains_all, input};
 use crate::cli::{arg, kraftlens};
-use kraftlens::analysis::{ConfigSource, MinIsr};
-use kraftlens::problem::{Code, Severity};
+use kraftlens::internal::base::problem::{Code, Severity};
+use kraftlens::internal::model::analysis::{ConfigSource, MinIsr};
 use serde_json::{Value, json};
 
 #[test]
@@ -178,7 +178,7 @@ fn default_empty_and_named_quota_entities_differ() {
     case.assert_no_problems();
     let mut found = Vec::new();
     for entity in case.names("/image/clientQuotas") {
-        let path = format!("/image/clientQuotas/{}", kraftlens::tree::quote(&entity));
+        let path = format!("/image/clientQuotas/{}", kraftlens::internal::query::tree::quote(&entity));
         found.push((entity, case.fields(&path).to_string()));
     }
     found.sort();

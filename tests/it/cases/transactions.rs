@@ -1,7 +1,7 @@
 //! Metadata transactions: ended, aborted, open, and broken.
 
 use super::Case;
-use kraftlens::problem::{Code, Severity};
+use kraftlens::internal::base::problem::{Code, Severity};
 
 fn case(part: &str) -> Case {
     Case::open_log(&format!("BR-23-open-and-broken-transactions/{part}"))

@@ -1,7 +1,7 @@
 //! Levels, and record versions that do not go with them.
 
 use super::{Case, contains_all};
-use kraftlens::problem::{Code, Severity};
+use kraftlens::internal::base::problem::{Code, Severity};
 
 #[test]
 fn raised_level_shows_its_origin() {

@@ -1,9 +1,9 @@
 //! `--follow` against a writer: what it writes is told, and every way to end it ends well.
 
 use super::arg;
-use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::record::{RecordBuilder, record};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs::OpenOptions;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::path::{Path, PathBuf};

@@ -1,35 +1,18 @@
 //! The binary as it is run: cleared environment, what it says on both streams, its exit status.
 
-pub(crate) mod archives;
-mod audit;
-mod copies;
-pub(crate) mod cut;
-mod diff;
-mod explain;
+pub(crate) mod commands;
+mod exit_status;
 mod follow;
-mod goldens;
-mod help;
-mod info;
-mod json;
-mod list;
-pub(crate) mod piped;
-#[cfg(unix)]
-mod recipes;
-#[cfg(unix)]
-mod restore;
-#[cfg(unix)]
-mod rights;
+mod generated_docs;
+pub(crate) mod inputs;
+mod json_schemas;
 mod samples;
-mod scripts;
 mod secrets;
-mod starts;
-mod status;
-mod verify;
 
 use crate::support::{project, walk};
-use kraftlens::ids::{Epoch, Offset, Timestamp};
-use kraftlens::log::writer::{BatchWriter, segment_name};
-use kraftlens::record::RecordBuilder;
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::record::RecordBuilder;
 use serde_json::Value;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

@@ -4,9 +4,9 @@ use super::{arg, kraftlens, write_raw_segment};
 use crate::made;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
-use kraftlens::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::log::writer::{BatchWriter, control_key, segment_name};
-use kraftlens::record::{OwnedValue, fields, record};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::log::writer::{BatchWriter, control_key, segment_name};
+use kraftlens::internal::record::{OwnedValue, fields, record};
 use std::path::Path;
 
 /// One word for each hiding place, so that a leak names its place.

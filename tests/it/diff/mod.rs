@@ -1,16 +1,19 @@
 //! What differs between two states, held against Kafka's trees of both: a difference for every node that
 //! differs, and no difference without one.
 
+pub(crate) mod command;
 mod properties;
+#[cfg(unix)]
+pub(crate) mod recipes;
 mod risk;
 
 use crate::nodes::{TreeNodes, assert_diff_matches_trees, differences, only, open, our_tree, parse_kafka_tree};
 use crate::random_history::{History, LEVELS};
 use crate::support::{samples, trees};
-use kraftlens::diff::{Action, Selection, SelectionTerm};
-use kraftlens::image::State;
-use kraftlens::model::{Id, Kind, Value};
-use kraftlens::record::record;
+use kraftlens::internal::diff::{Action, Selection, SelectionTerm};
+use kraftlens::internal::image::State;
+use kraftlens::internal::model::{Id, Kind, Value};
+use kraftlens::internal::record::record;
 use std::collections::BTreeSet;
 
 #[test]
@@ -225,7 +228,8 @@ fn routine_changes_do_not_hide_high_risks() {
         ]);
         let after = state(&records);
         let selection = Selection::default();
-        let (rows, _) = kraftlens::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
+        let (rows, _) =
+            kraftlens::internal::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
         let first: Vec<_> = rows.iter().take(2).map(|row| row.changes[0].difference.id.clone()).collect();
         assert_eq!(first, [last + 2, last + 1].map(|n| Id::Partition(T, n)));
         assert_eq!(rows.iter().map(|row| row.count).sum::<u64>(), last as u64 + 3);

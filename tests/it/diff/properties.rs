@@ -4,10 +4,10 @@ use crate::cli::{arg, kraftlens};
 use crate::nodes::{differences, open};
 use crate::random_history::{History, LEVELS};
 use crate::support::samples;
-use kraftlens::diff::{Comparison, RiskLevel, Selection, write_state_lines};
-use kraftlens::ids::Offset;
-use kraftlens::image::State;
-use kraftlens::log::{BaseSnapshot, Log, LogOptions, Moment};
+use kraftlens::internal::base::ids::Offset;
+use kraftlens::internal::diff::{Comparison, RiskLevel, Selection, write_state_lines};
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions, Moment};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -158,7 +158,7 @@ fn summary_has_every_high_risk() {
                 if change.risk_level() == Some(RiskLevel::High) {
                     let (id, risk) = (&change.difference.id, change.risks[0].code);
                     let mut named = rows.iter().filter(|row| row.risk == Some(risk)).flat_map(|row| &row.changes);
-                    let is_it = |other: &kraftlens::model::Id| {
+                    let is_it = |other: &kraftlens::internal::model::Id| {
                         other == id || (id.topic().is_some() && other.topic() == id.topic())
                     };
                     assert!(named.any(|other| is_it(&other.difference.id)), "{path:?}: {change:?}");

@@ -2,9 +2,9 @@
 
 use crate::made::*;
 use crate::nodes::differences;
-use kraftlens::diff::{RiskAssessor, RiskCode as R, Selection};
-use kraftlens::ids::Uuid;
-use kraftlens::record::{RecordBuilder, record};
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::diff::{RiskAssessor, RiskCode as R, Selection};
+use kraftlens::internal::record::{RecordBuilder, record};
 use std::collections::BTreeSet;
 
 /// What changes, and the risks of all that differs by it, the worst of each difference first.

@@ -1,23 +1,23 @@
 //! The log, record by record. Only the rows around the screen are in memory, so a log of any size opens at once.
 
-mod reading;
+mod reader;
 
-use super::grid::{Column, Grid, GridRow};
 use super::{Response, Selection, Target, View};
-use crate::ids::Offset;
+use crate::base::ids::Offset;
+use crate::base::text::escape;
 use crate::log::Log;
 use crate::source::RecordRef;
-use crate::text::escape;
+use crate::tui::data::context::Context;
 use crate::tui::keys::Command;
 use crate::tui::layout::Placement;
-use crate::tui::list::ListCursor;
-use crate::tui::matcher::Matcher;
-use crate::tui::pen::Canvas;
+use crate::tui::task::{Task, take_result};
 use crate::tui::theme;
-use crate::tui::work::{Task, take_result};
-use crate::tui::world::Context;
+use crate::tui::widgets::canvas::Canvas;
+use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::grid::{Column, Grid, GridRow};
+use crate::tui::widgets::matcher::Matcher;
 use ratatui::text::Span;
-use reading::{AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, describe, read};
+use reader::{AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, describe, read};
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
@@ -171,7 +171,7 @@ fn log(context: &Context) -> &Log {
 }
 
 /// The record at an offset, or the next one if it is missing.
-pub(in crate::tui) fn record_at(log: &Log, offset: Offset) -> Option<RecordRef> {
+pub(crate) fn record_at(log: &Log, offset: Offset) -> Option<RecordRef> {
     let (beyond, parts) = log.split_batches_at(offset.plus(-1));
     let batches = parts.into_iter().chain(beyond..log.batch_count());
     let batches = batches.filter_map(|index| log.batch(index));
@@ -180,7 +180,7 @@ pub(in crate::tui) fn record_at(log: &Log, offset: Offset) -> Option<RecordRef> 
 }
 
 /// Whether a record is the one at an offset of the log, and not a later one or one of a snapshot.
-pub(in crate::tui) fn is_at_offset(context: &Context, record_ref: RecordRef, offset: Offset) -> bool {
+pub(crate) fn is_at_offset(context: &Context, record_ref: RecordRef, offset: Offset) -> bool {
     log(context).origin(record_ref).is_some_and(|origin| origin.offset == offset && !origin.in_snapshot)
 }
 
@@ -325,7 +325,7 @@ impl View for RecordsView {
         let Selection::Record(record_ref) = *object else { return false };
         let log = log(context);
         let noop = log.record_batch(record_ref).zip(log.record(record_ref));
-        self.filter.noops |= noop.is_some_and(|(batch, record)| reading::is_noop(&batch, &record));
+        self.filter.noops |= noop.is_some_and(|(batch, record)| reader::is_noop(&batch, &record));
         (self.filter.matcher, self.anchor) = (Matcher::default(), None);
         RecordPosition::find(log, record_ref).map(|position| self.go_to(position, context)).is_some()
     }

@@ -1,9 +1,9 @@
 //! What is typed at `/` over a table: a text to look for, or a test as `--where` takes it.
 
+use crate::base::text::escape;
 use crate::model::Kind;
-use crate::table::Filter;
-use crate::text::escape;
-use crate::tui::matcher::{Matcher, Syntax};
+use crate::query::table::Filter;
+use crate::tui::widgets::matcher::{Matcher, Syntax};
 
 /// A filter that is being typed or stays.
 #[derive(Debug, Default)]

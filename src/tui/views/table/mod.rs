@@ -4,28 +4,28 @@
 mod filter;
 mod rows;
 
-use super::grid::{Column, Grid, GridRow};
 use super::{Response, Selection, Target, View};
-use crate::ids::Uuid;
+use crate::base::ids::Uuid;
+use crate::base::text::{Thousands, escape};
 use crate::image::Image;
 use crate::model::{Field, FieldType, Id, Kind, Value, ValueFormat, ValueWriter as Text};
-use crate::table::RowIndex;
-use crate::text::{Thousands, escape};
-use crate::tree::{Node, quote};
+use crate::query::table::RowIndex;
+use crate::query::tree::{Node, quote};
+use crate::tui::data::context::Context;
 use crate::tui::keys::Command;
-use crate::tui::list::ListCursor;
-use crate::tui::matcher::Matcher;
-use crate::tui::pen::Canvas;
+use crate::tui::task::{Task, take_result};
 use crate::tui::theme::{self, Status};
-use crate::tui::work::{Task, take_result};
-use crate::tui::world::Context;
+use crate::tui::widgets::canvas::Canvas;
+use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::grid::{Column, Grid, GridRow};
+use crate::tui::widgets::matcher::Matcher;
 use filter::FilterInput;
 use ratatui::text::{Line, Span};
 use rows::QueryResult;
 
 /// The part of a table that was drilled into.
 #[derive(Clone, Debug)]
-pub(in crate::tui) struct Scope {
+pub(crate) struct Scope {
     /// Escaped.
     title: String,
     /// The rows, as `--where` takes them.
@@ -43,7 +43,7 @@ struct SavedSelection {
 }
 
 #[derive(Debug)]
-pub(in crate::tui) struct TableView {
+pub(crate) struct TableView {
     kind: Kind,
     scope: Option<Scope>,
     filter_input: FilterInput,
@@ -70,18 +70,18 @@ pub(in crate::tui) struct TableView {
 }
 
 impl TableView {
-    pub(in crate::tui) fn open(kind: Kind, context: &Context) -> Box<dyn View> {
+    pub(crate) fn open(kind: Kind, context: &Context) -> Box<dyn View> {
         Box::new(Self::new(kind, None, context))
     }
 
     /// The rows that meet a condition, under a title of their own.
-    pub(in crate::tui) fn open_where(kind: Kind, title: &str, condition: &str, context: &Context) -> Box<dyn View> {
+    pub(crate) fn open_where(kind: Kind, title: &str, condition: &str, context: &Context) -> Box<dyn View> {
         let scope = Scope { title: escape(title).into_owned(), condition: condition.to_owned(), topic: None };
         Box::new(Self::new(kind, Some(scope), context))
     }
 
     /// The partitions of a topic.
-    pub(in crate::tui) fn open_topic(id: Uuid, context: &Context) -> Box<dyn View> {
+    pub(crate) fn open_topic(id: Uuid, context: &Context) -> Box<dyn View> {
         let name = context.state.image().topics().by_id(id).map_or("", |topic| topic.name());
         let scope =
             Scope { title: escape(&quote(name)).into_owned(), condition: format!("topicId = {id}"), topic: Some(id) };
@@ -255,7 +255,7 @@ impl View for TableView {
         let (shown, all) = (Thousands(self.len() as u64), Thousands(self.result.as_ref()?.total as u64));
         Some(match &self.scope {
             _ if self.filter_input.is_active() => format!("{shown} of {all} {}", self.filter_input.describe()),
-            Some(_) => crate::text::counted(shown, self.kind.name(), self.kind.plural()),
+            Some(_) => crate::base::text::counted(shown, self.kind.name(), self.kind.plural()),
             None => shown.to_string(),
         })
     }

@@ -2,9 +2,9 @@
 
 use super::{SavedSelection, Scope, TableView};
 use crate::model::Id;
-use crate::table::{Filter, RowIndex, select, sort};
-use crate::tree::{Node, Tree};
-use crate::tui::world::{Context, OwnedTable};
+use crate::query::table::{Filter, RowIndex, select, sort};
+use crate::query::tree::{Node, Tree};
+use crate::tui::data::context::{Context, OwnedTable};
 use std::ops::Range;
 use std::sync::Arc;
 

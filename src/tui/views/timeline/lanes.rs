@@ -10,12 +10,12 @@
 //!                                         12:36:02 ▲
 //! ```
 
+use crate::base::ids::Timestamp;
+use crate::base::text::Clock;
 use crate::history::{BrokerPhase, Interval, IntervalKind, LogPoint};
-use crate::ids::Timestamp;
-use crate::text::Clock;
-use crate::tui::events::EventLog;
-use crate::tui::pen::Canvas;
+use crate::tui::data::events::EventLog;
 use crate::tui::theme;
+use crate::tui::widgets::canvas::Canvas;
 use foldhash::HashMap;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -329,7 +329,7 @@ fn draw_axis(window: Window, line: usize, canvas: &mut Canvas<'_>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ids::Offset;
+    use crate::base::ids::Offset;
 
     #[test]
     fn columns_and_times_round_trip_for_any_range() {

@@ -1,24 +1,24 @@
 //! The timeline: lanes above, and below them the events, which unfold. One cursor moves through both.
 
-mod brief;
 mod lanes;
+mod overview_panels;
 
-pub(super) use brief::{open_latest, open_strip};
+pub(super) use overview_panels::{open_latest, open_strip};
 
-use super::grid::{Column, Grid, GridRow};
 use super::records::{is_at_offset, record_at};
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
-use crate::ids::{Offset, Timestamp};
-use crate::page::{Page, Row, Tone};
-use crate::text::{Clock, Thousands, counted, escape};
-use crate::tui::events::{EventLog, EventRow};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::text::{Clock, Thousands, counted, escape};
+use crate::render::{Page, Row, Tone};
+use crate::tui::data::context::Context;
+use crate::tui::data::events::{EventLog, EventRow};
 use crate::tui::keys::Command;
 use crate::tui::layout::Placement;
-use crate::tui::list::ListCursor;
-use crate::tui::matcher::Matcher;
-use crate::tui::pen::Canvas;
 use crate::tui::theme::{self, Status};
-use crate::tui::world::Context;
+use crate::tui::widgets::canvas::Canvas;
+use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::grid::{Column, Grid, GridRow};
+use crate::tui::widgets::matcher::Matcher;
 use lanes::{FIXED_LINES, LABEL_WIDTH, Window};
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
@@ -73,7 +73,7 @@ fn empty_message(context: &Context) -> &'static str {
 }
 
 /// The time of day, with the date unless it is that of `today`.
-pub(in crate::tui) fn event_time(time: Timestamp, today: Option<Timestamp>) -> String {
+pub(crate) fn event_time(time: Timestamp, today: Option<Timestamp>) -> String {
     let day = |time: Timestamp| time.0.div_euclid(86_400_000);
     if today.map(day) == Some(day(time)) { format!("{:#}", Clock(time)) } else { Clock(time).to_string() }
 }

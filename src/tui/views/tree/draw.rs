@@ -11,10 +11,10 @@
 //! ```
 
 use super::rows::{TreeRow, TreeRows};
-use crate::text::escape;
-use crate::tui::pen::{Canvas, LineWriter};
+use crate::base::text::escape;
+use crate::tui::data::context::Context;
 use crate::tui::theme::{self, Status};
-use crate::tui::world::Context;
+use crate::tui::widgets::canvas::{Canvas, LineWriter};
 use ratatui::style::Style;
 
 /// How many characters of a name or note are looked at; more could not be seen anyway.

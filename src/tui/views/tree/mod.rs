@@ -4,14 +4,14 @@ mod draw;
 mod rows;
 
 use super::{Response, Selection, Target, View};
-use crate::text::escape;
-use crate::tree::Node;
+use crate::base::text::escape;
+use crate::query::tree::Node;
+use crate::tui::data::context::Context;
 use crate::tui::keys::Command;
 use crate::tui::layout::Placement;
-use crate::tui::list::ListCursor;
-use crate::tui::matcher::Matcher;
-use crate::tui::pen::Canvas;
-use crate::tui::world::Context;
+use crate::tui::widgets::canvas::Canvas;
+use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::matcher::Matcher;
 use rows::TreeRows;
 use std::collections::HashSet;
 

@@ -1,9 +1,9 @@
 //! The rows of the tree: those of opened directories only, flat, parents before children. The cursor
 //! and the top count rows that are shown; a filter hides rows, it never closes any.
 
-use crate::tree::{Child, Node, Tree};
-use crate::tui::list::ListCursor;
-use crate::tui::matcher::Matcher;
+use crate::query::tree::{Child, Node, Tree};
+use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::matcher::Matcher;
 use std::collections::HashSet;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,0 +1,388 @@
+//! A bounds-checked cursor over untrusted bytes: no read panics or goes past the end.
+//!
+//! The format mixes two kinds of varint: record frames use signed (zigzag) ones, metadata frames and flexible fields
+//! unsigned ones.
+
+#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
+
+use crate::base::ids::Uuid;
+use crate::base::text::counted;
+use std::fmt;
+
+/// A decoding error and its position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CursorError {
+    /// The cursor position at which the invalid value starts.
+    pub position: usize,
+    pub kind: CursorErrorKind,
+}
+
+/// The kind of decoding error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum CursorErrorKind {
+    /// More bytes are needed than remain.
+    UnexpectedEnd { wanted: u64, left: u64 },
+    /// A varint with more bytes than its type allows.
+    LongVarint,
+    /// A varint beyond the range of what it represents.
+    BigVarint(u32),
+    /// A length below the valid range.
+    BadLength(i64),
+    /// Null in a non-nullable field.
+    Null,
+    /// A string longer than 32767 bytes.
+    LongString(u32),
+    /// A tagged field whose value does not match its declared size.
+    TagSize {
+        tag: u32,
+        size: u32,
+        /// The bytes that its value took.
+        used: u64,
+    },
+    /// A tagged field that this record version does not have.
+    TagNotInVersion(u32),
+    /// Tags that are not in ascending order.
+    TagOrder(u32),
+    /// An unknown version of a nested struct.
+    Version(i16),
+}
+
+impl fmt::Display for CursorError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.kind {
+            CursorErrorKind::UnexpectedEnd { wanted, left } => {
+                write!(f, "{} wanted, {left} left", counted(wanted, "byte", "bytes"))
+            }
+            CursorErrorKind::LongVarint => f.write_str("varint longer than its type"),
+            CursorErrorKind::BigVarint(n) => write!(f, "varint {n} is out of range"),
+            CursorErrorKind::BadLength(n) => write!(f, "invalid length {n}"),
+            CursorErrorKind::Null => f.write_str("null in a non-nullable field"),
+            CursorErrorKind::LongString(n) => write!(f, "string of {n} bytes exceeds the limit of 32767"),
+            CursorErrorKind::TagSize { tag, size, used } => {
+                let size = counted(size, "byte", "bytes");
+                write!(f, "tagged field {tag} declares {size} but uses {used}")
+            }
+            CursorErrorKind::TagNotInVersion(tag) => {
+                write!(f, "tagged field {tag} does not exist in this record version")
+            }
+            CursorErrorKind::TagOrder(tag) => write!(f, "tagged field {tag} is out of order"),
+            CursorErrorKind::Version(v) => write!(f, "version {v} is unknown"),
+        }
+    }
+}
+
+impl std::error::Error for CursorError {}
+
+/// The result of a read.
+pub type CursorResult<T> = Result<T, CursorError>;
+
+/// A position in a slice. Copy it to look ahead.
+#[derive(Clone, Copy, Debug)]
+pub struct Cursor<'a> {
+    bytes: &'a [u8],
+    /// The unread suffix of `bytes`.
+    rest: &'a [u8],
+}
+
+impl<'a> Cursor<'a> {
+    /// A cursor at the start of a slice.
+    pub fn new(bytes: &'a [u8]) -> Self {
+        Self { bytes, rest: bytes }
+    }
+
+    /// A cursor at position `at`, clamped to the end of the slice.
+    #[inline]
+    pub fn at(bytes: &'a [u8], at: usize) -> Self {
+        Self { bytes, rest: bytes.get(at..).unwrap_or_default() }
+    }
+
+    /// The current byte position, from the start of the slice.
+    #[inline]
+    pub fn position(&self) -> usize {
+        self.bytes.len().saturating_sub(self.rest.len())
+    }
+
+    /// How many bytes remain.
+    pub fn remaining(&self) -> usize {
+        self.rest.len()
+    }
+
+    /// The bytes that remain.
+    pub fn rest(&self) -> &'a [u8] {
+        self.rest
+    }
+
+    /// The bytes from `start` up to the current position.
+    #[inline]
+    pub fn bytes_since(&self, start: usize) -> &'a [u8] {
+        self.bytes.get(start..self.position()).unwrap_or_default()
+    }
+
+    /// The next `n` bytes.
+    ///
+    /// # Errors
+    /// When fewer remain.
+    #[inline]
+    pub fn take(&mut self, n: usize) -> CursorResult<&'a [u8]> {
+        match self.rest.split_at_checked(n) {
+            Some((taken, rest)) => {
+                self.rest = rest;
+                Ok(taken)
+            }
+            None => Err(self.unexpected_end(n as u64)),
+        }
+    }
+
+    /// Creates an error at the current position.
+    #[inline]
+    pub fn error(&self, kind: CursorErrorKind) -> CursorError {
+        CursorError { position: self.position(), kind }
+    }
+
+    #[inline]
+    fn unexpected_end(&self, wanted: u64) -> CursorError {
+        self.error(CursorErrorKind::UnexpectedEnd { wanted, left: self.remaining() as u64 })
+    }
+
+    #[inline]
+    fn array<const N: usize>(&mut self) -> CursorResult<[u8; N]> {
+        match self.rest.split_first_chunk() {
+            Some((chunk, rest)) => {
+                self.rest = rest;
+                Ok(*chunk)
+            }
+            None => Err(self.unexpected_end(N as u64)),
+        }
+    }
+
+    /// An unsigned byte.
+    ///
+    /// # Errors
+    /// At the end.
+    #[inline]
+    pub fn u8(&mut self) -> CursorResult<u8> {
+        self.array().map(u8::from_be_bytes)
+    }
+
+    /// A signed byte.
+    ///
+    /// # Errors
+    /// At the end.
+    #[inline]
+    pub fn i8(&mut self) -> CursorResult<i8> {
+        self.array().map(i8::from_be_bytes)
+    }
+
+    /// A big-endian 16-bit number.
+    ///
+    /// # Errors
+    /// When fewer than 2 bytes remain.
+    #[inline]
+    pub fn i16(&mut self) -> CursorResult<i16> {
+        self.array().map(i16::from_be_bytes)
+    }
+
+    /// A big-endian unsigned 16-bit number.
+    ///
+    /// # Errors
+    /// When fewer than 2 bytes remain.
+    #[inline]
+    pub fn u16(&mut self) -> CursorResult<u16> {
+        self.array().map(u16::from_be_bytes)
+    }
+
+    /// A big-endian 32-bit number.
+    ///
+    /// # Errors
+    /// When fewer than 4 bytes remain.
+    #[inline]
+    pub fn i32(&mut self) -> CursorResult<i32> {
+        self.array().map(i32::from_be_bytes)
+    }
+
+    /// A big-endian unsigned 32-bit number.
+    ///
+    /// # Errors
+    /// When fewer than 4 bytes remain.
+    #[inline]
+    pub fn u32(&mut self) -> CursorResult<u32> {
+        self.array().map(u32::from_be_bytes)
+    }
+
+    /// A big-endian 64-bit number.
+    ///
+    /// # Errors
+    /// When fewer than 8 bytes remain.
+    #[inline]
+    pub fn i64(&mut self) -> CursorResult<i64> {
+        self.array().map(i64::from_be_bytes)
+    }
+
+    /// A big-endian IEEE-754 double.
+    ///
+    /// # Errors
+    /// When fewer than 8 bytes remain.
+    #[inline]
+    pub fn f64(&mut self) -> CursorResult<f64> {
+        self.array().map(f64::from_be_bytes)
+    }
+
+    /// A 16-byte id.
+    ///
+    /// # Errors
+    /// When fewer than 16 bytes remain.
+    #[inline]
+    pub fn uuid(&mut self) -> CursorResult<Uuid> {
+        self.array().map(Uuid)
+    }
+
+    /// An unsigned varint of at most 5 bytes, 0 to 2^32-1.
+    ///
+    /// # Errors
+    /// When it has no end within 5 bytes or within the slice.
+    // Kafka: ByteBufferAccessor drops the bits of the fifth byte above the low four; so do we.
+    #[inline(always)]
+    pub fn uvarint(&mut self) -> CursorResult<u32> {
+        // Nearly all take one byte. The others get a copy of the cursor, so that this one can stay in registers.
+        let (number, rest) = match self.rest {
+            [low @ ..0x80, rest @ ..] => (u32::from(*low), rest),
+            _ => Self { bytes: self.bytes, rest: self.rest }.long_uvarint()?,
+        };
+        self.rest = rest;
+        Ok(number)
+    }
+
+    #[cold]
+    fn long_uvarint(mut self) -> CursorResult<(u32, &'a [u8])> {
+        let start = self.position();
+        let mut value = 0u32;
+        for shift in [0, 7, 14, 21, 28] {
+            let byte = self.u8()?;
+            value |= u32::from(byte & 0x7f).wrapping_shl(shift);
+            if byte & 0x80 == 0 {
+                return Ok((value, self.rest));
+            }
+        }
+        Err(CursorError { position: start, kind: CursorErrorKind::LongVarint })
+    }
+
+    /// A zigzag varint of at most 5 bytes.
+    ///
+    /// # Errors
+    /// When it has no end within 5 bytes or within the slice.
+    #[inline]
+    pub fn varint(&mut self) -> CursorResult<i32> {
+        let raw = self.uvarint()?;
+        Ok((raw >> 1) as i32 ^ ((raw & 1) as i32).wrapping_neg())
+    }
+
+    /// A zigzag varint of at most 10 bytes.
+    ///
+    /// # Errors
+    /// When it has no end within 10 bytes or within the slice.
+    #[inline]
+    pub fn varlong(&mut self) -> CursorResult<i64> {
+        if let [byte @ ..0x80, rest @ ..] = self.rest {
+            self.rest = rest;
+            return Ok(i64::from(byte >> 1) ^ i64::from(byte & 1).wrapping_neg());
+        }
+        self.long_varlong()
+    }
+
+    fn long_varlong(&mut self) -> CursorResult<i64> {
+        let start = self.position();
+        let mut value = 0u64;
+        for shift in [0, 7, 14, 21, 28, 35, 42, 49, 56, 63] {
+            let byte = self.u8()?;
+            value |= u64::from(byte & 0x7f).wrapping_shl(shift);
+            if byte & 0x80 == 0 {
+                return Ok((value >> 1) as i64 ^ ((value & 1) as i64).wrapping_neg());
+            }
+        }
+        Err(CursorError { position: start, kind: CursorErrorKind::LongVarint })
+    }
+}
+
+/// Appends an unsigned varint.
+pub fn put_uvarint(out: &mut Vec<u8>, mut value: u32) {
+    while value > 0x7f {
+        out.push(value as u8 | 0x80);
+        value >>= 7;
+    }
+    out.push(value as u8);
+}
+
+/// Appends a zigzag varint, as records frame their lengths and deltas.
+pub fn put_varlong(out: &mut Vec<u8>, value: i64) {
+    let mut raw = (value.wrapping_shl(1) ^ (value >> 63)) as u64;
+    while raw > 0x7f {
+        out.push(raw as u8 | 0x80);
+        raw >>= 7;
+    }
+    out.push(raw as u8);
+}
+
+/// CRC-32C (Castagnoli) of some bytes.
+pub fn crc32c(bytes: &[u8]) -> u32 {
+    /// Snapshot batches reach 8 MiB. Checksumming their parts in parallel also faults in their pages.
+    const PARALLEL_CHUNK_SIZE: usize = 4 << 20;
+    if bytes.len() <= PARALLEL_CHUNK_SIZE {
+        return crc32c::crc32c(bytes);
+    }
+    let (first, second) = bytes.split_at(bytes.len() / 2);
+    let (one, other) = rayon::join(|| crc32c(first), || crc32c(second));
+    crc32c::crc32c_combine(one, other, second.len())
+}
+
+/// Extends the CRC-32C `before` with more bytes.
+pub fn crc32c_append(before: u32, bytes: &[u8]) -> u32 {
+    crc32c::crc32c_append(before, bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parallel_crc_equals_sequential_crc() {
+        let bytes = b"thirteen byte".repeat(700_001);
+        assert_eq!(crc32c(&bytes), crc32c::crc32c(&bytes));
+    }
+
+    #[test]
+    fn signed_and_unsigned_varints_round_trip() {
+        assert_eq!(Cursor::new(&[0xff, 0xff, 0xff, 0xff, 0x0f]).uvarint(), Ok(u32::MAX));
+        assert_eq!(Cursor::new(&[0xac, 0x02]).uvarint(), Ok(300));
+        assert_eq!(Cursor::new(&[0x01]).varint(), Ok(-1));
+        assert_eq!(Cursor::new(&[0x1a]).varint(), Ok(13));
+        let long = [0xff; 11];
+        assert_eq!(Cursor::new(&long).varlong(), Err(CursorError { position: 0, kind: CursorErrorKind::LongVarint }));
+        for value in [0, -1, 1, i64::MIN, i64::MAX, 1 << 40] {
+            let mut out = Vec::new();
+            put_varlong(&mut out, value);
+            assert_eq!(Cursor::new(&out).varlong(), Ok(value));
+        }
+        for value in [0, 127, 128, u32::MAX] {
+            let mut out = Vec::new();
+            put_uvarint(&mut out, value);
+            assert_eq!(Cursor::new(&out).uvarint(), Ok(value));
+        }
+    }
+
+    #[test]
+    fn reads_stop_at_the_end() {
+        let mut cursor = Cursor::new(&[1, 2]);
+        let short = CursorErrorKind::UnexpectedEnd { wanted: 4, left: 2 };
+        assert_eq!(cursor.i32(), Err(CursorError { position: 0, kind: short }));
+        assert_eq!(cursor.u16(), Ok(258));
+        assert_eq!(cursor.remaining(), 0);
+        assert!(cursor.take(1).is_err());
+    }
+
+    // The standard check value of CRC-32C.
+    #[test]
+    fn crc_is_castagnoli() {
+        assert_eq!(crc32c(b"123456789"), 0xe306_9283);
+    }
+}

@@ -1,0 +1,201 @@
+//! Fatal errors and their locations. Anything that reading can continue past is a [`Problem`](crate::base::problem::Problem)
+//! instead.
+
+mod denied;
+
+pub use denied::PermissionDenied;
+
+use crate::base::ids::{Offset, Position};
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// The result of an operation that can fail with an [`Error`].
+pub type Result<T> = std::result::Result<T, Error>;
+
+/// A location: file, byte position and log offset, each optional.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Location {
+    /// The path that the user gave, or one derived from it.
+    pub file: Option<Arc<Path>>,
+    /// The byte in the file.
+    pub position: Option<Position>,
+    /// The log offset, or the file-local offset in a snapshot.
+    pub offset: Option<Offset>,
+}
+
+impl Location {
+    /// A file as a whole.
+    pub fn file(path: impl Into<Arc<Path>>) -> Self {
+        Self { file: Some(path.into()), ..Self::default() }
+    }
+
+    /// The same place, at this byte.
+    pub fn with_position(mut self, position: Position) -> Self {
+        self.position = Some(position);
+        self
+    }
+
+    /// The same place, at this offset.
+    pub fn with_offset(mut self, with_offset: Offset) -> Self {
+        self.offset = Some(with_offset);
+        self
+    }
+}
+
+/// Formats the known parts as `file, byte 61, offset 7`. The caller must escape names for a terminal.
+impl fmt::Display for Location {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut comma = "";
+        if let Some(file) = &self.file {
+            write!(f, "{}", file.display())?;
+            comma = ", ";
+        }
+        if let Some(position) = self.position {
+            write!(f, "{comma}byte {position}")?;
+            comma = ", ";
+        }
+        if let Some(offset) = self.offset {
+            write!(f, "{comma}offset {offset}")?;
+        }
+        Ok(())
+    }
+}
+
+/// Reading cannot continue.
+#[derive(Debug)]
+pub struct Error {
+    kind: ErrorKind,
+    location: Location,
+}
+
+/// What stopped the reader.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum ErrorKind {
+    /// An I/O error.
+    Io(std::io::Error),
+    /// The current user lacks read permission.
+    Denied(PermissionDenied),
+    /// The input is not a metadata log or snapshot.
+    NotMetadata {
+        /// A description, such as "a producer state snapshot".
+        what: String,
+        /// What to open instead.
+        hint: String,
+    },
+    /// No metadata directory was found within the search depth.
+    NoMetadata,
+    /// Several metadata directories are available and the command takes one.
+    SeveralMetadata {
+        dirs: Vec<PathBuf>,
+        /// Directories that the current user cannot list, which may contain more.
+        unreadable_dirs: Vec<PathBuf>,
+    },
+    /// The command reads one log, but the copies found are not of the same log.
+    AmbiguousCopies {
+        /// The reason, without a full stop.
+        reason: String,
+        /// Their metadata directories, each with what sets it apart.
+        choices: Vec<(PathBuf, String)>,
+    },
+    /// A record schema is invalid or unsupported.
+    Schema(String),
+    /// A path does not exist in the tree.
+    NoSuchNode(String),
+    /// Invalid or conflicting command-line arguments.
+    Usage(String),
+    /// The requested offset or time precedes the earliest available state.
+    MomentUnavailable(String),
+    /// The log was truncated or replaced after it was read.
+    LogReplaced,
+    /// Files were deleted or renamed during every attempt to read the directory.
+    DirKeepsChanging,
+}
+
+impl Error {
+    pub fn new(kind: ErrorKind, location: Location) -> Self {
+        Self { kind, location }
+    }
+
+    /// Wraps an I/O error from reading `path`.
+    pub fn io(error: std::io::Error, path: &Path) -> Self {
+        let kind = match PermissionDenied::from_io_error(&error, path) {
+            Some(denied) => ErrorKind::Denied(denied),
+            None => ErrorKind::Io(error),
+        };
+        Self::new(kind, Location::file(path))
+    }
+
+    /// Returns the details if this is a permission error.
+    pub fn denied(&self) -> Option<&PermissionDenied> {
+        match &self.kind {
+            ErrorKind::Denied(denied) => Some(denied),
+            _ => None,
+        }
+    }
+
+    /// The same error at another place.
+    pub fn with_location(mut self, location: Location) -> Self {
+        self.location = location;
+        self
+    }
+
+    /// Replaces the hint, if this kind of error has one.
+    pub(crate) fn with_hint(mut self, other: String) -> Self {
+        if let ErrorKind::NotMetadata { hint, .. } = &mut self.kind {
+            *hint = other;
+        }
+        self
+    }
+
+    /// Whether the error is that a path does not exist.
+    #[cfg(feature = "cli")]
+    pub(crate) fn is_not_found(&self) -> bool {
+        matches!(&self.kind, ErrorKind::Io(error) if error.kind() == std::io::ErrorKind::NotFound)
+    }
+
+    pub fn kind(&self) -> &ErrorKind {
+        &self.kind
+    }
+
+    pub fn location(&self) -> &Location {
+        &self.location
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.location != Location::default() {
+            write!(f, "{}: ", self.location)?;
+        }
+        match &self.kind {
+            ErrorKind::Io(error) => error.fmt(f),
+            ErrorKind::Denied(denied) => denied.fmt(f),
+            ErrorKind::NotMetadata { what, .. } => {
+                write!(f, "{what}, not a metadata log or snapshot")
+            }
+            ErrorKind::NoMetadata => {
+                f.write_str("no metadata log or snapshot here or in log directories up to three levels down")
+            }
+            ErrorKind::SeveralMetadata { dirs, .. } => {
+                write!(f, "found {} metadata directories; choose one", dirs.len())
+            }
+            ErrorKind::AmbiguousCopies { reason, .. } => write!(f, "{reason}; choose one"),
+            ErrorKind::Schema(what) => write!(f, "record schema: {what}"),
+            ErrorKind::NoSuchNode(path) => write!(f, "no such entry: {path}"),
+            ErrorKind::Usage(what) | ErrorKind::MomentUnavailable(what) => f.write_str(what),
+            ErrorKind::LogReplaced => f.write_str("the log changed after it was read"),
+            ErrorKind::DirKeepsChanging => f.write_str("the directory keeps changing while it is read: copy it first"),
+        }
+    }
+}
+
+impl std::error::Error for Error {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match &self.kind {
+            ErrorKind::Io(error) => Some(error),
+            _ => None,
+        }
+    }
+}

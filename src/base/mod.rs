@@ -1,0 +1,7 @@
+//! What every other module needs: ids, byte cursors, text, errors and problems.
+
+pub mod bytes;
+pub mod error;
+pub mod ids;
+pub mod problem;
+pub mod text;

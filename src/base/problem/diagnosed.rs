@@ -1,0 +1,263 @@
+//! A problem as a diagnosis reports it.
+
+use super::{Code, DataLoss, Defect, Severity, StartupEffect};
+use crate::base::error::Location;
+use crate::base::ids::NodeId;
+use crate::base::text::shell_quote;
+use serde::Serialize;
+use std::borrow::{Borrow, BorrowMut};
+use std::fmt;
+use std::ops::{Deref, DerefMut};
+
+/// A [`Defect`], whose fields it dereferences to, with its effects and fixes.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Problem {
+    /// What is wrong, and where.
+    pub defect: Defect,
+    /// Further facts for people, each with a label.
+    pub details: Vec<(String, String)>,
+    /// The affected objects.
+    pub affected: Option<AffectedObjects>,
+    /// The effects on partitions.
+    pub consequences: Vec<Consequence>,
+    /// Suggested fixes, starting with those that lose no data.
+    pub fixes: Vec<Fix>,
+}
+
+impl Problem {
+    /// Creates a problem with the code's default severity.
+    pub fn new(code: Code, location: Location, summary: impl Into<String>) -> Self {
+        Self::without_advice(Defect::new(code, location, summary))
+    }
+
+    pub(crate) fn without_advice(defect: Defect) -> Self {
+        Self { defect, details: Vec::new(), affected: None, consequences: Vec::new(), fixes: Vec::new() }
+    }
+
+    /// Overrides the code's default severity.
+    pub fn severity(self, severity: Severity) -> Self {
+        Self { defect: self.defect.severity(severity), ..self }
+    }
+
+    /// Sets what Kafka does.
+    pub fn kafka(self, behavior: impl Into<String>) -> Self {
+        Self { defect: self.defect.kafka(behavior), ..self }
+    }
+
+    /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
+    pub fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
+        Self { defect: self.defect.startup_effect(effect, behavior), ..self }
+    }
+
+    /// Sets the expected and the actual value.
+    pub fn values(self, expected: impl Into<String>, found: impl Into<String>) -> Self {
+        Self { defect: self.defect.values(expected, found), ..self }
+    }
+
+    /// Sets the damage that caused it.
+    pub fn because(self, location: Location, reason: impl Into<String>) -> Self {
+        Self { defect: self.defect.because(location, reason), ..self }
+    }
+
+    /// Sets the data that is lost.
+    pub fn lost(self, lost: DataLoss) -> Self {
+        Self { defect: self.defect.lost(lost), ..self }
+    }
+
+    /// Sets the other side of the conflict.
+    pub fn conflicts_with(self, location: Location, what: impl Into<String>) -> Self {
+        Self { defect: self.defect.conflicts_with(location, what), ..self }
+    }
+
+    /// Sets the affected objects.
+    pub fn affected(mut self, affected: AffectedObjects) -> Self {
+        self.affected = Some(affected);
+        self
+    }
+
+    /// The consequence of this kind, if it has one.
+    pub fn consequence(&self, kind: ConsequenceKind) -> Option<&Consequence> {
+        self.consequences.iter().find(|consequence| consequence.kind == kind)
+    }
+
+    /// Adds a fix.
+    pub fn fix(mut self, fix: Fix) -> Self {
+        self.fixes.push(fix);
+        self
+    }
+
+    /// Adds a suggested action.
+    pub fn step(self, what: impl Into<String>) -> Self {
+        self.step_when(None, what)
+    }
+
+    /// Adds a suggested action that applies under a condition.
+    pub fn step_when(mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) -> Self {
+        self.fixes.push(Fix::new(what).when(when));
+        self
+    }
+}
+
+impl Deref for Problem {
+    type Target = Defect;
+
+    fn deref(&self) -> &Defect {
+        &self.defect
+    }
+}
+
+impl DerefMut for Problem {
+    fn deref_mut(&mut self) -> &mut Defect {
+        &mut self.defect
+    }
+}
+
+impl Borrow<Defect> for Problem {
+    fn borrow(&self) -> &Defect {
+        &self.defect
+    }
+}
+
+impl BorrowMut<Defect> for Problem {
+    fn borrow_mut(&mut self) -> &mut Defect {
+        &mut self.defect
+    }
+}
+
+/// A count of the partitions that a problem affects.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Consequence {
+    pub kind: ConsequenceKind,
+    pub partitions: u64,
+    /// The first affected partition, if known.
+    pub first: Option<String>,
+}
+
+/// What a problem does to partitions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConsequenceKind {
+    /// They have no leader.
+    Offline,
+    /// They are below min.insync.replicas, and refuse writes with acks=all.
+    TooFewInSync,
+    /// They have replicas that are out of sync.
+    OutOfSync,
+    /// Their leader is fenced or not registered.
+    LeaderDown,
+    /// They have fewer replicas than min.insync.replicas.
+    TooFewReplicas,
+    /// They have a replica on a broker that is down.
+    ReplicaDown,
+    /// Their directories would be renamed to `-stray`.
+    MarkedStray,
+    /// Some of a rule's partitions, counted under a label that only people read.
+    Group(&'static str),
+}
+
+impl ConsequenceKind {
+    /// A few words for people: `offline`.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Offline => "offline",
+            Self::TooFewInSync => "too few in sync",
+            Self::OutOfSync => "out of sync",
+            Self::LeaderDown => "led by it",
+            Self::TooFewReplicas => "too few replicas",
+            Self::ReplicaDown => "a replica is down",
+            Self::MarkedStray => "may become strays",
+            Self::Group(label) => label,
+        }
+    }
+}
+
+/// A suggested action.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Fix {
+    /// The condition under which the fix applies, if the files are not enough to decide.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub when: Option<&'static str>,
+    /// An instruction. It does not repeat the command.
+    pub action: String,
+    /// The command that carries it out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<Command>,
+    /// The brokers that it starts. A start can truncate or stray replicas, so a plan has to know.
+    #[serde(skip)]
+    pub starts_brokers: Vec<NodeId>,
+}
+
+/// A command line. `Display` quotes it for a POSIX shell.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Command {
+    /// The program and its arguments, unquoted.
+    pub argv: Vec<String>,
+    /// Whether it times out while the quorum has no leader.
+    pub needs_leader: bool,
+}
+
+impl Command {
+    /// A command that works without a running cluster: `Command::local(["mv", from, to])`.
+    pub fn local(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        Self { argv: argv.into_iter().map(Into::into).collect(), needs_leader: false }
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let message: Vec<_> = self.argv.iter().map(|word| shell_quote(word)).collect();
+        f.write_str(&message.join(" "))
+    }
+}
+
+impl Fix {
+    /// Creates a fix without a condition or a command.
+    pub fn new(action: impl Into<String>) -> Self {
+        Self { when: None, action: action.into(), command: None, starts_brokers: Vec::new() }
+    }
+
+    /// Sets the condition.
+    pub fn when(self, when: impl Into<Option<&'static str>>) -> Self {
+        Self { when: when.into(), ..self }
+    }
+
+    /// Sets the command.
+    pub fn command(self, command: impl Into<Option<Command>>) -> Self {
+        Self { command: command.into(), ..self }
+    }
+
+    /// Sets the brokers that it starts.
+    pub fn starting(self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
+        Self { starts_brokers: brokers.into_iter().collect(), ..self }
+    }
+
+    /// The rest of the quorum works: what this node lacks can be copied from it.
+    pub const WHEN_QUORUM_HAS_LEADER: &'static str = "the others have a leader";
+    /// A node that starts now takes part in the election.
+    pub const WHEN_NO_LEADER: &'static str = "no leader yet";
+}
+
+/// The objects that a problem affects. All are counted, but only the first few are listed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AffectedObjects {
+    pub count: u64,
+    /// The first few objects.
+    pub objects: Vec<AffectedObject>,
+    /// Whether the problem's summary already describes the only object.
+    pub is_in_summary: bool,
+}
+
+/// An object that a problem affects. Names from the input are not escaped.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AffectedObject {
+    /// The display name, such as `partition orders-0`.
+    pub name: String,
+    /// Its node in the tree: `/image/topics/byName/orders/0`.
+    pub path: String,
+    /// What is wrong with the object.
+    pub description: String,
+    /// The record that caused it.
+    pub location: Location,
+}

@@ -1,0 +1,251 @@
+//! What is wrong, in two stages that share one set of codes. A reader records a [`Defect`] with its location and
+//! continues. Only a diagnosis makes a [`Problem`], which adds what is affected and what to do.
+
+mod code;
+mod diagnosed;
+mod help;
+mod list;
+
+pub use code::{Code, RuleCode};
+pub use diagnosed::{AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem};
+pub use help::Help;
+pub use list::{BoundedList, ByFile, Count, Defects, Problems};
+
+use crate::base::error::{Location, PermissionDenied};
+use crate::base::ids::{Epoch, Offset, Position};
+use crate::base::text::named;
+use serde::Serialize;
+use std::path::{Path, PathBuf};
+
+named! {
+    /// How serious a problem is.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "lowercase")]
+    pub enum Severity {
+        /// Worth knowing, nothing to do.
+        Info = "info",
+        /// Something is not understood, or uncommitted data is lost.
+        Warning = "warning",
+        /// Bytes or state are wrong or lost.
+        Error = "error",
+    }
+}
+
+named! {
+    /// What Kafka does at its next start because of a problem.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "kebab-case")]
+    pub enum StartupEffect {
+        /// It does not start.
+        Refuses = "refuses",
+        /// It opens the log and never comes up.
+        Hangs = "hangs",
+        /// It truncates a segment and deletes all later ones.
+        Truncates = "truncates",
+        /// It replaces segments with a swap file.
+        SwapsSegment = "swaps-segment",
+        /// It deletes all segments because a snapshot is ahead of them.
+        DropsLog = "drops-log",
+        /// It creates an empty log because there is none.
+        StartsEmpty = "starts-empty",
+        /// It stops while it loads the snapshot.
+        FailsLoading = "fails-loading",
+        /// It loads an incomplete snapshot as if it were complete.
+        LoadsPartialSnapshot = "loads-partial-snapshot",
+        /// Its Raft reader stops at a batch.
+        FailsReading = "fails-reading",
+        /// A controller stops at a record.
+        FailsAtRecord = "fails-at-record",
+        /// A controller stops, or resigns, after it has loaded the log.
+        FailsAfterLoading = "fails-after-loading",
+    }
+}
+
+/// Something wrong or unusual that a reader found: a fact, without advice. Text fields are plain text and contain unescaped names from the input, so escape them
+/// when printing.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Defect {
+    pub code: Code,
+    pub severity: Severity,
+    pub location: Location,
+    /// One sentence: what is wrong.
+    pub summary: String,
+    pub expected: Option<String>,
+    /// The actual value.
+    pub found: Option<String>,
+    pub lost: Option<DataLoss>,
+    /// Batches at or after this location that are readable but not applied.
+    pub salvageable: Vec<SalvageableBatch>,
+    /// A description of what Kafka does about it at startup.
+    pub kafka: Option<String>,
+    /// What it does to the start of a node. Readers set it where they know; a diagnosis completes it.
+    pub effect: Option<StartupEffect>,
+    /// A file or directory that has the wrong name, and the path at which Kafka expects it.
+    pub rename: Option<(PathBuf, PathBuf)>,
+    /// The location and description of the other side of a conflict.
+    pub conflict: Option<(Location, String)>,
+    /// For a record at which a controller stops: whether the rest would load without it.
+    pub rest_loads: Option<bool>,
+    /// The location of the damage that caused this defect, and an explanation.
+    pub because: Option<(Location, String)>,
+    /// What sets it apart from other defects of its code.
+    pub circumstance: Option<Circumstance>,
+}
+
+/// A fact about a defect that its code does not imply, and on which the advice depends.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Circumstance {
+    /// Because of this snapshot Kafka drops a log with records that the snapshot lacks.
+    DropsRecords,
+    /// The snapshot's contents are older than its name claims.
+    RenamedSnapshot,
+    /// The defect only affects the earlier state that was asked for.
+    EarlierState,
+    /// The missing state may be in this `*.deleted` snapshot.
+    DeletedSnapshot(String),
+    /// The defect is in a snapshot that Kafka does not load.
+    UnusedSnapshot,
+    /// `quorum-state` lists other voters than the log.
+    VotersDiffer,
+    /// The snapshot lacks a controller's registration that the log has.
+    ControllerDropped,
+}
+
+/// The data lost to a defect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DataLoss {
+    /// The number of records, if known.
+    pub records: Option<u64>,
+    /// First and last offset, when known.
+    pub offsets: Option<(Offset, Offset)>,
+    pub bytes: Option<u64>,
+}
+
+/// A complete or partial batch that is readable, but is not reachable through a trusted length or lacks a valid CRC. It
+/// is shown, but only applied on request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SalvageableBatch {
+    /// The byte in the file where it begins.
+    pub position: Position,
+    /// The number of bytes present.
+    pub bytes: u64,
+    /// Offsets of its first and last record that can be read.
+    pub offsets: (Offset, Offset),
+    /// Its leader epoch.
+    pub epoch: Epoch,
+    /// The number of complete records.
+    pub records: u64,
+    /// The stored CRC if it matches the bytes; `None` if it cannot be checked.
+    pub crc: Option<u32>,
+}
+
+impl Defect {
+    /// How many offered batches one defect lists.
+    pub const MAX_SALVAGEABLE: usize = 100;
+
+    /// Creates the defect for a file that the current user may not read. Kafka itself may be unaffected.
+    pub fn denied(path: &Path, denied: &PermissionDenied) -> Self {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let message = format!("{name} is not read: {denied}");
+        Self::new(Code::NotPermitted, Location::file(path), message)
+    }
+
+    /// Creates a defect with the code's default severity.
+    pub fn new(code: Code, location: Location, summary: impl Into<String>) -> Self {
+        Self {
+            code,
+            severity: code.severity(),
+            location,
+            summary: summary.into(),
+            expected: None,
+            found: None,
+            lost: None,
+            salvageable: Vec::new(),
+            kafka: None,
+            effect: None,
+            rename: None,
+            conflict: None,
+            rest_loads: None,
+            because: None,
+            circumstance: None,
+        }
+    }
+
+    /// Overrides the code's default severity.
+    pub fn severity(mut self, severity: Severity) -> Self {
+        self.severity = severity;
+        self
+    }
+
+    /// Sets the expected and the actual value.
+    pub fn values(mut self, expected: impl Into<String>, found: impl Into<String>) -> Self {
+        self.expected = Some(expected.into());
+        self.found = Some(found.into());
+        self
+    }
+
+    pub fn lost(mut self, lost: DataLoss) -> Self {
+        self.lost = Some(lost);
+        self
+    }
+
+    /// Sets the readable but unapplied batches, keeping at most [`Defect::MAX_SALVAGEABLE`].
+    pub fn salvageable(mut self, salvageable: impl IntoIterator<Item = SalvageableBatch>) -> Self {
+        self.salvageable = salvageable.into_iter().take(Self::MAX_SALVAGEABLE).collect();
+        self
+    }
+
+    /// Sets what Kafka does.
+    pub fn kafka(mut self, behavior: impl Into<String>) -> Self {
+        self.kafka = Some(behavior.into());
+        self
+    }
+
+    /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
+    pub fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
+        Self { effect: Some(effect), ..self.kafka(behavior) }
+    }
+
+    /// Sets the name that a file or directory should have.
+    pub fn misnamed(self, path: &Path, correct_name: &str) -> Self {
+        Self { rename: Some((path.into(), path.with_file_name(correct_name))), ..self }
+    }
+
+    /// Sets the damage that caused this defect.
+    pub fn because(mut self, location: Location, reason: impl Into<String>) -> Self {
+        self.because = Some((location, reason.into()));
+        self
+    }
+
+    /// Sets what distinguishes it from other defects of its code.
+    pub fn circumstance(self, circumstance: Circumstance) -> Self {
+        Self { circumstance: Some(circumstance), ..self }
+    }
+
+    fn kind(&self) -> (Code, Severity) {
+        (self.code, self.severity)
+    }
+
+    /// The approximate memory use in bytes.
+    fn memory_size(&self) -> usize {
+        let texts = [&self.expected, &self.found, &self.kafka];
+        let others = [&self.conflict, &self.because];
+        let lengths = texts
+            .into_iter()
+            .flatten()
+            .map(String::len)
+            .chain(others.into_iter().flatten().map(|(_, text)| text.len()));
+        size_of::<Self>()
+            + lengths.sum::<usize>()
+            + self.summary.len()
+            + self.salvageable.len() * size_of::<SalvageableBatch>()
+    }
+
+    /// Sets the other side of the conflict.
+    pub fn conflicts_with(mut self, location: Location, what: impl Into<String>) -> Self {
+        self.conflict = Some((location, what.into()));
+        self
+    }
+}

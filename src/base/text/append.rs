@@ -1,0 +1,82 @@
+//! Fast string building.
+
+use super::Rfc3339;
+use crate::base::ids::{Timestamp, Uuid};
+
+/// Appends to a string without the overhead of `write!`, which matters over millions of lines.
+pub trait Append {
+    fn add(&mut self, text: &str) -> &mut Self;
+    fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
+    fn id(&mut self, id: Uuid) -> &mut Self;
+    /// Formats as [`Rfc3339`].
+    fn time(&mut self, time: Timestamp) -> &mut Self;
+}
+
+/// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters, with its digit count.
+#[inline(always)]
+pub fn small_number(number: impl TryInto<usize>) -> Option<(&'static str, usize)> {
+    const COUNT: usize = 2048;
+    const fn digits(n: usize) -> usize {
+        1 + (n >= 10) as usize + (n >= 100) as usize + (n >= 1000) as usize
+    }
+    #[allow(clippy::indexing_slicing, reason = "evaluated by the compiler")]
+    const TABLE: [u8; 4 * COUNT] = {
+        let (mut table, mut index) = ([b' '; 4 * COUNT], 0);
+        while index < table.len() {
+            if let Some(power) = digits(index / 4).checked_sub(index % 4 + 1) {
+                table[index] = b'0' + (index / 4 / 10usize.pow(power as u32) % 10) as u8;
+            }
+            index += 1;
+        }
+        table
+    };
+    const TEXT: Result<&str, std::str::Utf8Error> = str::from_utf8(&TABLE);
+    let n = number.try_into().ok().filter(|n| *n < COUNT)?;
+    Some((TEXT.ok()?.get(4 * n..4 * n + 4)?, digits(n)))
+}
+
+impl Append for String {
+    #[inline]
+    fn add(&mut self, text: &str) -> &mut Self {
+        self.push_str(text);
+        self
+    }
+
+    #[inline(always)]
+    fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self {
+        let Some((padded, digits)) = small_number(number) else {
+            return add_large(self, number);
+        };
+        let end = self.len() + digits;
+        self.add(padded).truncate(end);
+        self
+    }
+
+    fn id(&mut self, id: Uuid) -> &mut Self {
+        // UTF-8 is checked much faster in whole words.
+        let (mut padded, end) = ([0; 32], self.len() + 22);
+        let [text @ .., _, _, _, _, _, _, _, _, _, _] = &mut padded;
+        id.write(text);
+        self.add(str::from_utf8(&padded).unwrap_or_default()).truncate(end);
+        self
+    }
+
+    fn time(&mut self, time: Timestamp) -> &mut Self {
+        match Rfc3339(time).write_into(&mut [0; 24]) {
+            Some(text) => self.add(text),
+            None => self.add(&Rfc3339(time).to_string()),
+        }
+    }
+}
+
+#[inline(never)]
+fn add_large(out: &mut String, number: impl itoa::Integer) -> &mut String {
+    out.add(itoa::Buffer::new().format(number))
+}
+
+#[test]
+fn appended_numbers_match_display() {
+    for number in (-20..3000).chain([i64::MIN, i64::MAX]) {
+        assert_eq!(*String::from("é").number(number), format!("é{number}"));
+    }
+}

@@ -1,0 +1,5 @@
+//! Java's formats and orders, where output must match Kafka's.
+
+pub(crate) mod double;
+pub(crate) mod order;
+pub(crate) mod properties;

@@ -1,0 +1,267 @@
+//! Times as text, all in UTC. A timestamp from the log may be any 64-bit number.
+
+pub(crate) mod spec;
+
+use crate::base::ids::Timestamp;
+use jiff::tz::TimeZone;
+use serde::{Serialize, Serializer};
+use std::fmt;
+
+const DAY_MS: i64 = 86_400_000;
+
+/// A civil date and time of day. Every 64-bit number of milliseconds has one.
+struct CivilTime {
+    year: i64,
+    month: i64,
+    day: i64,
+    /// Milliseconds since midnight.
+    time: i64,
+}
+
+impl CivilTime {
+    /// The proleptic Gregorian date. Years are counted from a March in cycles of 400 years (146,097
+    /// days), so that the leap day ends each year.
+    // Not using jiff: its years end at 9999, Java's do not.
+    fn from_timestamp(timestamp: Timestamp) -> Self {
+        const CYCLE: i64 = 146_097;
+        // Days from 0000-03-01 to 1970-01-01.
+        let days = timestamp.0.div_euclid(DAY_MS) + 719_468;
+        let (cycle, day_of_cycle) = (days.div_euclid(CYCLE), days.rem_euclid(CYCLE));
+        let year_of_cycle = (day_of_cycle - day_of_cycle / 1460 + day_of_cycle / 36_524 - day_of_cycle / 146_096) / 365;
+        let day_of_year = day_of_cycle - (365 * year_of_cycle + year_of_cycle / 4 - year_of_cycle / 100);
+        let month_from_march = (5 * day_of_year + 2) / 153;
+        let month = if month_from_march < 10 { month_from_march + 3 } else { month_from_march - 9 };
+        Self {
+            year: cycle * 400 + year_of_cycle + i64::from(month <= 2),
+            month,
+            day: day_of_year - (153 * month_from_march + 2) / 5 + 1,
+            time: timestamp.0.rem_euclid(DAY_MS),
+        }
+    }
+
+    fn millis(&self) -> i64 {
+        self.time % 1000
+    }
+
+    /// `-11-14T22:13:20`: all but the year and the fraction.
+    fn write_after_year(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let seconds = self.time / 1000;
+        let (hour, minute, second) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
+        let Self { month, day, .. } = self;
+        write!(f, "-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}")
+    }
+}
+
+/// A time in RFC 3339, with milliseconds only if nonzero: `2026-01-01T00:00:03.250Z`. Outside the years 0 to 9999 that
+/// RFC 3339 supports, prints the raw number: `253402300800000 ms`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Rfc3339(pub Timestamp);
+
+/// Serializes as RFC 3339, or as null for Kafka's "no timestamp" values (zero or negative).
+impl Serialize for Timestamp {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self.0 {
+            1.. => serializer.collect_str(&Rfc3339(*self)),
+            _ => serializer.serialize_none(),
+        }
+    }
+}
+
+/// A human-readable time: `2026-01-01 14:00:00 UTC`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Utc(pub Timestamp);
+
+impl fmt::Display for Utc {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = Rfc3339(self.0).to_string();
+        match text.split_once('T') {
+            Some((day, time)) => write!(f, "{day} {} UTC", time.get(..8).unwrap_or(time)),
+            None => f.write_str(&text),
+        }
+    }
+}
+
+impl Rfc3339 {
+    /// Formats into `text`; `None` outside the years 0 to 9999. Tables have millions of times, and write! is ten times
+    /// slower.
+    pub(super) fn write_into(self, text: &mut [u8; 24]) -> Option<&str> {
+        let CivilTime { year, month, day, time } = CivilTime::from_timestamp(self.0);
+        if !(0..=9999).contains(&year) {
+            return None;
+        }
+        *text = *b"0000-00-00T00:00:00.000Z";
+        let (ms, second) = (time % 1000, time / 1000);
+        for (index, number) in [
+            (0, year / 100),
+            (2, year % 100),
+            (5, month),
+            (8, day),
+            (11, second / 3600),
+            (14, second / 60 % 60),
+            (17, second % 60),
+            (20, ms / 10),
+        ] {
+            if let Some([ten, one]) = text.get_mut(index..).and_then(|text| text.first_chunk_mut()) {
+                *ten += number as u8 / 10;
+                *one += number as u8 % 10;
+            }
+        }
+        text[22] += (ms % 10) as u8;
+        if ms == 0 {
+            text[19] = b'Z';
+        }
+        std::str::from_utf8(text).ok()?.get(..if ms == 0 { 20 } else { 24 })
+    }
+}
+
+impl fmt::Display for Rfc3339 {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.write_into(&mut [0; 24]) {
+            Some(text) => f.write_str(text),
+            None => write!(f, "{} ms", self.0),
+        }
+    }
+}
+
+/// A time as people read it, in UTC and to the second: `2026-01-01 00:00:03`; with `{:#}` the time of day alone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Clock(pub Timestamp);
+
+impl fmt::Display for Clock {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = Rfc3339(self.0).to_string();
+        match text.split_once('T') {
+            None => f.write_str(&text),
+            Some((_, clock)) if f.alternate() => f.write_str(clock.get(..8).unwrap_or(clock)),
+            Some((day, clock)) => write!(f, "{day} {}", clock.get(..8).unwrap_or(clock)),
+        }
+    }
+}
+
+/// A time as Kafka's shell prints it, in Java's `ISO_ZONED_DATE_TIME`:
+/// `2023-11-14T22:13:20.123Z[UTC]`, without the zeros at the end of a fraction.
+// Kafka: ProvenanceNode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct JavaTime(pub Timestamp);
+
+impl fmt::Display for JavaTime {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let civil = CivilTime::from_timestamp(self.0);
+        let sign = match civil.year {
+            ..0 => "-",
+            0..=9999 => "",
+            _ => "+",
+        };
+        write!(f, "{sign}{:04}", civil.year.unsigned_abs())?;
+        civil.write_after_year(f)?;
+        match civil.millis() {
+            0 => {}
+            ms if ms % 100 == 0 => write!(f, ".{}", ms / 100)?,
+            ms if ms % 10 == 0 => write!(f, ".{:02}", ms / 10)?,
+            ms => write!(f, ".{ms:03}")?,
+        }
+        f.write_str("Z[UTC]")
+    }
+}
+
+/// Text that is not a point in time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ParseTimeError(String);
+
+impl fmt::Display for ParseTimeError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "not a time like 2026-01-01T00:00:00Z: {}", super::Escaped(&self.0))
+    }
+}
+
+impl std::error::Error for ParseTimeError {}
+
+/// Parses RFC 3339, rounding down to the millisecond. The zone defaults to UTC and the time of day to midnight.
+///
+/// # Errors
+/// When the text has another form, or names a date that does not exist.
+pub fn parse_time(text: &str) -> Result<Timestamp, ParseTimeError> {
+    let parse = |text: &str| {
+        let parse_as_utc = || TimeZone::UTC.to_timestamp(text.parse()?);
+        let time = text.parse::<jiff::Timestamp>();
+        time.or_else(|_| parse_as_utc()).ok()
+    };
+    // jiff's range stops short of the end of 9999 to allow for zones, so parse as 9998, which has as many days.
+    let year = 365 * DAY_MS;
+    let last = text.strip_prefix("9999-").map(|rest| format!("9998-{rest}"));
+    let (time, shift) = match &last {
+        Some(before) => (parse(before), year),
+        None => (parse(text), 0),
+    };
+    let time = time.ok_or_else(|| ParseTimeError(text.into()))?;
+    let millis = time.as_millisecond() + shift;
+    // jiff truncates toward zero, so floor sub-millisecond fractions before 1970.
+    let rounds_up = time.subsec_nanosecond() % 1_000_000 < 0;
+    Ok(Timestamp(millis.saturating_sub(i64::from(rounds_up))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The fixture was generated by Java. Its header has the program.
+    #[test]
+    fn java_time_matches_java() {
+        let mut seen = 0;
+        for line in include_str!("java-times.tsv").lines().filter(|l| !l.starts_with('#')) {
+            let (ms, text) = line.split_once('\t').unwrap();
+            assert_eq!(JavaTime(Timestamp(ms.parse().unwrap())).to_string(), text, "{ms}");
+            seen += 1;
+        }
+        assert!(seen > 100, "{seen} lines");
+    }
+
+    #[test]
+    fn rfc3339_matches_jiff() {
+        let step = 86_399_997 * 31;
+        // 0000-01-01T00:00:00Z to the last millisecond of 9999.
+        for ms in (-62_167_219_200_000i64..253_402_300_800_000).step_by(step) {
+            let jiff = jiff::Timestamp::from_millisecond(ms).unwrap();
+            let digits = if ms % 1000 == 0 { 0 } else { 3 };
+            let text = format!("{jiff:.digits$}");
+            assert_eq!(Rfc3339(Timestamp(ms)).to_string(), text);
+            assert_eq!(parse_time(&text), Ok(Timestamp(ms)));
+        }
+    }
+
+    #[test]
+    fn rfc3339_prints_out_of_range_years_as_millis() {
+        for (ms, text) in [
+            (1_767_225_603_250, "2026-01-01T00:00:03.250Z"),
+            (1_767_225_600_000, "2026-01-01T00:00:00Z"),
+            (-1, "1969-12-31T23:59:59.999Z"),
+            (253_402_300_799_999, "9999-12-31T23:59:59.999Z"),
+            (253_402_300_800_000, "253402300800000 ms"),
+            (-62_167_219_200_001, "-62167219200001 ms"),
+            (i64::MIN, "-9223372036854775808 ms"),
+            (i64::MAX, "9223372036854775807 ms"),
+        ] {
+            assert_eq!(Rfc3339(Timestamp(ms)).to_string(), text);
+        }
+    }
+
+    #[test]
+    fn parses_offsets_and_floors_to_the_millisecond() {
+        assert_eq!(parse_time("1970-01-01T01:00:00.5+01:00"), Ok(Timestamp(500)));
+        assert_eq!(parse_time("1970-01-01T00:00:00.0019Z"), Ok(Timestamp(1)));
+        assert_eq!(parse_time("1969-12-31T23:59:59.9999Z"), Ok(Timestamp(-1)));
+        assert_eq!(parse_time("1969-12-31T23:59:59.9981Z"), Ok(Timestamp(-2)));
+        assert_eq!(parse_time("2023-11-14T22:13:20.123Z[UTC]"), Ok(Timestamp(1_700_000_000_123)));
+        for (text, full) in [
+            ("2026-01-01", "2026-01-01T00:00:00Z"),
+            ("2026-01-01T14:00:05.25", "2026-01-01T14:00:05.250Z"),
+            ("2026-01-01 14:00", "2026-01-01T14:00:00Z"),
+            ("9999-12-31T23:59:59Z", "9999-12-31T23:59:59Z"),
+        ] {
+            assert_eq!(parse_time(text).map(|t| Rfc3339(t).to_string()), Ok(full.to_owned()));
+        }
+        for bad in ["", "yesterday", "2026-13-01", "14:00", "2026-02-30T00:00:00Z", "1767225600000"] {
+            assert!(parse_time(bad).is_err(), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! Parses user-entered times, in UTC and relative to the log's clock.
+
+use crate::base::ids::Timestamp;
+use crate::base::text::parse_time;
+use std::fmt;
+
+const SECOND: i64 = 1000;
+const MINUTE: i64 = 60 * SECOND;
+const HOUR: i64 = 60 * MINUTE;
+const DAY: i64 = 24 * HOUR;
+
+/// Text that is not a valid time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ParseTimeSpecError;
+
+impl fmt::Display for ParseTimeSpecError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("expected a time such as 14:00, yesterday 14:00, 2026-01-01 14:00, -2h or 2026-01-01T14:00:00Z")
+    }
+}
+
+impl std::error::Error for ParseTimeSpecError {}
+
+/// A time as typed, which may be relative to the log. The numbers are milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TimeSpec {
+    /// RFC 3339, or a date with an optional time of day.
+    Exact(Timestamp),
+    /// `-2h30m`, `+10s`.
+    Relative(i64),
+    /// `today`, `yesterday 14:00`: counted from the last midnight in the log.
+    FromMidnight(i64),
+    /// `14:00`.
+    TimeOfDay(i64),
+}
+
+impl std::str::FromStr for TimeSpec {
+    type Err = ParseTimeSpecError;
+
+    fn from_str(text: &str) -> Result<Self, ParseTimeSpecError> {
+        let text = text.trim();
+        if let Ok(time) = parse_time(text) {
+            return Ok(Self::Exact(time));
+        }
+        if let Some(span) = text.strip_prefix(['-', '+']) {
+            let span = parse_duration(span)?;
+            return Ok(Self::Relative(if text.starts_with('-') { span.saturating_neg() } else { span }));
+        }
+        let (day, clock) = text.split_once([' ', 'T']).unwrap_or((text, ""));
+        let time = if clock.trim().is_empty() { 0 } else { parse_time_of_day(clock.trim())? };
+        match (day, parse_time(&format!("{day}T00:00:00Z"))) {
+            ("today", _) => Ok(Self::FromMidnight(time)),
+            ("yesterday", _) => Ok(Self::FromMidnight(time.saturating_sub(DAY))),
+            (_, Ok(start)) => Ok(Self::Exact(Timestamp(start.0.saturating_add(time)))),
+            _ => parse_time_of_day(text).map(Self::TimeOfDay),
+        }
+    }
+}
+
+impl TimeSpec {
+    /// Resolves relative to `here`, in a log that ends at `last`. A time of day past the end means the day before.
+    pub fn resolve(self, current: Timestamp, last: Timestamp) -> Timestamp {
+        let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY));
+        Timestamp(match self {
+            Self::Exact(time) => time.0,
+            Self::Relative(span) => current.0.saturating_add(span),
+            Self::FromMidnight(span) => midnight(last).saturating_add(span),
+            Self::TimeOfDay(time) => {
+                let today = midnight(current).saturating_add(time);
+                today.saturating_sub(if today > last.0 { DAY } else { 0 })
+            }
+        })
+    }
+}
+
+/// Parses and resolves a [`TimeSpec`].
+///
+/// # Errors
+/// If the text is not a time.
+pub fn resolve_time(text: &str, current: Timestamp, last: Timestamp) -> Result<Timestamp, ParseTimeSpecError> {
+    Ok(text.parse::<TimeSpec>()?.resolve(current, last))
+}
+
+/// `14:00`, `14:00:05.250`: milliseconds since midnight.
+fn parse_time_of_day(text: &str) -> Result<i64, ParseTimeSpecError> {
+    let (hour, rest) = text.split_once(':').ok_or(ParseTimeSpecError)?;
+    let padded = format!("1970-01-01T{hour:0>2}:{rest}{}Z", if rest.contains(':') { "" } else { ":00" });
+    parse_time(&padded).map(|time| time.0).map_err(|_| ParseTimeSpecError)
+}
+
+/// `2h30m`: milliseconds.
+fn parse_duration(text: &str) -> Result<i64, ParseTimeSpecError> {
+    let mut rest = text.trim();
+    let mut total = 0i64;
+    while !rest.is_empty() {
+        let after = rest.trim_start_matches(|c: char| c.is_ascii_digit());
+        let number: i64 = rest.strip_suffix(after).and_then(|number| number.parse().ok()).ok_or(ParseTimeSpecError)?;
+        let after = after.trim_start();
+        let next = after.trim_start_matches(|c: char| c.is_ascii_alphabetic());
+        let unit = match after.strip_suffix(next).unwrap_or_default() {
+            "ms" => 1,
+            "s" | "sec" => SECOND,
+            "m" | "min" => MINUTE,
+            "h" => HOUR,
+            "d" => DAY,
+            "w" => 7 * DAY,
+            _ => return Err(ParseTimeSpecError),
+        };
+        total = total.saturating_add(number.saturating_mul(unit));
+        rest = next.trim_start();
+    }
+    if total == 0 { Err(ParseTimeSpecError) } else { Ok(total) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::text::Rfc3339;
+
+    #[test]
+    fn relative_and_partial_times_resolve() {
+        let time = |text: &str| parse_time(text).unwrap();
+        let (current, last) = (time("2026-03-02T09:00:00Z"), time("2026-03-02T12:30:00Z"));
+        for (text, expected) in [
+            ("2026-01-01T00:00:00+01:00", "2025-12-31T23:00:00Z"),
+            ("2026-01-01", "2026-01-01T00:00:00Z"),
+            ("2026-01-01 14:00", "2026-01-01T14:00:00Z"),
+            ("2026-01-01T14:00:05.25", "2026-01-01T14:00:05.250Z"),
+            ("12:00", "2026-03-02T12:00:00Z"),
+            // past the end of the log, so the day before
+            ("14:00", "2026-03-01T14:00:00Z"),
+            ("9:05", "2026-03-02T09:05:00Z"),
+            ("yesterday 14:00", "2026-03-01T14:00:00Z"),
+            ("today", "2026-03-02T00:00:00Z"),
+            ("-2h30m", "2026-03-02T06:30:00Z"),
+            ("+90 s", "2026-03-02T09:01:30Z"),
+        ] {
+            let found = resolve_time(text, current, last).map(|time| Rfc3339(time).to_string());
+            assert_eq!(found.as_deref(), Ok(expected), "{text}");
+        }
+        for text in ["", "x", "14", "25:00", "2026-13-01", "-", "-2", "+2x", "12:00 noon", "日"] {
+            assert_eq!(resolve_time(text, current, last), Err(ParseTimeSpecError), "{text}");
+        }
+    }
+}

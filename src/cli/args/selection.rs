@@ -1,0 +1,99 @@
+//! `--only` and `--ignore`.
+
+use crate::cli::outcome::{Failure, usage};
+use crate::diff::{Selection, SelectionTerm};
+use crate::image::Image;
+use crate::model::{Selector, TopicNames, suggestions};
+use crate::record::MetadataRecord;
+use clap::Args;
+
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct SelectionArgs {
+    /// Only these: settings, a kind (acls), an object ('topic:pay*') or a field (isr)
+    #[arg(long, value_name = "WHAT,...")]
+    pub(crate) only: Vec<String>,
+
+    /// Leave these out; takes the same values as --only
+    #[arg(long, value_name = "WHAT,...")]
+    pub(crate) ignore: Vec<String>,
+}
+
+impl SelectionArgs {
+    /// Fails on a term that can match nothing in any cluster.
+    pub(crate) fn parse(&self) -> Result<Selection, Failure> {
+        let terms = |flag: &str, values: &[String]| {
+            let term = |text: &str| text.parse().map_err(|error| usage(format!("{flag}: {error}")));
+            values
+                .iter()
+                .flat_map(|value| split_terms(value))
+                .map(term)
+                .collect::<Result<Vec<SelectionTerm>, Failure>>()
+        };
+        let (only, ignore) = (terms("--only", &self.only)?, terms("--ignore", &self.ignore)?);
+        Ok(Selection { only, ignore, ..Selection::default() })
+    }
+
+    /// Fails if `--only` names an object, without a wildcard, that none of the images has.
+    pub(crate) fn check_names(&self, images: &[&Image]) -> Result<(), Failure> {
+        self.check_names_or(images, |_| false)
+    }
+
+    /// Like `check`, but also accepts the objects for which `existed` is true.
+    pub(crate) fn check_names_or(&self, images: &[&Image], existed: impl Fn(&Selector) -> bool) -> Result<(), Failure> {
+        for text in self.only.iter().flat_map(|value| split_terms(value)) {
+            let Ok(SelectionTerm::Objects(query)) = text.parse() else { continue };
+            if !query.is_exact() || images.iter().any(|image| query.find(image).next().is_some()) || existed(&query) {
+                continue;
+            }
+            let similar = images.iter().find_map(|image| {
+                let mut names = TopicNames::default();
+                let topics = image.topics().iter().filter_map(|topic| image.records().read(topic.record()));
+                topics.for_each(|record: MetadataRecord<'_>| names.insert(&record));
+                suggestions(&query, image, &names).into_iter().next()
+            });
+            let hint = match similar {
+                Some(name) => format!("did you mean {name}?"),
+                None => "use a wildcard if it may be absent".to_owned(),
+            };
+            return Err(usage(format!("--only: nothing matches {text}; {hint}")));
+        }
+        Ok(())
+    }
+}
+
+/// Splits at commas, but not within `{a,b}`, a quoted name, or a name like `user=alice,client-id=app`.
+fn split_terms(text: &str) -> Vec<&str> {
+    let mut terms = Vec::new();
+    let (mut from, mut braces, mut quoted, mut escaped) = (0, 0u32, false, false);
+    for (index, c) in text.char_indices() {
+        let continues_name =
+            || text.get(index..).and_then(|rest| rest.matches([',', ':', '/', '=']).nth(1)) == Some("=");
+        match c {
+            _ if escaped => escaped = false,
+            '\\' => escaped = true,
+            '"' => quoted = !quoted,
+            _ if quoted => {}
+            '{' => braces = braces.saturating_add(1),
+            '}' => braces = braces.saturating_sub(1),
+            ',' if braces == 0 && !continues_name() => {
+                terms.push(text.get(from..index).unwrap_or_default().trim());
+                from = index.saturating_add(1);
+            }
+            _ => {}
+        }
+    }
+    terms.push(text.get(from..).unwrap_or_default().trim());
+    terms
+}
+
+#[cfg(test)]
+mod tests {
+    use super::split_terms;
+
+    #[test]
+    fn commas_within_names_do_not_split() {
+        let terms =
+            ["topic", "topic:{a,b}", "/image/scram/*/\"x,y\"", "quota:user=a,client-id=b", "user:CN=a,O=b", "isr"];
+        assert_eq!(split_terms(&terms.join(",")), terms);
+    }
+}

@@ -1,0 +1,87 @@
+//! A point in time as every command takes it: an offset, a time, or the last one at which nothing was wrong.
+
+use super::global::GlobalArgs;
+use crate::base::ids::Offset;
+use crate::base::text::{TimeSpec, Utc};
+use crate::cli::outcome::{Failure, usage};
+use crate::cli::output::progress::ReplayProgress;
+use crate::history::{ClusterEvent, ClusterHistory, HistoryOptions, ProblemOnset};
+use crate::log::{BaseSnapshot, Moment};
+use std::path::Path;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum When {
+    At(Moment),
+    /// Counted from the last record.
+    Relative(TimeSpec),
+    /// The last offset before the problems at the end of the log began.
+    LastHealthy,
+    /// The last record.
+    End,
+}
+
+pub(crate) fn parse_when(text: &str) -> Result<When, String> {
+    match text {
+        "last-healthy" => Ok(When::LastHealthy),
+        "end" => Ok(When::End),
+        _ => match (text.parse(), text.parse()) {
+            (Ok(offset), _) => Ok(When::At(Moment::Offset(Offset(offset)))),
+            (_, Ok(TimeSpec::Exact(time))) => Ok(When::At(Moment::Time(time))),
+            (_, Ok(time)) => Ok(When::Relative(time)),
+            _ => Err("expected an offset, a time (2026-01-01T14:00:00Z, yesterday, -2h) or last-healthy".to_owned()),
+        },
+    }
+}
+
+impl When {
+    /// Resolves it against the log at a path.
+    pub(crate) fn resolve(self, path: &Path, common: &GlobalArgs) -> Result<Moment, Failure> {
+        match self {
+            Self::At(moment) => Ok(moment),
+            Self::Relative(time) => {
+                let log = common.with_moment(None).open(path)?;
+                let last = log.batches().rev().find(|batch| batch.is_applicable());
+                let end = last
+                    .ok_or_else(|| usage("the log has no record to count a relative time from"))?
+                    .header()
+                    .max_timestamp;
+                Ok(Moment::Time(time.resolve(end, end)))
+            }
+            Self::End => {
+                let log = common.with_moment(None).open(path)?;
+                Ok(Moment::Offset(log.end().map_or(Offset(-1), |end| end.plus(-1))))
+            }
+            Self::LastHealthy => {
+                let log = common.with_moment(None).open_from(path, BaseSnapshot::History)?;
+                let progress = ReplayProgress::new("looking for last-healthy", &common.stop);
+                // The prompt treats this error like output that Ctrl-C cut short.
+                let history = ClusterHistory::replay(&log, &HistoryOptions::default(), &progress)
+                    .ok_or_else(|| Failure::Write(std::io::Error::other("stopped")))?;
+                let reason = match history.problem_onset() {
+                    ProblemOnset::NoProblem => "the end of the log, where all brokers are up and in sync".to_owned(),
+                    ProblemOnset::StartedWith(first) => {
+                        let cause = history.cause(first).map_or_else(|| first.title(), ClusterEvent::headline);
+                        format!("just before {}: {cause}", Utc(first.start.time))
+                    }
+                    ProblemOnset::BeforeLog(first) => format!("this was so from the start: {}", first.title()),
+                };
+                let offset = history.last_healthy_offset(&log);
+                let offset = offset.ok_or_else(|| usage(format!("the log has no healthy state; {reason}")))?;
+                common.note(format!("last-healthy is offset {offset}, {reason}"));
+                Ok(Moment::Offset(offset))
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+#[test]
+fn canceled_search_fails() {
+    use crate::image::Progress as _;
+    let path = Path::new("tests/cases/RF-01-cluster-that-was-stopped/one-broker-down");
+    let common = <crate::cli::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).common;
+    assert!(When::LastHealthy.resolve(path, &common).is_ok());
+    common.stop.store(true, std::sync::atomic::Ordering::Relaxed);
+    assert!(!ReplayProgress::new("", &common.stop).advance(0));
+    assert!(matches!(When::LastHealthy.resolve(path, &common), Err(Failure::Write(_))));
+}

@@ -1,0 +1,57 @@
+//! `kraftlens PATH`: the browser on a terminal, else what `info` says.
+
+use super::check;
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::outcome::CommandResult;
+use crate::cli::output::console::Console;
+use std::path::PathBuf;
+
+/// Runs the browser, or `info` if there is no terminal.
+#[cfg(feature = "tui")]
+pub(crate) fn run(paths: Vec<PathBuf>, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    use crate::cli::outcome::{Failure, Outcome};
+    use crate::source::STDIN;
+    use crate::tui;
+    use std::io::IsTerminal as _;
+
+    let is_dumb_terminal = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
+    // With the files on stdin, keys come from the terminal itself, as in less.
+    let has_keyboard = std::io::stdin().is_terminal()
+        || paths.iter().any(|path| path.as_os_str() == STDIN) && std::fs::File::open("/dev/tty").is_ok();
+    if is_dumb_terminal || !console.is_terminal || !has_keyboard {
+        return check::info(&check::InfoArgs::new(paths), common, console);
+    }
+    let options = tui::Options {
+        secrets: common.secrets(),
+        theme: if console.paint.is_on() { tui::Theme::Color } else { tui::Theme::Plain },
+        log_options: common.options(),
+        flags: common.reading_flags(),
+    };
+    match tui::run(paths, options) {
+        // The browser has already shown the problems.
+        Ok(exit) => {
+            for text in exit.copied {
+                writeln!(console.out, "{text}")?;
+            }
+            let Some(signal) = exit.signal else {
+                return Ok(Outcome::default());
+            };
+            console.out.flush()?;
+            #[cfg(unix)]
+            signal_hook::low_level::emulate_default_handler(signal)?;
+            Ok(Outcome::failed())
+        }
+        Err(tui::BrowseError::Load(error)) => Err(Failure::Error(error)),
+        Err(tui::BrowseError::Terminal(error)) => Err(Failure::Write(error)),
+        Err(failure @ tui::BrowseError::Panicked(_)) => {
+            let _ = writeln!(console.err, "kraftlens: {failure}");
+            Ok(Outcome::failed())
+        }
+    }
+}
+
+/// Runs `info`: this build has no browser.
+#[cfg(not(feature = "tui"))]
+pub(crate) fn run(paths: Vec<PathBuf>, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    check::info(&check::InfoArgs::new(paths), common, console)
+}

@@ -1,0 +1,202 @@
+//! The arguments of `info`, `audit`, `verify` and `compare`.
+
+use super::Report;
+use crate::base::error::Error;
+use crate::base::ids::Timestamp;
+use crate::base::text::parse_time;
+use crate::cli::args::fail_on::FailOn;
+use crate::cli::args::global::AtArg;
+use crate::cli::args::node_config::{Voters, parse_voters};
+use crate::cli::commands::explain;
+use crate::cli::commands::preflight::parse_release;
+use crate::cli::outcome::{Failure, usage};
+use crate::diagnosis::audit::{AuditOptions, Baseline};
+use crate::diagnosis::{Filter, to_baseline};
+use crate::kafka::releases::Release;
+use crate::predict::upgrade::VoterSource;
+use clap::{Args, ValueEnum};
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Default, Args)]
+pub(super) struct CheckArgs {
+    /// Directories, files or archives, or - for stdin; several are judged together
+    #[arg(default_value = ".", hide_default_value = true, value_name = "PATH")]
+    pub(super) paths: Vec<PathBuf>,
+
+    /// Show more detail
+    #[arg(long, short)]
+    pub(super) verbose: bool,
+
+    /// A node's server.properties, if it is not beside its log directory; can be repeated
+    #[arg(long, value_name = "FILE")]
+    pub(super) server_properties: Vec<PathBuf>,
+
+    /// Exit with 1 for problems of this severity or worse [default: warning; for info: never]
+    #[arg(long, value_enum, value_name = "SEVERITY")]
+    pub(super) fail_on: Option<FailOn>,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t)]
+    pub(super) format: CheckFormat,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub(super) enum CheckFormat {
+    /// Readable text; the layout may change
+    #[default]
+    Text,
+    /// One JSON document with nodes, problems and the plan
+    Json,
+    /// One JSON object per problem
+    Jsonl,
+    /// One row per problem
+    Csv,
+    /// SARIF 2.1.0, for code scanning and the like
+    Sarif,
+    /// `JUnit` XML: one suite per cluster, one test case per code
+    Junit,
+}
+
+/// Summarize the cluster's health, and what to do about it
+///
+/// Prints the state of the cluster, the cause of any trouble and the fix, in at most 15 lines. Give the directories of
+/// all nodes if you can. -v adds their files, the quorum and counts of objects and records.
+///
+/// The exit status is 0 whenever there is an answer. For monitoring, use --fail-on or `kraftlens audit`.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens info /var/lib/kafka
+  kraftlens info node1/ node2/ node3.tar.gz
+  tar c -C /var/lib/kafka meta.properties __cluster_metadata-0 | kraftlens info -")]
+pub(crate) struct InfoArgs {
+    #[command(flatten)]
+    pub(super) shared: CheckArgs,
+
+    #[command(flatten)]
+    pub(crate) at: AtArg,
+}
+
+impl InfoArgs {
+    /// The default arguments for these paths.
+    pub(crate) fn new(paths: Vec<PathBuf>) -> Self {
+        Self { shared: CheckArgs { paths, ..CheckArgs::default() }, at: AtArg::default() }
+    }
+}
+
+/// Check whether these files and log directories will start
+///
+/// Reads every byte of the metadata, and compares the partition directories with it: who owns them, which replicas are
+/// missing or stray, and what Kafka will do at startup. For a broker, give all its log directories. This is the part of
+/// `audit` that is about files.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens verify /data1/kafka /data2/kafka
+  kraftlens verify backup.tar.gz
+  kraftlens verify 00000000000000004711-0000000003.checkpoint")]
+pub(crate) struct VerifyArgs {
+    #[command(flatten)]
+    pub(super) shared: CheckArgs,
+}
+
+/// Show whether copies of a log agree, and which one to keep
+///
+/// Give the metadata of several nodes, or backups. Include all voters, because the files do not record what was
+/// committed. Exits with 1 if copies diverge or cannot safely be started; a copy that only lags is fine.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens compare node1/__cluster_metadata-0 node2/__cluster_metadata-0
+  kraftlens compare copies-of-all-nodes/")]
+pub(crate) struct CompareArgs {
+    #[command(flatten)]
+    pub(super) shared: CheckArgs,
+}
+
+/// Show what is wrong, causes first, and what to do
+///
+/// If the cluster was shut down, its state before the shutdown is checked. -v adds the evidence for each problem, and
+/// info-level notes. `kraftlens explain CODE` describes a problem in detail.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens audit node1/ node2/ node3/
+  kraftlens audit /var/lib/kafka --rule offline-partition,under-min-isr
+  kraftlens audit /var/lib/kafka --baseline accepted.json -o sarif")]
+pub(crate) struct AuditArgs {
+    #[command(flatten)]
+    pub(super) shared: CheckArgs,
+
+    /// Report only these problems, and whatever causes them
+    #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
+    rule: Vec<String>,
+
+    /// Do not report these problems
+    #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
+    ignore: Vec<String>,
+
+    /// Hide the problems listed in this file
+    #[arg(long, value_name = "FILE")]
+    baseline: Option<PathBuf>,
+
+    /// Save the reported problems for use with --baseline
+    #[arg(long, value_name = "FILE", conflicts_with = "baseline")]
+    write_baseline: Option<PathBuf>,
+
+    /// Use this as the current time [default: time of the last record]
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    now: Option<Timestamp>,
+
+    /// Kafka release of the controllers, such as 4.4
+    #[arg(long, value_name = "RELEASE", value_parser = parse_release)]
+    release: Option<Release>,
+
+    /// The ids in controller.quorum.voters; `none` when it is not set
+    #[arg(long, value_name = "ID,...", value_parser = parse_voters)]
+    voters: Option<Voters>,
+
+    #[command(flatten)]
+    pub(crate) at: AtArg,
+}
+
+impl AuditArgs {
+    pub(super) fn apply(&self, rules: &mut AuditOptions, filter: &mut Filter) -> Result<(), Failure> {
+        let check = |codes: &[String]| -> Result<BTreeSet<String>, Failure> {
+            codes.iter().map(|code| explain::check_code(code).map(|()| code.clone())).collect()
+        };
+        (filter.only, filter.ignored) = (check(&self.rule)?, check(&self.ignore)?);
+        filter.baseline = self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();
+        (rules.now, rules.baseline) = (self.now, filter.baseline.clone());
+        rules.overrides.release = self.release;
+        rules.overrides.voters = self.voters.clone().map(|Voters(ids)| (ids, VoterSource::Named));
+        if self.write_baseline.is_some() {
+            rules.max_objects = Baseline::MAX_LISTED;
+        }
+        Ok(())
+    }
+
+    pub(super) fn save_baseline(&self, report: &Report<'_>) -> Result<(), Failure> {
+        let Some(path) = &self.write_baseline else { return Ok(()) };
+        // Never overwrite anything but a baseline: it could be the log.
+        if path.exists() && (!path.is_file() || read_baseline(path).is_err()) {
+            return Err(usage(format!("{} exists and is not a baseline: choose another name", path.display())));
+        }
+        let text = to_baseline(report.causes()).to_json()?;
+        Ok(std::fs::write(path, text + "\n").map_err(|error| {
+            Error::new(crate::base::error::ErrorKind::Io(error), crate::base::error::Location::file(path.as_path()))
+        })?)
+    }
+}
+
+fn read_baseline(path: &Path) -> Result<Baseline, Error> {
+    /// More than ten times the largest baseline that an audit writes.
+    const MAX_BYTES: u64 = 64 << 20;
+    let text = File::open(path).and_then(|file| io::read_to_string(file.take(MAX_BYTES)));
+    let baseline =
+        text.and_then(|text| Baseline::parse(&text).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error)));
+    baseline.map_err(|error| Error::io(error, path))
+}

@@ -1,0 +1,263 @@
+//! The one JSON document of `info`, `audit`, `verify` and `compare`, and its problems as rows.
+
+use super::Report;
+use crate::base::ids::{NodeId, Offset, Uuid};
+use crate::base::problem::{Problem, Severity};
+use crate::cli::commands::list::ListFormat;
+use crate::cli::outcome::Failure;
+use crate::cli::output::console::Console;
+use crate::cli::output::json;
+use crate::cli::output::table::{Column, RowBuffer, TableWriter};
+use crate::diagnosis::{BackupStatus, Cause, Scope, Situation};
+use crate::evidence::log_dirs::{MissingReplica, TopicIdFile};
+use crate::evidence::{Fork, History, IdCollision, NodeRef, Subject};
+use crate::model::FieldType;
+use crate::plan::{Assessment, Safety, Step};
+use crate::predict::{Loss, StartupEvent};
+use crate::render::roles;
+use serde::Serialize;
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Document<'a> {
+    clusters: Vec<ClusterEntry<'a>>,
+    /// Clusters that share a cluster.id.
+    collisions: &'a [IdCollision],
+    /// Paths that may hold a node, but could not be read, each with the reason.
+    unreadable: Vec<String>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+struct ClusterEntry<'a> {
+    id: Option<&'a str>,
+    /// The first line of `info`.
+    headline: String,
+    /// That of the worst selected problem; null if there is no warning or error.
+    severity: Option<Severity>,
+    #[serde(flatten)]
+    situation: &'a Situation,
+    /// What the command selects, worst first, including info-level notes.
+    problems: Vec<CauseEntry<'a>>,
+    /// How many warnings and errors the command or its filters leave out.
+    hidden: usize,
+    /// How many objects and places the baseline accepts.
+    accepted: u64,
+    plan: PlanEntry<'a>,
+    /// What the files could not show.
+    not_seen: &'a [String],
+    /// The index of the copy to keep. The state of the cluster is read from it.
+    best: NodeRef,
+    /// Empty if they are unknown.
+    voters: Vec<NodeId>,
+    /// Voters of which no disk is here.
+    absent_voters: Vec<NodeId>,
+    histories: &'a [History],
+    forks: &'a [Fork],
+    /// Other fields refer to these by index.
+    nodes: Vec<NodeEntry<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct CauseEntry<'a> {
+    problem: &'a Problem,
+    scope: Scope,
+    /// Where it was found; empty for a problem of the cluster's state.
+    nodes: &'a [NodeRef],
+    /// Problems that follow from it, or repeat it in another place.
+    symptoms: &'a [Problem],
+    /// How many more of them were counted, but not kept.
+    uncounted: u64,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct PlanEntry<'a> {
+    safety: Safety,
+    /// What the steps lose. If the plan is not to start, what even the best start would lose.
+    loss: &'a Loss,
+    steps: Vec<StepEntry<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct StepEntry<'a> {
+    /// For people.
+    text: String,
+    #[serde(flatten)]
+    step: &'a Step,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+struct NodeEntry<'a> {
+    #[serde(flatten)]
+    subject: Subject,
+    /// `controller`, `broker` or both, from registrations and voters.
+    roles: Vec<&'static str>,
+    /// Where its log ends once Kafka has opened it, exclusive.
+    log_end: Offset,
+    /// What Kafka does at its next start, besides loading.
+    at_start: &'a [StartupEvent],
+    backup: BackupStatus,
+    /// The path of its server.properties.
+    config: Option<String>,
+    log_dirs: Vec<LogDirEntry<'a>>,
+    /// Replicas of this broker that have no directory.
+    missing_replicas: &'a [MissingReplica],
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+struct LogDirEntry<'a> {
+    path: String,
+    /// From its meta.properties, like the next two fields.
+    cluster_id: Option<&'a str>,
+    node_id: Option<i32>,
+    directory_id: Option<Uuid>,
+    partitions: Vec<PartitionDirEntry<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+struct PartitionDirEntry<'a> {
+    name: &'a str,
+    topic_id: Option<Uuid>,
+    /// How it fits the metadata.
+    class: &'static str,
+    /// What the broker does with it.
+    at_start: &'static str,
+}
+
+impl<'a> CauseEntry<'a> {
+    fn new(Cause { problem, scope, nodes, symptoms, omitted: uncounted }: &'a Cause) -> Self {
+        Self { problem, scope: *scope, nodes, symptoms, uncounted: *uncounted }
+    }
+}
+
+impl<'a> ClusterEntry<'a> {
+    fn new(report: &'a Report<'_>, assessment: &'a Assessment) -> Self {
+        let Assessment { cluster, diagnosis, plan } = assessment;
+        let causes = report.selected(assessment).map(|(_, cause)| cause);
+        let steps = plan.steps.iter().map(|step| StepEntry { text: step.describe(cluster), step }).collect();
+        Self {
+            id: cluster.id(),
+            headline: assessment.headline(),
+            severity: causes.clone().filter(|cause| cause.needs_action()).map(|cause| cause.problem.severity).max(),
+            situation: &diagnosis.situation,
+            hidden: diagnosis.problems().count() - causes.clone().filter(|cause| cause.needs_action()).count(),
+            accepted: report.accepted(assessment),
+            problems: causes.map(CauseEntry::new).collect(),
+            plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },
+            not_seen: &diagnosis.not_seen,
+            best: cluster.best,
+            voters: cluster.voters().ids,
+            absent_voters: cluster.absent_voters(),
+            histories: &cluster.histories,
+            forks: &cluster.forks,
+            nodes: cluster.node_refs().map(|index| NodeEntry::new(assessment, index)).collect(),
+        }
+    }
+}
+
+impl<'a> NodeEntry<'a> {
+    fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeRef) -> Self {
+        let (node, disks, startup) = (&cluster.nodes[index], &diagnosis.disks[index], &diagnosis.startups[index]);
+        let log_dirs = node.log_dirs.iter().zip(&disks.classifications).map(|(dir, classifications)| {
+            let partitions =
+                dir.partitions.iter().zip(classifications).map(|(partition_dir, classification)| PartitionDirEntry {
+                    name: &partition_dir.name,
+                    topic_id: if let TopicIdFile::Valid(id) = partition_dir.topic_id { Some(id) } else { None },
+                    class: classification.class.name(),
+                    at_start: classification.fate.name(),
+                });
+            LogDirEntry {
+                path: dir.path.to_string_lossy().into_owned(),
+                cluster_id: dir.properties().and_then(|file| file.cluster_id.as_deref()),
+                node_id: dir.node_id(),
+                directory_id: dir.directory_id(),
+                partitions: partitions.collect(),
+            }
+        });
+        let has_partitions = node.log_dirs.iter().any(|dir| !dir.partitions.is_empty());
+        Self {
+            subject: Subject { node_id: node.id(), ..Subject::new(node.state(), node.path()) },
+            roles: roles(node, cluster.best_node().state().image()),
+            log_end: startup.log_end.1,
+            at_start: &startup.events,
+            backup: BackupStatus::from_state(node.state()),
+            config: node.config.as_ref().map(|file| file.path.to_string_lossy().into_owned()),
+            log_dirs: log_dirs.collect(),
+            missing_replicas: if has_partitions { &disks.missing } else { &[] },
+        }
+    }
+}
+
+pub(super) fn print(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
+    let clusters = report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
+    let unreadable = report.unreadable.iter().map(ToString::to_string).collect();
+    json::print(&Document { clusters, collisions: &report.collisions, unreadable }, console)
+}
+
+/// One row of `-o jsonl`.
+#[derive(Serialize)]
+struct ProblemRow<'a> {
+    cluster: Option<&'a str>,
+    /// The ids of the nodes on which it was found.
+    nodes: Vec<NodeId>,
+    /// The code of the problem that this one is a symptom of.
+    cause: Option<&'static str>,
+    #[serde(flatten)]
+    problem: &'a Problem,
+}
+
+fn rows<'a>(report: &'a Report<'_>) -> impl Iterator<Item = ProblemRow<'a>> {
+    report.causes().flat_map(|(cluster, cause)| {
+        cause.problems().enumerate().map(move |(index, problem)| ProblemRow {
+            cluster: cluster.id(),
+            nodes: cause.nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect(),
+            cause: (index > 0).then_some(cause.problem.code.as_str()),
+            problem,
+        })
+    })
+}
+
+pub(super) fn print_lines(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
+    Ok(rows(report).try_for_each(|row| json::write_line(&row, console.out))?)
+}
+
+pub(super) fn print_csv(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
+    let rows: Vec<ProblemRow<'_>> = rows(report).collect();
+    let text =
+        ["cluster", "nodes", "severity", "code", "cause", "summary", "file"].map(|name| Column(name, FieldType::Text));
+    let columns = [text.as_slice(), &[Column("offset", FieldType::Number)]].concat();
+    let write = |page: &mut RowBuffer<'_>| {
+        while let Some(ProblemRow { cluster, nodes, cause, problem }) = page.next_row(&rows) {
+            page.cell(|to| to.put(*cluster));
+            page.cell(|to| to.put(nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")));
+            page.cell(|to| to.put(problem.severity.to_string()));
+            page.cell(|to| to.put(problem.code.as_str()));
+            page.cell(|to| to.put(*cause));
+            page.cell(|to| to.put(&*problem.summary));
+            page.cell(|to| to.put(problem.location.file.as_ref().map(|file| file.to_string_lossy())));
+            page.cell(|to| to.put(problem.location.offset));
+        }
+    };
+    TableWriter { format: ListFormat::Csv, document: ["", ""], columns: &columns, reveal: false }.print(
+        rows.len(),
+        &write,
+        console,
+    )?;
+    Ok(())
+}
+
+#[cfg(test)]
+#[test]
+fn schema_matches_types() {
+    crate::cli::json_schemas::check_shared_schema::<Document<'static>>("audit", "info|audit|verify|compare");
+}

@@ -1,0 +1,89 @@
+//! `JUnit` XML: one suite per cluster, one test case per rule and per other kind of problem found.
+
+use super::{Report, Request};
+use crate::base::problem::{Code, Problem};
+use crate::diagnosis::audit::RULES;
+use crate::diagnosis::{Cause, Scope};
+use crate::render::cluster_label;
+use std::collections::BTreeSet;
+use std::fmt::{self, Write as _};
+use std::io::{self, Write};
+
+pub(super) fn write(report: &Report<'_>, out: &mut dyn Write) -> io::Result<()> {
+    let Request { filter, fail_on, .. } = report.request;
+    let is_wanted = |code: &Code| {
+        (filter.only.is_empty() || filter.only.contains(code.as_str())) && !filter.ignored.contains(code.as_str())
+    };
+    let has_rules = filter.scopes.is_empty() || filter.scopes.contains(&Scope::State);
+    let rules = RULES.iter().filter(|_| has_rules).map(|rule| Code::Rule(rule.code)).filter(is_wanted);
+    writeln!(out, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
+    writeln!(out, r#"<testsuites name="kraftlens audit">"#)?;
+    for assessment in &report.clusters {
+        let causes: Vec<&Cause> = report.selected(assessment).map(|(_, cause)| cause).collect();
+        let problems = causes.iter().flat_map(|cause| cause.problems());
+        let codes: BTreeSet<Code> = problems.clone().map(|problem| problem.code).chain(rules.clone()).collect();
+        let (mut cases, mut failures) = (String::new(), 0);
+        for &code in &codes {
+            let matching: Vec<&Problem> = problems.clone().filter(|problem| problem.code == code).collect();
+            let failed =
+                causes.iter().any(|cause| cause.problem.code == code && fail_on.includes(cause.problem.severity));
+            failures += usize::from(failed);
+            write_case(code, &matching, failed, &mut cases).map_err(io::Error::other)?;
+        }
+        let (name, tests) = (cluster_label(assessment, &report.clusters), codes.len());
+        writeln!(out, r#"  <testsuite name="{}" tests="{tests}" failures="{failures}">"#, Xml(&name))?;
+        writeln!(out, "{cases}  </testsuite>")?;
+    }
+    writeln!(out, "</testsuites>")
+}
+
+fn write_case(code: Code, matching: &[&Problem], failed: bool, out: &mut String) -> fmt::Result {
+    let code = code.as_str();
+    write!(out, r#"    <testcase name="{code}" classname="kraftlens.audit""#)?;
+    let text = matching.iter().map(|problem| describe(problem)).collect::<Vec<_>>().join("\n");
+    match matching.first() {
+        None => return writeln!(out, "/>"),
+        Some(first) if failed => {
+            let summary = Xml(&first.summary);
+            write!(out, r#"><failure message="{summary}" type="{code}">{}</failure>"#, Xml(&text))?;
+        }
+        Some(_) => write!(out, "><system-out>{}</system-out>", Xml(&text))?,
+    }
+    writeln!(out, "</testcase>")
+}
+
+/// Text escaped for an XML element or attribute.
+struct Xml<'a>(&'a str);
+
+impl fmt::Display for Xml<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for c in self.0.chars() {
+            match c {
+                '&' => f.write_str("&amp;")?,
+                '<' => f.write_str("&lt;")?,
+                '>' => f.write_str("&gt;")?,
+                '"' => f.write_str("&quot;")?,
+                '\n' | '\t' => f.write_char(c)?,
+                // XML 1.0 has no way to write these.
+                c if c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}') => {
+                    f.write_char(char::REPLACEMENT_CHARACTER)?
+                }
+                // Some are invisible, or turn the text around on a terminal.
+                c if !c.is_ascii() && !c.is_alphanumeric() => write!(f, "&#{};", u32::from(c))?,
+                c => f.write_char(c)?,
+            }
+        }
+        Ok(())
+    }
+}
+
+fn describe(problem: &Problem) -> String {
+    let mut lines = vec![format!("{}: {}", problem.severity, problem.summary)];
+    if problem.affected.is_none() {
+        lines.push(problem.location.to_string());
+    }
+    for object in problem.affected.iter().flat_map(|evidence| &evidence.objects) {
+        lines.push(format!("{}: {} ({})", object.name, object.description, object.location));
+    }
+    lines.join("\n")
+}

@@ -1,0 +1,228 @@
+//! `info`, `audit`, `verify` and `compare`. They make the same call, and differ only in what they select and show.
+
+#![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "the indexes and counts are our own")]
+
+mod args;
+mod json;
+mod junit;
+mod sarif;
+mod text;
+
+pub(crate) use args::{AuditArgs, CompareArgs, InfoArgs, VerifyArgs};
+
+use crate::base::error::Error;
+use crate::cli::args::fail_on::FailOn;
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::outcome::{CommandResult, Failure, Outcome, print_error, usage};
+use crate::cli::output::console::Console;
+use crate::cli::output::progress::ReplayProgress;
+use crate::diagnosis::{Cause, DiagnoseOptions, Filter, Scope, diagnose};
+use crate::evidence::{Cluster, Evidence, IdCollision, collect};
+use crate::image::State;
+use crate::log::ServerProperties;
+use crate::plan::{Assessment, Plan, Safety, assess};
+use args::{CheckArgs, CheckFormat};
+use std::path::{Path, PathBuf};
+
+/// How many unreadable paths are listed individually.
+const MAX_ERRORS: usize = 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum CheckCommand {
+    Info,
+    Audit,
+    Verify,
+    Compare,
+}
+
+/// What a command asks for.
+struct Request<'a> {
+    command: CheckCommand,
+    shared: &'a CheckArgs,
+    options: DiagnoseOptions,
+    filter: Filter,
+    fail_on: FailOn,
+}
+
+/// The answer for all clusters in the paths.
+struct Report<'a> {
+    request: &'a Request<'a>,
+    clusters: Vec<Assessment>,
+    collisions: Vec<IdCollision>,
+    unreadable: Vec<Error>,
+}
+
+impl<'a> Request<'a> {
+    fn new(command: CheckCommand, shared: &'a CheckArgs, scopes: &[Scope]) -> Self {
+        let options = DiagnoseOptions { exhaustive: command == CheckCommand::Verify, ..DiagnoseOptions::default() };
+        let fail_on =
+            shared.fail_on.unwrap_or(if command == CheckCommand::Info { FailOn::Never } else { FailOn::Warning });
+        Self { command, shared, options, filter: Filter { scopes: scopes.to_vec(), ..Filter::default() }, fail_on }
+    }
+
+    fn assess(&self, common: &GlobalArgs) -> Result<Report<'_>, Failure> {
+        let configs = crate::cli::args::node_config::read_all_server_properties(&self.shared.server_properties)?;
+        let Evidence { clusters, collisions, mut unreadable, ignored } =
+            collect_evidence(&self.shared.paths, &configs, common)?;
+        if clusters.is_empty() && unreadable.len() == 1 {
+            return Err(unreadable.remove(0).into());
+        }
+        ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
+        let dirs = clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
+        let is_given = |dir: &Path| self.shared.paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
+        for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
+            common.note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
+        }
+        let progress = ReplayProgress::new("checking", &common.stop);
+        let clusters = clusters.into_iter().map(|cluster| assess(cluster, &self.options, &progress));
+        let mut clusters: Vec<Assessment> = clusters.collect::<Option<_>>().ok_or_else(stopped)?;
+        // What could not be read may contradict an all-clear, so that is no reason to start anything.
+        for assessment in clusters
+            .iter_mut()
+            .filter(|assessment| !unreadable.is_empty() && assessment.diagnosis.worst_severity().is_none())
+        {
+            assessment.plan =
+                Plan { safety: Safety::Unknown, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
+        }
+        Ok(Report { request: self, clusters, collisions, unreadable })
+    }
+
+    fn run(&self, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+        common.leak_on_exit(self.assess(common)?).print(common, console)
+    }
+}
+
+/// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
+fn collect_evidence(paths: &[PathBuf], configs: &[ServerProperties], common: &GlobalArgs) -> Result<Evidence, Failure> {
+    let path = match paths {
+        _ if common.at.is_none() => return Ok(collect(paths, configs, &common.options())),
+        [path] => path.clone(),
+        _ => crate::cli::args::choose_copy::choose_copy(paths, common)?,
+    };
+    Ok(Evidence::from_log(common.open(&path)?, configs.first().cloned()))
+}
+
+impl Report<'_> {
+    /// The causes of a cluster that the command shows, each with its index.
+    fn selected<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = (usize, &'a Cause)> + Clone {
+        assessment
+            .diagnosis
+            .causes
+            .iter()
+            .enumerate()
+            .filter(|(_, cause)| self.request.filter.selects(cause, &assessment.cluster))
+    }
+
+    /// The same for all clusters.
+    fn causes(&self) -> impl Iterator<Item = (&Cluster, &Cause)> {
+        self.clusters
+            .iter()
+            .flat_map(|assessment| self.selected(assessment).map(move |(_, cause)| (&assessment.cluster, cause)))
+    }
+
+    /// The warnings and errors that the command leaves out, although the user has not dismissed them.
+    fn hidden<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = &'a Cause> {
+        let filter = &self.request.filter;
+        assessment.diagnosis.problems().filter(|cause| {
+            !filter.selects(cause, &assessment.cluster) && !filter.dismisses(cause, &assessment.cluster)
+        })
+    }
+
+    /// How many objects and places the baseline accepts.
+    fn accepted(&self, assessment: &Assessment) -> u64 {
+        let causes =
+            assessment.diagnosis.causes.iter().filter(|cause| self.request.filter.accepts(cause, &assessment.cluster));
+        assessment.diagnosis.accepted + causes.count() as u64
+    }
+
+    fn print(&self, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+        self.unreadable.iter().take(MAX_ERRORS).for_each(|error| print_error(error, console.err));
+        if let more @ 1.. = self.unreadable.len().saturating_sub(MAX_ERRORS) {
+            writeln!(console.err, "kraftlens: {more} more paths could not be read")?;
+        }
+        let mut outcome = self.outcome();
+        for node in self.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes) {
+            common.warnings.add(node.state());
+            if common.strict {
+                outcome.defects.extend(node.defects().clone());
+            }
+        }
+        match self.request.shared.format {
+            CheckFormat::Text if self.clusters.is_empty() => {}
+            CheckFormat::Text => console.show(&text::page(self, common))?,
+            CheckFormat::Json => json::print(self, console)?,
+            CheckFormat::Jsonl => json::print_lines(self, console)?,
+            CheckFormat::Csv => json::print_csv(self, console)?,
+            CheckFormat::Sarif => sarif::write(self, console.out)?,
+            CheckFormat::Junit => junit::write(self, console.out)?,
+        }
+        Ok(outcome)
+    }
+
+    /// The exit status of all four commands.
+    fn outcome(&self) -> Outcome {
+        let Request { command, fail_on, .. } = *self.request;
+        let are_different_clusters =
+            command == CheckCommand::Compare && self.clusters.len() > 1 && fail_on != FailOn::Never;
+        let negative =
+            are_different_clusters || self.causes().any(|(_, cause)| fail_on.includes(cause.problem.severity));
+        // What a filter looks for may be in the records that cannot be read.
+        let mut hidden = self.clusters.iter().flat_map(|assessment| self.hidden(assessment));
+        let hides_damage =
+            hidden.any(|cause| cause.problem.code.is_damage() && fail_on.includes(cause.problem.severity));
+        Outcome { negative, failed: !self.unreadable.is_empty() || hides_damage && !negative, ..Outcome::default() }
+    }
+}
+
+/// For `list problems`: the newest state, with everything that `audit` finds as its problems, each cause before its
+/// symptoms. Also returns how many more were only counted.
+pub(crate) fn state_with_problems(
+    path: &Path,
+    configs: &[ServerProperties],
+    common: &GlobalArgs,
+) -> Result<(State, u64), Failure> {
+    let Evidence { clusters, unreadable, .. } = collect_evidence(&[path.to_owned()], configs, common)?;
+    if let Some(error) = unreadable.into_iter().next() {
+        return Err(error.into());
+    }
+    let progress = ReplayProgress::new("checking", &common.stop);
+    let diagnoses = clusters.iter().map(|cluster| diagnose(cluster, &DiagnoseOptions::default(), &progress));
+    let diagnoses: Vec<_> = diagnoses.collect::<Option<_>>().ok_or_else(stopped)?;
+    let causes = diagnoses.iter().flat_map(|diagnosis| &diagnosis.causes);
+    let state = clusters.first().ok_or_else(|| usage("there is no metadata here"))?.best_node().state();
+    common.warnings.add(state);
+    let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
+    Ok((state.with_problems(&problems), causes.map(|cause| cause.omitted).sum()))
+}
+
+/// The prompt treats this like output that Ctrl-C cut short.
+fn stopped() -> Failure {
+    Failure::Write(std::io::Error::other("stopped"))
+}
+
+pub(crate) fn info(args: &InfoArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    Request::new(CheckCommand::Info, &args.shared, &[]).run(common, console)
+}
+
+pub(crate) fn audit(args: &AuditArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let mut request = Request::new(CheckCommand::Audit, &args.shared, &[]);
+    args.apply(&mut request.options.rules, &mut request.filter)?;
+    let report = common.leak_on_exit(request.assess(common)?);
+    args.save_baseline(&report)?;
+    report.print(common, console)
+}
+
+pub(crate) fn verify(args: &VerifyArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    Request::new(CheckCommand::Verify, &args.shared, &[Scope::Quorum, Scope::Files, Scope::Node]).run(common, console)
+}
+
+pub(crate) fn compare(args: &CompareArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let request = Request::new(CheckCommand::Compare, &args.shared, &[Scope::Quorum, Scope::Files, Scope::Node]);
+    let report = common.leak_on_exit(request.assess(common)?);
+    if report.unreadable.is_empty()
+        && report.clusters.iter().map(|assessment| assessment.cluster.nodes.len()).sum::<usize>() < 2
+    {
+        return Err(usage("there is only one copy here; compare needs at least two"));
+    }
+    report.print(common, console)
+}

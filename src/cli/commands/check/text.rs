@@ -1,0 +1,206 @@
+//! The pages of `info`, `audit`, `verify` and `compare`.
+
+use super::{CheckCommand, Report};
+use crate::base::problem::ConsequenceKind;
+use crate::base::text::{Thousands, counted};
+use crate::cli::args::global::GlobalArgs;
+use crate::diagnosis::{Cause, Situation};
+use crate::plan::Assessment;
+use crate::render::{self, Page, Row, Tone, partition_filter_for};
+use std::path::Path;
+
+/// With the two lines that suggest what to run next, `info` has 15.
+const MAX_INFO_LINES: usize = 13;
+/// How many causes are shown without `-v`.
+const MAX_CAUSES: usize = 10;
+
+pub(super) fn page(report: &Report<'_>, common: &GlobalArgs) -> Page {
+    let mut page = Page::default();
+    if report.request.command == CheckCommand::Info {
+        add_info_page(report, common, &mut page);
+        return page;
+    }
+    if report.clusters.len() > 1 {
+        page.line(format!("These are {} different clusters.", report.clusters.len()), Tone::Warning);
+        render::describe_collisions(&report.clusters, &report.collisions)
+            .into_iter()
+            .for_each(|note| page.line(note, None));
+    }
+    for assessment in &report.clusters {
+        if report.clusters.len() > 1 {
+            page.blank_line();
+            page.line(render::cluster_label(assessment, &report.clusters), Tone::Dim);
+        }
+        add_check_page(report, assessment, common, &mut page);
+    }
+    page
+}
+
+/// A command about the same paths, ready to paste.
+fn hint(report: &Report<'_>, before: &[&str], after: &[&str], common: &GlobalArgs) -> String {
+    let mut paths: Vec<_> = report.request.shared.paths.iter().map(|path| path.to_string_lossy()).collect();
+    paths.sort();
+    common.command_line(&[before, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>(), after].concat())
+}
+
+fn unread_rows(report: &Report<'_>) -> Vec<Row> {
+    let errors = report.unreadable.iter().take(super::MAX_ERRORS);
+    errors.map(|error| Row::new("not read", error.to_string()).with_tone(Tone::Error)).collect()
+}
+
+fn add_info_page(report: &Report<'_>, common: &GlobalArgs, page: &mut Page) {
+    let shared = report.request.shared;
+    let mut lines = if shared.verbose { usize::MAX } else { MAX_INFO_LINES };
+    if let Some((first, rest)) = common.warnings.take().split_first() {
+        page.line(first, Tone::Error);
+        page.line(rest.join(" "), None);
+        lines -= 2;
+    }
+    match report.clusters.as_slice() {
+        [assessment] => page.summary(assessment, unread_rows(report), lines),
+        all => page.summary_of_several(all, &report.collisions, unread_rows(report), lines),
+    }
+    if shared.verbose {
+        for assessment in &report.clusters {
+            page.inventory(assessment);
+            for index in 0..assessment.diagnosis.causes.len() {
+                page.blank_line();
+                page.cause_in_full(assessment, index);
+            }
+        }
+    // Stdin cannot be read again.
+    } else if shared.paths.iter().all(|path| path != Path::new("-")) {
+        page.blank_line();
+        let (audit, browse) = (hint(report, &["audit"], &[], common), hint(report, &[], &[], common));
+        page.line(format!("More: -v, `{audit}`, or browse with `{browse}`"), Tone::Dim);
+    }
+}
+
+/// The first line of a command that found none of the problems that it looks for.
+fn all_clear(report: &Report<'_>, assessment: &Assessment) -> String {
+    let (filter, situation) = (&report.request.filter, assessment.diagnosis.situation.describe());
+    let is_empty = matches!(
+        assessment.diagnosis.situation,
+        Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile
+    );
+    match report.request.command {
+        _ if !report.unreadable.is_empty() => "No problem found in the files that could be read.".to_owned(),
+        CheckCommand::Compare => render::describe_agreement(&assessment.cluster),
+        CheckCommand::Verify if !is_empty && assessment.diagnosis.caveat().is_none() => {
+            "No problem found in these files.".to_owned()
+        }
+        _ if !filter.only.is_empty() => format!("{situation} It has none of these problems."),
+        _ if !filter.ignored.is_empty() => format!("{situation} No other problem found."),
+        _ if report.accepted(assessment) > 0 => format!("{situation} No new problem found."),
+        CheckCommand::Verify if assessment.diagnosis.worst_severity().is_some() => {
+            "No problem found in these files.".to_owned()
+        }
+        _ => assessment.headline(),
+    }
+}
+
+/// The page of `audit`, `verify` or `compare` for one cluster.
+fn add_check_page(report: &Report<'_>, assessment: &Assessment, common: &GlobalArgs, page: &mut Page) {
+    let (command, verbose) = (report.request.command, report.request.shared.verbose);
+    let (problems, notes): (Vec<_>, Vec<_>) = report.selected(assessment).partition(|(_, cause)| cause.needs_action());
+    let offline = assessment.diagnosis.offline_count();
+    match (problems.first(), command) {
+        (None, _) => page.line(all_clear(report, assessment), Tone::Heading),
+        (Some((_, worst)), CheckCommand::Audit) => page
+            .line(assessment.diagnosis.situation.heading(problems.len()), Tone::from_severity(worst.problem.severity)),
+        (Some((_, worst)), _) => {
+            page.line(worst.describe(&assessment.cluster, offline), Tone::from_severity(worst.problem.severity))
+        }
+    }
+    let hidden: Vec<&Cause> = report.hidden(assessment).collect();
+    if let Some(worst) = hidden.first() {
+        let count = counted(hidden.len(), "other problem", "other problems");
+        let text = format!(
+            "`{}` finds {count}: {}",
+            hint(report, &["audit"], &[], common),
+            worst.describe(&assessment.cluster, offline)
+        );
+        page.line(text, Tone::from_severity(worst.problem.severity));
+    }
+    if command == CheckCommand::Compare {
+        page.blank_line();
+        page.log_table(assessment);
+    }
+    let shown = if verbose {
+        [problems.as_slice(), &notes].concat()
+    } else {
+        problems.iter().copied().take(MAX_CAUSES).collect()
+    };
+    for &(index, cause) in &shown {
+        page.blank_line();
+        if verbose {
+            page.cause_in_full(assessment, index)
+        } else {
+            page.cause(assessment, index, list_hint(report, assessment, cause, common))
+        }
+    }
+    let is_wanted = !problems.is_empty() || !hidden.is_empty() || command == CheckCommand::Compare;
+    let steps = (is_wanted && !assessment.plan.has_only_fixes())
+        .then(|| render::step_rows(assessment, &|index| shown.iter().any(|(own, _)| *own == index)));
+    let plan = [render::loss_rows(assessment), steps.unwrap_or_default()].concat();
+    if !plan.is_empty() {
+        page.blank_line();
+        page.line_if(assessment.plan.summary(&assessment.cluster).filter(|_| is_wanted), Some(Tone::Heading));
+        page.rows(plan);
+    }
+    if command == CheckCommand::Verify {
+        page.checked_files(assessment);
+    }
+    let not_seen_rows = [unread_rows(report), render::not_seen_row(assessment).into_iter().collect()].concat();
+    if !not_seen_rows.is_empty() {
+        page.blank_line();
+        page.rows(not_seen_rows);
+    }
+    let more = [
+        (problems.len().saturating_sub(MAX_CAUSES), "more problem", "more problems"),
+        (notes.len(), "info-level note", "info-level notes"),
+    ];
+    let more: Vec<String> = more
+        .into_iter()
+        .filter(|(count, ..)| *count > 0 && !verbose)
+        .map(|(count, assessment, many)| counted(count, assessment, many))
+        .collect();
+    let footer = [
+        (!more.is_empty()).then(|| format!("-v also shows {}.", more.join(" and "))),
+        problems
+            .first()
+            .map(|(_, cause)| format!("`kraftlens explain {}` says how Kafka behaves here.", cause.problem.code)),
+        Some(report.accepted(assessment))
+            .filter(|count| *count > 0)
+            .map(|count| format!("{} accepted by the baseline", Thousands(count))),
+    ];
+    if footer.iter().any(Option::is_some) {
+        page.blank_line();
+    }
+    footer.into_iter().for_each(|line| page.line_if(line, Some(Tone::Dim)));
+}
+
+/// The command that lists all partitions of a cause, if the page names only some.
+fn list_hint(report: &Report<'_>, assessment: &Assessment, cause: &Cause, common: &GlobalArgs) -> Option<String> {
+    const MAX_LISTED: u64 = 3;
+    let problem = &cause.problem;
+    let is_many = problem.affected.as_ref().is_some_and(|evidence| evidence.count > MAX_LISTED);
+    let has = |kind| problem.consequence(kind).is_some_and(|consequence| consequence.partitions > 1);
+    let test = match partition_filter_for(problem.code) {
+        Some(test) if is_many => test,
+        _ if has(ConsequenceKind::Offline) => "offline",
+        _ if has(ConsequenceKind::OutOfSync) => "underReplicated",
+        _ => return None,
+    };
+    let path = match report.request.shared.paths.as_slice() {
+        [path] if report.clusters.len() == 1 => path.to_string_lossy(),
+        _ => assessment.cluster.best_node().path().to_string_lossy(),
+    };
+    let mut arguments = vec!["list", "partitions", &path, "--where", test];
+    // The rules judged the state before the shutdown.
+    let before = assessment.diagnosis.audited_state.image().provenance().offset.to_string();
+    if matches!(assessment.diagnosis.situation, Situation::Stopped { .. } | Situation::Starting { .. }) {
+        arguments.extend(["--at", &before]);
+    }
+    Some(common.command_line(&arguments))
+}

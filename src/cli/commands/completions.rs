@@ -1,0 +1,132 @@
+//! `completions`: shell completion, using the engine of our own prompt.
+
+use super::shell::complete::{self, Candidates};
+use super::shell::tokens::{ENTRY_COMMANDS, operands};
+use super::tree::entries::WorkingDir;
+use crate::base::problem::Code;
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::outcome::{CommandResult, Outcome};
+use crate::cli::output::console::Console;
+use crate::diagnosis::audit::codes;
+use crate::query::tree::Tree;
+use clap::{Args, ValueEnum};
+use std::path::{Path, PathBuf};
+
+/// Print completions for bash, zsh or fish
+///
+/// Completes commands, options, kinds, and the tree entries of a PATH.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Put one of these lines into ~/.bashrc, ~/.zshrc (below compinit) or
+~/.config/fish/config.fish:
+  source <(kraftlens completions bash)
+  source <(kraftlens completions zsh)
+  kraftlens completions fish | source")]
+pub(crate) struct CompletionsArgs {
+    /// The shell
+    shell: Shell,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Shell {
+    Bash,
+    Zsh,
+    Fish,
+}
+
+impl Shell {
+    fn script(self) -> &'static str {
+        match self {
+            Self::Bash => {
+                r#"_kraftlens() {
+  local IFS=$'\n'
+  COMPREPLY=($("$1" complete -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
+  [[ ${#COMPREPLY[@]} != 1 || ${COMPREPLY[0]} != */ ]] || compopt -o nospace
+}
+complete -o default -F _kraftlens kraftlens
+"#
+            }
+            Self::Zsh => {
+                r#"#compdef kraftlens
+_kraftlens() {
+  local -a found
+  found=(${(f)"$($words[1] complete -- "${(@)words[2,CURRENT]}" 2>/dev/null)"})
+  (( $#found )) || { _files; return; }
+  compadd -Q -S '' -- ${(M)found:#*/}
+  compadd -Q -- ${found:#*/}
+}
+compdef _kraftlens kraftlens
+"#
+            }
+            Self::Fish => {
+                r#"complete -c kraftlens -a '(set -l words (commandline -opc); kraftlens complete -- $words[2..] "$(commandline -ct)")'
+"#
+            }
+        }
+    }
+}
+
+pub(crate) fn run(args: &CompletionsArgs, console: &mut Console<'_>) -> CommandResult {
+    console.out.write_all(args.shell.script().as_bytes())?;
+    Ok(Outcome::default())
+}
+
+/// Print completions for the last word
+#[derive(Debug, Args)]
+pub(crate) struct CompleteArgs {
+    /// The arguments typed so far
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+    words: Vec<String>,
+}
+
+pub(crate) fn complete(args: &CompleteArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let (last, before) = match args.words.split_last() {
+        Some((last, before)) => (last.as_str(), before),
+        None => ("", [].as_slice()),
+    };
+    for (_, candidate) in candidates(before, last, common).list {
+        writeln!(console.out, "{}", candidate.trim_end())?;
+    }
+    Ok(Outcome::default())
+}
+
+/// Empty for file arguments, which the shell completes itself.
+fn candidates(before: &[String], last: &str, common: &GlobalArgs) -> Candidates {
+    let program = crate::cli::command();
+    let Some(name) = before.first() else {
+        let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
+        return complete::commands(visible.map(clap::Command::get_name), last, 0);
+    };
+    let operand_indexes = operands(&program, before).0;
+    let path = operand_indexes.first().and_then(|index| before.get(*index));
+    match path {
+        Some(path) if ENTRY_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
+            match common.read(Path::new(path)) {
+                Ok(state) => complete::entries(WorkingDir::root(Tree::new(&state, common.secrets())), last, 0),
+                Err(_) => Candidates::default(),
+            }
+        }
+        None if name == "explain" => {
+            let codes = codes().map(Code::as_str);
+            complete::commands(codes, last, 0)
+        }
+        _ => complete::arguments(&program, before, last, 0),
+    }
+}
+
+/// Write the manual pages and shell completions, for packages
+#[derive(Debug, Args)]
+pub(crate) struct ManPagesArgs {
+    /// Existing output directory
+    #[arg(value_name = "DIR", value_hint = clap::ValueHint::DirPath)]
+    directory: PathBuf,
+}
+
+pub(crate) fn write_man_pages(args: &ManPagesArgs) -> CommandResult {
+    for (name, shell) in [("kraftlens.bash", Shell::Bash), ("_kraftlens", Shell::Zsh), ("kraftlens.fish", Shell::Fish)]
+    {
+        std::fs::write(args.directory.join(name), shell.script())?;
+    }
+    clap_mangen::generate_to(crate::cli::command(), &args.directory)?;
+    Ok(Outcome::default())
+}

@@ -1,0 +1,223 @@
+//! The JSON of `diff` (a head, a stream of changes, and the totals) and its CSV.
+
+use super::DiffInputs;
+use crate::base::ids::{Offset, Position};
+use crate::cli::output::json::{ChangedField, OriginJson, changed_fields};
+use crate::cli::output::table::CsvWriter;
+use crate::diff::{self, Risk, damage_problems};
+use crate::evidence::Subject;
+use crate::model::{FieldChange, ObjectKey, Value};
+use serde::Serialize;
+use std::io::{self, Write};
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Head<'a> {
+    before: Subject,
+    after: Subject,
+    /// The states are from different clusters, so ids, epochs and addresses are ignored.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    by_name: bool,
+    /// Why the comparison is incomplete. If there is anything here, the exit status is 2.
+    damage: Vec<Damage<'a>>,
+}
+
+/// Damaged data, or records that are missing or not understood.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Damage<'a> {
+    #[cfg_attr(test, schemars(extend("enum" = ["before", "after"])))]
+    state: &'static str,
+    /// For `kraftlens explain`.
+    code: &'static str,
+    summary: &'a str,
+    file: Option<String>,
+    position: Option<Position>,
+    offset: Option<Offset>,
+}
+
+impl<'a> Head<'a> {
+    pub(super) fn new(DiffInputs { before, after, by_name, .. }: &'a DiffInputs<'_>) -> Self {
+        let damage = [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
+            damage_problems(&input.state).map(move |problem| Damage {
+                state,
+                code: problem.code.as_str(),
+                summary: &problem.summary,
+                file: problem.location.file.as_ref().map(|file| file.to_string_lossy().into_owned()),
+                position: problem.location.position,
+                offset: problem.location.offset,
+            })
+        });
+        let [before, after] = [before, after].map(|input| Subject::new(&input.state, input.path));
+        Self { before, after, by_name: *by_name, damage: damage.collect() }
+    }
+}
+
+/// An object that differs. With `-o jsonl` each line is one of these.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Change<'a> {
+    #[serde(flatten)]
+    key: ObjectKey,
+    /// Its path in the tree.
+    path: String,
+    #[cfg_attr(test, schemars(extend("enum" = diff::Action::ALL.map(diff::Action::name))))]
+    action: &'static str,
+    /// Its path in the first state, if its id was different.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    former_path: Option<String>,
+    fields: Vec<ChangedField<'a>>,
+    /// Worst first, and empty if none is known.
+    risks: Vec<ChangeRisk<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    before: Option<OriginJson>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    after: Option<OriginJson>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct ChangeRisk<'a> {
+    #[cfg_attr(test, schemars(extend("enum" = diff::RiskLevel::ALL.map(diff::RiskLevel::name))))]
+    danger: &'static str,
+    /// Listed in docs/diff.md.
+    code: &'static str,
+    reason: &'a str,
+}
+
+impl<'a> Change<'a> {
+    pub(super) fn new(
+        inputs: &DiffInputs<'_>,
+        diff::Change { difference, risks }: &'a diff::Change,
+        reveal: bool,
+    ) -> Self {
+        let risk =
+            |Risk { code, reason }: &'a Risk| ChangeRisk { danger: code.danger().name(), code: code.name(), reason };
+        Self {
+            key: ObjectKey::new(&difference.id, difference.topic.as_deref()),
+            path: difference.path(),
+            action: difference.action.name(),
+            former_path: difference.former_id.as_ref().map(|former| former.path(None)),
+            fields: changed_fields(&difference.fields, reveal),
+            risks: risks.iter().map(risk).collect(),
+            before: difference
+                .before_record
+                .and_then(|record| OriginJson::from_record(inputs.before.state.image(), record)),
+            after: difference
+                .after_record
+                .and_then(|record| OriginJson::from_record(inputs.after.state.image(), record)),
+        }
+    }
+}
+
+pub(super) const CSV_COLUMNS: &[&str] = &[
+    "action",
+    "risk",
+    "riskCode",
+    "kind",
+    "object",
+    "topic",
+    "partition",
+    "node",
+    "resourceType",
+    "resource",
+    "name",
+    "field",
+    "before",
+    "after",
+];
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct CsvRow<'a> {
+    action: &'static str,
+    risk: Option<&'static str>,
+    risk_code: Option<&'static str>,
+    #[serde(flatten)]
+    key: &'a ObjectKey,
+    field: Option<&'a str>,
+    before: Option<Value>,
+    after: Option<Value>,
+}
+
+/// Writes a row for each field that has a value, or a single row if none has.
+pub(super) fn write_csv(change: &diff::Change, reveal: bool, csv: &CsvWriter, out: &mut dyn Write) -> io::Result<()> {
+    let (difference, risk) = (&change.difference, change.risks.first().map(|risk| risk.code));
+    let key = ObjectKey::new(&difference.id, difference.topic.as_deref());
+    let value = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });
+    let row = |field: Option<&FieldChange>, out: &mut dyn Write| {
+        let row = CsvRow {
+            action: difference.action.name(),
+            risk: risk.map(|risk| risk.danger().name()),
+            risk_code: risk.map(|risk| risk.name()),
+            key: &key,
+            field: field.map(|field| &*field.name),
+            before: field.and_then(|field| value(&field.before)),
+            after: field.and_then(|field| value(&field.after)),
+        };
+        csv.row(&row, out)
+    };
+    let mut fields = difference.fields.iter().filter(|field| !field.is_empty());
+    row(fields.next(), out)?;
+    fields.try_for_each(|field| row(Some(field), out))
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(super) struct Totals {
+    /// Null if no change was found, but the comparison is incomplete.
+    differs: Option<bool>,
+    total: u64,
+    /// How many of them are in `changes`.
+    shown: u64,
+    /// Changes outside `--only` and `--ignore`. They are not in `total`.
+    unselected: u64,
+    /// Differences that `damage` may have caused. They are not in `total`, unless `--untrusted` is given.
+    withheld: u64,
+    counts: Vec<Count>,
+    /// Worst first. A change counts once for each of its risks.
+    risks: Vec<RiskCount>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Count {
+    kind: &'static str,
+    action: &'static str,
+    count: u64,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct RiskCount {
+    danger: &'static str,
+    code: &'static str,
+    count: u64,
+}
+
+impl Totals {
+    pub(super) fn new(inputs: &DiffInputs<'_>, totals: &diff::Totals, limit: u64) -> Self {
+        let (total, counts, risks) = (totals.changes, totals.by_kind.iter(), totals.by_risk_code.iter());
+        Self {
+            differs: (total > 0 || inputs.is_complete()).then_some(total > 0),
+            total,
+            shown: total.min(limit),
+            unselected: totals.unselected,
+            withheld: totals.withheld,
+            counts: counts
+                .map(|((kind, action), &count)| Count { kind: kind.name(), action: action.name(), count })
+                .collect(),
+            risks: risks
+                .map(|(code, &count)| RiskCount { danger: code.danger().name(), code: code.name(), count })
+                .collect(),
+        }
+    }
+}
+
+#[cfg(test)]
+#[test]
+fn the_schema_matches_the_types() {
+    crate::cli::json_schemas::check_stream::<Head<'static>, Change<'static>, Totals>("diff", "changes");
+}

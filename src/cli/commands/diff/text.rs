@@ -1,0 +1,205 @@
+//! The text of `diff`: one row per change or group of changes, and the totals.
+
+use super::{DiffArgs, DiffInputs};
+use crate::base::text::{Clock, PadRight, Thousands, Utc, counted, display_width, escape, escape_sentence};
+use crate::cli::output::console::Console;
+use crate::diff::{Action, Change, RiskLevel, SummaryRow, Totals};
+use crate::image::State;
+use crate::model::Kind;
+use crate::render::{Page, Row, Tone, action_mark, field_rows, wrap_text};
+use crate::source::RecordRef;
+use std::io;
+use std::iter::once;
+
+/// The width of the column of subjects is that of the longest, up to this. Longer subjects are not cut.
+const MAX_SUBJECT: usize = 36;
+/// `medium` and a gap.
+const RISK_WIDTH: usize = 8;
+
+/// Prints rows in three columns: the object, the risk, and what happened.
+pub(super) struct ChangeTable<'a> {
+    inputs: &'a DiffInputs<'a>,
+    args: &'a DiffArgs,
+    reveal: bool,
+    subject_width: usize,
+    risk_width: usize,
+    screen_width: Option<usize>,
+    has_printed_header: bool,
+}
+
+impl<'a> ChangeTable<'a> {
+    pub(super) fn new(
+        inputs: &'a DiffInputs<'a>,
+        args: &'a DiffArgs,
+        reveal: bool,
+        screen_width: Option<usize>,
+    ) -> Self {
+        let subject_width = screen_width.map_or(MAX_SUBJECT, |width| MAX_SUBJECT.min(width / 3));
+        Self { inputs, args, reveal, subject_width, risk_width: RISK_WIDTH, screen_width, has_printed_header: false }
+    }
+
+    /// Prints a summary. Returns the number of rows that `--limit` left out, which are those of the lowest risk.
+    pub(super) fn print_summary(mut self, mut rows: Vec<SummaryRow>, console: &mut Console<'_>) -> io::Result<u64> {
+        let (all, limit) = (rows.len(), usize::try_from(self.args.limit.unwrap_or(u64::MAX)).unwrap_or(usize::MAX));
+        if self.args.risk || all > limit {
+            rows.sort_by_key(|row| (row.risk.is_none(), row.risk));
+        }
+        rows.truncate(limit);
+        let widths = rows.iter().map(|row| display_width(&escape(&row.subject)));
+        self.subject_width = widths.filter(|width| *width <= self.subject_width).max().unwrap_or(0);
+        self.risk_width = if rows.iter().any(|row| row.risk.is_some()) { RISK_WIDTH } else { 0 };
+        rows.iter().try_for_each(|row| self.print_row(row, console))?;
+        Ok(all.saturating_sub(limit) as u64)
+    }
+
+    pub(super) fn print_row(&mut self, row: &SummaryRow, console: &mut Console<'_>) -> io::Result<()> {
+        if !std::mem::replace(&mut self.has_printed_header, true) {
+            console.show(&self.introduction())?;
+        }
+        let (paint, (mark, tone)) = (console.paint, action_mark(row.action));
+        let subject = format!("{mark} {}  ", PadRight(&escape(&row.subject), self.subject_width));
+        let indent = self.subject_width.saturating_add(4);
+        let mut start = tone.map_or_else(|| subject.clone(), |tone| paint.text(tone, &subject));
+        if self.screen_width.is_some() && display_width(&subject) > indent {
+            start.push_str(&format!("\n{:indent$}", ""));
+        }
+        let level = PadRight(row.risk_level().map_or("", RiskLevel::name), self.risk_width);
+        start.push_str(&paint.text(row.risk_level().map_or(Tone::Dim, risk_tone), level));
+
+        let indent = indent.saturating_add(self.risk_width);
+        let room = self.screen_width.map_or(usize::MAX, |width| width.saturating_sub(indent));
+        let message = wrap_text(&escape_sentence(&row.message), room).join(&format!("\n{:indent$}", ""));
+        writeln!(console.out, "{start}{message}")?;
+        let Some(change) = row.changes.first() else { return Ok(()) };
+        let is_verbose = self.args.verbose > 0;
+        let risks = change.risks.iter().filter(|risk| is_verbose || (self.args.risk && Some(risk.code) == row.risk));
+        for risk in risks {
+            // The reason has facts of one object, which the others in a group may not share.
+            let reason = if row.count == 1 { &risk.reason } else { risk.code.reason() };
+            for line in wrap_text(&escape_sentence(&format!("{}: {reason}", risk.code.name())), room) {
+                writeln!(console.out, "{:indent$}{}", "", paint.text(Tone::Dim, line))?;
+            }
+        }
+        if is_verbose { paint.write_page(&self.details(change), self.screen_width, console.out) } else { Ok(()) }
+    }
+
+    fn details(&self, Change { difference, .. }: &Change) -> Page {
+        let mut rows = Vec::new();
+        // The message already has the only field of a config, quota or feature.
+        if difference.kind().compared_fields().nth(1).is_some() {
+            rows = field_rows(Some(&difference.id), &difference.fields, self.reveal);
+        }
+        if self.args.verbose > 1 {
+            rows.extend(origin_row("old record", &self.inputs.before.state, difference.before_record));
+            rows.extend(origin_row("new record", &self.inputs.after.state, difference.after_record));
+        }
+        let mut page = Page::default();
+        page.rows(rows);
+        page
+    }
+
+    /// What to know before reading the rows.
+    fn introduction(&self) -> Page {
+        let mut page = Page::default();
+        if let Some(caveat) = self.inputs.caveat() {
+            page.line(caveat, Tone::Warning);
+        }
+        if self.inputs.by_name {
+            page.line("Lines with - are only in the first, lines with + only in the second.", None);
+        }
+        if self.args.verbose > 0 {
+            page.line(format!("--- {}", self.inputs.before), Tone::Heading);
+            page.line(format!("+++ {}", self.inputs.after), Tone::Heading);
+        }
+        page.blank_line();
+        page
+    }
+}
+
+fn origin_row(label: &str, state: &State, record: Option<RecordRef>) -> Option<Row> {
+    let origin = state.image().log().origin(record?)?;
+    let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
+    let bound = if origin.in_snapshot { "at or before " } else { "" };
+    let time = if origin.time.0 >= 0 { format!(", {}", Utc(origin.time)) } else { String::new() };
+    let text =
+        format!("{bound}offset {}, epoch {}{time}, {file} byte {}", origin.offset, origin.epoch, origin.position);
+    Some(Row::new(label, text).with_tone(Tone::Dim))
+}
+
+fn risk_tone(level: RiskLevel) -> Tone {
+    match level {
+        RiskLevel::High => Tone::Error,
+        RiskLevel::Medium => Tone::Warning,
+        RiskLevel::Low => Tone::Dim,
+    }
+}
+
+/// The last lines. `omitted` is the number of rows beyond `--limit`.
+pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals, omitted: u64) -> Page {
+    let mut page = Page::default();
+    let changes = |count| counted(Thousands(count), "change", "changes");
+    if totals.changes > 0 {
+        page.line("", None);
+        if omitted > 0 {
+            page.line(format!("--limit leaves out {}.", counted(Thousands(omitted), "more row", "more rows")), None);
+        }
+        let levels =
+            totals.by_risk_level.iter().map(|(level, count)| format!("{} {}", Thousands(*count), level.name()));
+        let levels = levels.collect::<Vec<_>>().join(", ");
+        let risks = if levels.is_empty() { levels } else { format!(" Risk: {levels}.") };
+        let more = if args.verbose > 0 { "" } else { " -v lists each change." };
+        page.line(format!("{}{}.{risks}{more}", changes(totals.changes), span(inputs)), Tone::Dim);
+    } else {
+        page.line(if inputs.is_complete() { "No differences." } else { "No differences in what could be read." }, None);
+    }
+    if totals.unselected > 0 {
+        page.line(format!("Not selected: {}.", changes(totals.unselected)), Tone::Dim);
+    }
+    page
+}
+
+/// ` in 58 offsets, 2026-11-30 06:04:50 to 06:04:57`, or as much of that as is known.
+fn span(inputs: &DiffInputs<'_>) -> String {
+    const DAY_MS: i64 = 86_400_000;
+    let (from, to) = (inputs.before.state.image().provenance(), inputs.after.state.image().provenance());
+    let offsets = to.offset.0.abs_diff(from.offset.0);
+    let mut describe_span = String::new();
+    if inputs.by_name {
+        return describe_span;
+    }
+    if offsets > 0 && from.offset.0.min(to.offset.0) >= 0 {
+        describe_span = format!(" in {}", counted(Thousands(offsets), "offset", "offsets"));
+    }
+    let (from, to) = (from.time, to.time);
+    describe_span
+        + &match (from.0.min(to.0) >= 0, from.0 / 1000 == to.0 / 1000, from.0 / DAY_MS == to.0 / DAY_MS) {
+            (false, ..) => String::new(),
+            (_, true, _) => format!(", at {}", Clock(to)),
+            (.., true) => format!(", {} to {:#}", Clock(from), Clock(to)),
+            _ => format!(", {} to {}", Clock(from), Clock(to)),
+        }
+}
+
+/// The tables of `--stat`: changes by kind and action, and by risk.
+pub(super) fn statistics(totals: &Totals) -> Page {
+    let mut page = Page::default();
+    if totals.changes == 0 {
+        return page;
+    }
+    let actions = || Action::ALL.into_iter().filter(|action| totals.by_kind.keys().any(|(_, own)| own == action));
+    let kinds = Kind::ALL.iter().filter(|kind| totals.by_kind.keys().any(|(own, _)| own == *kind));
+    let row = |kind: &Kind| {
+        let counts = actions().map(|action| totals.by_kind.get(&(*kind, action)).copied().unwrap_or(0));
+        once(kind.plural().to_owned()).chain(counts.map(|count| Thousands(count).to_string())).collect()
+    };
+    let head = once("").chain(actions().map(Action::name)).map(str::to_owned).collect();
+    page.table(once(head).chain(kinds.map(row)).collect());
+    if !totals.by_risk_code.is_empty() {
+        let risks = totals.by_risk_code.iter();
+        let rows = risks
+            .map(|(code, count)| vec![code.danger().name().into(), code.name().into(), Thousands(*count).to_string()]);
+        page.blank_line();
+        page.table(once(["risk", "code", "changes"].map(str::to_owned).to_vec()).chain(rows).collect());
+    }
+    page
+}

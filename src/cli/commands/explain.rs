@@ -1,0 +1,239 @@
+//! `explain`: what a problem code or an error message of Kafka means.
+
+use crate::base::problem::{Code, Command, Severity};
+use crate::base::text::{Thousands, edit_distance, shell_quote};
+use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::cli::output::console::{Console, Tone};
+use crate::cli::output::json;
+use crate::diagnosis::audit::{KnownMessage, Rule, codes, find_known_messages, rule};
+use crate::render::{Page, Row};
+use crate::source::STDIN;
+use clap::{Args, ValueEnum};
+use serde::Serialize;
+use std::borrow::Cow;
+use std::path::Path;
+
+/// Explain a problem code, or an error message of Kafka
+///
+/// `audit` and `verify` print a code next to each problem. Without an argument, all codes are listed.
+///
+/// Given one of Kafka's error messages, or - for a server log on standard input, it names the problems that cause
+/// such messages, and the command that confirms them on the files. The status is 2 if no message is known.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens explain offline-partition
+  kraftlens explain \"Inconsistent snapshot state: there must be a snapshot\"
+  kraftlens explain - < server.log")]
+pub(crate) struct ExplainArgs {
+    /// A problem code, a message of Kafka, or - to read a server log from stdin
+    #[arg(value_name = "CODE|TEXT")]
+    subject: Vec<String>,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = ExplainFormat::Text)]
+    format: ExplainFormat,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum ExplainFormat {
+    Text,
+    Json,
+}
+
+/// A problem, as JSON has it.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Explanation {
+    id: &'static str,
+    severity: Severity,
+    title: &'static str,
+    meaning: &'static str,
+    /// How Kafka behaves; null where the meaning says it.
+    behaviour: Option<&'static str>,
+    advice: Cow<'static, str>,
+    /// Where Kafka defines it; null for file problems.
+    kafka: Option<&'static str>,
+}
+
+impl Explanation {
+    fn new(code: Code) -> Option<Self> {
+        let (id, severity) = (code.as_str(), code.severity());
+        if let Some(Rule { title, meaning, advice, kafka, .. }) = rule(code) {
+            return Some(Self {
+                id,
+                severity,
+                title,
+                meaning,
+                behaviour: None,
+                advice: (*advice).into(),
+                kafka: Some(kafka),
+            });
+        }
+        let (help, title) = (code.help()?, code.meaning().trim_end_matches('.'));
+        let advice = help.all_advice().into();
+        Some(Self { id, severity, title, meaning: help.meaning, behaviour: Some(help.kafka), advice, kafka: None })
+    }
+
+    fn page(&self) -> Page {
+        let mut page = Page::default();
+        let tone = Tone::from_severity(self.severity).unwrap_or(Tone::Heading);
+        page.line(format!("{}: {}", self.severity, self.title), tone);
+        page.blank_line();
+        page.line(self.meaning, None);
+        page.blank_line();
+        let rows = [("Kafka", self.behaviour), ("what to do", Some(&*self.advice)), ("in Kafka", self.kafka)];
+        page.rows(rows.into_iter().filter_map(|(label, text)| Some(Row::new(label, text?))).collect());
+        page
+    }
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct ExplainDocument {
+    /// The messages of Kafka that were recognized: those with the fewest possible causes first, then the latest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    messages: Option<Vec<Message>>,
+    rules: Vec<Explanation>,
+    reading: Vec<Explanation>,
+}
+
+/// A message of Kafka.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Message {
+    /// Its last occurrence, shortened.
+    text: String,
+    /// The line of that, from 1.
+    line: u64,
+    count: u64,
+    /// The problems that can cause it.
+    codes: Vec<Code>,
+}
+
+impl ExplainDocument {
+    fn new(is_selected: impl Fn(&Code) -> bool) -> Self {
+        let (rules, reading): (Vec<Code>, Vec<Code>) =
+            codes().filter(is_selected).partition(|code| rule(*code).is_some());
+        let explain = |codes: Vec<Code>| codes.into_iter().filter_map(Explanation::new).collect();
+        Self { messages: None, rules: explain(rules), reading: explain(reading) }
+    }
+
+    fn list(&self) -> Page {
+        let mut page = Page::default();
+        for (heading, all) in [("Problems of the cluster", &self.rules), ("Problems of the files", &self.reading)] {
+            page.blank_line();
+            page.line(heading, Tone::Heading);
+            let row = |explanation: &Explanation| {
+                Row::new(explanation.id, explanation.title).with_tone(Tone::from_severity(explanation.severity))
+            };
+            page.rows(all.iter().map(row).collect());
+        }
+        page
+    }
+}
+
+/// Each message with its causes. It gives no advice, because what is safe depends on the files.
+fn causes_page(messages: &[Message], is_log: bool) -> Page {
+    let (mut page, mut explained) = (Page::default(), Vec::new());
+    for message in messages {
+        // A fault is often logged in several ways.
+        if message.codes.iter().all(|code| explained.contains(code)) {
+            continue;
+        }
+        explained.extend(&message.codes);
+        let causes: Vec<Explanation> = message.codes.iter().copied().filter_map(Explanation::new).collect();
+        let mut rows = Vec::new();
+        if is_log {
+            let times =
+                if message.count > 1 { format!(" ({} times)", Thousands(message.count)) } else { String::new() };
+            rows.push(Row::new(format!("line {}", message.line), format!("{}{times}", message.text)));
+        }
+        page.blank_line();
+        if let [cause] = causes.as_slice() {
+            page.line(format!("Likely cause ({}): {}.", cause.id, cause.title), Tone::Heading);
+            rows.push(Row::new("means", cause.meaning));
+            rows.extend(cause.behaviour.map(|behaviour| Row::new("Kafka", behaviour)));
+        } else {
+            page.line(format!("This message has {} possible causes.", causes.len()), Tone::Heading);
+            rows.extend(causes.iter().map(|cause| Row::new(cause.id, cause.title)));
+        }
+        let ids: Vec<&str> = causes.iter().map(|cause| cause.id).collect();
+        let mut confirm = Command::local(["kraftlens", "audit", "DIR", "--rule", &ids.join(",")]);
+        if message.codes.contains(&Code::SERVER_PROPERTIES) {
+            confirm.argv.extend(["--server-properties", "FILE"].map(str::to_owned));
+        }
+        rows.push(Row::command("to confirm", confirm));
+        page.rows(rows);
+    }
+    page.blank_line();
+    let advice = "DIR is the node's log directory; add those of the other controllers if you can. The audit says what \
+                  is safe to do. Until then, delete and format nothing.";
+    page.line(advice, Tone::Dim);
+    page
+}
+
+pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResult {
+    // Pasted text may be folded, or not quoted.
+    let subject = args.subject.iter().flat_map(|word| word.split_whitespace()).collect::<Vec<_>>().join(" ");
+    let is_code =
+        subject != STDIN && subject.bytes().all(|byte| byte.is_ascii_lowercase() || b"-0123456789".contains(&byte));
+    let (document, page) = if args.subject.is_empty() {
+        let document = ExplainDocument::new(|_| true);
+        let page = document.list();
+        (document, page)
+    } else if is_code {
+        check_code(&subject)?;
+        let document = ExplainDocument::new(|code| code.as_str() == subject);
+        let page = document.rules.iter().chain(&document.reading).map(Explanation::page).next().unwrap_or_default();
+        (document, page)
+    } else {
+        let messages = find_messages(&subject)?;
+        let page = causes_page(&messages, subject == STDIN);
+        let document = ExplainDocument::new(|code| messages.iter().any(|message| message.codes.contains(code)));
+        (ExplainDocument { messages: Some(messages), ..document }, page)
+    };
+    match args.format {
+        ExplainFormat::Json => json::print(&document, console)?,
+        ExplainFormat::Text => console.show(&page)?,
+    }
+    Ok(Outcome::default())
+}
+
+/// The known messages in a text or on standard input. Fails if there is none.
+fn find_messages(subject: &str) -> Result<Vec<Message>, Failure> {
+    let found = if subject == STDIN {
+        find_known_messages(std::io::stdin().lock())
+    } else {
+        find_known_messages(subject.as_bytes())
+    };
+    let found = found.map_err(|error| usage(format!("standard input cannot be read: {error}")))?;
+    if found.is_empty() {
+        return Err(usage(match subject {
+            STDIN => "the cause is not known: no line is an error that kraftlens knows. `kraftlens audit DIR` checks the files".to_owned(),
+            _ if Path::new(subject).is_file() => format!("give a server log on standard input: kraftlens explain - < {}", shell_quote(subject)),
+            _ => "this message is not known. Try the whole log (`kraftlens explain - < server.log`), or check the files with `kraftlens audit DIR`".to_owned(),
+        }));
+    }
+    Ok(found
+        .into_iter()
+        .map(|KnownMessage { codes, count, line, text }| Message { text, line, count, codes })
+        .collect())
+}
+
+/// Rejects an unknown problem code.
+pub(crate) fn check_code(code: &str) -> Result<(), Failure> {
+    let all: Vec<&str> = codes().map(Code::as_str).collect();
+    if all.contains(&code) {
+        return Ok(());
+    }
+    let nearest = all.iter().filter_map(|known| Some((edit_distance(code, known)?, known))).min();
+    let nearest = nearest.map_or_else(String::new, |(_, nearest)| format!("Did you mean {nearest}? "));
+    Err(usage(format!("no problem has the code {code}. {nearest}`kraftlens explain` lists all")))
+}
+
+#[cfg(test)]
+#[test]
+fn schema_matches_types() {
+    crate::cli::json_schemas::check_schema::<ExplainDocument>("explain");
+}

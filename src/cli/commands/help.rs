@@ -1,0 +1,166 @@
+//! Help: a screen for the program, one for each command, and pages about what all commands share.
+
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::outcome::{CommandResult, Outcome, usage};
+use crate::cli::output::console::Console;
+use crate::model::SELECTOR_HELP;
+use clap::{Args, Command};
+
+/// Show help: on a command, options, objects, exit-status
+#[derive(Debug, Args)]
+pub(crate) struct HelpArgs {
+    /// A command, `options`, `objects` or `exit-status`
+    #[arg(value_name = "COMMAND|PAGE")]
+    topic: Option<String>,
+}
+
+/// The commands, as people look for them.
+const GROUPS: [(&str, &[&str]); 3] = [
+    ("Look", &["info", "list", "records", "history", "ls", "cat", "find", "tree", "shell"]),
+    ("Judge", &["audit", "compare", "preflight", "diff", "whatif", "growth", "explain", "verify"]),
+    ("More", &["completions", "help"]),
+];
+
+const INTRODUCTION: &str = "\
+Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down.
+kraftlens needs no running Kafka and never changes a file that it reads.
+
+Usage: kraftlens [OPTIONS] PATH              browse it
+       kraftlens COMMAND [OPTIONS] ...
+
+Examples:
+  kraftlens info /var/lib/kafka
+  kraftlens list partitions /var/lib/kafka --where offline
+  kraftlens diff monday.checkpoint tuesday.checkpoint
+";
+
+const FOOTER: &str = "
+PATH is a log directory, its __cluster_metadata-0, a .log or .checkpoint file,
+a directory or archive (tar, tar.gz, tar.zst, zip) of these, or - for stdin.
+
+kraftlens COMMAND --help      what a command does, with examples
+kraftlens help options        shared options, such as --reveal and --schema
+kraftlens help objects        how to name a topic, broker, config, ...
+kraftlens help exit-status    0 fine, 1 found something, 2 could not do it
+";
+
+const EXIT_STATUS: &str = "\
+The exit status means the same for every command:
+
+  0  fine
+  1  found something: a difference, a refusal, damaged data, or a problem that
+     --fail-on counts
+  2  could not do it: wrong usage, unreadable input, no such object
+
+--fail-on is the lowest severity that counts: error, warning, info or never.
+The default is warning for audit, verify and compare, and never for info. Like
+info, the other commands that only look give 0 whenever they have an answer.
+
+--strict gives 2 as soon as any data is damaged or unknown. A command that would
+say \"equal\" or \"yes\" also gives 2 when such data may hide the opposite.
+
+Results go to standard output, errors and notes to standard error. -q prints no
+results. A closed pipe (| head) does not change the status of a check. It gives
+0 for commands that only show something, and 141 for all others.
+";
+
+/// Examples come before the options.
+const COMMAND_TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}{after-help}\n\n{all-args}\n
+Options of all commands: kraftlens help options\n";
+
+pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> CommandResult {
+    let page = match args.topic.as_deref() {
+        None => program_help(),
+        Some("options") => options_help(),
+        Some("objects") => SELECTOR_HELP.to_owned() + "\n",
+        Some("exit-status") => EXIT_STATUS.to_owned(),
+        Some(name) => command_help(&crate::cli::command(), name, true)
+            .ok_or_else(|| usage(format!("there is no help on {name}; `kraftlens help` lists the commands")))?,
+    };
+    console.out.write_all(page.as_bytes())?;
+    Ok(Outcome::default())
+}
+
+/// The first screen.
+pub(crate) fn program_help() -> String {
+    let all = crate::cli::command();
+    let mut page = INTRODUCTION.to_owned();
+    for (group, names) in GROUPS {
+        page.push_str(&format!("\n{group}:\n"));
+        for name in names {
+            let about = all.find_subcommand(name).and_then(Command::get_about);
+            page.push_str(&format!("  {name:<12} {}\n", about.map(ToString::to_string).unwrap_or_default()));
+        }
+    }
+    page + FOOTER
+}
+
+/// The help of one command: `-h` leaves the explanation out.
+pub(crate) fn command_help(all: &Command, name: &str, is_long: bool) -> Option<String> {
+    // `help options` has what all commands take.
+    let mut all = all.clone().mut_args(|arg| if arg.is_global_set() { arg.hide(true) } else { arg });
+    all.build();
+    let command = all.find_subcommand(name)?;
+    let about = command.get_long_about().filter(|_| is_long).or(command.get_about()).cloned();
+    let mut page = command.clone().about(about.unwrap_or_default()).help_template(COMMAND_TEMPLATE);
+    // clap's long form gives each option a paragraph, which does not fit a screen.
+    let page = page.render_help().to_string();
+    Some(if is_long { page.replace(" (see more with '--help')", "") } else { page })
+}
+
+fn options_help() -> String {
+    let page = GlobalArgs::augment_args(Command::new("kraftlens")).disable_help_flag(true).max_term_width(80);
+    let page = page.help_template("{all-args}\n").render_long_help().to_string();
+    page.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
+}
+
+/// All help pages, each with the command that prints it.
+pub fn pages() -> Vec<(String, String)> {
+    let all = crate::cli::command();
+    let mut pages = vec![("kraftlens --help".to_owned(), program_help())];
+    for name in GROUPS.iter().flat_map(|(_, names)| *names) {
+        pages.extend(command_help(&all, name, true).map(|page| (format!("kraftlens {name} --help"), page)));
+    }
+    pages.push(("kraftlens help options".to_owned(), options_help()));
+    pages.push(("kraftlens help objects".to_owned(), SELECTOR_HELP.to_owned()));
+    pages.push(("kraftlens help exit-status".to_owned(), EXIT_STATUS.to_owned()));
+    pages
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::CommandFactory as _;
+
+    #[test]
+    fn every_command_is_in_one_group() {
+        let all = crate::cli::command();
+        let mut visible: Vec<&str> =
+            all.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name).collect();
+        let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
+        visible.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(visible, grouped);
+    }
+
+    #[test]
+    fn help_fits_a_screen_and_its_examples_run() {
+        let mut examples = 0;
+        for (name, page) in pages() {
+            assert!(page.lines().count() <= 50, "{name} has {} lines:\n{page}", page.lines().count());
+            for line in page.lines() {
+                assert!(line.chars().count() <= 80, "{line}");
+                let Some(example) = line.strip_prefix("  kraftlens ") else { continue };
+                // Ignore pipes and redirections.
+                let example = example.split(['|', '>', '#']).next().unwrap().replace("yesterday", "2026-01-01");
+                let args = shlex::split(&example).unwrap();
+                let parsed =
+                    crate::cli::Cli::command().try_get_matches_from([vec!["kraftlens".to_owned()], args].concat());
+                let is_help = |error: &clap::Error| error.kind() == clap::error::ErrorKind::DisplayHelp;
+                assert!(parsed.as_ref().err().is_none_or(is_help), "{line}: {}", parsed.unwrap_err());
+                examples += 1;
+            }
+        }
+        assert!(examples > 40, "{examples}");
+    }
+}

@@ -1,0 +1,144 @@
+//! The history of the whole cluster.
+
+use super::rows::{EventRow, IntervalRow, RowWriter, event_rows};
+use super::{DayHeadings, Format, HistoryArgs, last_offset};
+use crate::base::text::{Clock, shell_quote};
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::follow::{FollowSession, describe_divergence};
+use crate::cli::outcome::{CommandResult, Outcome};
+use crate::cli::output::console::Console;
+use crate::history::{
+    BrokerPhase, ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, HistoryRecorder, Interval, IntervalKind,
+    ObjectHistory,
+};
+use crate::image::{LiveUpdate, Pass};
+use crate::log::{BaseSnapshot, Batch, Log, Moment};
+use crate::model::Selector;
+use crate::render::{Page, Tone};
+use std::sync::Arc;
+
+pub(super) fn run(
+    args: &HistoryArgs,
+    options: HistoryOptions,
+    common: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let log = common.open_from(&args.path, BaseSnapshot::History)?;
+    let mut pass = Pass::new(&log, HistoryRecorder::new(&log, options));
+    pass.read_all();
+    let (state, recorder) = pass.finish_with_observer();
+    common.warnings.add(&state);
+    args.selection.check_names_or(&[state.image()], |query| is_mentioned(query, &log))?;
+    let history = recorder.finish();
+    let intervals = || history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
+    match args.format {
+        Format::Text => console.show(&build_page(args, &log, &history))?,
+        Format::Csv | Format::Jsonl if args.intervals => {
+            let mut writer = RowWriter::begin(args.format, &log, IntervalRow::COLUMNS, console.out)?;
+            intervals().try_for_each(|row| writer.write(&row, console.out))?;
+        }
+        Format::Csv | Format::Json | Format::Jsonl => {
+            let mut writer = RowWriter::begin(args.format, &log, EventRow::COLUMNS, console.out)?;
+            event_rows(&history.events, &mut 0).iter().try_for_each(|row| writer.write(row, console.out))?;
+            writer.end(intervals(), console.out)?;
+        }
+    }
+    if history.range.is_none() {
+        let hint = "a snapshot has no history; open the whole metadata directory to read the log";
+        writeln!(console.err, "kraftlens: {hint}")?;
+    } else if history.events.is_empty() && !args.intervals {
+        writeln!(console.err, "kraftlens: no events; name an object to see all of its changes")?;
+    }
+    let mut outcome = Outcome::new(state.defects());
+    outcome.defects.extend(common.newest_snapshot_damage(&log)?.without(state.defects()));
+    Ok(outcome)
+}
+
+/// Whether any record is about the object, which may have been deleted since.
+fn is_mentioned(query: &Selector, log: &Arc<Log>) -> bool {
+    let history = ObjectHistory::new(log, query.clone(), HistoryBounds::default(), |_| {}).skip_unselected_partitions();
+    history.read(log, &()).is_some_and(|(_, history)| history.event_count() > 0)
+}
+
+/// Keeps printing events as the node writes them.
+pub(super) fn follow(
+    args: &HistoryArgs,
+    mut options: HistoryOptions,
+    common: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let mut following = FollowSession::open(&args.path, common, BaseSnapshot::History)?;
+    let mut writer = RowWriter::begin(args.format, following.followed.log(), EventRow::COLUMNS, console.out)?;
+    let mut recorder = HistoryRecorder::new(following.followed.log(), options.clone());
+    let (mut days, mut next_id) = (DayHeadings::default(), 0);
+    loop {
+        recorder = following.followed.read(recorder);
+        let events = recorder.take_new_events();
+        if args.format == Format::Text {
+            let mut page = Page::default();
+            events.iter().for_each(|event| add_event(event, 0, args.verbose, &mut days, &mut page));
+            console.show(&page)?;
+        } else {
+            event_rows(&events, &mut next_id).iter().try_for_each(|row| writer.write(row, console.out))?;
+        }
+        console.out.flush()?;
+        if following.is_past(last_offset(options.bounds)) {
+            break;
+        }
+        match following.next_update()? {
+            None => break,
+            Some(LiveUpdate::Appended { .. }) => recorder.continue_with(following.followed.log()),
+            Some(LiveUpdate::Diverged(diverged)) => {
+                writeln!(console.err, "kraftlens: {}", describe_divergence(&diverged))?;
+                options.bounds.from = Some(Moment::Offset(diverged.offset));
+                recorder = HistoryRecorder::new(following.followed.log(), options.clone());
+            }
+        }
+    }
+    Ok(Outcome::new(following.followed.state().defects()))
+}
+
+fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
+    let (mut page, mut days) = (Page::default(), DayHeadings::default());
+    if let (Some(_), Some((first, _)), None) = (log.snapshot(), history.range, args.from) {
+        let when = Clock(first.time);
+        let is_older = |batch: Batch<'_>| !batch.in_snapshot() && batch.header().base_offset < log.apply_from();
+        let note = if log.batches().any(is_older) {
+            format!(
+                "What happened before {when} is unknown: no snapshot has the earlier state. The records are still \
+                 here: `kraftlens records {} --to {}`",
+                shell_quote(&log.path().to_string_lossy()),
+                log.apply_from().plus(-1)
+            )
+        } else {
+            format!("The log has no history before {when}.")
+        };
+        page.line(note, Tone::Dim);
+    }
+    if args.intervals {
+        let is_up = |interval: &&Interval| matches!(interval.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. });
+        for interval in history.intervals.iter().filter(|interval| args.verbose || !is_up(interval)) {
+            let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
+            let cause = cause.map_or_else(String::new, |cause| format!("; began with: {}", cause.headline()));
+            let earlier = if interval.began_earlier { "; began before the log" } else { "" };
+            let text = format!("{} {}{cause}{earlier}", interval.title(), interval.duration());
+            days.add(interval.start.time, text, interval.severity().and_then(Tone::from_severity), &mut page);
+        }
+        return page;
+    }
+    history.events.iter().for_each(|event| add_event(event, 0, args.verbose, &mut days, &mut page));
+    if !args.verbose && history.events.iter().any(ClusterEvent::is_fold) {
+        page.blank_line();
+        page.line("-v unfolds restarts and groups; --intervals lists the outages.", Tone::Dim);
+    }
+    page
+}
+
+fn add_event(event: &ClusterEvent, depth: usize, unfold: bool, days: &mut DayHeadings, page: &mut Page) {
+    let offset = if unfold { format!(" (offset {})", event.start.offset) } else { String::new() };
+    let text = format!("{}{}{offset}", "| ".repeat(depth), event.summary());
+    days.add(event.start.time, text, event.severity().and_then(Tone::from_severity), page);
+    for child in event.children.iter().filter(|_| unfold) {
+        add_event(child, depth + 1, unfold, days, page);
+    }
+}

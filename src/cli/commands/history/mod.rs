@@ -1,0 +1,138 @@
+//! `history`: what happened to the cluster, or every change of one object.
+
+#![allow(clippy::arithmetic_side_effects, reason = "counters of our own")]
+
+mod cluster;
+mod object;
+mod rows;
+
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::text::Clock;
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::selection::SelectionArgs;
+use crate::cli::args::when::{When, parse_when};
+use crate::cli::outcome::{CommandResult, Failure, print_notes, usage};
+use crate::cli::output::console::Console;
+use crate::history::{HistoryBounds, HistoryOptions};
+use crate::log::Moment;
+use crate::model::Selector;
+use crate::render::{Page, Row, Tone};
+use clap::{Args, ValueEnum};
+use std::path::PathBuf;
+
+/// Show what happened to the cluster, or to one object
+///
+/// Without OBJECT, prints one line per event, with its effects and how long they lasted: elections, brokers going down
+/// and up, controllers, topics, configs and ACLs. With OBJECT, prints every change to it. Kafka does not record who
+/// requested a change.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens history /var/lib/kafka --from yesterday
+  kraftlens history /var/lib/kafka --only acls,scram -o csv
+  kraftlens history /var/lib/kafka --intervals --only topic:orders
+  kraftlens history /var/lib/kafka partition:orders-3 --from last-healthy")]
+pub(crate) struct HistoryArgs {
+    /// Directory, file or archive to read, or - for stdin
+    path: PathBuf,
+
+    /// An object such as topic:orders: see `kraftlens help objects`
+    object: Option<Selector>,
+
+    /// Start here; also last-healthy, or yesterday and -2h before the log ends
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    from: Option<When>,
+
+    /// Stop at this offset or time
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    to: Option<When>,
+
+    #[command(flatten)]
+    selection: SelectionArgs,
+
+    /// List who led, and when brokers were down or partitions offline
+    #[arg(long, conflicts_with_all = ["object", "follow"])]
+    intervals: bool,
+
+    /// Unfold restarts and groups; with OBJECT, show every field and record
+    #[arg(short, long)]
+    verbose: bool,
+
+    /// Keep printing new records, like tail -f
+    #[arg(short, long)]
+    follow: bool,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// Readable text; the layout may change
+    Text,
+    /// Comma-separated, for spreadsheets
+    Csv,
+    /// One JSON document: {"version": 2, "events": [...], "intervals": [...]}
+    Json,
+    /// One JSON object per event or interval
+    Jsonl,
+}
+
+impl HistoryArgs {
+    fn options(&self, common: &GlobalArgs) -> Result<HistoryOptions, Failure> {
+        let selection = self.selection.parse()?;
+        let resolve = |when: Option<When>| when.map(|when| when.resolve(&self.path, common)).transpose();
+        let (from, to) = (resolve(self.from)?, resolve(self.to)?);
+        // Start after these states, not with the record that led to them.
+        let from = match (from, self.from) {
+            (Some(Moment::Offset(offset)), Some(When::LastHealthy | When::End)) => Some(Moment::Offset(offset.plus(1))),
+            (from, _) => from,
+        };
+        Ok(HistoryOptions { bounds: HistoryBounds { from, to }, selection, reveal: common.reveal })
+    }
+}
+
+pub(crate) fn run(args: &HistoryArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    if args.follow && args.format == Format::Json {
+        return Err(usage("--follow needs a streaming format: use -o jsonl"));
+    }
+    let options = args.options(common)?;
+    print_notes(common, console.err);
+    match (&args.object, args.follow) {
+        (None, false) => cluster::run(args, options, common, console),
+        (None, true) => cluster::follow(args, options, common, console),
+        (Some(object), false) => object::run(args, object, &options, common, console),
+        (Some(object), true) => object::follow(args, object, &options, common, console),
+    }
+}
+
+/// The offset at which following ends.
+fn last_offset(bounds: HistoryBounds) -> Option<Offset> {
+    match bounds.to {
+        Some(Moment::Offset(offset)) => Some(offset),
+        _ => None,
+    }
+}
+
+/// Lays out lines under a heading for each day.
+#[derive(Default)]
+struct DayHeadings {
+    current: Option<String>,
+}
+
+impl DayHeadings {
+    fn add(&mut self, time: Timestamp, text: String, tone: Option<Tone>, page: &mut Page) {
+        let clock = Clock(time).to_string();
+        let (day, clock) = match clock.split_once(' ').filter(|_| time.0 >= 0) {
+            Some((day, clock)) => (format!("{day} (UTC)"), clock),
+            None => ("At an unknown time".to_owned(), ""),
+        };
+        if self.current.as_ref() != Some(&day) {
+            page.blank_line();
+            page.line(&day, Tone::Heading);
+            self.current = Some(day);
+        }
+        page.rows(vec![Row::new(clock, text).with_tone(tone)]);
+    }
+}

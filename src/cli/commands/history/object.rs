@@ -1,0 +1,336 @@
+//! The history of an object, record by record.
+
+use super::rows::{ChangeRow, RowWriter};
+use super::{DayHeadings, Format, HistoryArgs, last_offset};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::text::{Clock, Escaped, Thousands, counted};
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::follow::{FollowSession, describe_divergence};
+use crate::cli::outcome::{CommandResult, Outcome};
+use crate::cli::output::console::{Console, Paint};
+use crate::history::{HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory};
+use crate::image::LiveUpdate;
+use crate::log::{BaseSnapshot, FileKind, Log, LogFile};
+use crate::model::{Id, Kind, Selector, Value, suggestions};
+use crate::render::{DELETED_BY_UNKNOWN, Page, Tone, event_summary, event_tone};
+use std::collections::HashSet;
+use std::io::{self, Write};
+use std::sync::Arc;
+
+pub(super) fn run(
+    args: &HistoryArgs,
+    object: &Selector,
+    options: &HistoryOptions,
+    common: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let log = common.open_from(&args.path, BaseSnapshot::History)?;
+    let mut printer = EventPrinter::new(args, object, options, console);
+    let mut out =
+        BufferedOutput { out: &mut *console.out, buffer: Vec::new(), is_released: args.format != Format::Text };
+    printer.begin(&log, &mut out)?;
+    let failed = std::cell::OnceCell::new();
+    let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
+        if failed.get().is_none()
+            && let Err(error) = printer.print(event, &mut out)
+        {
+            drop(failed.set(error));
+        }
+    });
+    let Some((state, history)) = history.read(&log, &failed) else {
+        return failed.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
+    };
+    let is_unknown = history.event_count() == 0;
+    let hints = if is_unknown { suggestions(object, state.image(), history.names()) } else { Vec::new() };
+    drop(history);
+    failed.into_inner().map_or(Ok(()), Err)?;
+    common.warnings.add(&state);
+    // `history PATH orders-1`: the name is not a topic, but it matches another object.
+    let is_name = |hint: &str| match (object, hint.split_once(':')) {
+        (Selector::Named(Kind::Topic, name), Some((kind, intended))) => kind != "topic" && intended == &**name,
+        _ => false,
+    };
+    if let ([hint], false) = (hints.as_slice(), out.is_released)
+        && is_name(hint)
+        && let Ok(intended) = hint.parse::<Selector>()
+    {
+        writeln!(console.err, "kraftlens: no topic has this name; showing {}", Escaped(hint))?;
+        return run(args, &intended, options, common, console);
+    }
+    let is_empty = printer.count == 0;
+    printer.end(&mut out)?;
+    out.release()?;
+    let mut outcome = Outcome::new(state.defects());
+    outcome.defects.extend(common.newest_snapshot_damage(&log)?.without(state.defects()));
+    if is_unknown {
+        console.out.flush()?;
+        writeln!(console.err, "kraftlens: no record mentions this object")?;
+        for hint in hints {
+            writeln!(console.err, "hint: did you mean {}", Escaped(&hint))?;
+        }
+        let is_topic = matches!(object, Selector::Named(Kind::Topic, _) | Selector::Partition(..));
+        let first = log.segments().first().map(LogFile::kind);
+        if is_topic && !matches!(first, Some(FileKind::Segment { base: Offset(0) })) {
+            let command =
+                common.command_line(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
+            writeln!(console.err, "hint: a deletion records only the topic id; see `{command}`")?;
+        }
+        outcome.failed = true;
+    } else if is_empty {
+        writeln!(console.err, "kraftlens: none of its changes is selected")?;
+    }
+    Ok(outcome)
+}
+
+/// Shows changes as they are made.
+pub(super) fn follow(
+    args: &HistoryArgs,
+    object: &Selector,
+    options: &HistoryOptions,
+    common: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let mut following = FollowSession::open(&args.path, common, BaseSnapshot::History)?;
+    let mut printer = EventPrinter::new(args, object, options, console);
+    printer.begin(following.followed.log(), console.out)?;
+    let (mut update, mut event_count) = (None, 0);
+    loop {
+        // After a truncation the whole log is read again, and printed from there on.
+        let mut from = Offset(i64::MIN);
+        if let Some(LiveUpdate::Diverged(diverged)) = &update {
+            from = diverged.offset;
+            if diverged.is_loss() {
+                printer.print(
+                    &ObjectEvent::log_event(ObjectEventKind::Truncated, from, describe_divergence(diverged)),
+                    console.out,
+                )?;
+            }
+        }
+        let (log, before) = (Arc::clone(following.followed.log()), following.followed.image().clone());
+        let mut written = Ok(());
+        let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
+            if written.is_ok() && event.offset >= from {
+                written = printer.print(event, console.out);
+            }
+        });
+        let mut history = following.followed.read(match &update {
+            Some(LiveUpdate::Appended { snapshots, .. }) => {
+                history.resume_from(&before, snapshots.clone(), event_count)
+            }
+            _ => history.emit_pre_snapshot_records(),
+        });
+        history.finish();
+        event_count = history.event_count();
+        drop(history);
+        written?;
+        printer.end_run(console.out)?;
+        console.out.flush()?;
+        if event_count == 0 && update.is_none() {
+            writeln!(console.err, "kraftlens: no record mentions this object yet")?;
+        }
+        update = if following.is_past(last_offset(options.bounds)) { None } else { following.next_update()? };
+        if update.is_none() {
+            return Ok(Outcome::new(following.followed.state().defects()));
+        }
+    }
+}
+
+/// Writes the selected events in the requested format.
+struct EventPrinter<'a> {
+    args: &'a HistoryArgs,
+    options: &'a HistoryOptions,
+    rows: Option<RowWriter>,
+    paint: Paint,
+    width: Option<usize>,
+    days: DayHeadings,
+    /// Whether partitions only come along with the object, so that their changes are counted instead of listed.
+    folds_partitions: bool,
+    run: Option<PartitionRun>,
+    has_deleted_topic: bool,
+    /// How many events of the object were selected.
+    count: u64,
+}
+
+/// Consecutive events of partitions that share a line.
+struct PartitionRun {
+    kind: ObjectEventKind,
+    /// The lines of the first events, which are used if there are no more.
+    lines: Vec<(Timestamp, String, Option<Tone>)>,
+    start: Timestamp,
+    end: Timestamp,
+    events: u64,
+    partitions: HashSet<Id>,
+    offline: u64,
+}
+
+impl PartitionRun {
+    /// A longer pause begins a new line.
+    const MAX_PAUSE_MS: i64 = 10 * 60_000;
+
+    const MAX_LINES: usize = 3;
+
+    fn into_lines(self) -> Vec<(Timestamp, String, Option<Tone>)> {
+        if self.events == self.lines.len() as u64 {
+            return self.lines;
+        }
+        let partitions = counted(Thousands(self.partitions.len() as u64), "partition", "partitions");
+        let mut line = format!("{partitions} {}", self.kind.label());
+        if self.events > self.partitions.len() as u64 {
+            line += &format!(" {} times", Thousands(self.events));
+        }
+        if self.end.0 / 1000 != self.start.0 / 1000 {
+            line += &format!(", until {}", Clock(self.end));
+        }
+        if self.offline > 0 {
+            line += &format!("; {} went offline", Thousands(self.offline));
+        }
+        vec![(self.start, line, (self.offline > 0).then_some(Tone::Error))]
+    }
+}
+
+impl<'a> EventPrinter<'a> {
+    fn new(args: &'a HistoryArgs, object: &Selector, options: &'a HistoryOptions, console: &Console<'_>) -> Self {
+        Self {
+            args,
+            options,
+            rows: None,
+            paint: console.paint,
+            width: console.width(),
+            days: DayHeadings::default(),
+            folds_partitions: object.can_match(Kind::Topic),
+            run: None,
+            has_deleted_topic: false,
+            count: 0,
+        }
+    }
+
+    fn begin(&mut self, log: &Log, out: &mut dyn Write) -> io::Result<()> {
+        if self.args.format != Format::Text {
+            self.rows = Some(RowWriter::begin(self.args.format, log, ChangeRow::COLUMNS, out)?);
+            return Ok(());
+        }
+        let start = match log.snapshot().map(LogFile::kind) {
+            Some(FileKind::Snapshot { end, epoch }) => format!("with snapshot {end}-{epoch}"),
+            Some(_) => "with a snapshot".to_owned(),
+            None if log.apply_from().0 == 0 => return Ok(()),
+            None => format!("at offset {}", log.apply_from()),
+        };
+        writeln!(out, "{}", self.paint.text(Tone::Dim, format!("The history begins {start}.")))
+    }
+
+    fn print(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
+        let selection = &self.options.selection;
+        if selection.is_everything() || !event.kind.is_object_event() {
+            return self.write(event, out);
+        }
+        let mut selected = event.clone();
+        selected.fields.retain(|field| selection.selects_field(&event.about, field));
+        let has_field = selected.fields.iter().any(|field| !field.is_volatile || selection.ignore.is_empty());
+        let is_lifecycle_event = event.kind != ObjectEventKind::Changed && selection.selects(&event.about);
+        if has_field || is_lifecycle_event { self.write(&selected, out) } else { Ok(()) }
+    }
+
+    fn write(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
+        self.count += u64::from(event.kind.is_object_event());
+        self.has_deleted_topic |= event.kind == ObjectEventKind::Removed && event.about.kind == Some(Kind::Topic);
+        let (reveal, mut page) = (self.options.reveal, Page::default());
+        if let Some(rows) = &mut self.rows {
+            return rows.write(&ChangeRow::new(event, reveal), out);
+        }
+        if self.args.verbose {
+            page.event(event, reveal, true);
+            return self.paint.write_page(&page, self.width, out);
+        }
+        if event.kind == ObjectEventKind::Snapshot {
+            return Ok(());
+        }
+        let line = || format!("{} (offset {})", event_summary(event, reveal), event.offset);
+        let partition = event.about.id.as_ref().filter(|id| self.folds_partitions && id.kind() == Kind::Partition);
+        let (Some(partition), Some(time)) = (partition, event.time) else {
+            self.end_run(out)?;
+            match event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot) {
+                Some(time) => self.days.add(time, line(), event_tone(event), &mut page),
+                None => page.line(event_summary(event, reveal), event_tone(event)),
+            }
+            return self.paint.write_page(&page, self.width, out);
+        };
+        let continues = |run: &PartitionRun| {
+            run.kind == event.kind && time.0.saturating_sub(run.end.0) <= PartitionRun::MAX_PAUSE_MS
+        };
+        if !self.run.as_ref().is_some_and(continues) {
+            self.end_run(out)?;
+        }
+        let run = self.run.get_or_insert_with(|| PartitionRun {
+            kind: event.kind,
+            lines: Vec::new(),
+            start: time,
+            end: time,
+            events: 0,
+            partitions: HashSet::new(),
+            offline: 0,
+        });
+        (run.end, run.events) = (time, run.events + 1);
+        if run.lines.len() < PartitionRun::MAX_LINES {
+            run.lines.push((time, line(), event_tone(event)));
+        }
+        run.partitions.insert(partition.clone());
+        run.offline += u64::from(event.fields.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)));
+        Ok(())
+    }
+
+    fn end_run(&mut self, out: &mut dyn Write) -> io::Result<()> {
+        let Some(run) = self.run.take() else { return Ok(()) };
+        let (mut page, kind) = (Page::default(), run.kind);
+        for (time, line, tone) in run.into_lines() {
+            match kind {
+                ObjectEventKind::InSnapshot => page.line(line, tone),
+                _ => self.days.add(time, line, tone, &mut page),
+            }
+        }
+        self.paint.write_page(&page, self.width, out)
+    }
+
+    fn end(mut self, out: &mut dyn Write) -> io::Result<()> {
+        self.end_run(out)?;
+        match self.rows {
+            Some(rows) => rows.end(std::iter::empty(), out),
+            None if self.has_deleted_topic && !self.args.verbose => {
+                writeln!(out, "\n{}", self.paint.text(Tone::Dim, format!("Who deleted it? {DELETED_BY_UNKNOWN}")))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+/// Holds text until the whole log is read, so that warnings can come first. Very long output is streamed.
+struct BufferedOutput<'a> {
+    out: &'a mut dyn Write,
+    buffer: Vec<u8>,
+    is_released: bool,
+}
+
+impl BufferedOutput<'_> {
+    const MAX_BYTES: usize = 16 << 20;
+
+    fn release(&mut self) -> io::Result<()> {
+        self.is_released = true;
+        self.out.write_all(&std::mem::take(&mut self.buffer))
+    }
+}
+
+impl Write for BufferedOutput<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.is_released {
+            return self.out.write(bytes);
+        }
+        self.buffer.extend_from_slice(bytes);
+        if self.buffer.len() > Self::MAX_BYTES {
+            self.release()?;
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.out.flush()
+    }
+}

@@ -1,0 +1,314 @@
+//! Events and intervals as rows of JSON and CSV.
+
+use super::Format;
+use crate::base::ids::{Epoch, Offset, Timestamp};
+use crate::base::problem::Severity;
+use crate::cli::output::json::{ChangedField, JsonStream, OriginJson, changed_fields, write_line};
+use crate::cli::output::table::CsvWriter;
+use crate::history::{ClusterEvent, ClusterEventKind, Interval, IntervalKind, ObjectEvent, ObjectEventKind};
+use crate::log::Log;
+use crate::model::{ObjectKey, Value};
+use serde::Serialize;
+use std::io::{self, Write};
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Head {
+    path: String,
+    /// The snapshot that the history starts from; null if it starts with the log.
+    snapshot: Option<Snapshot>,
+    /// The first offset that is replayed.
+    from: Offset,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Snapshot {
+    path: String,
+    /// The last offset that it contains.
+    offset: Option<Offset>,
+    epoch: Option<Epoch>,
+    time: Option<Timestamp>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Tail {
+    /// Empty in the history of an OBJECT.
+    intervals: Vec<IntervalRow>,
+}
+
+/// An event in the history of the cluster. The counts are of partitions.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(super) struct EventRow<'a> {
+    /// docs/json.md lists the values.
+    event: String,
+    /// Of its first record.
+    offset: Offset,
+    time: Timestamp,
+    /// Of its last record.
+    end_offset: Offset,
+    #[serde(flatten)]
+    object: Option<ObjectKey>,
+    /// For people; the wording may change.
+    summary: String,
+    /// Null for routine events.
+    severity: Option<Severity>,
+    /// How long the broker was down, the leader led, or the restart took.
+    duration_ms: Option<i64>,
+    /// Whether that had not ended when the log ends.
+    ongoing: bool,
+    /// Got another leader.
+    moved: u64,
+    /// Lost their leader.
+    offline: u64,
+    /// How long it took until none of these was offline.
+    offline_ms: Option<i64>,
+    /// Whether some of these are still offline when the log ends.
+    still_offline: bool,
+    /// Got a leader after being offline.
+    online: u64,
+    /// Got a leader that was not in sync.
+    unclean: u64,
+    /// The old value of a config, quota or feature, if it existed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    before: Option<&'a Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    after: Option<&'a Value>,
+    /// Identifies the row within this output.
+    id: usize,
+    /// The id of the event that this one is a part of. The counts of a restart include those of its parts.
+    parent: Option<usize>,
+}
+
+impl EventRow<'_> {
+    pub(super) const COLUMNS: &'static [&'static str] = &[
+        "time",
+        "offset",
+        "event",
+        "object",
+        "summary",
+        "severity",
+        "durationMs",
+        "ongoing",
+        "moved",
+        "offline",
+        "offlineMs",
+        "stillOffline",
+        "online",
+        "unclean",
+        "before",
+        "after",
+        "id",
+        "parent",
+    ];
+}
+
+/// A row for each event and each of its parts, in log order. Groups exist only to save lines, and have no row.
+pub(super) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) -> Vec<EventRow<'a>> {
+    let mut rows = Vec::new();
+    let mut pending = Vec::from_iter(events.iter().rev().map(|event| (event, None)));
+    while let Some((event, mut parent)) = pending.pop() {
+        if event.kind != ClusterEventKind::Group {
+            let (effects, update) = (&event.effects, event.update());
+            rows.push(EventRow {
+                event: event.name(),
+                offset: event.start.offset,
+                time: event.start.time,
+                end_offset: event.end.offset,
+                object: event.key(),
+                summary: event.summary(),
+                severity: event.severity(),
+                duration_ms: event.duration.map(|lasted| lasted.ms),
+                ongoing: event.duration.is_some_and(|lasted| lasted.ongoing),
+                moved: effects.leader_changes,
+                offline: effects.offline,
+                offline_ms: effects.offline_duration.map(|lasted| lasted.ms),
+                still_offline: effects.offline_duration.is_some_and(|lasted| lasted.ongoing),
+                online: effects.online,
+                unclean: effects.unclean,
+                before: update.and_then(|update| update.before.as_ref()),
+                after: update.and_then(|update| update.after.as_ref()),
+                id: *next_id,
+                parent: parent.replace(*next_id),
+            });
+            *next_id += 1;
+        }
+        pending.extend(event.children.iter().rev().map(|child| (child, parent)));
+    }
+    rows.sort_by_key(|row| row.offset);
+    rows
+}
+
+/// A stretch of time during which something was the case.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(super) struct IntervalRow {
+    /// docs/json.md lists the values.
+    interval: &'static str,
+    /// The id of the broker or of the leader.
+    node: Option<i32>,
+    /// How many partitions went offline, or were out of sync at most.
+    partitions: Option<u64>,
+    start: Timestamp,
+    start_offset: Offset,
+    end: Timestamp,
+    end_offset: Offset,
+    duration_ms: i64,
+    /// Whether it began before the log does.
+    began_earlier: bool,
+    /// Whether it had not ended when the log ends.
+    ongoing: bool,
+    /// The `event` with which it began.
+    cause: Option<String>,
+    /// The `object` of that event.
+    cause_object: Option<String>,
+    /// For people; the wording may change.
+    summary: String,
+}
+
+impl IntervalRow {
+    pub(super) const COLUMNS: &'static [&'static str] = &[
+        "start",
+        "end",
+        "durationMs",
+        "interval",
+        "node",
+        "partitions",
+        "beganEarlier",
+        "ongoing",
+        "cause",
+        "causeObject",
+        "summary",
+        "startOffset",
+        "endOffset",
+    ];
+
+    pub(super) fn new(interval: &Interval, cause: Option<&ClusterEvent>) -> Self {
+        let (node, partitions) = match interval.kind {
+            IntervalKind::Leader { id, .. } => (id.map(|id| id.0), None),
+            IntervalKind::Broker { id, .. } => (Some(id), None),
+            IntervalKind::Offline { partitions, .. } | IntervalKind::OutOfSync { peak: partitions } => {
+                (None, Some(partitions))
+            }
+            IntervalKind::NoLeader | IntervalKind::Unknown => (None, None),
+        };
+        Self {
+            interval: interval.name(),
+            node,
+            partitions,
+            start: interval.start.time,
+            start_offset: interval.start.offset,
+            end: interval.end.time,
+            end_offset: interval.end.offset,
+            duration_ms: interval.duration().ms,
+            began_earlier: interval.began_earlier,
+            ongoing: interval.ongoing,
+            cause: cause.map(ClusterEvent::name),
+            cause_object: cause.and_then(ClusterEvent::notation),
+            summary: interval.title(),
+        }
+    }
+}
+
+/// An event in the history of an OBJECT. docs/json.md lists the values of `event`.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(super) struct ChangeRow<'a> {
+    event: &'static str,
+    offset: Offset,
+    /// Null if only a snapshot has the object, which does not say when it was set.
+    time: Option<Timestamp>,
+    /// Absent for a snapshot, missing offsets and a truncation.
+    #[serde(flatten)]
+    object: Option<ObjectKey>,
+    /// For people; the wording may change.
+    summary: String,
+    fields: Vec<ChangedField<'a>>,
+    record: Option<&'static str>,
+    note: Option<&'a str>,
+    #[serde(flatten)]
+    origin: Option<OriginJson>,
+}
+
+impl<'a> ChangeRow<'a> {
+    pub(super) const COLUMNS: &'static [&'static str] =
+        &["time", "offset", "event", "object", "summary", "record", "originEpoch", "originLeader"];
+
+    pub(super) fn new(event: &'a ObjectEvent<'_>, reveal: bool) -> Self {
+        Self {
+            event: event.kind.name(),
+            offset: event.offset,
+            time: event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot),
+            object: event.key(),
+            summary: crate::render::event_summary(event, reveal),
+            fields: changed_fields(&event.fields, reveal),
+            record: event.record,
+            note: event.note.as_deref(),
+            origin: event.origin.as_ref().map(|origin| OriginJson::new(origin, event.leader)),
+        }
+    }
+}
+
+/// Writes rows in any format but text.
+pub(super) enum RowWriter {
+    Document(JsonStream),
+    Lines,
+    Csv(CsvWriter),
+}
+
+impl RowWriter {
+    pub(super) fn begin(
+        format: Format,
+        log: &Log,
+        columns: &'static [&'static str],
+        out: &mut dyn Write,
+    ) -> io::Result<Self> {
+        match format {
+            Format::Csv => return CsvWriter::new(columns, out).map(Self::Csv),
+            Format::Text | Format::Jsonl => return Ok(Self::Lines),
+            Format::Json => {}
+        }
+        let snapshot = log.snapshot().map(|file| Snapshot {
+            path: file.path().to_string_lossy().into_owned(),
+            offset: file.kind().end().map(|end| end.plus(-1)),
+            epoch: file.kind().epoch(),
+            time: file.header_time(),
+        });
+        let path = log.path().to_string_lossy().into_owned();
+        JsonStream::begin(&Head { path, snapshot, from: log.apply_from() }, "events", out).map(Self::Document)
+    }
+
+    pub(super) fn write(&mut self, row: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
+        match self {
+            Self::Document(stream) => stream.item(row, out),
+            Self::Lines => write_line(row, out),
+            Self::Csv(csv) => csv.row(row, out),
+        }
+    }
+
+    /// Ends a document with its intervals.
+    pub(super) fn end(self, intervals: impl Iterator<Item = IntervalRow>, out: &mut dyn Write) -> io::Result<()> {
+        match self {
+            Self::Document(stream) => stream.end(&Tail { intervals: intervals.collect() }, out),
+            Self::Lines | Self::Csv(_) => Ok(()),
+        }
+    }
+}
+
+#[cfg(test)]
+#[test]
+fn the_schema_matches_the_types() {
+    /// With `-o jsonl` each line is one of these.
+    #[derive(schemars::JsonSchema)]
+    #[serde(untagged)]
+    #[allow(dead_code, reason = "only its schema is used")]
+    enum Item<'a> {
+        Cluster(EventRow<'a>),
+        Object(ChangeRow<'a>),
+    }
+    crate::cli::json_schemas::check_stream::<Head, Item<'static>, Tail>("history", "events");
+}

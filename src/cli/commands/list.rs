@@ -1,0 +1,390 @@
+//! `list`: tables for people and scripts.
+
+use crate::base::text::{Escaped, Thousands, escape_sentence, join_and};
+use crate::cli::args::global::{AtArg, GlobalArgs};
+use crate::cli::args::node_config::read_all_server_properties;
+use crate::cli::outcome::{CommandResult, Outcome, usage};
+use crate::cli::output::console::{Console, Tone};
+use crate::cli::output::table::{Column, RowBuffer, TableWriter};
+use crate::diagnosis::audit::Acls;
+use crate::kafka::codes::{AclOperation, AclResourceType};
+use crate::log::{Origin, ServerProperties};
+use crate::model::{DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value};
+use crate::query::table::{Filter, FilterError, Table, count, select, sort};
+use crate::query::tree::Secrets;
+use crate::render::{Page as Answered, Row as Line, stopped_cluster_note, wrap_text};
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use clap::error::ErrorKind;
+use clap::{Arg, Args, Command, ValueEnum};
+use std::ffi::OsStr;
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// Print a table: topics, partitions, brokers, configs, ...
+///
+/// `kraftlens list KIND --help` shows the columns. Conditions in --where can be
+/// combined with and, or, not and parentheses:
+///   offline                      a yes/no column
+///   leader = 3, size >= 64K      also != < <=, and times as 2026-01-01T14:00:00Z
+///   3 in replicas, id in (1, 2)  also not in, and len(isr) < len(replicas)
+///   topic ~ orders-*             wildcards ? * {a,b}; =~ takes a regex
+///   leader is null               null prints as - and is not equal to any value
+#[derive(Debug, Args)]
+#[command(disable_help_flag = true, verbatim_doc_comment, override_usage = "kraftlens list KIND [PATH] [OPTIONS]", after_help = after_help())]
+pub(crate) struct ListArgs {
+    /// A kind, or a subset such as acl:topic:payments
+    #[arg(required_unless_present = "help", value_parser = KindParser, hide_possible_values = true)]
+    kind: Option<(Kind, Selector)>,
+
+    /// Directory, file or archive to read, or - for stdin
+    #[arg(default_value = ".", hide_default_value = true)]
+    path: PathBuf,
+
+    /// Only rows that match this condition (repeatable)
+    #[arg(long = "where", value_name = "TEST")]
+    filters: Vec<String>,
+
+    /// Sort by these columns; -COLUMN sorts descending
+    #[arg(long, value_name = "COLUMN,...", value_delimiter = ',', allow_hyphen_values = true)]
+    sort: Vec<String>,
+
+    /// Print these columns
+    #[arg(long, value_name = "COLUMN,...", value_delimiter = ',')]
+    columns: Vec<String>,
+
+    /// Print at most this many rows
+    #[arg(short = 'n', long, value_name = "N")]
+    limit: Option<usize>,
+
+    /// Count the rows for each value of a column
+    #[arg(long, value_name = "COLUMN", conflicts_with_all = ["sort", "columns"])]
+    count_by: Option<String>,
+
+    /// A broker's file, if it reports no static configs (repeatable)
+    #[arg(long, value_name = "FILE")]
+    server_properties: Vec<PathBuf>,
+
+    #[command(flatten)]
+    pub(crate) at: AtArg,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = ListFormat::Text)]
+    format: ListFormat,
+
+    /// Print help; with KIND, list its columns
+    #[arg(short, long)]
+    help: bool,
+}
+
+fn after_help() -> String {
+    let kinds: Vec<&str> = Kind::ALL.iter().map(|kind| kind.plural()).collect();
+    let kinds = wrap_text(&format!("Kinds: {}", kinds.join(", ")), 78).join("\n");
+    format!(
+        "{kinds}\n\nExamples:\n  kraftlens list partitions /var/lib/kafka --where 'offline and topic !~ test-*'\n  \
+         kraftlens list partitions /var/lib/kafka --count-by leader\n  \
+         kraftlens list acl:topic:payments /var/lib/kafka"
+    )
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum ListFormat {
+    /// Readable text; the layout may change
+    Text,
+    /// Comma-separated, for spreadsheets; null and empty look the same
+    Csv,
+    /// One JSON document: {"version": 2, "kind": KIND, "rows": [...]}
+    Json,
+    /// One JSON object per line, without the document around them
+    Jsonl,
+}
+
+/// Objects of one kind.
+#[derive(Clone)]
+struct KindParser;
+
+impl TypedValueParser for KindParser {
+    type Value = (Kind, Selector);
+
+    fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<Self::Value, clap::Error> {
+        // Elsewhere a bare word is a topic name; here it is a mistyped kind.
+        let text = value.to_str().filter(|text| text.contains(':') || Kind::from_name(text).is_some());
+        let query = text.and_then(|text| text.parse::<Selector>().ok());
+        let kind = Kind::ALL.iter().copied().find(|kind| query.as_ref().is_some_and(|query| query.targets(*kind)));
+        kind.zip(query).ok_or_else(|| {
+            let known = PossibleValuesParser::new(Kind::ALL.iter().map(|kind| kind.plural()));
+            let error = known.parse_ref(command, arg, value).err();
+            error.unwrap_or_else(|| clap::Error::new(ErrorKind::InvalidValue).with_cmd(command))
+        })
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        Some(Box::new(Kind::ALL.iter().map(|kind| PossibleValue::new(kind.plural()).help(kind.about()))))
+    }
+}
+
+pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    if args.help {
+        return help(args, console);
+    }
+    let Some((kind, query)) = &args.kind else {
+        return Err(usage("KIND is missing"));
+    };
+    // Validate the arguments before reading the input.
+    let request = match ListRequest::parse(args, *kind) {
+        Ok(request) => request,
+        Err(error) => return error.print_error(console),
+    };
+    let files = read_all_server_properties(&args.server_properties)?;
+    let (state, unlisted) = match kind {
+        Kind::Problem => super::check::state_with_problems(&args.path, &files, common)?,
+        _ => (common.read(&args.path)?, 0),
+    };
+    let state = common.leak_on_exit(state);
+    let derived = DerivedState::with_files(&state, &files).with_history();
+    let table = Table::from_derived(derived, *kind, common.secrets() == Secrets::Revealed);
+    let rows = print(&table, query, &request, args, console)?;
+    if let (Selector::Acls(resource, name), ListFormat::Text) = (query, args.format) {
+        console.show(&access_page(&Acls::from_image(state.image()), *resource, name))?;
+    }
+    console.out.flush()?;
+    let shows_offline = args.format == ListFormat::Text || args.filters.iter().any(|filter| filter.contains("offline"));
+    let note = match kind {
+        Kind::Problem if unlisted > 0 => {
+            format!("{} more problems with the same codes are not listed", Thousands(unlisted))
+        }
+        Kind::Topic | Kind::Partition | Kind::Broker if shows_offline => match stopped_cluster_note(state.image()) {
+            Some(note) => format!("{note}; --at last-healthy shows the state before"),
+            None => return Ok(Outcome::new(state.defects())),
+        },
+        Kind::EffectiveConfig | Kind::ConfigDifference => match describe_static_sources(table.derived(), &files) {
+            Some(note) => note,
+            None => return Ok(Outcome::new(state.defects())),
+        },
+        Kind::Acl if rows == 0 && !args.filters.is_empty() => {
+            "prefixed and wildcard ACLs may apply too: `kraftlens list acl:topic:NAME` shows all ACLs for a topic"
+                .to_owned()
+        }
+        _ => return Ok(Outcome::new(state.defects())),
+    };
+    writeln!(console.err, "kraftlens: {}", escape_sentence(&note))?;
+    Ok(Outcome::new(state.defects()))
+}
+
+/// Says where static configs come from, unless all brokers reported theirs.
+fn describe_static_sources(derived: &DerivedState<'_>, files: &[ServerProperties]) -> Option<String> {
+    let brokers = derived.state().image().cluster().brokers();
+    let mut notes = Vec::new();
+    for file in files {
+        let path = file.path.display();
+        notes.push(match file.node_id().filter(|id| brokers.contains_key(id)) {
+            Some(id) => format!("broker {id}: {path}"),
+            None => format!("{path} is ignored: its node.id is not that of a registered broker"),
+        });
+    }
+    let unknown: Vec<_> = brokers.keys().filter(|id| !derived.configs().knows_static_configs(**id)).collect();
+    if !unknown.is_empty() {
+        let brokers = if unknown.len() == 1 { "broker" } else { "brokers" };
+        notes.push(format!("unknown for {brokers} {}; add --server-properties FILE for each", join_and(&unknown)));
+    }
+    (!notes.is_empty()).then(|| format!("static configs: {}", notes.join("; ")))
+}
+
+/// Who may use a topic or a group, as far as the ACLs say.
+fn access_page(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Answered {
+    let mut page = Answered::default();
+    let operations = match resource {
+        AclResourceType::TOPIC => [("may read", AclOperation::READ), ("may write", AclOperation::WRITE)].as_slice(),
+        AclResourceType::GROUP => &[("may join", AclOperation::READ)],
+        _ => return page,
+    };
+    let row = |(label, operation): &(&str, AclOperation)| {
+        let principals = acls.allowed_principals(*operation, resource, name);
+        Line::new(*label, if principals.is_empty() { "no ACL allows it".to_owned() } else { principals.join(", ") })
+    };
+    page.line("", None);
+    page.rows(operations.iter().map(row).collect());
+    page.line(
+        "Users in super.users may do everything. Where no ACL applies, allow.everyone.if.no.acl.found decides.",
+        None,
+    );
+    page
+}
+
+/// The validated request.
+struct ListRequest {
+    filters: Vec<Filter>,
+    sort: Vec<(&'static Field, bool)>,
+    columns: Vec<&'static Field>,
+    count_by: Option<&'static Field>,
+}
+
+enum RequestError {
+    Filter(FilterError),
+    Field(&'static str, UnknownField),
+}
+
+impl ListRequest {
+    fn parse(args: &ListArgs, kind: Kind) -> Result<Self, RequestError> {
+        let field = |flag: &'static str, name: &str| {
+            kind.field(name.trim()).map_err(|missing| RequestError::Field(flag, missing))
+        };
+        let filters = args.filters.iter().map(|text| Filter::parse(text, kind));
+        let sort = args.sort.iter().map(|name| match name.trim().strip_prefix('-') {
+            Some(name) => Ok((field("--sort", name)?, true)),
+            None => Ok((field("--sort", name)?, false)),
+        });
+        let chosen = args.columns.iter().map(|name| field("--columns", name));
+        let mut columns = chosen.collect::<Result<Vec<_>, _>>()?;
+        if columns.is_empty() {
+            let all = args.format != ListFormat::Text;
+            columns = kind.fields().filter(|field| all || field.usual).collect();
+        }
+        Ok(Self {
+            filters: filters.collect::<Result<_, _>>().map_err(RequestError::Filter)?,
+            sort: sort.collect::<Result<_, _>>()?,
+            columns,
+            count_by: args.count_by.as_deref().map(|name| field("--count-by", name)).transpose()?,
+        })
+    }
+}
+
+impl RequestError {
+    /// Prints a syntax error with a marker under it.
+    fn print_error(self, console: &mut Console<'_>) -> CommandResult {
+        let hint = match self {
+            Self::Filter(error) => {
+                let (text, marks) = error.underline();
+                writeln!(console.err, "kraftlens: --where: {}", Escaped(&error.message))?;
+                writeln!(console.err, "  {text}\n  {marks}")?;
+                error.hint
+            }
+            Self::Field(flag, missing) => {
+                writeln!(console.err, "kraftlens: {flag}: {}", Escaped(&missing.to_string()))?;
+                Some(match missing.nearest {
+                    Some(name) => format!("did you mean {name}"),
+                    None => format!("`kraftlens list {} --help` shows the columns", missing.kind.plural()),
+                })
+            }
+        };
+        if let Some(hint) = hint {
+            writeln!(console.err, "hint: {}", Escaped(&hint))?;
+        }
+        Ok(Outcome::failed())
+    }
+}
+
+fn print(
+    table: &Table<'_>,
+    query: &Selector,
+    request: &ListRequest,
+    args: &ListArgs,
+    console: &mut Console<'_>,
+) -> io::Result<usize> {
+    let keep_going = |_| true;
+    let limit = args.limit.unwrap_or(usize::MAX);
+    let mut rows = select(table, table.rows(), &request.filters, &keep_going).unwrap_or_default();
+    if !matches!(query, Selector::Kind(_)) {
+        let mut cursor = table.cursor();
+        rows.retain(|row| {
+            cursor.seek(*row).is_some_and(|object| query.matches(&object.subject_as(object.id().clone())))
+        });
+    }
+    let sheet = |list, columns| TableWriter {
+        format: args.format,
+        document: [table.kind().plural(), list],
+        columns,
+        reveal: table.reveals_secrets(),
+    };
+    if let Some(field) = request.count_by {
+        let mut counts = count(table, &rows, field, &keep_going).unwrap_or_default();
+        counts.truncate(limit);
+        let columns = [
+            Column(field.name, field.value_type.element().unwrap_or(field.value_type)),
+            Column("count", FieldType::Number),
+        ];
+        let write = |page: &mut RowBuffer<'_>| {
+            while let Some((value, count)) = page.next_row(&counts) {
+                page.cell(|to| to.put(value));
+                page.cell(|to| to.scalar(&Value::Count(*count)));
+            }
+        };
+        return sheet("counts", &columns).print(counts.len(), &write, console).map(|()| counts.len());
+    }
+    if !request.sort.is_empty() {
+        rows = sort(table, rows, &request.sort, &keep_going).unwrap_or_default();
+    }
+    rows.truncate(limit);
+    let columns: Vec<Column> = request.columns.iter().map(|field| Column::from(*field)).collect();
+    let shared = |field: &Field| (field.same_per_topic, field.same_per_snapshot);
+    let runs: Vec<_> = request.columns.chunk_by(|one, next| shared(one) == shared(next)).collect();
+    let has_snapshot_fields =
+        !table.derived().has_history() && request.columns.iter().any(|field| field.same_per_snapshot);
+    let write = |page: &mut RowBuffer<'_>| {
+        let mut cursor = table.cursor();
+        let (mut topic, mut origin) = (None, None);
+        let mut written = vec![Default::default(); runs.len()];
+        while let Some(row) = page.next_row(&rows) {
+            let Some(object) = cursor.seek(*row) else { continue };
+            let same_topic = topic.is_some() && topic == object.id().topic();
+            topic = object.id().topic();
+            let same_snapshot = has_snapshot_fields && is_same_snapshot(origin.as_ref(), object.origin());
+            if has_snapshot_fields && !same_snapshot {
+                origin = object.origin().cloned();
+            }
+            if let Some(topic) = object.topic().filter(|_| !same_topic && request.sort.is_empty()) {
+                object.records().prefetch_partitions([topic]);
+            }
+            for (&run, written) in runs.iter().zip(&mut written) {
+                if run.first().is_some_and(|field| {
+                    (field.same_per_topic && same_topic) || (field.same_per_snapshot && same_snapshot)
+                }) {
+                    page.repeat_cells(written);
+                    continue;
+                }
+                written.start = page.position();
+                for field in run {
+                    page.cell(
+                        #[inline(always)]
+                        |to| field.write(object, Some(table.derived()), to),
+                    );
+                }
+                written.end = page.position();
+            }
+        }
+    };
+    sheet("rows", &columns).print(rows.len(), &write, console).map(|()| rows.len())
+}
+
+/// Whether two records are in the same snapshot.
+fn is_same_snapshot(one: Option<&Origin>, other: Option<&Origin>) -> bool {
+    one.zip(other).is_some_and(|(a, b)| {
+        (a.in_snapshot, a.offset, a.epoch, a.time) == (true, b.offset, b.epoch, b.time) && Arc::ptr_eq(&a.file, &b.file)
+    })
+}
+
+/// `list --help`, and `list KIND --help`.
+fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
+    let Some((kind, _)) = args.kind else {
+        let page = super::help::command_help(&crate::cli::command(), "list", true).unwrap_or_default();
+        console.out.write_all(page.as_bytes())?;
+        return Ok(Outcome::default());
+    };
+    writeln!(console.out, "{}: {}\n", kind.plural(), kind.about())?;
+    let fields: Vec<&Field> = kind.fields().collect();
+    let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, FieldType::Text));
+    let sheet = TableWriter { format: ListFormat::Text, document: ["", ""], columns: &columns, reveal: false };
+    let write = |page: &mut RowBuffer<'_>| {
+        while let Some(field) = page.next_row(&fields) {
+            let star = if field.usual { "*" } else { "" };
+            page.cell(|to| to.put(format!("{}{star}", field.name)));
+            page.cell(|to| to.put(field.value_type.to_string()));
+            page.cell(|to| to.put(field.unit));
+            page.cell(|to| to.put(field.description));
+        }
+    };
+    sheet.print(fields.len(), &write, console)?;
+    let legend = console.paint.text(Tone::Dim, "* shown by default in text output");
+    writeln!(console.out, "\n{legend}")?;
+    Ok(Outcome::default())
+}

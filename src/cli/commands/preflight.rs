@@ -1,0 +1,167 @@
+//! `preflight`: would an upgrade or the retirement of a controller work, and what blocks it.
+
+use crate::base::error::Result;
+use crate::cli::args::global::{AtArg, GlobalArgs};
+use crate::cli::args::node_config::{Voters, parse_voters, read_all_server_properties};
+use crate::cli::outcome::{CommandResult, Outcome, usage};
+use crate::cli::output::console::Console;
+use crate::cli::output::json;
+use crate::evidence::Subject;
+use crate::image::Image;
+use crate::kafka::levels;
+use crate::kafka::releases::Release;
+use crate::log::{STATIC_VOTERS, ServerProperties};
+use crate::predict::upgrade::{
+    KafkaVariant, Overrides, Preflight, Request, RetireKind, UpgradeType, VoterSource, preflight,
+};
+use crate::render;
+use clap::{Args, ValueEnum};
+use serde::Serialize;
+use std::path::PathBuf;
+
+/// Check whether an upgrade or a decommissioning would work
+///
+/// Predicts Kafka's answer. Every registered broker and controller counts, running or not. If patched Kafka, which
+/// ignores decommissioned controllers, would answer differently, both answers are shown. Static configs are checked
+/// against the target release.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens preflight /var/lib/kafka 4.0 --server-properties broker-1.properties
+  kraftlens preflight /var/lib/kafka 4.2 --decommission 3000
+  kraftlens preflight /var/lib/kafka 3.9 --downgrade")]
+pub(crate) struct PreflightArgs {
+    /// Directory, file or archive to read, or - for stdin
+    path: PathBuf,
+
+    /// Target release, metadata.version or feature levels
+    #[arg(required_unless_present_any = ["decommission", "unregister"], value_name = "RELEASE|FEATURE=LEVEL")]
+    wanted: Vec<String>,
+
+    /// First decommission this controller, on patched Kafka (repeatable)
+    #[arg(long, value_name = "ID")]
+    decommission: Vec<i32>,
+
+    /// First unregister this controller, on Kafka 4.4 or later (repeatable)
+    #[arg(long, value_name = "ID")]
+    unregister: Vec<i32>,
+
+    /// Ask for a downgrade
+    #[arg(long, requires = "wanted")]
+    downgrade: bool,
+
+    /// Check a downgrade that may lose metadata
+    #[arg(long = "unsafe", requires = "downgrade")]
+    unsafe_downgrade: bool,
+
+    /// Answer only for stock or only for patched Kafka
+    #[arg(long, value_enum, value_name = "KAFKA")]
+    reading: Option<VariantArg>,
+
+    /// Show each feature, who decides, and every node that blocks
+    #[arg(short, long)]
+    verbose: bool,
+
+    /// Kafka release of the active controller, such as 4.4
+    #[arg(long, value_name = "RELEASE", value_parser = parse_release)]
+    release: Option<Release>,
+
+    /// A node's file, to check its configs (once per node)
+    #[arg(long, value_name = "FILE")]
+    server_properties: Vec<PathBuf>,
+
+    /// The ids in controller.quorum.voters; `none` when it is not set
+    #[arg(long, value_name = "ID,...", value_parser = parse_voters)]
+    voters: Option<Voters>,
+
+    #[command(flatten)]
+    pub(crate) at: AtArg,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = PreflightFormat::Text)]
+    format: PreflightFormat,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Document<'a> {
+    copy: Subject,
+    #[serde(flatten)]
+    preflight: &'a Preflight,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum VariantArg {
+    /// Kafka as it is released
+    Stock,
+    /// Kafka that ignores decommissioned controllers
+    Patched,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum PreflightFormat {
+    /// Readable text; the layout may change
+    Text,
+    /// One JSON document
+    Json,
+}
+
+/// Reads a release whose ranges are known.
+pub(crate) fn parse_release(text: &str) -> std::result::Result<Release, String> {
+    let release: Release = text.parse().map_err(|e| format!("{e}"))?;
+    match levels::latest_production(release) {
+        Some(_) => Ok(release),
+        None => {
+            let newest = levels::releases_with_next().last().map(|(r, _)| r.to_string());
+            let newest = newest.unwrap_or_default();
+            Err(format!("expected a release from 3.0 to {newest}"))
+        }
+    }
+}
+
+pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let kind = match (args.downgrade, args.unsafe_downgrade) {
+        (false, _) => UpgradeType::Upgrade,
+        (true, false) => UpgradeType::SafeDowngrade,
+        (true, true) => UpgradeType::UnsafeDowngrade,
+    };
+    let mut request = Request::parse(&args.wanted, kind).map_err(|e| usage(e.to_string()))?;
+    request.retire.extend(args.decommission.iter().map(|id| (RetireKind::Decommission, *id)));
+    request.retire.extend(args.unregister.iter().map(|id| (RetireKind::Unregister, *id)));
+    let variants: &[KafkaVariant] = match args.reading {
+        Some(VariantArg::Stock) => &[KafkaVariant::Stock],
+        None if args.decommission.is_empty() => &[KafkaVariant::Stock, KafkaVariant::Patched],
+        Some(VariantArg::Patched) | None => &[KafkaVariant::Patched],
+    };
+    let files = read_all_server_properties(&args.server_properties)?;
+    let state = common.read(&args.path)?;
+    let voters = match &args.voters {
+        Some(Voters(ids)) => Some((ids.clone(), VoterSource::Named)),
+        None => static_voters(state.image(), &files)?,
+    };
+    let overrides = Overrides { release: args.release, voters, is_past_state: common.at.is_some() };
+    let preflight = preflight(&state, &request, &overrides, variants, &files);
+    match args.format {
+        PreflightFormat::Json => {
+            json::print(&Document { copy: Subject::new(&state, &args.path), preflight: &preflight }, console)?;
+        }
+        PreflightFormat::Text => console.show(&render::preflight(&preflight, args.verbose))?,
+    }
+    let mut outcome = Outcome::verdict(state.defects(), preflight.accepted.is_some() && !preflight.is_yes());
+    outcome.failed |= preflight.accepted.is_none();
+    Ok(outcome)
+}
+
+/// `controller.quorum.voters` from the leader's file, or else from the first file that sets it.
+fn static_voters(image: &Image, files: &[ServerProperties]) -> Result<Option<(Vec<i32>, VoterSource)>> {
+    let leader = image.quorum().leaders().last().map(|leader| leader.leader.0);
+    let file = files.iter().find(|file| leader.is_some() && file.node_id() == leader);
+    let file = file.or_else(|| files.iter().find(|file| file.get(STATIC_VOTERS).is_some()));
+    file.map(|file| Ok((file.static_voters()?, VoterSource::Config(file.path.clone())))).transpose()
+}
+
+#[cfg(test)]
+#[test]
+fn schema_matches_types() {
+    crate::cli::json_schemas::check_schema::<Document<'_>>("preflight");
+}

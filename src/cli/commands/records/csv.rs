@@ -1,0 +1,40 @@
+//! `--format csv`: one row per record. Damage is reported on stderr.
+
+use super::jsonl::LineCache;
+use super::walk::RecordFormatter;
+use crate::base::text::{Rfc3339, escape};
+use crate::cli::follow::describe_divergence;
+use crate::cli::output::table::add_csv_row;
+use crate::log::Divergence;
+use crate::render::records::{NoHighlight, RecordContext, RecordLine, record_type_label};
+
+pub(super) const HEADER: &str = "offset,epoch,time,applied,type,object,value";
+
+pub(super) struct CsvFormatter {
+    pub(super) reveal: bool,
+}
+
+impl RecordFormatter for CsvFormatter {
+    fn fork(&self) -> Box<dyn RecordFormatter> {
+        Box::new(Self { ..*self })
+    }
+
+    fn record(&self, step: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
+        let value =
+            RecordLine { context: step, reveal: self.reveal, highlighter: NoHighlight, value_only: true }.to_string();
+        let cells = [
+            step.offset.to_string(),
+            step.batch.header().epoch.to_string(),
+            if step.time.0 < 0 { String::new() } else { Rfc3339(step.time).to_string() },
+            step.batch.is_applicable().to_string(),
+            record_type_label(step),
+            escape(&step.subject().notation()).into_owned(),
+            value.trim().trim_start_matches("= ").to_owned(),
+        ];
+        add_csv_row(cells, out);
+    }
+
+    fn diverged(&mut self, diverged: &Divergence, out: &mut String) {
+        add_csv_row(["", "", "", "", "", "", &escape(&describe_divergence(diverged))], out);
+    }
+}

@@ -1,0 +1,281 @@
+//! `--format dump-log`: the output of kafka-dump-log 4.4.0 with `--cluster-metadata-decoder`, byte for byte.
+//!
+//! Where that tool crashes, this one continues and prints a line starting with [`NOTE_PREFIX`], a prefix Kafka never uses.
+// Kafka: DumpLogSegments.
+
+use super::jsonl::LineCache;
+use super::walk::RecordFormatter;
+use crate::base::ids::Offset;
+use crate::base::problem::Defect;
+use crate::base::text::{Append as _, Escaped, escape};
+use crate::cli::follow::describe_divergence;
+use crate::log::{Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind, TimestampType};
+use crate::record::json::{JsonWriter, begin_record};
+use crate::record::schema::Schemas;
+use crate::record::{ControlRecord, ControlRecordError, Frame, JsonTemplate, Text, dynamic};
+use crate::render::records::{RecordContext, redaction};
+use std::fmt;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The prefix of lines that kafka-dump-log does not print.
+const NOTE_PREFIX: &str = "kraftlens: ";
+
+pub(super) struct DumpLogFormatter {
+    reveal: bool,
+    /// Whether output goes to a terminal, so that control characters must be escaped.
+    is_terminal: bool,
+    /// Whether kafka-dump-log would have died by now.
+    has_kafka_failed: AtomicBool,
+}
+
+impl DumpLogFormatter {
+    pub(super) fn new(reveal: bool, is_terminal: bool) -> Self {
+        Self { reveal, is_terminal, has_kafka_failed: AtomicBool::new(false) }
+    }
+
+    /// Reports an error that is fatal to kafka-dump-log. The first one notes that the tool ends there.
+    fn report_fatal(&self, message: impl fmt::Display, out: &mut String) {
+        let end = if self.has_kafka_failed.swap(true, Ordering::Relaxed) { "" } else { "; kafka-dump-log ends here" };
+        out.push_str(&format!("{NOTE_PREFIX}{message}{end}\n"));
+    }
+
+    fn display_path(&self, path: &Path) -> String {
+        let path = path.to_string_lossy();
+        match self.is_terminal {
+            true => Escaped(&path).to_string(),
+            false => path.into_owned(),
+        }
+    }
+
+    /// Appends JSON that may contain input text, escaping it on a terminal.
+    fn write_json(&self, out: &mut String, write: impl FnOnce(&mut String)) {
+        if self.is_terminal {
+            let mut json = String::new();
+            write(&mut json);
+            out.push_str(&escape_json_for_terminal(&json));
+        } else {
+            write(out);
+        }
+    }
+
+    fn write_payload(&self, batch: &Batch<'_>, offset: Offset, value: Option<&[u8]>, out: &mut String) {
+        let value = value.unwrap_or_default();
+        out.push_str(" payload: ");
+        if let Ok(frame) = Frame::parse(value)
+            && let Some(plan) = JsonTemplate::for_frame(&frame)
+        {
+            let before = out.len();
+            begin_record(plan.schema, plan.version, out);
+            match plan.write(frame.body, out) {
+                Some(_) => return out.push_str("}\n"),
+                None => out.truncate(before),
+            }
+        }
+        match crate::record::decode_as_kafka(Schemas::builtin(), value) {
+            Ok(record) => {
+                let key = record.frame.api_key;
+                if !self.reveal && redaction::hides_value(batch.has_valid_crc(), Some(key), value) {
+                    out.push_str(redaction::REDACTED);
+                } else {
+                    let json = JsonWriter { exact: false, redact: redaction::redactor(self.reveal, key) };
+                    self.write_json(out, |out| json.record(&record, out));
+                }
+            }
+            Err(refusal) => out.push_str(&format!("Error at {offset}, skipping. {refusal}")),
+        }
+        out.push('\n');
+    }
+
+    fn write_control(&self, record: &Record<'_>, out: &mut String) {
+        let (key, value) = (record.key().unwrap_or_default(), record.value().unwrap_or_default());
+        let read = crate::record::read_control_with(key, value, &mut ());
+        let name = match read.map(|reading| (reading.type_id, reading.record)) {
+            Err(fault) => return self.report_bad_control_record(&fault, out),
+            Ok((_, ControlRecord::Abort { coordinator_epoch: n })) => {
+                return out.push_str(&format!(" endTxnMarker: ABORT coordinatorEpoch: {n}\n"));
+            }
+            Ok((_, ControlRecord::Commit { coordinator_epoch: n })) => {
+                return out.push_str(&format!(" endTxnMarker: COMMIT coordinatorEpoch: {n}\n"));
+            }
+            Ok((type_id, ControlRecord::Unknown { .. })) => {
+                return out.push_str(&format!(" controlType: UNKNOWN({type_id})\n"));
+            }
+            Ok((_, ControlRecord::LeaderChange(_))) => "LeaderChange:",
+            Ok((_, ControlRecord::SnapshotHeader(_))) => "SnapshotHeader",
+            Ok((_, ControlRecord::SnapshotFooter(_))) => "SnapshotFooter",
+            Ok((_, ControlRecord::KRaftVersion(_))) => "KRaftVersion",
+            Ok((_, ControlRecord::Voters(_))) => "KRaftVoters",
+        };
+        match dynamic::decode_control(Schemas::builtin(), key, value) {
+            Ok(Some(control)) => {
+                out.add(" ").add(name).add(" ");
+                self.write_json(out, |out| JsonWriter::default().fields(&control.data, out));
+                out.push('\n');
+            }
+            Ok(None) => out.push('\n'),
+            Err(fault) => self.report_bad_control_record(&fault, out),
+        }
+    }
+
+    /// Reports a control record on which Kafka crashes mid-line.
+    fn report_bad_control_record(&self, fault: &ControlRecordError, out: &mut String) {
+        out.push('\n');
+        self.report_fatal(fault, out);
+    }
+}
+
+fn length(bytes: Option<&[u8]>) -> i64 {
+    bytes.map_or(-1, |bytes| bytes.len() as i64)
+}
+
+/// Kafka's name for the batch's timestamp type.
+fn timestamp_type_name(batch: &Batch<'_>) -> &'static str {
+    match (batch.header().magic, batch.header().timestamp_type()) {
+        (0, _) => "NoTimestampType",
+        (_, TimestampType::CreateTime) => "CreateTime",
+        (_, TimestampType::LogAppendTime) => "LogAppendTime",
+    }
+}
+
+/// Escapes text for a terminal, but keeps backslashes because they are JSON escapes.
+fn escape_json_for_terminal(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    for part in text.split_inclusive('\\') {
+        let (plain, slash) = match part.strip_suffix('\\') {
+            Some(plain) => (plain, "\\"),
+            None => (part, ""),
+        };
+        out.push_str(&escape(plain));
+        out.push_str(slash);
+    }
+    out
+}
+
+impl RecordFormatter for DumpLogFormatter {
+    fn fork(&self) -> Box<dyn RecordFormatter> {
+        Box::new(Self::new(self.reveal, self.is_terminal))
+    }
+
+    fn file(&mut self, file: &LogFile, out: &mut String) {
+        let path = file.path();
+        out.add("Dumping ").add(&self.display_path(path)).add("\n");
+        // Kafka uses the name alone.
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if name == "bootstrap.checkpoint" {
+            return out.push_str("KRaft bootstrap snapshot\n");
+        }
+        let named_offset = name.strip_suffix(".log").and_then(|stem| stem.split('.').next()?.parse::<i64>().ok());
+        match (named_offset, file.kind()) {
+            (Some(base), _) => out.push_str(&format!("Log starting offset: {base}\n")),
+            (None, FileKind::Segment { base }) => out.push_str(&format!("Log starting offset: {base}\n")),
+            (None, FileKind::Snapshot { end, epoch }) => {
+                out.push_str(&format!("Snapshot end offset: {end}, epoch: {epoch}\n"));
+            }
+            (None, FileKind::Bootstrap | FileKind::UnnamedSnapshot { .. }) => {
+                self.report_fatal("a snapshot whose name has no end offset", out);
+            }
+        }
+    }
+
+    fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
+        let header = batch.header();
+        if header.magic < 2 {
+            // Kafka: the offset of a compressed message is that of its last record.
+            out.push_str(&format!("offset: {}", header.base_offset));
+        } else {
+            out.push_str(&format!(
+                "baseOffset: {} lastOffset: {} count: {} baseSequence: {} lastSequence: {} \
+                 producerId: {} producerEpoch: {} partitionLeaderEpoch: {} isTransactional: {} \
+                 isControl: {} deleteHorizonMs: ",
+                header.base_offset,
+                header.last_offset(),
+                header.count,
+                header.base_sequence,
+                header.last_sequence(),
+                header.producer_id,
+                header.producer_epoch,
+                header.epoch,
+                header.is_transactional(),
+                header.is_control(),
+            ));
+            match header.delete_horizon() {
+                Some(time) => out.push_str(&format!("OptionalLong[{time}]")),
+                None => out.push_str("OptionalLong.empty"),
+            }
+        }
+        out.push_str(&format!(
+            " position: {} {}: {} size: {} magic: {} compresscodec: {} crc: {} isvalid: {}\n",
+            batch.position(),
+            timestamp_type_name(batch),
+            header.max_timestamp,
+            header.length,
+            header.magic,
+            header.codec(),
+            header.crc,
+            batch.has_valid_crc(),
+        ));
+        if matches!(header.codec(), Codec::Unknown(_)) {
+            self.report_fatal(format_args!("codec {} of the line above", header.codec()), out);
+        }
+        if header.magic < 2 {
+            out.push_str(&format!("{NOTE_PREFIX}records of magic {} are not read here\n", header.magic));
+        }
+    }
+
+    fn record(&self, step: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
+        let (batch, record) = (step.batch, step.record);
+        out.add("| offset: ").number(record.offset().0).add(" ").add(timestamp_type_name(batch));
+        out.add(": ").number(record.timestamp().0).add(" keySize: ").number(length(record.key()));
+        out.add(" valueSize: ").number(length(record.value())).add(" sequence: ");
+        out.number(batch.header().sequence(record.offset_delta())).add(" headerKeys: [");
+        let hidden = !self.reveal && !batch.has_valid_crc();
+        for (n, (key, _)) in record.headers().enumerate() {
+            out.push_str(if n > 0 { "," } else { "" });
+            let key = Text::new(key).to_str();
+            match self.is_terminal {
+                _ if hidden => out.push_str(redaction::REDACTED),
+                true => out.push_str(&escape(&key)),
+                false => out.push_str(&key),
+            }
+        }
+        out.push(']');
+        match batch.header().is_control() {
+            true => self.write_control(record, out),
+            false => self.write_payload(batch, record.offset(), record.value(), out),
+        }
+    }
+
+    fn fault(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
+        match fault.kind {
+            // Already reported with the batch.
+            _ if matches!(batch.header().codec(), Codec::Unknown(_)) => {}
+            // The batch may just exceed our size limit, so Kafka might still read it.
+            RecordErrorKind::NotDecompressed => out.push_str(&format!("{NOTE_PREFIX}{fault}\n")),
+            _ => self.report_fatal(fault, out),
+        }
+    }
+
+    fn defect(&mut self, _: &Defect, _: &mut String) {}
+
+    fn file_end(&mut self, file: &LogFile, tail: &[u8], out: &mut String) {
+        if tail.is_empty() {
+            return;
+        }
+        // Kafka: FileLogInputStream stops silently if the tail is too short for a magic or the batch is truncated.
+        let size = tail.get(8..12).and_then(|b| Some(i32::from_be_bytes(*b.first_chunk()?)));
+        let quiet = match size {
+            Some(size) if tail.len() >= 18 => size >= 14 && (size as u64).saturating_add(12) > tail.len() as u64,
+            _ => true,
+        };
+        if !quiet {
+            self.report_fatal(format_args!("no batch at position {}", file.scanned_to()), out);
+        }
+        let name = self.display_path(file.path().file_name().unwrap_or_default().as_ref());
+        out.push_str(&format!("Found {} invalid bytes at the end of {name}\n", tail.len()));
+    }
+
+    fn diverged(&mut self, diverged: &Divergence, out: &mut String) {
+        out.add(NOTE_PREFIX).add(&describe_divergence(diverged)).add("\n");
+    }
+}

@@ -1,0 +1,75 @@
+//! `--follow`: prints records as they are appended.
+
+use super::select::RecordFilter;
+use super::walk::{AppendedBatches, Printer, walk_appended};
+use crate::base::problem::Defects;
+use crate::cli::follow::FollowSession;
+use crate::cli::outcome::Failure;
+use crate::image::{LiveUpdate, NoObserver};
+use crate::log::{Log, Moment};
+use crate::render::records::transactions::Transactions;
+use std::ops::Range;
+use std::sync::Arc;
+
+/// Prints new records until following ends, and returns the defects found.
+pub(super) fn follow(
+    session: &mut FollowSession,
+    selection: &RecordFilter,
+    mut transactions: Transactions,
+    printer: &mut Printer<'_>,
+) -> Result<Defects, Failure> {
+    let mut defects = Defects::default();
+    session.followed.read(NoObserver);
+    printer.out.flush()?;
+    let end = match selection.to {
+        Some(Moment::Offset(offset)) => Some(offset),
+        Some(Moment::Time(_)) | None => None,
+    };
+    while !session.is_past(end) {
+        let last = last_file(session.followed.log());
+        let defect_count = session.followed.log().defects().stored().len();
+        let Some(update) = session.next_update()? else { break };
+        let log = Arc::clone(session.followed.log());
+        let (batches, before, last, defect_count) = match update {
+            LiveUpdate::Appended { batches, .. } => {
+                let before = session.followed.image().clone();
+                session.followed.read(NoObserver);
+                transactions = transactions.scan_more(batches_in(&log, &batches));
+                (batches, before, last, defect_count)
+            }
+            LiveUpdate::Diverged(divergence) => {
+                if divergence.is_loss() {
+                    printer.emit(|form, out| form.diverged(&divergence, out))?;
+                }
+                session.followed.read(NoObserver);
+                let new = log.batches().filter(|b| !b.in_snapshot());
+                let new = new.filter(|batch| batch.header().base_offset >= divergence.offset);
+                let first = new.map(|batch| batch.index()).next();
+                let batches = first.unwrap_or(log.batch_count())..log.batch_count();
+                transactions = Transactions::default().scan_more(batches_in(&log, &batches));
+                (batches, session.followed.image().clone(), None, 0)
+            }
+        };
+        let appended = AppendedBatches {
+            log: &log,
+            before: &before,
+            batches,
+            last,
+            defects: log.defects().stored().get(defect_count..).unwrap_or_default(),
+        };
+        defects.extend(walk_appended(&appended, selection, &transactions, printer)?.defects);
+        printer.out.flush()?;
+    }
+    defects.extend(session.followed.log().defects().clone());
+    Ok(defects)
+}
+
+fn batches_in<'l>(log: &'l Log, batches: &Range<usize>) -> impl Iterator<Item = crate::log::Batch<'l>> {
+    batches.clone().filter_map(|index| log.batch(index))
+}
+
+/// The path of the last segment.
+fn last_file(log: &Log) -> Option<Arc<std::path::Path>> {
+    let file = log.segments().last()?;
+    Some(Arc::clone(file.path()))
+}

@@ -1,0 +1,482 @@
+//! `--format jsonl`: one line per batch, record and defect. See docs/json.md.
+
+use super::raw;
+use super::walk::RecordFormatter;
+use crate::base::ids::{Timestamp, Uuid};
+use crate::base::problem::Defect;
+use crate::base::text::Append as _;
+use crate::image::DecodedRecord;
+use crate::log::{Batch, Divergence, LogFile, RecordError};
+use crate::model::{Fields, problem_fields};
+use crate::record::dynamic::{self, Struct, Value};
+use crate::record::json::{JsonWriter, RedactFn, add_string};
+use crate::record::schema::{self, Schemas};
+use crate::record::{
+    ControlRecord, Frame, JsonTemplate, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text,
+};
+use crate::render::records::redaction::{self, REDACTED, hides_field};
+use crate::render::records::{RecordContent, RecordContext, unknown_tags};
+use std::fmt::Display;
+
+pub(super) struct JsonlFormatter {
+    reveal: bool,
+    raw: bool,
+    /// The current file's path, as a JSON string.
+    file: String,
+}
+
+impl JsonlFormatter {
+    pub(super) fn new(reveal: bool, raw: bool) -> Self {
+        Self { reveal, raw, file: String::new() }
+    }
+}
+
+/// Cached parts of the previous line, which the next line in the batch usually repeats.
+#[derive(Default)]
+pub(super) struct LineCache {
+    /// The keys from `epoch` to `version`, cached by timestamp, apiKey and version.
+    head: Memo<(Timestamp, i16, i16)>,
+    /// The key `object` of a partition up to its number, cached by topic id.
+    topic: Memo<Uuid>,
+    /// The absent fields, cached by apiKey, version and tags.
+    absent: Memo<(i16, i16, u32)>,
+}
+
+#[derive(Default)]
+struct Memo<K>(Option<K>, String);
+
+impl<K: PartialEq> Memo<K> {
+    /// Returns the cached text, calling `write` first if `key` is `None` or has changed.
+    fn text(&mut self, key: Option<K>, write: impl FnOnce(&mut String)) -> &str {
+        if key.is_none() || key != self.0 {
+            self.1.clear();
+            write(&mut self.1);
+            self.0 = key;
+        }
+        &self.1
+    }
+}
+
+impl RecordFormatter for JsonlFormatter {
+    fn fork(&self) -> Box<dyn RecordFormatter> {
+        Box::new(Self { file: self.file.clone(), ..*self })
+    }
+
+    fn file(&mut self, file: &LogFile, _: &mut String) {
+        self.file.clear();
+        add_string(&mut self.file, &file.path().to_string_lossy());
+    }
+
+    fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
+        let header = batch.header();
+        let is_crc_wrong = !batch.has_valid_crc();
+        out.add("{\"kind\":\"batch\",\"file\":").add(&self.file).add(",\"position\":").number(batch.position().0);
+        out.add(",\"baseOffset\":").number(header.base_offset.0).add(",\"lastOffset\":").number(header.last_offset().0);
+        out.add(",\"epoch\":").number(header.epoch.0).add(",\"time\":");
+        add_time(out, header.max_timestamp);
+        out.push_str(&format!(
+            ",\"inSnapshot\":{},\"magic\":{},\"size\":{},\"count\":{},\"codec\":\"{}\",\
+             \"control\":{},\"transactional\":{},\"timestampType\":\"{}\",\"baseTimestamp\":{},\
+             \"maxTimestamp\":{},\"deleteHorizon\":{},\"producerId\":{},\"producerEpoch\":{},\
+             \"baseSequence\":{},\"crc\":{},\"crcValid\":{},\"computedCrc\":{},\"trusted\":{},\
+             \"applied\":{}",
+            batch.in_snapshot(),
+            header.magic,
+            header.length,
+            header.count,
+            header.codec(),
+            header.is_control(),
+            header.is_transactional(),
+            header.timestamp_type(),
+            header.base_timestamp,
+            header.max_timestamp,
+            or_null(header.delete_horizon()),
+            header.producer_id,
+            header.producer_epoch,
+            header.base_sequence,
+            header.crc,
+            !is_crc_wrong,
+            or_null(is_crc_wrong.then(|| batch.computed_crc())),
+            batch.is_trusted(),
+            batch.is_applicable(),
+        ));
+        if self.raw {
+            raw::header_json(batch, out);
+        }
+        out.push_str("}\n");
+    }
+
+    fn record(&self, step: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String) {
+        RecordLine { step, reveal: self.reveal }.write(&self.file, cache, out);
+        if self.raw {
+            raw::record_json(step, self.reveal, out);
+        }
+        out.push_str("}\n");
+    }
+
+    fn fault(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
+        let position = if batch.is_decompressed() { batch.position() } else { fault.position };
+        out.push_str(&format!(
+            "{{\"kind\":\"fault\",\"file\":{},\"position\":{position},\"batchPosition\":{},\"index\":{},\
+             \"length\":{},\"fault\":",
+            self.file,
+            batch.position(),
+            fault.index,
+            or_null(fault.length),
+        ));
+        add_string(out, &fault.to_string());
+        out.push_str("}\n");
+    }
+
+    fn defect(&mut self, defect: &Defect, out: &mut String) {
+        let write_fields = Fields::new().with("kind", "problem").chain(problem_fields(defect, None));
+        // Fields always serialize.
+        out.add(&serde_json::to_string(&write_fields).unwrap_or_default()).add("\n");
+    }
+
+    fn file_end(&mut self, _: &LogFile, _: &[u8], _: &mut String) {}
+
+    fn diverged(&mut self, diverged: &Divergence, out: &mut String) {
+        let (offset, begins) = (diverged.offset, or_null(diverged.new_start));
+        out.push_str(&format!("{{\"kind\":\"cut\",\"offset\":{offset},\"begins\":{begins}}}\n"));
+    }
+}
+
+fn or_null(value: Option<impl Display>) -> String {
+    value.map_or_else(|| "null".to_owned(), |value| value.to_string())
+}
+
+fn add_time(out: &mut String, time: Timestamp) {
+    match time.0 {
+        ..0 => out.add("null"),
+        _ => out.add("\"").time(time).add("\""),
+    };
+}
+
+/// `,"applied":true`.
+fn add_bool(out: &mut String, key: &str, value: bool) {
+    out.add(key).add(if value { "true" } else { "false" });
+}
+
+/// A record's line, without the closing brace.
+struct RecordLine<'s, 'w, 'l> {
+    step: &'s RecordContext<'w, 'l>,
+    reveal: bool,
+}
+
+fn control_name(reading: &ParsedControlRecord<'_>) -> Option<&'static str> {
+    Some(match reading.record {
+        ControlRecord::Abort { .. } => "ABORT",
+        ControlRecord::Commit { .. } => "COMMIT",
+        ControlRecord::LeaderChange(_) => "LEADER_CHANGE",
+        ControlRecord::SnapshotHeader(_) => "SNAPSHOT_HEADER",
+        ControlRecord::SnapshotFooter(_) => "SNAPSHOT_FOOTER",
+        ControlRecord::KRaftVersion(_) => "KRAFT_VERSION",
+        ControlRecord::Voters(_) => "KRAFT_VOTERS",
+        ControlRecord::Unknown { .. } => return None,
+    })
+}
+
+impl RecordLine<'_, '_, '_> {
+    fn write(&self, file: &str, cache: &mut LineCache, out: &mut String) {
+        let RecordContext { batch, record, content, transaction: within, offset, .. } = self.step;
+        let position = if batch.is_decompressed() { batch.position() } else { record.reference().position() };
+        let value = record.value().unwrap_or_default();
+        let frame = Frame::parse(value).ok();
+        let key = frame.map(|frame| frame.api_key);
+        let is_control = batch.header().is_control();
+        let trusted = batch.has_valid_crc();
+        let hidden = !self.reveal
+            && match content {
+                RecordContent::Data(_) => redaction::hides_value(trusted, key, value),
+                RecordContent::External(given) => {
+                    given.dynamic().is_none_or(|decoded| redaction::hides_external(trusted, decoded))
+                }
+                RecordContent::Control(_) => false,
+            };
+        out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
+        out.add(",\"offset\":").number(offset.0).add(",\"offsetInFile\":").number(record.offset().0);
+        let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp(), frame.api_key, frame.version));
+        out.push_str(cache.head.text(cache_key, |out| self.write_head(frame, out)));
+        match content.record() {
+            _ if hidden => {}
+            // A snapshot has the partitions of a topic in a row, and their names differ only in the last digits.
+            Some(MetadataRecord::Partition(partition)) if partition.partition_id >= 0 => {
+                let topic = cache.topic.text(Some(partition.topic_id), |out| {
+                    self.write_object(out);
+                    out.truncate(out.rfind('-').unwrap_or_default());
+                });
+                out.add(topic).add("-").number(partition.partition_id).push('"');
+            }
+            _ => self.write_object(out),
+        }
+        if let Some(within) = within {
+            out.push_str(",\"transaction\":{\"name\":");
+            match &within.name {
+                Some(name) => add_string(out, name),
+                None => out.push_str("null"),
+            }
+            out.add(",\"state\":\"").add(within.outcome.name()).add("\"}");
+        }
+        self.write_envelope(out, is_control);
+        if let RecordContent::Data(Ok(ParsedRecord { frame, .. })) = content
+            && let Some(plan) = JsonTemplate::for_frame(frame)
+        {
+            let before = out.len();
+            if let Some(tags) = plan.write(frame.body, out.add(",\"data\":")) {
+                let write = |out: &mut String| write_absent_fields(&plan.schema.layout, plan.version, tags, out);
+                return out.push_str(cache.absent.text(Some((frame.api_key, frame.version, tags)), write));
+            }
+            out.truncate(before);
+        }
+        match content {
+            RecordContent::Data(content) => self.write_data(out, content, value, key, hidden),
+            RecordContent::External(record) => self.write_decoded(out, record, hidden),
+            RecordContent::Control(Ok(reading)) => self.write_control(out, reading, value),
+            RecordContent::Control(Err(fault)) => {
+                add_string(out.add(",\"fault\":"), &fault.to_string());
+                self.write_value(out, self.hides_control_bytes());
+            }
+        }
+    }
+
+    fn write_object(&self, out: &mut String) {
+        let object = self.step.subject().notation();
+        if !object.is_empty() {
+            add_string(out.add(",\"object\":"), &object);
+        }
+    }
+
+    /// Writes the keys from `epoch` to `version`.
+    fn write_head(&self, frame: Option<Frame<'_>>, out: &mut String) {
+        let RecordContext { batch, record, content, time, .. } = self.step;
+        let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header().is_control());
+        let epoch = match batch.file().kind().epoch() {
+            Some(epoch) if batch.in_snapshot() => epoch,
+            _ => batch.header().epoch,
+        };
+        out.add(",\"epoch\":").number(epoch.0).add(",\"time\":");
+        add_time(out, *time);
+        out.add(",\"timestamp\":").number(record.timestamp().0);
+        add_bool(out, ",\"inSnapshot\":", batch.in_snapshot());
+        add_bool(out, ",\"control\":", is_control);
+        add_bool(out, ",\"trusted\":", batch.is_trusted());
+        add_bool(out, ",\"applied\":", batch.is_applicable());
+        let (name, code, number) = match content {
+            RecordContent::Data(_) | RecordContent::External(_) => {
+                let schema = key.and_then(|key| batch.log().schemas().metadata(key));
+                (schema.map(|schema| schema.kafka_name()), ",\"apiKey\":", key)
+            }
+            RecordContent::Control(read) => {
+                let kind = crate::record::control_type(record.key().unwrap_or_default());
+                (read.as_ref().ok().and_then(control_name), ",\"controlType\":", kind.ok())
+            }
+        };
+        match name {
+            Some(name) => out.add(",\"type\":\"").add(name).add("\""),
+            None => out.add(",\"type\":null"),
+        };
+        add_number(out, code, number);
+        if !is_control {
+            add_number(out, ",\"version\":", frame.map(|frame| frame.version));
+        }
+    }
+
+    /// Whether to redact bytes outside any known field.
+    fn hides_bytes(&self, key: Option<i16>) -> bool {
+        !self.reveal && redaction::hides_bytes(self.step.batch.has_valid_crc(), key)
+    }
+
+    fn hides_control_bytes(&self) -> bool {
+        !self.reveal && redaction::hides_control_bytes(self.step.batch, self.step.record)
+    }
+
+    /// Writes the key, attributes, timestamp delta and headers if present. Metadata records normally have none.
+    fn write_envelope(&self, out: &mut String, is_control: bool) {
+        let record = self.step.record;
+        let hidden = !self.reveal && !self.step.batch.has_valid_crc();
+        if !is_control && let Some(key) = record.key() {
+            add_bytes(out.add(",\"key\":"), key, hidden);
+        }
+        if record.attributes() != 0 {
+            out.add(",\"attributes\":").number(record.attributes());
+        }
+        if record.timestamp_delta() != 0 {
+            out.add(",\"timestampDelta\":").number(record.timestamp_delta());
+        }
+        let mut headers = record.headers().peekable();
+        if headers.peek().is_none() {
+            return;
+        }
+        if hidden {
+            out.add(",\"headers\":\"").add(REDACTED).add("\"");
+            return;
+        }
+        let mut separator = ",\"headers\":[";
+        for (key, value) in headers {
+            out.add(separator).push_str("{\"key\":");
+            separator = ",";
+            UNREDACTED.value(Value::Text(Text::new(key)), out);
+            out.push_str(",\"value\":");
+            UNREDACTED.value(value.map_or(Value::Null, Value::Bytes), out);
+            out.push('}');
+        }
+        out.push(']');
+    }
+
+    fn write_data(
+        &self,
+        out: &mut String,
+        content: &Result<ParsedRecord<'_>, ParseError<'_>>,
+        value: &[u8],
+        key: Option<i16>,
+        hidden: bool,
+    ) {
+        let hides_bytes = self.hides_bytes(key);
+        let fault = match content {
+            Ok(_) => None,
+            Err(ParseError::Leftover(_, _, left)) => {
+                add_bytes(out.add(",\"leftover\":"), left, hides_bytes);
+                Some(format!("{} bytes left over", left.len()))
+            }
+            Err(ParseError::Frame(fault)) => Some(fault.to_string()),
+            Err(ParseError::UnknownType(_)) => Some("unknown type".to_owned()),
+            Err(ParseError::UnknownVersion(_)) => Some("unknown version".to_owned()),
+            Err(ParseError::Body(_, fault)) => Some(format!("{fault}, at byte {} of the value", fault.position)),
+        };
+        if let Some(fault) = &fault {
+            add_string(out.add(",\"fault\":"), fault);
+        }
+        if hidden && matches!(content, Ok(_) | Err(ParseError::Leftover(..))) {
+            out.add(",\"data\":\"").add(REDACTED).add("\"");
+            return;
+        }
+        match dynamic::decode(Schemas::builtin(), value) {
+            Ok(record) => {
+                let hide = redaction::redactor(self.reveal, record.frame.api_key);
+                JsonWriter { exact: true, redact: hide }.fields(&record.data, out.add(",\"data\":"));
+                write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tags(), out);
+                if !matches!(content, Ok(reading) if reading.unknown_tags == 0) {
+                    write_unknown_tags(&record.data, hides_bytes, out);
+                }
+            }
+            Err(_) => self.write_value(out, hides_bytes),
+        }
+    }
+
+    /// Writes a record decoded with a user-supplied or assumed schema.
+    fn write_decoded(&self, out: &mut String, record: &DecodedRecord<'_>, hidden: bool) {
+        let Some(decoded) = record.dynamic() else {
+            return;
+        };
+        let hides_bytes = self.hides_bytes(Some(decoded.frame.api_key));
+        let fault = match record {
+            DecodedRecord::Assumed(..) => {
+                Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
+            }
+            DecodedRecord::Incompatible(_, fault) => Some(format!("not applied: {fault}")),
+            DecodedRecord::Leftover(_) => {
+                let left = decoded.leftover;
+                add_bytes(out.add(",\"leftover\":"), left, hides_bytes);
+                Some(format!("{} bytes left over", left.len()))
+            }
+            _ => None,
+        };
+        if let Some(fault) = &fault {
+            add_string(out.add(",\"fault\":"), fault);
+        }
+        match hidden {
+            true => {
+                out.add(",\"data\":\"").add(REDACTED).add("\"");
+            }
+            false => write_fields(out, &decoded.data, (!self.reveal).then_some(hides_field), hides_bytes),
+        }
+    }
+
+    fn write_control(&self, out: &mut String, reading: &ParsedControlRecord<'_>, value: &[u8]) {
+        let hides_bytes = self.hides_control_bytes();
+        if !reading.leftover.is_empty() {
+            add_bytes(out.add(",\"leftover\":"), reading.leftover, hides_bytes);
+        }
+        match reading.record {
+            ControlRecord::Abort { coordinator_epoch } | ControlRecord::Commit { coordinator_epoch } => {
+                out.add(",\"data\":{\"coordinatorEpoch\":").number(coordinator_epoch).add("}");
+            }
+            ControlRecord::Unknown { .. } => self.write_value(out.add(",\"fault\":\"unknown type\""), hides_bytes),
+            _ => {
+                let key = self.step.record.key().unwrap_or_default();
+                match dynamic::decode_control(Schemas::builtin(), key, value) {
+                    Ok(Some(control)) => {
+                        write_fields(out, &control.data, (!self.reveal).then_some(hides_field), hides_bytes);
+                    }
+                    _ => self.write_value(out, hides_bytes),
+                }
+            }
+        }
+    }
+
+    /// Writes the undecoded value.
+    fn write_value(&self, out: &mut String, hidden: bool) {
+        out.push_str(",\"value\":");
+        match self.step.record.value() {
+            Some(value) => add_bytes(out, value, hidden),
+            None => out.push_str("null"),
+        }
+    }
+}
+
+/// Exact JSON without redaction.
+const UNREDACTED: JsonWriter = JsonWriter { exact: true, redact: None };
+
+fn write_fields(out: &mut String, data: &Struct<'_>, hide: Option<RedactFn>, hides_bytes: bool) {
+    JsonWriter { exact: true, redact: hide }.fields(data, out.add(",\"data\":"));
+    write_absent_fields(data.layout(), data.version(), data.known_tags(), out);
+    write_unknown_tags(data, hides_bytes, out);
+}
+
+/// Writes the absent fields: omitted tagged fields with their defaults, and fields not in this version.
+fn write_absent_fields(layout: &schema::Struct, version: i16, tags: u32, out: &mut String) {
+    let mut separator = ",\"defaults\":{\"";
+    let is_left_out = |tag| tags.checked_shr(tag).unwrap_or(0) & 1 == 0;
+    for field in layout.fields.iter().filter(|field| field.is_tagged(version) && field.tag.is_none_or(is_left_out)) {
+        out.add(separator).add(&field.json_name).add("\":");
+        separator = ",\"";
+        // Schema defaults are not secret.
+        UNREDACTED.value(dynamic::default_value(field), out);
+    }
+    out.push_str(if separator == ",\"" { "}" } else { "" });
+    let mut separator = ",\"notInVersion\":[\"";
+    for field in layout.fields.iter().filter(|field| !field.versions.contains(version)) {
+        out.add(separator).add(&field.json_name).add("\"");
+        separator = ",\"";
+    }
+    out.push_str(if separator == ",\"" { "]" } else { "" });
+}
+
+fn write_unknown_tags(data: &Struct<'_>, hides_bytes: bool, out: &mut String) {
+    let mut separator = ",\"unknownTags\":[";
+    unknown_tags::for_each_unknown_tag(data, &mut |path, tag, bytes| {
+        out.add(separator).add("{\"in\":\"").add(&path.to_string()).add("\",\"tag\":").number(tag);
+        add_bytes(out.add(",\"bytes\":"), bytes, hides_bytes);
+        out.push('}');
+        separator = ",";
+    });
+    out.push_str(if separator == "," { "]" } else { "" });
+}
+
+fn add_number(out: &mut String, key: &str, number: Option<i16>) {
+    match number {
+        Some(number) => out.add(key).number(number),
+        None => out.add(key).add("null"),
+    };
+}
+
+/// Appends bytes in base64, or the redaction placeholder.
+fn add_bytes(out: &mut String, bytes: &[u8], hidden: bool) {
+    match hidden {
+        true => {
+            out.add("\"").add(REDACTED).add("\"");
+        }
+        false => UNREDACTED.value(Value::Bytes(bytes), out),
+    }
+}

@@ -1,0 +1,206 @@
+//! `records`: batches and records, one by one.
+
+mod csv;
+mod dump_log;
+mod follow;
+mod jsonl;
+mod raw;
+mod select;
+mod text;
+mod walk;
+
+use crate::base::ids::Offset;
+use crate::base::text::Escaped;
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::when::{When, parse_when};
+use crate::cli::follow::FollowSession;
+use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::cli::output::console::Console;
+use crate::log::{BaseSnapshot, Log, LogFile, Moment};
+use crate::model::Selector;
+use crate::record::schema::Schemas;
+use crate::render::records::transactions::Transactions;
+use clap::{Args, ValueEnum};
+use select::{FromArg, RecordFilter};
+use std::path::PathBuf;
+use std::sync::Arc;
+use walk::{Printer, RecordFormatter};
+
+/// Print the records of the log, one by one
+///
+/// For a directory, prints all segments, preceded by the snapshot if the log depends on it. Damaged records are marked:
+/// ? not applied, + applied because of --untrusted, - truncated by Kafka at its next start.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens records /var/lib/kafka --object topic:orders
+  kraftlens records /var/lib/kafka --type REMOVE_TOPIC_RECORD --from yesterday
+  kraftlens records /var/lib/kafka -f --from end
+  kraftlens records 00000000000000000000.log -o dump-log")]
+pub(crate) struct RecordsArgs {
+    /// Directory, file or archive to read, or - for stdin
+    #[arg(default_value = ".", hide_default_value = true)]
+    path: PathBuf,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = RecordsFormat::Text)]
+    format: RecordsFormat,
+
+    /// Only records of these types: TOPIC_RECORD, TopicRecord, topic or 2; LEADER_CHANGE or control:2
+    #[arg(long = "type", value_name = "TYPE", value_delimiter = ',')]
+    types: Vec<String>,
+
+    /// Only records about this object: see `kraftlens help objects`
+    #[arg(long, value_name = "OBJECT")]
+    object: Option<Selector>,
+
+    /// Start at this offset or time; `end` with --follow
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = select::parse_from, allow_hyphen_values = true)]
+    from: Option<FromArg>,
+
+    /// Stop at this offset or time
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    to: Option<When>,
+
+    /// Show the bytes of every field as well
+    #[arg(long)]
+    raw: bool,
+
+    /// Show every NoOp record, instead of one line for many
+    #[arg(long)]
+    noops: bool,
+
+    /// Keep printing new records, like tail -f
+    #[arg(short, long)]
+    follow: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum RecordsFormat {
+    /// Readable text; the layout may change
+    Text,
+    /// One JSON object per batch, record and problem
+    Jsonl,
+    /// One row per record, for spreadsheets
+    Csv,
+    /// The lines of kafka-dump-log 4.4.0 --cluster-metadata-decoder
+    DumpLog,
+}
+
+impl RecordsArgs {
+    fn selection(&self, schemas: &Schemas, bounds: [Option<Moment>; 2]) -> Result<RecordFilter, Failure> {
+        let [from, to] = bounds;
+        let read =
+            |text: &String| select::parse_type(text, schemas).map_err(|what| usage(format!("--type {text}: {what}")));
+        Ok(RecordFilter {
+            types: self.types.iter().map(read).collect::<Result<_, _>>()?,
+            object: self.object.clone(),
+            from,
+            to,
+        })
+    }
+}
+
+pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    if args.from == Some(FromArg::End) && !args.follow {
+        return Err(usage("--from end needs --follow"));
+    }
+    // Validate the arguments before reading anything.
+    args.selection(common.schemas(), [None; 2])?;
+    let follow = || FollowSession::open(&args.path, common, BaseSnapshot::Earliest);
+    let mut session = args.follow.then(follow).transpose()?;
+    let log = match &session {
+        Some(session) => Arc::clone(session.followed.log()),
+        // An older snapshot precedes the log and has the names of topics deleted since.
+        None => common.open_from(&args.path, BaseSnapshot::Earliest)?,
+    };
+    let resolve = |when: Option<When>| when.map(|when| when.resolve(&args.path, common)).transpose();
+    let from = match args.from {
+        Some(FromArg::At(when)) => resolve(Some(when))?,
+        Some(FromArg::End) => log.log_end().map(Moment::Offset),
+        None => None,
+    };
+    let selection = args.selection(common.schemas(), [from, resolve(args.to)?])?;
+    let files = files(&log);
+    print_sources(&log, &files, console)?;
+    let transactions = match args.format {
+        RecordsFormat::DumpLog => Transactions::default(),
+        RecordsFormat::Text | RecordsFormat::Jsonl | RecordsFormat::Csv => Transactions::scan(&log),
+    };
+    let (paint, terminal, reveal) = (console.paint, console.is_terminal, common.reveal);
+    let formatter: Box<dyn RecordFormatter> = match args.format {
+        RecordsFormat::Text => Box::new(text::TextFormatter::new(paint, reveal, args.noops || args.raw, args.raw)),
+        RecordsFormat::Jsonl => Box::new(jsonl::JsonlFormatter::new(reveal, args.raw)),
+        RecordsFormat::DumpLog | RecordsFormat::Csv if args.raw => {
+            return Err(usage("--raw works only with -o text and -o jsonl"));
+        }
+        RecordsFormat::Csv => {
+            writeln!(console.out, "{}", csv::HEADER)?;
+            Box::new(csv::CsvFormatter { reveal })
+        }
+        RecordsFormat::DumpLog => Box::new(dump_log::DumpLogFormatter::new(reveal, terminal)),
+    };
+    let mut printer = Printer { formatter, out: console.out };
+    let mut defects = log.defects().clone();
+    let summary = walk::walk(&log, &files, &selection, &transactions, &mut printer)?;
+    if let Some(session) = &mut session {
+        defects = follow::follow(session, &selection, transactions, &mut printer)?;
+    }
+    printer.emit(|formatter, out| formatter.finish(out))?;
+    if !selection.is_all() && summary.shown == 0 && session.is_none() {
+        let begins = log.batches().next().map_or(Offset(0), |first| first.header().base_offset);
+        let begins = if begins.0 > 0 { format!("; the first one here has offset {begins}") } else { String::new() };
+        writeln!(console.err, "kraftlens: no record matches{begins}")?;
+    }
+    defects.extend(summary.defects);
+    Ok(Outcome::new(&defects))
+}
+
+/// The files to print. The snapshot is included only if the log does not cover it.
+fn files(log: &Log) -> Vec<&LogFile> {
+    let covered = log.dir().is_some()
+        && log.snapshot().and_then(|file| file.kind().end()).is_some_and(|end| covers_offsets_below(log, end));
+    let files = if covered { log.segments() } else { log.files() };
+    files.iter().collect()
+}
+
+/// Whether applied batches cover every offset in `0..end`.
+fn covers_offsets_below(log: &Log, end: Offset) -> bool {
+    let mut next = Offset(0);
+    for batch in log.batches().filter(|batch| !batch.in_snapshot()) {
+        if next >= end {
+            break;
+        }
+        if !batch.is_applicable() || batch.header().base_offset != next {
+            return false;
+        }
+        next = batch.header().next_offset();
+    }
+    // The 0-0 snapshot contains records that are not in the log.
+    end.0 > 0 && next >= end
+}
+
+fn print_sources(log: &Log, files: &[&LogFile], console: &mut Console<'_>) -> std::io::Result<()> {
+    let Some(dir) = log.dir() else {
+        return Ok(());
+    };
+    let name = |file: &LogFile| {
+        let name = file.path().file_name().unwrap_or_default();
+        name.to_string_lossy().into_owned()
+    };
+    let names: Vec<_> = files.iter().map(|file| name(file)).collect();
+    let dir = dir.to_string_lossy();
+    let line = format!("{dir}: reading {}", names.join(", "));
+    writeln!(console.err, "{}", Escaped(&line))?;
+    let unread = log.snapshot().filter(|snapshot| files.iter().all(|file| file.path() != snapshot.path()));
+    if let Some(snapshot) = unread {
+        let line = format!("ignored: {} (the log has everything up to its end)", name(snapshot));
+        writeln!(console.err, "{}", Escaped(&line))?;
+    }
+    for file in log.ignored_files() {
+        let name = file.path.file_name().unwrap_or_default().to_string_lossy();
+        let line = format!("ignored: {name} ({})", file.reason);
+        writeln!(console.err, "{}", Escaped(&line))?;
+    }
+    Ok(())
+}

@@ -1,0 +1,152 @@
+//! Selects records by type, object, offset and time.
+
+use crate::base::text::edit_distance;
+use crate::cli::args::when::{When, parse_when};
+use crate::log::Moment;
+use crate::model::Selector;
+use crate::record::Frame;
+use crate::record::schema::Schemas;
+use crate::render::records::{RecordContent, RecordContext};
+
+/// A record filter. All given conditions must match.
+#[derive(Clone, Debug, Default)]
+pub(super) struct RecordFilter {
+    pub(super) types: Vec<RecordType>,
+    pub(super) object: Option<Selector>,
+    pub(super) from: Option<Moment>,
+    /// Inclusive.
+    pub(super) to: Option<Moment>,
+}
+
+impl RecordFilter {
+    /// Whether every record is selected.
+    pub(super) fn is_all(&self) -> bool {
+        self.types.is_empty() && self.object.is_none() && self.from.is_none() && self.to.is_none()
+    }
+
+    pub(super) fn matches(&self, step: &RecordContext<'_, '_>) -> bool {
+        let is_early = match self.from {
+            Some(Moment::Offset(from)) => step.offset < from,
+            Some(Moment::Time(from)) => step.time < from,
+            None => false,
+        };
+        let is_late = match self.to {
+            Some(Moment::Offset(to)) => step.offset > to,
+            Some(Moment::Time(to)) => step.time > to,
+            None => false,
+        };
+        !is_early
+            && !is_late
+            && (self.types.is_empty() || self.types.iter().any(|t| t.matches(step)))
+            && self.object.as_ref().is_none_or(|query| step.matches(query))
+    }
+}
+
+/// The value of `--from`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FromArg {
+    At(When),
+    /// After the last existing record.
+    End,
+}
+
+pub(super) fn parse_from(text: &str) -> Result<FromArg, String> {
+    if text == "end" { Ok(FromArg::End) } else { parse_when(text).map(FromArg::At) }
+}
+
+/// A type of record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RecordType {
+    /// A metadata record by its apiKey.
+    Metadata(i16),
+    /// A control record by its type.
+    Control(i16),
+}
+
+impl RecordType {
+    fn matches(self, step: &RecordContext<'_, '_>) -> bool {
+        match (self, step.content) {
+            (Self::Metadata(key), RecordContent::Data(_) | RecordContent::External(_)) => {
+                let value = step.record.value().unwrap_or_default();
+                Frame::parse(value).is_ok_and(|frame| frame.api_key == key)
+            }
+            (Self::Control(kind), RecordContent::Control(_)) => {
+                let key = step.record.key().unwrap_or_default();
+                crate::record::control_type(key) == Ok(kind)
+            }
+            _ => false,
+        }
+    }
+}
+
+/// Normalizes a type name so that `TOPIC_RECORD`, `TopicRecord` and `topic` are equal.
+fn normalize(name: &str) -> String {
+    let mut name: String = name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect();
+    for end in ["record", "message"] {
+        if let Some(short) = name.strip_suffix(end).filter(|short| !short.is_empty()) {
+            name.truncate(short.len());
+        }
+    }
+    name
+}
+
+fn known_types(schemas: &Schemas) -> impl Iterator<Item = (&str, RecordType)> {
+    let others = [
+        ("ABORT", 0),
+        ("COMMIT", 1),
+        ("LEADER_CHANGE", 2),
+        ("SNAPSHOT_HEADER", 3),
+        ("SNAPSHOT_FOOTER", 4),
+        ("KRAFT_VERSION", 5),
+        ("KRAFT_VOTERS", 6),
+    ];
+    let metadata = schemas.supplied().iter().chain(schemas.all_metadata());
+    let control = schemas.all_control().iter().map(|r| (r.kafka_name(), r.key));
+    metadata
+        .map(|r| (r.kafka_name(), RecordType::Metadata(r.key)))
+        .chain(control.chain(others).map(|(name, kind)| (name, RecordType::Control(kind))))
+}
+
+/// Parses a record type: Kafka's name, the schema name, an apiKey, or `control:` and a number.
+pub(super) fn parse_type(text: &str, schemas: &Schemas) -> Result<RecordType, String> {
+    let text = text.trim();
+    if let Ok(key) = text.parse::<i16>() {
+        return Ok(RecordType::Metadata(key));
+    }
+    if let Some(Ok(kind)) = text.strip_prefix("control:").map(str::parse) {
+        return Ok(RecordType::Control(kind));
+    }
+    let wanted = normalize(text);
+    if let Some((_, record_type)) = known_types(schemas).find(|(name, _)| normalize(name) == wanted) {
+        return Ok(record_type);
+    }
+    let nearest =
+        known_types(schemas).filter_map(|(name, _)| Some((edit_distance(&normalize(name), &wanted)?, name))).min();
+    Err(match nearest {
+        Some((_, name)) => format!("unknown record type; did you mean {name}?"),
+        None => "unknown record type; write it as TOPIC_RECORD, TopicRecord, 2 or LEADER_CHANGE".to_owned(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse_type(text: &str) -> Result<RecordType, String> {
+        super::parse_type(text, Schemas::builtin())
+    }
+
+    #[test]
+    fn record_type_has_many_spellings() {
+        for text in ["TOPIC_RECORD", "TopicRecord", "topic", "Topic-Record", "2"] {
+            assert_eq!(parse_type(text), Ok(RecordType::Metadata(2)), "{text}");
+        }
+        for text in ["LEADER_CHANGE", "LeaderChangeMessage", "leaderchange", "control:2"] {
+            assert_eq!(parse_type(text), Ok(RecordType::Control(2)), "{text}");
+        }
+        assert_eq!(parse_type("KRaftVoters"), parse_type("VotersRecord"));
+        assert_eq!(parse_type("99"), Ok(RecordType::Metadata(99)));
+        assert!(parse_type("topik").unwrap_err().ends_with("TOPIC_RECORD?"));
+        assert!(parse_type("xyzzy").unwrap_err().contains("LEADER_CHANGE"));
+    }
+}

@@ -1,0 +1,239 @@
+//! `--format text`: one human-readable line per batch and per record.
+
+use super::jsonl::LineCache;
+use super::raw;
+use super::walk::RecordFormatter;
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::problem::{Code, Defect, Severity};
+use crate::base::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
+use crate::cli::follow::describe_divergence;
+use crate::cli::output::console::{Paint, Tone};
+use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType};
+use crate::record::{Frame, MetadataRecord, ParsedRecord};
+use crate::render::records::{RecordContent, RecordContext, RecordLine};
+use std::fmt;
+
+pub(super) struct TextFormatter {
+    paint: Paint,
+    reveal: bool,
+    /// Whether each NoOp record gets its own line.
+    shows_noops: bool,
+    /// Whether bytes are shown as well.
+    raw: bool,
+    /// The line of a NoOp batch, deferred until one of its records is shown, and whether any were folded.
+    deferred_batch: Option<(String, bool)>,
+    run: Option<NoOpRun>,
+}
+
+/// A run of consecutive NoOp records.
+struct NoOpRun {
+    count: u64,
+    first: (Offset, Timestamp),
+    last: (Offset, Timestamp),
+}
+
+impl TextFormatter {
+    pub(super) fn new(paint: Paint, reveal: bool, shows_noops: bool, raw: bool) -> Self {
+        Self { paint, reveal, shows_noops, raw, deferred_batch: None, run: None }
+    }
+
+    /// Writes the line of folded records, if there is one.
+    fn flush_noops(&mut self, out: &mut String) {
+        let Some(run) = self.run.take() else {
+            return;
+        };
+        let ((first, begin), (last, end)) = (run.first, run.last);
+        let offsets = if first == last { format!("offset {first}") } else { format!("offsets {first}..{last}") };
+        let times =
+            if begin == end { Rfc3339(begin).to_string() } else { format!("{} to {}", Rfc3339(begin), Rfc3339(end)) };
+        let line = format!("NoOp x {}, {offsets}, {times}", Thousands(run.count));
+        out.add(&self.paint.text(Tone::Dim, line)).add("\n");
+    }
+
+    /// Writes the deferred batch line if none of its records were shown or folded.
+    fn end_batch(&mut self, out: &mut String) {
+        if let Some((line, false)) = self.deferred_batch.take() {
+            self.flush_noops(out);
+            out.add(&line).add("\n");
+        }
+    }
+
+    fn batch_line(&self, batch: &Batch<'_>) -> String {
+        let header = batch.header();
+        let name = batch.file().path().file_name().unwrap_or_default();
+        let mut line =
+            self.paint.text(Tone::Heading, format_args!("{}@{}", Escaped(&name.to_string_lossy()), batch.position()));
+        let mut add = |part: fmt::Arguments<'_>| {
+            line.push_str("  ");
+            // Writing into a String cannot fail.
+            let _ = fmt::Write::write_fmt(&mut line, part);
+        };
+        let inside = if batch.in_snapshot() { "in file " } else { "" };
+        let (first, last) = (header.base_offset, header.last_offset());
+        if first == last {
+            add(format_args!("{inside}offset {first}"));
+        } else {
+            add(format_args!("{inside}offsets {first}..{last}"));
+        }
+        add(format_args!("epoch {}", header.epoch));
+        match header.max_timestamp {
+            Timestamp(..0) => add(format_args!("no time")),
+            time => add(format_args!("{}", Rfc3339(time))),
+        }
+        add(format_args!("{:#}", ByteSize(header.length.into())));
+        add(format_args!("{}", header.codec()));
+        if header.is_control() {
+            add(format_args!("CONTROL"));
+        }
+        if header.is_transactional() {
+            add(format_args!("TRANSACTIONAL"));
+        }
+        if header.timestamp_type() == TimestampType::LogAppendTime {
+            add(format_args!("LogAppendTime"));
+        }
+        if let Some(horizon) = header.delete_horizon() {
+            add(format_args!("delete horizon {}", Rfc3339(horizon)));
+        }
+        if header.producer_id != -1 || header.producer_epoch != -1 || header.base_sequence != -1 {
+            add(format_args!(
+                "producer {} epoch {} sequence {}",
+                header.producer_id, header.producer_epoch, header.base_sequence
+            ));
+        }
+        if header.magic != 2 {
+            let unread = if header.magic < 2 { " its records are not read" } else { "" };
+            let text = format!("magic {}!{unread}", header.magic);
+            add(format_args!("{}", self.paint.text(Tone::Error, text)));
+        }
+        if !batch.has_valid_crc() {
+            let text = format!("CRC wrong! stored {}, computed {}", header.crc, batch.computed_crc());
+            add(format_args!("{}", self.paint.text(Tone::Error, text)));
+        }
+        if batch.is_truncated() {
+            add(format_args!("{}", self.paint.text(Tone::Error, "cut!")));
+        }
+        match (batch.is_trusted(), batch.is_applicable()) {
+            (false, true) => add(format_args!("applied anyway")),
+            (true, false) => add(format_args!("ignored: Kafka truncates it")),
+            _ => {}
+        }
+        line
+    }
+}
+
+impl RecordFormatter for TextFormatter {
+    fn fork(&self) -> Box<dyn RecordFormatter> {
+        Box::new(Self::new(self.paint, self.reveal, self.shows_noops, self.raw))
+    }
+
+    fn batch(&mut self, batch: &Batch<'_>, out: &mut String) {
+        self.end_batch(out);
+        let line = self.batch_line(batch);
+        if !self.shows_noops && is_applied_and_trusted(batch) && holds_only_noops(batch) {
+            self.deferred_batch = Some((line, false));
+            return;
+        }
+        self.flush_noops(out);
+        out.add(&line).add("\n");
+        if self.raw {
+            raw::header_text(batch, self.paint, out);
+        }
+    }
+
+    fn record(&self, step: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
+        let last = step.batch.header().last_offset().to_string();
+        let mark = match (step.batch.is_trusted(), step.batch.is_applicable()) {
+            (true, true) => " ",
+            (false, true) => "+",
+            (false, false) => "?",
+            (true, false) => "-",
+        };
+        let offset = step.record.offset();
+        let line = RecordLine { context: step, reveal: self.reveal, highlighter: self.paint, value_only: false };
+        out.push_str(&format!("{mark} {offset:>width$}  {line}\n", width = last.len()));
+        if self.raw {
+            raw::record_text(step, self.reveal, self.paint, out);
+        }
+    }
+
+    fn is_folded(&self, step: &RecordContext<'_, '_>) -> bool {
+        let is_noop = matches!(
+            step.content,
+            RecordContent::Data(Ok(ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tags: 0, .. }))
+        );
+        is_noop && !self.shows_noops && is_applied_and_trusted(step.batch) && is_plain(step)
+    }
+
+    fn fold(&mut self, offset: Offset, time: Timestamp) {
+        let point = (offset, time);
+        let run = self.run.get_or_insert(NoOpRun { count: 0, first: point, last: point });
+        run.count = run.count.saturating_add(1);
+        run.last = point;
+        if let Some((_, folded)) = &mut self.deferred_batch {
+            *folded = true;
+        }
+    }
+
+    fn before_lines(&mut self, out: &mut String) {
+        self.flush_noops(out);
+        if let Some((line, _)) = self.deferred_batch.take() {
+            out.add(&line).add("\n");
+        }
+    }
+
+    fn fault(&mut self, _: &Batch<'_>, fault: &RecordError, out: &mut String) {
+        self.before_lines(out);
+        out.add(&self.paint.text(Tone::Error, format_args!("! {fault}"))).add("\n");
+    }
+
+    fn defect(&mut self, defect: &Defect, out: &mut String) {
+        // The batch line already reports these.
+        if matches!(defect.code, Code::CrcMismatch | Code::UnsupportedMagic) {
+            return;
+        }
+        self.end_batch(out);
+        self.flush_noops(out);
+        let tone = match defect.severity {
+            Severity::Error => Tone::Error,
+            _ => Tone::Warning,
+        };
+        let text = format!("! {}: {} [{}]", defect.severity, defect.summary, defect.code);
+        out.add(&self.paint.text(tone, Escaped(&text))).add("\n");
+    }
+
+    fn file_end(&mut self, _: &LogFile, _: &[u8], out: &mut String) {
+        self.end_batch(out);
+        self.flush_noops(out);
+    }
+
+    fn diverged(&mut self, diverged: &Divergence, out: &mut String) {
+        self.end_batch(out);
+        self.flush_noops(out);
+        out.add(&self.paint.text(Tone::Warning, format!("! {}", describe_divergence(diverged)))).add("\n");
+    }
+
+    fn finish(&mut self, out: &mut String) {
+        self.end_batch(out);
+        self.flush_noops(out);
+    }
+}
+
+fn is_applied_and_trusted(batch: &Batch<'_>) -> bool {
+    batch.is_trusted() && batch.is_applicable()
+}
+
+/// Whether the batch is non-empty and contains only NoOp records.
+fn holds_only_noops(batch: &Batch<'_>) -> bool {
+    let is_noop = |value: &[u8]| Frame::parse(value).is_ok_and(|frame| frame.api_key == 20);
+    let mut records = batch.records().peekable();
+    records.peek().is_some() && records.all(|record| record.is_ok_and(|r| is_noop(r.value().unwrap_or_default())))
+}
+
+/// Whether a record has nothing but its value.
+fn is_plain(step: &RecordContext<'_, '_>) -> bool {
+    step.record.key().is_none()
+        && step.record.headers().next().is_none()
+        && step.record.attributes() == 0
+        && step.record.timestamp_delta() == 0
+        && step.transaction.is_none()
+}

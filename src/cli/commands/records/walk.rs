@@ -1,0 +1,403 @@
+//! The walk over batches and records that all output formats share. It decodes and filters records and collects
+//! defects.
+
+use super::jsonl::LineCache;
+use super::select::RecordFilter;
+use crate::base::error::Location;
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::problem::{Defect, Defects};
+use crate::image::Image;
+use crate::log::{Batch, Divergence, Log, LogFile, Record, RecordError};
+use crate::model::TopicNames;
+use crate::record::{Frame, TopicRecord};
+use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_in_order};
+use crate::render::records::transactions::Transactions;
+use crate::render::records::{RecordContent, RecordContext};
+use std::io::{self, Write};
+use std::ops::Range;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The most records that are framed before they are formatted.
+const MAX_PENDING_RECORDS: usize = 1 << 16;
+/// Up to this many records are not worth other threads.
+const PARALLEL_THRESHOLD: usize = 1 << 8;
+
+/// An output format, with a callback for each item of the walk.
+pub(super) trait RecordFormatter: Sync {
+    /// A copy with which other threads format metadata records while this one prints.
+    fn fork(&self) -> Box<dyn RecordFormatter>;
+    /// Called at the start of a file.
+    fn file(&mut self, _: &LogFile, _: &mut String) {}
+    /// Called at the start of a batch that is shown.
+    fn batch(&mut self, _: &Batch<'_>, _: &mut String) {}
+    /// Formats a record. Called from many threads, so it must not depend on the previous record.
+    fn record(&self, step: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String);
+    /// Whether a record is folded into a count instead of getting its own line.
+    fn is_folded(&self, _: &RecordContext<'_, '_>) -> bool {
+        false
+    }
+    /// Called for each folded record.
+    fn fold(&mut self, _: Offset, _: Timestamp) {}
+    /// Called before a run of record lines.
+    fn before_lines(&mut self, _: &mut String) {}
+    /// Called for an unreadable record, or records that do not match the batch header.
+    fn fault(&mut self, _: &Batch<'_>, _: &RecordError, _: &mut String) {}
+    /// Called for a byte-level defect, at its position between batches.
+    fn defect(&mut self, _: &Defect, _: &mut String) {}
+    /// Called at the end of a file, with the bytes after its last batch.
+    fn file_end(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
+    /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
+    fn diverged(&mut self, diverged: &Divergence, out: &mut String);
+    /// Called after the last item.
+    fn finish(&mut self, _: &mut String) {}
+}
+
+/// An output format and its destination.
+pub(super) struct Printer<'o> {
+    pub(super) formatter: Box<dyn RecordFormatter>,
+    pub(super) out: &'o mut dyn Write,
+}
+
+impl Printer<'_> {
+    pub(super) fn emit(&mut self, write: impl FnOnce(&mut dyn RecordFormatter, &mut String)) -> io::Result<()> {
+        let mut text = String::new();
+        write(&mut *self.formatter, &mut text);
+        self.out.write_all(text.as_bytes())
+    }
+}
+
+/// The result of a walk.
+#[derive(Debug, Default)]
+pub(super) struct WalkSummary {
+    /// Defects found in any record, shown or not.
+    pub(super) defects: Defects,
+    /// How many records were shown.
+    pub(super) shown: u64,
+}
+
+/// Prints the selected records of `files`. Returns their count and the defects found.
+pub(super) fn walk<'l>(
+    log: &'l Log,
+    files: &[&'l LogFile],
+    selection: &RecordFilter,
+    transactions: &Transactions,
+    printer: &mut Printer<'_>,
+) -> io::Result<WalkSummary> {
+    let mut walk = Walk::new(TopicNames::default(), selection, transactions, printer);
+    let mut by_file = log.defects().by_file();
+    for file in files {
+        let defects = by_file.remove(&Some(&**file.path()));
+        walk.file(log, file, defects.unwrap_or_default())?;
+    }
+    Ok(walk.summary)
+}
+
+/// The newly appended part of a log.
+pub(super) struct AppendedBatches<'l> {
+    pub(super) log: &'l Log,
+    /// The image before the new batches.
+    pub(super) before: &'l Image,
+    /// The indexes of the new batches.
+    pub(super) batches: Range<usize>,
+    /// The file that was shown last.
+    pub(super) last: Option<Arc<Path>>,
+    /// The new byte-level defects.
+    pub(super) defects: &'l [Defect],
+}
+
+/// Continues a walk over the newly appended batches.
+pub(super) fn walk_appended<'l>(
+    appended: &AppendedBatches<'l>,
+    selection: &RecordFilter,
+    transactions: &Transactions,
+    printer: &mut Printer<'_>,
+) -> io::Result<WalkSummary> {
+    let mut walk = Walk::new(TopicNames::from_image(appended.before), selection, transactions, printer);
+    walk.resume_open_transaction();
+    let files = appended.log.segments().iter();
+    let file_of = |path: &Path| files.clone().find(|file| **file.path() == *path);
+    let mut last = appended.last.clone();
+    let mut defects = appended.defects.iter().peekable();
+    for batch in appended.batches.clone().filter_map(|index| appended.log.batch(index)) {
+        let file = batch.file();
+        if last.as_ref() != Some(file.path()) {
+            if let Some(before) = last.as_deref().and_then(file_of) {
+                walk.printer.emit(|formatter, out| formatter.file_end(before, tail(appended.log, before), out))?;
+            }
+            walk.printer.emit(|formatter, out| formatter.file(file, out))?;
+            last = Some(Arc::clone(file.path()));
+        }
+        let is_before_batch = |f: &&Defect| {
+            f.location.file.as_ref() == Some(file.path()) && f.location.position <= Some(batch.position())
+        };
+        while let Some(defect) = defects.next_if(is_before_batch) {
+            walk.defect(defect)?;
+        }
+        walk.batch(&batch)?;
+    }
+    for defect in defects {
+        walk.defect(defect)?;
+    }
+    Ok(walk.summary)
+}
+
+/// The bytes after the last batch of a file.
+fn tail<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
+    let bytes = log.source().bytes(file.buffer());
+    let to_index = |position: u64| usize::try_from(position).unwrap_or(usize::MAX);
+    let tail = to_index(file.scanned_to().0)..to_index(file.size());
+    bytes.get(tail).unwrap_or_default()
+}
+
+/// A record's byte position and index in its batch, and the index of its transaction.
+type RecordSlot = ((usize, u32), Option<usize>);
+
+struct Walk<'w, 'l, 'o> {
+    names: TopicNames<'l>,
+    transactions: &'w Transactions,
+    next_transaction: usize,
+    current_transaction: Option<usize>,
+    selection: &'w RecordFilter,
+    printer: &'w mut Printer<'o>,
+    summary: WalkSummary,
+}
+
+impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
+    fn new(
+        names: TopicNames<'l>,
+        selection: &'w RecordFilter,
+        transactions: &'w Transactions,
+        printer: &'w mut Printer<'o>,
+    ) -> Self {
+        Self {
+            names,
+            transactions,
+            next_transaction: 0,
+            current_transaction: None,
+            selection,
+            printer,
+            summary: WalkSummary::default(),
+        }
+    }
+
+    /// Enters the transaction that was open before the first batch, if any.
+    fn resume_open_transaction(&mut self) {
+        if self.transactions.begins_open() {
+            self.current_transaction = Some(0);
+            self.next_transaction = 1;
+        }
+    }
+
+    fn file(&mut self, log: &'l Log, file: &'l LogFile, mut defects: Vec<&Defect>) -> io::Result<()> {
+        self.printer.emit(|formatter, out| formatter.file(file, out))?;
+        defects.sort_by_key(|f| f.location.position);
+        let mut defects = defects.into_iter().peekable();
+        for batch in log.file_batches(file) {
+            while let Some(defect) = defects.next_if(|f| f.location.position <= Some(batch.position())) {
+                self.defect(defect)?;
+            }
+            self.batch(&batch)?;
+        }
+        for defect in defects {
+            self.defect(defect)?;
+        }
+        self.printer.emit(|formatter, out| formatter.file_end(file, tail(log, file), out))
+    }
+
+    /// Prints a byte-level defect, unless records are being filtered.
+    fn defect(&mut self, defect: &Defect) -> io::Result<()> {
+        if self.selection.is_all() {
+            self.printer.emit(|formatter, out| formatter.defect(defect, out))?;
+        }
+        Ok(())
+    }
+
+    fn batch(&mut self, batch: &Batch<'l>) -> io::Result<()> {
+        let mut is_batch_printed = self.selection.is_all();
+        if is_batch_printed {
+            self.printer.emit(|formatter, out| formatter.batch(batch, out))?;
+        }
+        let mut pending: Vec<RecordSlot> = Vec::new();
+        let mut records = batch.records();
+        while let (position, Some(record)) = (records.resume_point(), &records.next()) {
+            match record {
+                Ok(record) => {
+                    self.record_topic_name(batch, record);
+                    let within = self.track_transaction(record);
+                    pending.push((position, within));
+                    if pending.len() == MAX_PENDING_RECORDS {
+                        self.records(batch, &pending, &mut is_batch_printed)?;
+                        pending.clear();
+                    }
+                }
+                // Legacy batches are already reported as a defect, and their records are not read.
+                Err(_) if batch.header().magic < 2 => {}
+                Err(fault) => {
+                    self.records(batch, &pending, &mut is_batch_printed)?;
+                    pending.clear();
+                    if batch.is_trusted() || (batch.is_applicable() && !batch.is_truncated()) {
+                        self.summary.defects.push(batch.record_error_defect(fault));
+                    }
+                    if is_batch_printed {
+                        self.printer.emit(|formatter, out| formatter.fault(batch, fault, out))?;
+                    }
+                }
+            }
+        }
+        self.records(batch, &pending, &mut is_batch_printed)
+    }
+
+    /// Formats records on all cores, and prints them in order.
+    fn records(&mut self, batch: &Batch<'l>, pending: &[RecordSlot], is_batch_printed: &mut bool) -> io::Result<()> {
+        let context = FormatContext { names: &self.names, transactions: self.transactions, selection: self.selection };
+        let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown, .. }| {
+            self.summary.defects.extend(defects);
+            self.summary.shown = self.summary.shown.saturating_add(shown);
+            for part in parts {
+                if !std::mem::replace(is_batch_printed, true) {
+                    printer.emit(|formatter, out| formatter.batch(batch, out))?;
+                }
+                match part {
+                    ChunkPart::Lines(lines) => {
+                        printer.emit(|formatter, out| formatter.before_lines(out))?;
+                        printer.out.write_all(lines.as_bytes())?;
+                    }
+                    ChunkPart::Folded(offset, time) => printer.formatter.fold(offset, time),
+                }
+            }
+            Ok(())
+        };
+        if pending.len() > PARALLEL_THRESHOLD && !batch.header().is_control() {
+            let formatter = self.printer.formatter.fork();
+            let make = |rows| context.format(&*formatter, batch, pending, rows);
+            return format_in_order(0..pending.len(), &make, &mut |chunk, _| print(self.printer, chunk));
+        }
+        let mut next = 0;
+        while next < pending.len() {
+            let (chunk, end) = context.format(&*self.printer.formatter, batch, pending, next..pending.len());
+            print(self.printer, chunk)?;
+            next = end;
+        }
+        Ok(())
+    }
+
+    /// Remembers the name from a TopicRecord.
+    fn record_topic_name(&mut self, batch: &Batch<'l>, record: &Record<'l>) {
+        let frame = Frame::parse(record.value().unwrap_or_default());
+        if frame.is_ok_and(|frame| frame.api_key == TopicRecord::API_KEY)
+            && (batch.is_trusted() || batch.is_applicable())
+            && let Some(record) = RecordContent::decode(batch, record).record()
+        {
+            self.names.insert(record);
+        }
+    }
+
+    /// Advances transaction tracking to `record` and returns the index of its transaction.
+    fn track_transaction(&mut self, record: &Record<'_>) -> Option<usize> {
+        let next = self.transactions.get(self.next_transaction);
+        if next.is_some_and(|t| t.begin == record.reference()) {
+            self.current_transaction = Some(self.next_transaction);
+            self.next_transaction = self.next_transaction.saturating_add(1);
+        }
+        let within = self.current_transaction;
+        if within.and_then(|n| self.transactions.get(n)).is_some_and(|t| t.end == Some(record.reference())) {
+            self.current_transaction = None;
+        }
+        within
+    }
+}
+
+/// The output and defects of one chunk of records.
+#[derive(Default)]
+struct Chunk {
+    /// An empty buffer for the first lines.
+    spare: String,
+    cache: LineCache,
+    parts: Vec<ChunkPart>,
+    defects: Defects,
+    shown: u64,
+}
+
+enum ChunkPart {
+    Lines(String),
+    /// A record folded into a count.
+    Folded(Offset, Timestamp),
+}
+
+/// The context shared by the threads that format records.
+struct FormatContext<'w, 'l> {
+    names: &'w TopicNames<'l>,
+    transactions: &'w Transactions,
+    selection: &'w RecordFilter,
+}
+
+impl<'l> FormatContext<'_, 'l> {
+    /// Formats at least the first of `rows`, and returns where it stopped.
+    fn format(
+        &self,
+        formatter: &dyn RecordFormatter,
+        batch: &Batch<'l>,
+        all: &[RecordSlot],
+        rows: Range<usize>,
+    ) -> (Chunk, usize) {
+        let pending = all.get(rows.clone()).unwrap_or_default();
+        let mut chunk = Chunk { spare: chunk_buffer(&rows), ..Chunk::default() };
+        let snapshot_end = batch.in_snapshot().then(|| {
+            let file = batch.file();
+            let end = file.kind().end().map_or(Offset(-1), |end| end.plus(-1));
+            (end, file.header_time())
+        });
+        let (position, index) = pending.first().map(|(position, _)| *position).unwrap_or_default();
+        let mut records = batch.records().resume_at(position, index);
+        for (row, (_, within)) in rows.clone().zip(pending) {
+            if matches!(chunk.parts.last(), Some(ChunkPart::Lines(lines)) if lines.len() >= CHUNK_BYTES) {
+                return (chunk, row);
+            }
+            let Some(Ok(record)) = &records.next() else { break };
+            let content = RecordContent::decode(batch, record);
+            if batch.is_trusted() || batch.is_applicable() {
+                let location = || {
+                    Location::file(Arc::clone(batch.file().path()))
+                        .with_position(record.reference().position())
+                        .with_offset(record.offset())
+                };
+                if let Some(defect) = content.defect(location) {
+                    chunk.defects.push(defect);
+                }
+            }
+            let (offset, time) = match snapshot_end {
+                Some((end, time)) => (end, time.unwrap_or(record.timestamp())),
+                None => (record.offset(), record.timestamp()),
+            };
+            let step = RecordContext {
+                batch,
+                record,
+                content: &content,
+                names: self.names,
+                transaction: within.and_then(|n| self.transactions.get(n)),
+                offset,
+                time,
+            };
+            if self.selection.matches(&step) {
+                chunk.add(&step, formatter);
+            }
+        }
+        (chunk, rows.end)
+    }
+}
+
+impl Chunk {
+    fn add(&mut self, step: &RecordContext<'_, '_>, formatter: &dyn RecordFormatter) {
+        self.shown = self.shown.saturating_add(1);
+        if formatter.is_folded(step) {
+            self.parts.push(ChunkPart::Folded(step.record.offset(), step.record.timestamp()));
+        } else if let Some(ChunkPart::Lines(lines)) = self.parts.last_mut() {
+            formatter.record(step, &mut self.cache, lines);
+        } else {
+            let mut lines = std::mem::take(&mut self.spare);
+            formatter.record(step, &mut self.cache, &mut lines);
+            self.parts.push(ChunkPart::Lines(lines));
+        }
+    }
+}

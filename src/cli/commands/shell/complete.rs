@@ -1,0 +1,236 @@
+//! Tab completion.
+
+use super::tokens::{self, Token};
+use crate::cli::commands::tree::entries::WorkingDir;
+use crate::query::tree::{Completions, quote};
+use rustyline::completion::{FilenameCompleter, Pair};
+
+/// The most names that are offered; of more, the first and how many there are.
+pub(super) const MAX_CANDIDATES: usize = 1000;
+
+/// Possible replacements for the end of a line.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Candidates {
+    /// The byte at which the replacement starts.
+    pub(crate) from: usize,
+    /// Display text and replacement.
+    pub(crate) list: Vec<(String, String)>,
+}
+
+/// What is completed.
+pub(super) enum Target<'w> {
+    /// A command, by its beginning.
+    Command(&'w str),
+    Path(&'w str),
+    /// A file of the system.
+    File,
+    Nothing,
+}
+
+/// The place in the line that is completed: words before it, where it begins, and its text.
+pub(super) fn split_last(tokens: &[Token], line: &str) -> (Vec<String>, usize, String) {
+    let mut before: Vec<String> = tokens.iter().map(|token| token.text.clone()).collect();
+    match tokens.last() {
+        Some(token) if token.is_open && !ends_after(line, token) => {
+            before.pop();
+            (before, token.start, token.text.clone())
+        }
+        _ => (before, line.len(), String::new()),
+    }
+}
+
+// A space after a word ends it, unless the word holds it in quotes.
+fn ends_after(line: &str, token: &Token) -> bool {
+    let typed = line.get(token.start..).unwrap_or_default();
+    typed.ends_with(char::is_whitespace) && !token.text.ends_with(char::is_whitespace)
+}
+
+/// What the last word of a line of these commands is.
+pub(super) fn target<'w>(before: &[String], last: &'w str) -> Target<'w> {
+    match before {
+        [] => Target::Command(last),
+        [man] if man == "man" => Target::Command(last),
+        [cd] if cd == "cd" => Target::Path(last),
+        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => Target::Path(last),
+        [first, ..] if matches!(first.as_str(), "diff" | "compare" | "open") => Target::File,
+        _ => Target::Nothing,
+    }
+}
+
+/// Completes a file name.
+pub(super) fn files(line: &str) -> Candidates {
+    let found = FilenameCompleter::new().complete_path(line, line.len());
+    let (from, pairs) = found.unwrap_or_default();
+    let text = |pair: Pair| (pair.display, pair.replacement);
+    Candidates { from, list: pairs.into_iter().map(text).collect() }
+}
+
+/// Completes a command name.
+pub(crate) fn commands<'n>(names: impl Iterator<Item = &'n str>, prefix: &str, from: usize) -> Candidates {
+    let names = names.filter(|name| name.starts_with(prefix));
+    Candidates { from, list: names.map(|n| (n.to_owned(), format!("{n} "))).collect() }
+}
+
+/// Completes a flag or its value.
+pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, from: usize) -> Candidates {
+    let command = before.first().and_then(|name| program.find_subcommand(name));
+    let Some(command) = command else {
+        return Candidates::default();
+    };
+    let (operands, pending_flag) = tokens::operands(program, before);
+    let mut positionals = command.get_positionals().filter(|arg| !arg.is_hide_set());
+    let positional = positionals.nth(operands.len());
+    let names: Vec<String> = match last.starts_with("--") {
+        true => {
+            let all = program.get_arguments().chain(command.get_arguments());
+            let names = all.filter_map(|arg| arg.get_long().filter(|_| !arg.is_hide_set()));
+            names.map(|name| format!("--{name}")).collect()
+        }
+        false => {
+            let values = pending_flag.or(positional).map(clap::Arg::get_possible_values);
+            let values = values.into_iter().flatten();
+            values.map(|value| value.get_name().to_owned()).collect()
+        }
+    };
+    commands(names.iter().map(String::as_str), last, from)
+}
+
+/// Completes a tree path.
+pub(crate) fn entries(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidates {
+    let (dir, name) = split_dir(path);
+    let mut nodes = cwd.tree.find(&cwd.absolute(dir));
+    let node = match (nodes.pop(), nodes.pop()) {
+        (Some(node), None) if node.is_directory() => node,
+        _ => return Candidates::default(),
+    };
+    names(cwd.tree.complete(&node, &unquote_prefix(name), MAX_CANDIDATES), dir, from, typed)
+}
+
+/// The names in the typed directory that have this prefix.
+pub(super) fn names(matching: Completions<bool>, dir: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
+    let single = matching.total == 1;
+    let omitted = matching.total.saturating_sub(matching.matches.len());
+    let mut list: Vec<(String, String)> = matching
+        .matches
+        .iter()
+        .map(|(name, directory)| {
+            let end = match (*directory, single) {
+                (true, _) => "/",
+                (false, true) => " ",
+                (false, false) => "",
+            };
+            let mark = if *directory { "/" } else { "" };
+            let shown = quote(name);
+            (format!("{shown}{mark}"), format!("{dir}{}{end}", typed(name)))
+        })
+        .collect();
+    if omitted > 0 {
+        let shown = format!("... and {omitted} more");
+        list.push((shown, format!("{dir}{}", matching.common_prefix)));
+    }
+    Candidates { from, list }
+}
+
+/// A name as a component of a path at our prompt.
+pub(super) fn typed(name: &str) -> String {
+    let quoted = quote(name);
+    if quoted.starts_with('"') || !name.contains(|c: char| c.is_whitespace() || c == '\'' || c == '"') {
+        return quoted.into_owned();
+    }
+    let inner = name.replace('\\', "\\\\").replace('"', "\\\"");
+    format!("\"{inner}\"")
+}
+
+/// A name as a component at Kafka's prompt.
+pub(super) fn escape_for_kafka(name: &str) -> String {
+    let mut typed = String::with_capacity(name.len());
+    for c in name.chars() {
+        if c.is_whitespace() || matches!(c, '\\' | '"' | '\'') {
+            typed.push('\\');
+        }
+        typed.push(c);
+    }
+    typed
+}
+
+/// Splits what was typed of a path at its last slash that is in no quotes.
+pub(super) fn split_dir(path: &str) -> (&str, &str) {
+    let mut quoted = false;
+    let mut escaped = false;
+    let mut cut = 0;
+    for (position, c) in path.char_indices() {
+        match c {
+            _ if escaped => escaped = false,
+            '\\' if quoted => escaped = true,
+            '"' => quoted = !quoted,
+            '/' if !quoted => cut = position.saturating_add(1),
+            _ => {}
+        }
+    }
+    path.split_at_checked(cut).unwrap_or((path, ""))
+}
+
+/// What was typed of a component, as it begins a name: without the quotes and backslashes around it.
+pub(super) fn unquote_prefix(component: &str) -> String {
+    let Some(quoted) = component.strip_prefix('"') else {
+        return component.to_owned();
+    };
+    let mut name = String::new();
+    let mut chars = quoted.chars();
+    while let Some(c) = chars.next() {
+        match c {
+            '"' => break,
+            '\\' => name.extend(chars.next()),
+            c => name.push(c),
+        }
+    }
+    name
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn last_token_is_completed() {
+        for (line, before, from, text) in [
+            ("", 0, 0, ""),
+            ("ca", 0, 0, "ca"),
+            ("cat ", 1, 4, ""),
+            ("cat /im", 1, 4, "/im"),
+            ("cat a /image/\"x y", 2, 6, "/image/\"x y"),
+            ("cat a  ", 2, 7, ""),
+        ] {
+            let (tokens, position, last) = split_last(&tokens::split_native(line), line);
+            assert_eq!((tokens.len(), position, last.as_str()), (before, from, text), "{line}");
+        }
+    }
+
+    #[test]
+    fn flags_and_values_are_completed() {
+        let program = crate::cli::prompt_command();
+        for (line, expected) in [
+            ("list pa", "partitions "),
+            ("list topics --format cs", "csv "),
+            ("list --format csv epo", "epoch-leaders "),
+            ("list topics --whe", "--where "),
+            ("list topics --where ", ""),
+            ("nothing ", ""),
+        ] {
+            let (before, from, last) = split_last(&tokens::split_native(line), line);
+            let found = arguments(&program, &before, &last, from);
+            let found: Vec<&str> = found.list.iter().map(|(_, typed)| &**typed).collect();
+            assert_eq!(found.join("|"), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn names_with_spaces_are_quoted() {
+        assert_eq!(typed("clientId(a)"), "clientId(a)");
+        assert_eq!(typed("clientId(my app)"), "\"clientId(my app)\"");
+        assert_eq!(typed("a/b"), "\"a/b\"");
+        assert_eq!(split_dir("/image/\"a/b"), ("/image/", "\"a/b"));
+        assert_eq!(split_dir("ima"), ("", "ima"));
+        assert_eq!(unquote_prefix("\"a \\\"b"), "a \"b");
+    }
+}

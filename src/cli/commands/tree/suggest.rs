@@ -1,0 +1,81 @@
+//! Suggestions for a tree path that does not exist.
+
+use crate::base::error::{Error, ErrorKind, Location};
+use crate::base::text::{edit_distance, shell_quote};
+use crate::cli::outcome::print_error;
+use crate::query::tree::{Component, Node, Tree, push_component, split};
+use std::io::Write;
+
+/// Reports a missing entry, with a suggestion.
+pub(crate) fn report_missing(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
+    let error = Error::new(ErrorKind::NoSuchNode(path.to_owned()), Location::default());
+    print_error(&error, err);
+    if let Some((pattern, found)) = search_by_name(tree, path) {
+        let _ = match found.as_slice() {
+            [one] => writeln!(err, "hint: did you mean {}", tree.path(one)),
+            all => {
+                let (count, pattern) = (all.len(), shell_quote(&pattern));
+                writeln!(err, "hint: {count} names contain it: {pattern}")
+            }
+        };
+        return;
+    }
+    let input = tree.state().image().log().path().to_string_lossy();
+    let input = shell_quote(&input);
+    if let Some(topic) = path.strip_prefix("/image/topics/byName/") {
+        let topic = shell_quote(topic.split('/').next().unwrap_or(topic));
+        let _ = writeln!(err, "hint: `kraftlens history {input} {topic}` shows whether it existed earlier");
+    }
+    let _ = match nearest(tree, path) {
+        // Tree paths are safe to print, and escaping would make them unusable as input.
+        Some(near) => writeln!(err, "hint: did you mean {near}"),
+        None => writeln!(err, "hint: `kraftlens ls {input} /` lists the top of the tree"),
+    };
+}
+
+/// A pattern for the entries whose names contain a word, and its matches.
+fn search_by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
+    let word = path.strip_prefix('/')?;
+    let plain = |c: char| c.is_alphanumeric() || "._-".contains(c);
+    // `nearest` handles the children of /image.
+    let is_unknown = tree.find(&format!("/image/{word}")).is_empty();
+    if word.is_empty() || !word.chars().all(plain) || !is_unknown {
+        return None;
+    }
+    let patterns = [
+        format!("/image/topics/byName/{word}"),
+        format!("/image/topics/byName/*{word}*"),
+        format!("/image/*/*{word}*"),
+        format!("/image/*/*/*{word}*"),
+    ];
+    let found = patterns.into_iter().map(|pattern| {
+        let nodes = tree.find(&pattern);
+        (pattern, nodes)
+    });
+    found.into_iter().find(|(_, nodes)| !nodes.is_empty())
+}
+
+/// The existing path that is most similar.
+fn nearest(tree: &Tree<'_>, path: &str) -> Option<String> {
+    let below_image = format!("/image/{}", path.trim_start_matches('/'));
+    if let Some(node) = tree.find(&below_image).first() {
+        return Some(tree.path(node));
+    }
+    let mut parent = Node::Root;
+    for component in split(path) {
+        let (Component::Quoted(name) | Component::Unquoted(name)) = component;
+        if let Some(child) = tree.child(&parent, &name) {
+            parent = child;
+            continue;
+        }
+        let near = tree
+            .children(&parent)
+            .into_iter()
+            .filter_map(|child| Some((edit_distance(&name, &child.name)?, child.name)))
+            .min()?;
+        let mut found = tree.path(&parent);
+        push_component(&mut found, &near.1);
+        return Some(found);
+    }
+    None
+}

@@ -1,0 +1,208 @@
+//! The page of `whatif`.
+
+use super::json::WhatifAnswer;
+use crate::base::text::{Thousands, Utc, counted, join_and};
+use crate::cli::args::global::GlobalArgs;
+use crate::predict::outage::{AffectedPartition, Component, Impact, Outage, QuorumOutcome};
+use crate::render::{Page, Row, Tone};
+
+/// How many brokers or partitions are shown; JSON has them all.
+const MAX_ROWS: usize = 12;
+
+pub(super) fn page(report: &WhatifAnswer<'_>, common: &GlobalArgs) -> Page {
+    let mut page = Page::default();
+    match report.outages.as_slice() {
+        [(parts, outage)] if !report.is_each_broker => show_outage(parts, outage, &mut page),
+        all => show_each_broker(all, report, common, &mut page),
+    }
+    if let Some((shutdown, before)) = &report.audit.shutdown {
+        let brokers = before.image().cluster().brokers();
+        page.blank_line();
+        page.line(
+            match brokers.values().all(|broker| broker.fenced) {
+                true => "The cluster is shut down, and these files do not have its earlier state.".to_owned(),
+                false => format!("This is based on the state before the shutdown at {}.", Utc(shutdown.time)),
+            },
+            None,
+        );
+    }
+    page
+}
+
+/// Each broker in turn.
+fn show_each_broker(
+    all: &[(Vec<Component>, Outage<'_>)],
+    report: &WhatifAnswer<'_>,
+    common: &GlobalArgs,
+    page: &mut Page,
+) {
+    let id = |outage: &Outage<'_>| outage.failed.brokers.first().copied();
+    let is_down = |id: i32| report.is_down(id);
+    let safe = report.safe_brokers();
+    let (text, tone) = match safe.as_slice() {
+        _ if all.is_empty() => ("There are no brokers here.".to_owned(), Tone::Heading),
+        [] => ("No broker can be switched off safely.".to_owned(), Tone::Error),
+        [one] => (format!("Broker {one} can be switched off."), Tone::Heading),
+        many if many.len() == all.len() => {
+            (format!("Any one of the {} brokers can be switched off.", many.len()), Tone::Heading)
+        }
+        many => (format!("Brokers {} can be switched off, one at a time.", join_and(many)), Tone::Heading),
+    };
+    page.line(text, tone);
+    page.blank_line();
+    let mut rows: Vec<Row> = all
+        .iter()
+        .take(MAX_ROWS)
+        .map(|(_, outage)| {
+            let id = id(outage).unwrap_or_default();
+            let already = if is_down(id) { "down already; if its disk is lost: " } else { "" };
+            Row::new(format!("broker {id}"), format!("{already}{}", describe_impact(outage)))
+                .with_tone(outage.is_harmful().then_some(Tone::Warning))
+        })
+        .collect();
+    if let more @ 1.. = all.len().saturating_sub(MAX_ROWS) {
+        rows.push(Row::new("", format!("and {more} more: -o json has them all")));
+    }
+    if let Some((_, first)) = all.first() {
+        let QuorumOutcome { all: voters, majority: needed, .. } = &first.voters;
+        let is_spare = voters.len() > *needed;
+        let text = match voters.len() {
+            0 => "unknown: the log names no voters".to_owned(),
+            1 => format!("{}, the only voter: without it no metadata changes", join_and(voters)),
+            _ if is_spare => format!("any one of {} can be switched off", join_and(voters)),
+            _ => format!("none can be switched off (voters {})", join_and(voters)),
+        };
+        rows.push(Row::new("controllers", text));
+    }
+    page.rows(rows);
+    if let Some(id) = all.iter().find(|(_, it)| !it.affected_partitions.is_empty()).and_then(|(_, it)| id(it)) {
+        page.blank_line();
+        let command = common.command_line(&["whatif", &report.path.to_string_lossy(), &id.to_string()]);
+        page.line(format!("`{command}` lists the partitions."), Tone::Dim);
+    }
+}
+
+/// The impact in a few words, worst first.
+fn describe_impact(outage: &Outage<'_>) -> String {
+    let partitions = [
+        (Impact::Loss, "loses records", "lose records"),
+        (Impact::NoLeader, "goes offline", "go offline"),
+        (
+            Impact::LastCopy,
+            "that is offline loses the replica that it needs",
+            "that are offline lose the replicas that they need",
+        ),
+        (Impact::UnderMinIsr, "refuses writes with acks=all", "refuse writes with acks=all"),
+    ];
+    let partitions = partitions.into_iter().filter_map(|(impact, one, many)| {
+        let count = outage.count(impact);
+        let text = counted(Thousands(count), &format!("partition {one}"), &format!("partitions {many}"));
+        (count > 0).then_some(text)
+    });
+    let quorum =
+        (outage.voters.has_majority() == Some(false)).then(|| "the controllers lose their majority".to_owned());
+    let all: Vec<String> = partitions.chain(quorum).collect();
+    match (all.as_slice(), outage.new_leader_count()) {
+        ([], 0) => "nothing stops".to_owned(),
+        ([], leaders) => {
+            let leaders = counted(Thousands(leaders), "partition gets", "partitions get");
+            format!("nothing stops; {leaders} another leader")
+        }
+        (all, _) => join_and(all),
+    }
+}
+
+/// The parts that were named.
+fn show_outage(parts: &[Component], outage: &Outage<'_>, page: &mut Page) {
+    let tone = if outage.is_harmful() { Tone::Error } else { Tone::Heading };
+    page.line(format!("Without {}: {}.", join_and(parts), describe_impact(outage)), tone);
+    page.blank_line();
+    let mut rows: Vec<Row> =
+        outage.affected_partitions.iter().take(MAX_ROWS).map(|affected| partition_row(outage, affected)).collect();
+    if let more @ 1.. = outage.affected_partitions.len().saturating_sub(MAX_ROWS) {
+        rows.push(Row::new("", format!("and {} more: -o json has them all", Thousands(more as u64))));
+    }
+    let may_lose = |affected: &AffectedPartition<'_>| {
+        let is_open = affected.impact == Impact::NoLeader && !outage.unclean_elections.is_known(affected.topic);
+        is_open && !outage.predict_election(affected.topic, affected.partition).candidates.unclean.is_empty()
+    };
+    if outage.affected_partitions.iter().take(MAX_ROWS).any(may_lose) {
+        let text = "whether unclean.leader.election.enable is set on the controllers; if so, others lead and records \
+                     are lost: add --server-properties FILE";
+        rows.push(Row::new("unknown", text).with_tone(Tone::Warning));
+    }
+    let mut leaders: Vec<(i32, u64)> =
+        outage.new_leaders_by_broker.iter().map(|(broker, count)| (*broker, *count)).collect();
+    leaders.sort_by_key(|(broker, count)| (std::cmp::Reverse(*count), *broker));
+    if !leaders.is_empty() {
+        let leaders: Vec<String> =
+            leaders.iter().map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count))).collect();
+        rows.push(Row::new("new leaders", join_and(&leaders)));
+    }
+    rows.push(quorum_row(&outage.voters));
+    page.rows(rows);
+}
+
+/// A partition that is harmed.
+fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
+    let outcome = outage.predict_election(affected.topic, affected.partition);
+    let complete = &outcome.candidates.inactive;
+    let text = match affected.leader {
+        Some(leader) if affected.impact == Impact::Loss => match complete.as_slice() {
+            [] => format!("broker {leader} leads, and may lack records"),
+            others => format!("broker {leader} leads; what only {} had is lost", format_alternatives(others)),
+        },
+        Some(leader) => {
+            let (count, min) = (outcome.isr.len(), affected.min_isr.0);
+            format!("broker {leader} leads, with {count} in sync; min.insync.replicas is {min}")
+        }
+        None => {
+            let until = match complete.as_slice() {
+                [] => "offline: no replica is known to have all records".to_owned(),
+                others if outage.electable_count(affected, others.len()) < others.len() => {
+                    format!("offline until broker {} is back, whichever stopped last", format_alternatives(others))
+                }
+                others => format!("offline until broker {} is back", format_alternatives(others)),
+            };
+            match outcome.candidates.unclean.as_slice() {
+                [] => until,
+                others => format!("{until}; broker {} lacks records", format_alternatives(others)),
+            }
+        }
+    };
+    let tone = if affected.impact == Impact::UnderMinIsr { Tone::Warning } else { Tone::Error };
+    Row::new(format!("{}-{}", affected.topic.name(), affected.partition.id()), text).with_tone(tone)
+}
+
+/// Ids of which any will do: `1, 2 or 3`.
+fn format_alternatives(all: &[i32]) -> String {
+    let text = join_and(all);
+    match text.rsplit_once(" and ") {
+        Some((first, last)) if !last.ends_with(" more") => format!("{first} or {last}"),
+        _ => text,
+    }
+}
+
+fn quorum_row(voters: &QuorumOutcome) -> Row {
+    let (left, all) = (voters.remaining.len(), counted(voters.all.len(), "voter", "voters"));
+    let counts = format!("{left} of {all} left, {} needed", voters.majority);
+    match voters.has_majority() {
+        None if voters.all.is_empty() => Row::new("quorum", "unknown: the log names no voters"),
+        None => {
+            let unplaced = join_and(&voters.unknown_rack);
+            let first = voters.unknown_rack.first().copied().unwrap_or_default();
+            let text = format!(
+                "unknown: the metadata has no racks for controllers. If {unplaced} run in that rack, add them: \
+                 rack:NAME,controller:{first}"
+            );
+            Row::new("quorum", text).with_tone(Tone::Warning)
+        }
+        Some(true) if voters.leader_gone == Some(true) => {
+            Row::new("quorum", format!("{counts}; it elects a new leader"))
+        }
+        Some(true) => Row::new("quorum", counts),
+        Some(false) => {
+            Row::new("quorum", format!("{counts}: no metadata changes until a majority is back")).with_tone(Tone::Error)
+        }
+    }
+}

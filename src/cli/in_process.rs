@@ -1,0 +1,34 @@
+//! Runs a command inside this process, for fuzzing.
+
+use super::output::console::Console;
+use super::{Cli, command, first_path, is_text, outcome, run_with_warnings};
+use clap::{ArgMatches, FromArgMatches as _};
+
+/// A command line that is parsed once and run many times.
+#[derive(Debug)]
+pub struct InProcessCommand(ArgMatches);
+
+impl InProcessCommand {
+    /// Parses the words after the name of the program.
+    ///
+    /// # Errors
+    /// When they are not a command line.
+    pub fn new<'a>(args: impl IntoIterator<Item = &'a str>) -> Result<Self, clap::Error> {
+        command().try_get_matches_from(std::iter::once("kraftlens").chain(args)).map(Self)
+    }
+
+    /// Returns stdout and stderr as a terminal without colors would get them.
+    ///
+    /// # Errors
+    /// When the words are not a command line.
+    pub fn run(&self) -> Result<[Vec<u8>; 2], clap::Error> {
+        let mut cli = Cli::from_arg_matches(&self.0)?;
+        let (mut out, mut err) = (Vec::new(), Vec::new());
+        let mut console = Console::new(&mut out, &mut err, true);
+        let common = cli.common.clone();
+        let answer =
+            cli.resolve_at(first_path(&self.0)).and_then(|()| run_with_warnings(cli, is_text(&self.0), &mut console));
+        outcome::finish(answer, self.0.subcommand_name().unwrap_or_default(), &common, &mut console);
+        Ok([out, err])
+    }
+}

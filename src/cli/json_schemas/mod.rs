@@ -1,0 +1,87 @@
+//! Generates the JSON schemas from the types. KRAFTLENS_REWRITE=1 updates docs/schema.
+
+mod records;
+
+use super::output::json::VERSION;
+use schemars::generate::SchemaSettings;
+use schemars::{JsonSchema, SchemaGenerator};
+use serde_json::{Value, json};
+use std::path::Path;
+
+fn generator() -> SchemaGenerator {
+    SchemaSettings::draft2020_12().for_serialize().into_generator()
+}
+
+/// Checks that the published schema of a command matches its type.
+pub(super) fn check_schema<T: JsonSchema>(command: &str) {
+    check_shared_schema::<T>(command, command);
+}
+
+/// The same for several commands that share a schema.
+pub(super) fn check_shared_schema<T: JsonSchema>(name: &str, commands: &str) {
+    check_document(name, commands, generator().into_root_schema_for::<T>().to_value());
+}
+
+/// The same for a [`Stream`](super::json::Stream).
+pub(super) fn check_stream<Head: JsonSchema, Item: JsonSchema, Tail: JsonSchema>(command: &str, key: &str) {
+    let mut generator = generator();
+    let list = json!({"properties": {key: generator.subschema_for::<Vec<Item>>()}, "required": [key]});
+    let tail = Tail::json_schema(&mut generator).to_value();
+    let mut schema = generator.into_root_schema_for::<Head>().to_value();
+    for part in [list, tail] {
+        let properties = part["properties"].as_object().cloned().unwrap_or_default();
+        schema["properties"].as_object_mut().unwrap().extend(properties);
+        schema["required"].as_array_mut().unwrap().extend(part["required"].as_array().cloned().unwrap_or_default());
+    }
+    check_document(command, command, schema);
+}
+
+fn check_document(name: &str, commands: &str, mut schema: Value) {
+    schema["title"] = format!("kraftlens {commands} -o json").into();
+    schema["properties"]["version"] = json!({"const": VERSION});
+    if let Some(required) = schema["required"].as_array_mut().filter(|all| !all.contains(&"version".into())) {
+        required.insert(0, "version".into());
+    }
+    check_file(name, schema);
+}
+
+fn check_file(name: &str, mut schema: Value) {
+    tidy(&mut schema);
+    let text = serde_json::to_string_pretty(&schema).unwrap() + "\n";
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/schema").join(name).with_extension("json");
+    if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
+        std::fs::write(&path, &text).unwrap();
+    }
+    let written = std::fs::read_to_string(&path).unwrap_or_default();
+    assert!(written == text, "{} is stale: KRAFTLENS_REWRITE=1 writes it again", path.display());
+}
+
+/// Drops the bounds of Rust's integer types, and closes objects whose keys are all known.
+fn tidy(schema: &mut Value) {
+    match schema {
+        Value::Object(fields) => {
+            for bound in ["format", "minimum", "maximum", "minItems", "maxItems"] {
+                fields.remove(bound);
+            }
+            let is_open = ["oneOf", "anyOf", "additionalProperties"].iter().any(|key| fields.contains_key(*key));
+            if fields.get("properties").is_some_and(Value::is_object) && !is_open {
+                fields.insert("additionalProperties".to_owned(), false.into());
+            }
+            // Keys that are numbers.
+            if let Some(value_schema) = fields.remove("patternProperties") {
+                let value_schema = value_schema.as_object().and_then(|all| all.values().next().cloned());
+                fields.insert("additionalProperties".to_owned(), value_schema.unwrap_or(true.into()));
+            }
+            let is_flat = fields.contains_key("properties");
+            fields.values_mut().for_each(tidy);
+            // What one of several forms adds to keys that all have.
+            for variant in
+                fields.get_mut("oneOf").and_then(Value::as_array_mut).into_iter().flatten().filter(|_| is_flat)
+            {
+                variant.as_object_mut().and_then(|variant| variant.remove("additionalProperties"));
+            }
+        }
+        Value::Array(all) => all.iter_mut().for_each(tidy),
+        _ => {}
+    }
+}

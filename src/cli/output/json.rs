@@ -1,0 +1,119 @@
+//! JSON documents: docs/json.md describes them, docs/schema has their shapes.
+
+use super::console::Console;
+use crate::base::ids::{Epoch, NodeId, Offset, Position, Timestamp};
+use crate::cli::outcome::Failure;
+use crate::image::Image;
+use crate::model::{FieldChange, Value};
+use crate::source::RecordRef;
+use serde::Serialize;
+use std::io::{self, Write};
+
+/// Raised when a change could break a reader.
+pub(crate) const VERSION: u32 = 2;
+
+#[derive(Serialize)]
+struct Document<'a, T> {
+    version: u32,
+    #[serde(flatten)]
+    answer: &'a T,
+}
+
+/// Prints an answer as one document.
+pub(crate) fn print(answer: &impl Serialize, console: &mut Console<'_>) -> Result<(), Failure> {
+    serde_json::to_writer_pretty(&mut console.out, &Document { version: VERSION, answer })?;
+    Ok(writeln!(console.out)?)
+}
+
+/// Prints one line of `-o jsonl`.
+pub(crate) fn write_line(item: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
+    serde_json::to_writer(&mut *out, item)?;
+    writeln!(out)
+}
+
+/// A document with a list that is too long to hold in memory. Each item is on its own line.
+pub(crate) struct JsonStream {
+    separator: &'static str,
+}
+
+impl JsonStream {
+    /// Writes the fields of `head`, and opens the list `key`.
+    pub(crate) fn begin(head: &impl Serialize, key: &str, out: &mut dyn Write) -> io::Result<Self> {
+        let head = serde_json::to_string(&Document { version: VERSION, answer: head })?;
+        write!(out, "{},\"{key}\":[", head.strip_suffix('}').unwrap_or(&head))?;
+        Ok(Self { separator: "\n" })
+    }
+
+    pub(crate) fn item(&mut self, item: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
+        out.write_all(std::mem::replace(&mut self.separator, ",\n").as_bytes())?;
+        Ok(serde_json::to_writer(out, item)?)
+    }
+
+    /// Closes the list, and writes the fields of `tail`, which may be `()`.
+    pub(crate) fn end(self, tail: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
+        match serde_json::to_string(tail)?.strip_prefix('{') {
+            Some(fields) => writeln!(out, "\n],{fields}"),
+            None => writeln!(out, "\n]}}"),
+        }
+    }
+}
+
+/// The record that last set an object.
+#[derive(Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct OriginJson {
+    origin_file: String,
+    /// The byte where it begins, or where its batch begins if that is compressed.
+    origin_position: Position,
+    /// For a snapshot, the last offset that it contains.
+    origin_offset: Offset,
+    origin_epoch: Epoch,
+    origin_time: Timestamp,
+    /// The leader of that epoch; null for a snapshot.
+    origin_leader: Option<NodeId>,
+}
+
+impl OriginJson {
+    pub(crate) fn new(origin: &crate::log::Origin, leader: Option<NodeId>) -> Self {
+        Self {
+            origin_file: origin.file.to_string_lossy().into_owned(),
+            origin_position: origin.position,
+            origin_offset: origin.offset,
+            origin_epoch: origin.epoch,
+            origin_time: origin.time,
+            origin_leader: leader,
+        }
+    }
+
+    pub(crate) fn from_record(image: &Image, record: RecordRef) -> Option<Self> {
+        let origin = image.log().origin(record)?;
+        let leader = image.quorum().leader_of(origin.epoch).filter(|_| !origin.in_snapshot);
+        Some(Self::new(&origin, leader.map(|leader| leader.leader)))
+    }
+}
+
+/// A field that differs. A side is omitted if the object or field does not exist there; null is a value.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct ChangedField<'a> {
+    name: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    before: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    after: Option<Value>,
+    /// Whether it changes in normal operation, like an epoch.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    volatile: bool,
+}
+
+pub(crate) fn changed_fields(fields: &[FieldChange], reveal: bool) -> Vec<ChangedField<'_>> {
+    let side = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });
+    let changed = fields.iter().map(|FieldChange { name, before, after, is_volatile: volatile }| ChangedField {
+        name,
+        before: side(before),
+        after: side(after),
+        volatile: *volatile,
+    });
+    changed.collect()
+}

@@ -1,0 +1,10 @@
+//! Where results go: the console, a pager, a pipe that may close.
+
+pub(crate) mod columns;
+pub(crate) mod console;
+pub(crate) mod json;
+pub(crate) mod pager;
+pub(crate) mod pipe;
+pub(crate) mod progress;
+pub(crate) mod table;
+pub(crate) mod warnings;

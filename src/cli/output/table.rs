@@ -1,0 +1,361 @@
+//! Prints rows as text, CSV or JSON. Values are written directly into output buffers, in parallel.
+
+use super::console::{Console, Tone};
+use super::json::VERSION;
+use crate::base::text::{Append as _, display_width, escape};
+use crate::cli::commands::list::ListFormat;
+use crate::model::{Field, FieldType, ValueFormat, ValueSink, ValueWriter};
+use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_in_order};
+use rayon::prelude::*;
+use serde::Serialize;
+use serde_json::Value as Json;
+use std::io::{self, Write};
+use std::ops::Range;
+
+/// Limits, in rows and bytes, on a batch of text rows that share column widths.
+const MAX_BATCH_ROWS: usize = 1 << 14;
+const MAX_BATCH_BYTES: usize = 8 << 20;
+/// The width below which a column is not shrunk on a narrow terminal.
+const MIN_COLUMN_WIDTH: usize = 8;
+const GAP: usize = 2;
+
+/// The name and the type of a column.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Column(pub(crate) &'static str, pub(crate) FieldType);
+
+impl From<&Field> for Column {
+    fn from(field: &Field) -> Self {
+        Self(field.name, field.value_type)
+    }
+}
+
+/// The format and columns of a table to print.
+pub(crate) struct TableWriter<'s> {
+    pub(crate) format: ListFormat,
+    /// For a JSON document, the value of `kind` and the key of the row array.
+    pub(crate) document: [&'static str; 2],
+    pub(crate) columns: &'s [Column],
+    pub(crate) reveal: bool,
+}
+
+/// A buffer of consecutive formatted rows.
+pub(crate) struct RowBuffer<'s> {
+    table: &'s TableWriter<'s>,
+    text: String,
+    /// For a text table, the end position of each cell in `text`.
+    ends: Vec<usize>,
+    column: usize,
+    /// The rows that are not written yet.
+    rows: Range<usize>,
+}
+
+/// A place between two cells of a page.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct CellPosition {
+    text: usize,
+    ends: usize,
+    column: usize,
+}
+
+#[allow(clippy::arithmetic_side_effects, reason = "positions in a buffer of our own")]
+impl RowBuffer<'_> {
+    /// The next of `rows` to write, or `None` if the page is complete.
+    pub(crate) fn next_row<'r, T>(&mut self, rows: &'r [T]) -> Option<&'r T> {
+        if self.text.len() < CHUNK_BYTES { rows.get(self.rows.next()?) } else { None }
+    }
+
+    /// Appends a cell, and ends the row after its last column.
+    #[inline(always)]
+    pub(crate) fn cell(&mut self, write: impl FnOnce(&mut dyn ValueSink)) {
+        let TableWriter { format, columns, reveal, .. } = *self.table;
+        let Some(Column(name, kind)) = columns.get(self.column) else {
+            return;
+        };
+        let (is_first, is_last) = (self.column == 0, self.column + 1 == columns.len());
+        let from = self.text.len();
+        if format == ListFormat::Csv {
+            write(&mut ValueWriter::new(&mut self.text, ValueFormat::Plain, reveal));
+            if from == self.text.len() {
+                // An empty line would not be read as a row.
+                if is_first && is_last {
+                    self.text.push_str("\"\"");
+                }
+            } else if !matches!(
+                kind,
+                FieldType::Number | FieldType::Real | FieldType::Size | FieldType::Time | FieldType::Bool
+            ) {
+                quote_csv_cell(&mut self.text, from, *kind);
+            }
+            self.text.push(if is_last { '\n' } else { ',' });
+        } else if format == ListFormat::Text {
+            write(&mut ValueWriter::new(&mut self.text, ValueFormat::Cell, reveal));
+            self.ends.push(self.text.len());
+        } else {
+            self.text.add(if is_first { "{\"" } else { ",\"" }).add(name).add("\":");
+            write(&mut ValueWriter::new(&mut self.text, ValueFormat::Json, reveal));
+            if is_last {
+                self.text.push_str(if format == ListFormat::Json { "},\n" } else { "}\n" });
+            }
+        }
+        self.column = if is_last { 0 } else { self.column + 1 };
+    }
+
+    /// Where the next cell will begin.
+    pub(crate) fn position(&self) -> CellPosition {
+        CellPosition { text: self.text.len(), ends: self.ends.len(), column: self.column }
+    }
+
+    /// Repeats cells of an earlier row, which must begin at the current column.
+    #[inline]
+    pub(crate) fn repeat_cells(&mut self, Range { start, end }: &Range<CellPosition>) {
+        for cell in start.ends..end.ends {
+            self.ends.extend(self.ends.get(cell).map(|end| end - start.text + self.text.len()));
+        }
+        self.text.extend_from_within(start.text..end.text);
+        self.column = end.column;
+    }
+
+    fn cells(&self) -> Vec<&str> {
+        let from = [0].into_iter().chain(self.ends.iter().copied());
+        from.zip(&self.ends).map(|(from, &end)| self.text.get(from..end).unwrap_or_default()).collect()
+    }
+}
+
+/// Quotes `text[from..]` as a CSV cell and prevents formula injection. Line breaks are already escaped.
+fn quote_csv_cell(text: &mut String, from: usize, kind: FieldType) {
+    let cell = text.get(from..).unwrap_or_default();
+    // A leading apostrophe stops spreadsheets from evaluating a formula. Text that starts with an apostrophe gets one
+    // too, so that removing one always restores the original.
+    let formula = matches!(cell.as_bytes(), [b'=' | b'+' | b'-' | b'@' | b'\'', ..]) && cell.parse::<f64>().is_err();
+    let quoted = cell.bytes().any(|byte| matches!(byte, b'"' | b','));
+    let has_quotes = quoted && !matches!(kind, FieldType::Numbers | FieldType::Ids) && cell.contains('"');
+    if has_quotes {
+        let doubled = cell.replace('"', "\"\"");
+        text.truncate(from);
+        text.push_str(&doubled);
+    }
+    match (quoted, formula) {
+        (true, true) => text.insert_str(from, "\"'"),
+        (true, false) => text.insert(from, '"'),
+        (false, true) => text.insert(from, '\''),
+        (false, false) => {}
+    }
+    if quoted {
+        text.push('"');
+    }
+}
+
+/// Writes rows that have a JSON form as CSV, one at a time. Lists are joined with commas; null and absent are empty.
+pub(crate) struct CsvWriter(&'static [&'static str]);
+
+impl CsvWriter {
+    /// Writes the header. `columns` are keys of the rows' JSON.
+    pub(crate) fn new(columns: &'static [&'static str], out: &mut dyn Write) -> io::Result<Self> {
+        writeln!(out, "{}", columns.join(",")).map(|()| Self(columns))
+    }
+
+    pub(crate) fn row(&self, row: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
+        fn cell(value: &Json) -> String {
+            match value {
+                Json::Null => String::new(),
+                Json::String(text) => text.clone(),
+                Json::Array(all) => all.iter().map(cell).collect::<Vec<_>>().join(","),
+                value => value.to_string(),
+            }
+        }
+        let row = serde_json::to_value(row)?;
+        let cells: Vec<String> = self.0.iter().map(|column| row.get(column).map(cell).unwrap_or_default()).collect();
+        let mut line = String::new();
+        add_csv_row(cells.iter().map(|cell| escape(cell)), &mut line);
+        out.write_all(line.as_bytes())
+    }
+}
+
+/// Appends a line of CSV. The cells must already be escaped for a terminal.
+pub(crate) fn add_csv_row(cells: impl IntoIterator<Item = impl AsRef<str>>, out: &mut String) {
+    for cell in cells {
+        let from = out.len();
+        out.push_str(cell.as_ref());
+        quote_csv_cell(out, from, FieldType::Text);
+        out.push(',');
+    }
+    out.pop();
+    out.push('\n');
+}
+
+impl TableWriter<'_> {
+    /// Prints `rows` rows. `write` adds the cells of the rows that [`RowBuffer::next_row`] gives it.
+    pub(crate) fn print(
+        &self,
+        rows: usize,
+        write: &(dyn Fn(&mut RowBuffer<'_>) + Sync),
+        console: &mut Console<'_>,
+    ) -> io::Result<()> {
+        let names: Vec<&str> = self.columns.iter().map(|Column(name, _)| *name).collect();
+        let mut text = TextLayout::new(self.columns, console);
+        match self.format {
+            ListFormat::Text | ListFormat::Jsonl => {}
+            ListFormat::Csv => writeln!(console.out, "{}", names.join(","))?,
+            ListFormat::Json => {
+                let [kind, list] = self.document;
+                write!(console.out, "{{\"version\":{VERSION},\"kind\":\"{kind}\",\"{list}\":[")?;
+                writeln!(console.out, "{}", if rows == 0 { "]}" } else { "" })?;
+            }
+        }
+        let make = |range: Range<usize>| {
+            let mut buffer =
+                RowBuffer { table: self, text: chunk_buffer(&range), ends: Vec::new(), column: 0, rows: range };
+            write(&mut buffer);
+            let end = buffer.rows.start;
+            (buffer, end)
+        };
+        let (mut buffers, mut from, mut bytes) = (Vec::new(), 0, 0usize);
+        format_in_order(0..rows, &make, &mut |mut buffer: RowBuffer<'_>, end| {
+            if self.format != ListFormat::Text {
+                if self.format == ListFormat::Json && end == rows {
+                    buffer.text.truncate(buffer.text.len().saturating_sub(2));
+                    buffer.text.push_str("\n]}\n");
+                }
+                return console.out.write_all(buffer.text.as_bytes());
+            }
+            bytes = bytes.saturating_add(buffer.text.len());
+            buffers.push(buffer);
+            if end < rows && end.saturating_sub(from) < MAX_BATCH_ROWS && bytes < MAX_BATCH_BYTES {
+                return Ok(());
+            }
+            text.print(&std::mem::take(&mut buffers), from == 0, console)?;
+            (from, bytes) = (end, 0);
+            Ok(())
+        })?;
+        match self.format {
+            ListFormat::Text if rows == 0 => text.print(&[], true, console),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Column widths for text output. They are based on the first rows and grow if later rows need more space.
+struct TextLayout<'s> {
+    columns: &'s [Column],
+    widths: Vec<usize>,
+    screen_width: Option<usize>,
+}
+
+impl<'s> TextLayout<'s> {
+    fn new(columns: &'s [Column], console: &Console<'_>) -> Self {
+        // Output to a file or pipe is never truncated.
+        let screen_width = console.is_terminal.then(terminal_size::terminal_size).flatten();
+        let widths = columns.iter().map(|Column(name, _)| name.len()).collect();
+        Self { columns, widths, screen_width: screen_width.map(|(width, _)| usize::from(width.0)) }
+    }
+
+    fn grow(&mut self, buffers: &[RowBuffer<'_>]) {
+        let widest = |buffer: &RowBuffer<'_>| {
+            let mut widths = self.widths.clone();
+            for row in buffer.cells().chunks(widths.len().max(1)) {
+                for (width, cell) in widths.iter_mut().zip(row) {
+                    *width = (*width).max(cell_width(cell));
+                }
+            }
+            widths
+        };
+        let wider = |a: Vec<usize>, b: Vec<usize>| a.into_iter().zip(b).map(|(a, b)| a.max(b)).collect();
+        self.widths = buffers.par_iter().map(widest).reduce(|| self.widths.clone(), wider);
+        if let Some(screen_width) = self.screen_width {
+            self.fit(screen_width);
+        }
+    }
+
+    /// Shrinks the widest non-numeric columns until the table fits.
+    fn fit(&mut self, screen_width: usize) {
+        let gaps = self.columns.len().saturating_sub(1).saturating_mul(GAP);
+        let available = screen_width.saturating_sub(gaps);
+        for width in &mut self.widths {
+            *width = (*width).min(screen_width.max(MIN_COLUMN_WIDTH));
+        }
+        while self.widths.iter().sum::<usize>() > available {
+            let shrinkable = self.widths.iter_mut().zip(self.columns);
+            let widest = shrinkable
+                .filter(|(width, Column(_, kind))| !kind.is_numeric() && **width > MIN_COLUMN_WIDTH)
+                .max_by_key(|(width, _)| **width);
+            let Some((width, _)) = widest else {
+                break;
+            };
+            *width = width.saturating_sub(1);
+        }
+    }
+
+    /// Widens the columns as needed and prints the rows, after a header if `is_first`.
+    fn print(&mut self, buffers: &[RowBuffer<'_>], is_first: bool, console: &mut Console<'_>) -> io::Result<()> {
+        self.grow(buffers);
+        if is_first {
+            let names: Vec<&str> = self.columns.iter().map(|Column(name, _)| *name).collect();
+            let mut head = String::new();
+            self.line(&names, &mut head);
+            writeln!(console.out, "{}", console.paint.text(Tone::Heading, head.trim_end()))?;
+        }
+        for lines in buffers.par_iter().map(|buffer| self.lines(buffer)).collect::<Vec<_>>() {
+            console.out.write_all(lines.as_bytes())?;
+        }
+        Ok(())
+    }
+
+    fn lines(&self, buffer: &RowBuffer<'_>) -> String {
+        let mut lines = String::new();
+        for row in buffer.cells().chunks(self.columns.len().max(1)) {
+            self.line(row, &mut lines);
+        }
+        lines
+    }
+
+    fn line(&self, cells: &[&str], line: &mut String) {
+        for (n, ((&cell, &width), Column(_, kind))) in cells.iter().zip(&self.widths).zip(self.columns).enumerate() {
+            let cell = match self.screen_width {
+                Some(_) => &truncate(cell, width),
+                None => cell,
+            };
+            let blanks = width.saturating_sub(cell_width(cell));
+            let (before, after) = if kind.is_numeric() { (blanks, 0) } else { (0, blanks) };
+            line.extend(std::iter::repeat_n(' ', if n == 0 { before } else { before.saturating_add(GAP) }));
+            line.push_str(cell);
+            line.extend(std::iter::repeat_n(' ', after));
+        }
+        line.truncate(line.trim_end_matches(' ').len());
+        line.push('\n');
+    }
+}
+
+/// The display width of an escaped cell, with a fast path for ASCII.
+fn cell_width(cell: &str) -> usize {
+    if cell.is_ascii() { cell.len() } else { display_width(cell) }
+}
+
+/// Truncates text to `width` columns, ending in an ellipsis if shortened.
+fn truncate(text: &str, width: usize) -> String {
+    if display_width(text) <= width {
+        return text.to_owned();
+    }
+    let mut out = String::new();
+    for c in text.chars() {
+        out.push(c);
+        if display_width(&out) >= width {
+            out.pop();
+            break;
+        }
+    }
+    out.push('…');
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cells_are_truncated_by_display_width() {
+        assert_eq!(truncate("orders", 6), "orders");
+        assert_eq!(truncate("orders-1", 6), "order…");
+        assert_eq!(truncate("日本日本", 6), "日本…");
+        assert_eq!(truncate("日本日本", 5), "日本…");
+    }
+}

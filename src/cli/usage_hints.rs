@@ -1,0 +1,85 @@
+//! Hints for a mistyped command, or arguments in the wrong order.
+
+use super::commands::shell::tokens::expects_value;
+use crate::base::text::{edit_distance, shell_quote};
+use clap::Command;
+use std::path::Path;
+
+/// Commands that take several paths, so that a second one is no mistake.
+const MULTI_PATH_COMMANDS: &[&str] = &["audit", "compare", "diff", "info", "verify"];
+
+/// A hint, for arguments without the program's own name.
+pub(super) fn hint(program: &Command, args: &[String]) -> Option<String> {
+    hint_with(program, args, &|arg| Path::new(arg).exists())
+}
+
+fn hint_with(program: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) -> Option<String> {
+    let is_command = |arg: &str| program.find_subcommand(arg).is_some();
+    let command_flags = program.get_subcommands().flat_map(Command::get_arguments);
+    let flags: Vec<_> = program.get_arguments().chain(command_flags).collect();
+    let takes_value = |arg: &String| flags.iter().any(|flag| expects_value(flag, arg));
+    let before = std::iter::once(None).chain(args.iter().map(Some));
+    let mut operands = args
+        .iter()
+        .zip(before)
+        .filter(|(arg, before)| !arg.starts_with('-') && !before.is_some_and(takes_value))
+        .map(|(arg, _)| arg);
+    let (first, second, third) = (operands.next()?, operands.next(), operands.next());
+    if !is_command(first) {
+        if let (Some(command), true) = (second.filter(|second| is_command(second)), exists(first)) {
+            let path = shell_quote(first);
+            return Some(format!("the command comes first: kraftlens {command} {path}"));
+        }
+        let nearest = program.get_subcommands().filter_map(|command| {
+            let name = command.get_name();
+            Some((edit_distance(first, name)?, name))
+        });
+        return match nearest.min() {
+            _ if exists(first) => None,
+            Some((_, nearest)) => Some(format!("did you mean the command `{nearest}`?")),
+            // A path alone is to be browsed.
+            None => second.is_some().then(|| format!("there is no command {first}; `kraftlens --help` lists them")),
+        };
+    }
+    if first == "list" {
+        let (path, kind) = (second.filter(|second| exists(second))?, third?);
+        return Some(format!("KIND comes first: kraftlens list {kind} {}", shell_quote(path)));
+    }
+    let (arg, path) = (second?, third.filter(|third| exists(third))?);
+    if !exists(arg) && first != "whatif" {
+        let (path, arg) = (shell_quote(path), shell_quote(arg));
+        return Some(format!("PATH comes first: kraftlens {first} {path} {arg}"));
+    }
+    (!MULTI_PATH_COMMANDS.contains(&first.as_str())).then(|| format!("{first} takes one PATH; `compare` takes several"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn misplaced_arguments_get_hints() {
+        for (args, expected) in [
+            ("inof DIR", "did you mean the command `info`?"),
+            ("verfy", "did you mean the command `verify`?"),
+            ("DIR info", "the command comes first: kraftlens info DIR"),
+            ("list --at 7 DIR topics", "KIND comes first: kraftlens list topics DIR"),
+            ("list topics DIR", ""),
+            ("history -o json payments-0 DIR", "PATH comes first: kraftlens history DIR payments-0"),
+            ("info DIR DIR", ""),
+            ("growth DIR DIR", "growth takes one PATH; `compare` takes several"),
+            ("diff DIR DIR", ""),
+            // Skip the values of flags.
+            ("audit DIR --baseline DIR", ""),
+            ("--schema DIR info DIR", ""),
+            ("info DIR", ""),
+            ("info nowhere", ""),
+            ("DIR", ""),
+            ("/some/where/else", ""),
+        ] {
+            let args: Vec<String> = args.split(' ').map(str::to_owned).collect();
+            let found = hint_with(&super::super::command(), &args, &|arg| arg == "DIR");
+            assert_eq!(found.unwrap_or_default(), expected, "{args:?}");
+        }
+    }
+}

@@ -1,0 +1,339 @@
+//! ACLs sorted by resource pattern, and detection of redundant ones.
+//!
+//! A cluster may have hundreds of thousands, so each ACL is compared only with those that cover the same resources,
+//! which are looked up by name.
+
+use crate::base::ids::Uuid;
+use crate::image::Image;
+use crate::kafka::codes::{
+    AclOperation as Operation, AclPatternType, AclPermissionType as Permission, AclResourceType,
+};
+use crate::record::{MetadataRecord, Text};
+use crate::source::RecordRef;
+use std::collections::HashMap;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Acl<'a> {
+    pub id: Uuid,
+    /// The AccessControlEntryRecord.
+    pub record: RecordRef,
+    /// The kind of resource.
+    pub resource: AclResourceType,
+    /// The resource name or prefix.
+    pub name: Text<'a>,
+    /// How the name is matched.
+    pub pattern: AclPatternType,
+    /// For example `User:alice`.
+    pub principal: Text<'a>,
+    /// The client address, or `*` for any host.
+    pub host: Text<'a>,
+    pub operation: Operation,
+    pub permission: Permission,
+}
+
+/// The wildcard for resource names, users and hosts.
+const ANY: &[u8] = b"*";
+const EVERYONE: &[u8] = b"User:*";
+
+impl Acl<'_> {
+    /// Describes the ACL: "allows User:alice READ on topic orders".
+    pub fn describe(&self) -> String {
+        let verb = match self.permission {
+            Permission::ALLOW => "allows",
+            Permission::DENY => "denies",
+            _ => "neither allows nor denies",
+        };
+        let operation = self.operation.readable();
+        format!("{verb} {} {operation} on {}", self.describe_principal(), self.describe_resource())
+    }
+
+    /// Describes the principal and host: "User:alice", "everyone from 10.0.0.1".
+    fn describe_principal(&self) -> String {
+        let who = match self.principal.bytes() {
+            EVERYONE => "everyone".into(),
+            _ => self.principal.to_str(),
+        };
+        match self.host.bytes() {
+            ANY => who.into_owned(),
+            _ => format!("{who} from {}", self.host),
+        }
+    }
+
+    /// Whether its principal and host cover those of `other`.
+    #[cfg(feature = "cli")]
+    fn covers_principal_and_host(&self, other: &Self) -> bool {
+        (self.principal == other.principal || self.principal.bytes() == EVERYONE)
+            && (self.host == other.host || self.host.bytes() == ANY)
+    }
+
+    /// Whether it applies to a resource.
+    #[cfg(feature = "cli")]
+    fn applies_to(&self, resource: AclResourceType, name: &str) -> bool {
+        let name = name.as_bytes();
+        self.resource == resource
+            && match self.pattern {
+                AclPatternType::PREFIXED => name.starts_with(self.name.bytes()),
+                _ => self.is_wildcard_resource() || self.name.bytes() == name,
+            }
+    }
+
+    /// Describes the resource pattern: "topic orders", "every topic", "topics that begin with pay".
+    pub fn describe_resource(&self) -> String {
+        let kind = self.resource.readable().to_string();
+        let kind = kind.to_lowercase().replace('_', " ");
+        if self.resource == AclResourceType::CLUSTER {
+            return "the cluster".to_owned();
+        }
+        match (self.pattern, self.name.bytes()) {
+            (AclPatternType::LITERAL, ANY) => format!("every {kind}"),
+            (AclPatternType::PREFIXED, _) => format!("{kind}s that begin with {}", self.name),
+            _ => format!("{kind} {}", self.name),
+        }
+    }
+
+    /// Whether it applies to every resource of its type.
+    pub fn is_wildcard_resource(&self) -> bool {
+        self.pattern == AclPatternType::LITERAL && self.name.bytes() == ANY
+    }
+
+    /// Whether it applies to every user on every host.
+    pub fn is_for_everyone(&self) -> bool {
+        self.principal.bytes() == EVERYONE && self.host.bytes() == ANY
+    }
+
+    /// Sort key of the resource pattern. A prefix sorts before the names it covers.
+    fn resource_key(&self) -> (i8, Text<'_>, std::cmp::Reverse<i8>) {
+        let pattern = std::cmp::Reverse(self.pattern.0);
+        (self.resource.0, self.name, pattern)
+    }
+
+    fn entry_key(&self) -> (Text<'_>, Text<'_>, i8, i8) {
+        let (operation, permission) = (self.operation.0, self.permission.0);
+        (self.principal, self.host, operation, permission)
+    }
+
+    /// Whether the two ACLs are equal apart from id and record.
+    pub fn is_equivalent(&self, other: &Self) -> bool {
+        self.resource_key() == other.resource_key() && self.entry_key() == other.entry_key()
+    }
+}
+
+/// All ACLs, sorted by resource pattern, principal, host, operation, permission and age.
+#[derive(Clone, Debug, Default)]
+pub struct Acls<'a>(Vec<Acl<'a>>);
+
+/// An ACL that has little or no effect.
+#[derive(Clone, Copy, Debug)]
+pub struct RedundantAcl<'a, 'l> {
+    pub acl: &'l Acl<'a>,
+    /// The ACL that overrides or covers it.
+    pub covered_by: &'l Acl<'a>,
+}
+
+/// The maximum number of prefixes checked per name: the length limit of a topic name.
+const MAX_PREFIXES: usize = 249;
+
+impl<'a> Acls<'a> {
+    pub(crate) fn from_image(image: &'a Image) -> Self {
+        let records = image.records();
+        let all = image.acls().iter();
+        let all = all.filter_map(|(&id, record)| match records.read(record)? {
+            MetadataRecord::AccessControlEntry(acl) => Some(Acl {
+                id,
+                record,
+                resource: AclResourceType(acl.resource_type),
+                name: acl.resource_name,
+                pattern: AclPatternType(acl.pattern_type),
+                principal: acl.principal,
+                host: acl.host,
+                operation: Operation(acl.operation),
+                permission: Permission(acl.permission_type),
+            }),
+            _ => None,
+        });
+        let mut all: Vec<Acl<'a>> = all.collect();
+        all.sort_unstable_by(|a, b| {
+            let by = a.resource_key().cmp(&b.resource_key()).then(a.entry_key().cmp(&b.entry_key()));
+            by.then(a.record.cmp(&b.record))
+        });
+        Self(all)
+    }
+
+    pub fn iter(&self) -> std::slice::Iter<'_, Acl<'a>> {
+        self.0.iter()
+    }
+
+    /// Lists who may perform `operation` on a resource: "User:alice", "everyone but not User:bob".
+    // Kafka: StandardAuthorizerData.findResult: DENY takes precedence.
+    #[cfg(feature = "cli")]
+    pub(crate) fn allowed_principals(
+        &self,
+        operation: Operation,
+        resource: AclResourceType,
+        name: &str,
+    ) -> Vec<String> {
+        let is_relevant = |acl: &&Acl<'a>| {
+            [Operation::ALL_OPERATIONS, operation].contains(&acl.operation) && acl.applies_to(resource, name)
+        };
+        let with_permission =
+            |permission| self.iter().filter(is_relevant).filter(move |acl| acl.permission == permission);
+        let denied: Vec<&Acl<'a>> = with_permission(Permission::DENY).collect();
+        let mut who: Vec<String> = with_permission(Permission::ALLOW)
+            .filter(|acl| !denied.iter().any(|deny| deny.covers_principal_and_host(acl)))
+            .map(|acl| {
+                let overlaps = |deny: &&&Acl<'a>| {
+                    let is_any = |text: Text<'_>| [EVERYONE, ANY].contains(&text.bytes());
+                    (deny.principal == acl.principal || is_any(deny.principal) || is_any(acl.principal))
+                        && (deny.host == acl.host || is_any(deny.host) || is_any(acl.host))
+                };
+                let exceptions: Vec<String> =
+                    denied.iter().filter(overlaps).map(|deny| deny.describe_principal()).collect();
+                match exceptions.as_slice() {
+                    [] => acl.describe_principal(),
+                    exceptions => format!("{} but not {}", acl.describe_principal(), exceptions.join(" or ")),
+                }
+            })
+            .collect();
+        who.sort();
+        who.dedup();
+        who
+    }
+
+    /// Returns the ACLs that duplicate an older one, each paired with the original.
+    pub fn duplicates(&self) -> impl Iterator<Item = RedundantAcl<'a, '_>> {
+        let groups = self.0.chunk_by(Acl::is_equivalent);
+        groups.flat_map(|same| {
+            let (by, others) = match same.split_first() {
+                Some((first, others)) => (Some(first), others),
+                None => (None, same),
+            };
+            let found = others.iter();
+            found.filter_map(move |acl| Some(RedundantAcl { acl, covered_by: by? }))
+        })
+    }
+
+    /// Returns the ACLs that have no effect because of a wider ACL or a DENY.
+    pub fn shadowed(&self) -> Vec<RedundantAcl<'a, '_>> {
+        let index = AclIndex::new(&self.0);
+        let mut found = Vec::new();
+        // The prefixes of the current name, shortest first.
+        let mut prefixes: Vec<&Acl<'a>> = Vec::new();
+        for group in self.0.chunk_by(|a, b| a.resource_key() == b.resource_key()) {
+            let Some(first) = group.first() else {
+                continue;
+            };
+            while prefixes.last().is_some_and(|last| {
+                last.resource != first.resource || !first.name.bytes().starts_with(last.name.bytes())
+            }) {
+                prefixes.pop();
+            }
+            if first.pattern == AclPatternType::PREFIXED && prefixes.len() < MAX_PREFIXES {
+                prefixes.push(first);
+            }
+            let all = (first.resource.0, AclPatternType::LITERAL.0, Text::new(ANY));
+            let mut patterns: Vec<ResourcePattern<'a>> = prefixes.iter().map(|acl| resource_pattern(acl)).collect();
+            for more in [all, resource_pattern(first)] {
+                if !patterns.contains(&more) {
+                    patterns.push(more);
+                }
+            }
+            patterns.retain(|resource_pattern| index.patterns.contains_key(resource_pattern));
+            for acl in group {
+                found.extend(index.find_covering(acl, &patterns).map(|by| RedundantAcl { acl, covered_by: by }));
+            }
+        }
+        found
+    }
+}
+
+/// A resource pattern: resource type, pattern type and name.
+type ResourcePattern<'a> = (i8, i8, Text<'a>);
+
+fn resource_pattern<'a>(acl: &Acl<'a>) -> ResourcePattern<'a> {
+    (acl.resource.0, acl.pattern.0, acl.name)
+}
+
+/// ACLs indexed by all their fields, with strings interned.
+struct AclIndex<'a, 'l> {
+    patterns: HashMap<ResourcePattern<'a>, u32>,
+    strings: HashMap<Text<'a>, u32>,
+    acls: HashMap<(u32, u32, u32, i8, i8), &'l Acl<'a>>,
+}
+
+/// Interns a key and returns its number.
+fn intern<K: std::hash::Hash + Eq>(numbers: &mut HashMap<K, u32>, key: K) -> u32 {
+    let next = u32::try_from(numbers.len()).unwrap_or(u32::MAX);
+    *numbers.entry(key).or_insert(next)
+}
+
+impl<'a, 'l> AclIndex<'a, 'l> {
+    fn new(all: &'l [Acl<'a>]) -> Self {
+        let mut index =
+            Self { patterns: HashMap::new(), strings: HashMap::new(), acls: HashMap::with_capacity(all.len()) };
+        for acl in all {
+            let resource_pattern = intern(&mut index.patterns, resource_pattern(acl));
+            let principal = intern(&mut index.strings, acl.principal);
+            let host = intern(&mut index.strings, acl.host);
+            let key = (resource_pattern, principal, host, acl.operation.0, acl.permission.0);
+            index.acls.entry(key).or_insert(acl);
+        }
+        index
+    }
+
+    /// Finds an ACL on one of `guards` that fully covers `acl`. Like Kafka, checks DENY before ALLOW.
+    fn find_covering(&self, acl: &Acl<'a>, patterns: &[ResourcePattern<'a>]) -> Option<&'l Acl<'a>> {
+        let own_or_wildcard = |own: Text<'a>, any: &'static [u8]| {
+            let any = Text::new(any);
+            let any = (any != own).then_some(any);
+            let both = [Some(own), any].into_iter().flatten();
+            both.filter_map(|text| self.strings.get(&text).copied())
+        };
+        for permission in [Permission::DENY, Permission::ALLOW] {
+            for &operation in covering_operations(acl, permission) {
+                for resource_pattern in patterns {
+                    let Some(&resource_pattern) = self.patterns.get(resource_pattern) else {
+                        continue;
+                    };
+                    for principal in own_or_wildcard(acl.principal, EVERYONE) {
+                        for host in own_or_wildcard(acl.host, ANY) {
+                            let key = (resource_pattern, principal, host, operation.0, permission.0);
+                            let by = self.acls.get(&key).copied();
+                            if let Some(by) = by.filter(|by| !by.is_equivalent(acl)) {
+                                return Some(by);
+                            }
+                        }
+                    }
+                }
+            }
+        }
+        None
+    }
+}
+
+/// The operations with which an ACL of `permission` overrides or covers `acl`.
+// Kafka: StandardAuthorizerData.findResult: DENY takes precedence, and allowing READ, WRITE, DELETE or ALTER implies
+// DESCRIBE.
+fn covering_operations(acl: &Acl<'_>, permission: Permission) -> &'static [Operation] {
+    use Operation as O;
+    macro_rules! or_all {
+        ($($name:ident)*) => {
+            match acl.operation {
+                $(O::$name => &[O::ALL_OPERATIONS, O::$name],)*
+                _ => &[O::ALL_OPERATIONS],
+            }
+        };
+    }
+    match (acl.permission, permission) {
+        (Permission::ALLOW, Permission::ALLOW) if acl.operation == O::DESCRIBE => {
+            &[O::ALL_OPERATIONS, O::DESCRIBE, O::READ, O::WRITE, O::DELETE, O::ALTER]
+        }
+        (Permission::ALLOW, Permission::ALLOW) if acl.operation == O::DESCRIBE_CONFIGS => {
+            &[O::ALL_OPERATIONS, O::DESCRIBE_CONFIGS, O::ALTER_CONFIGS]
+        }
+        (Permission::ALLOW, Permission::ALLOW | Permission::DENY) | (Permission::DENY, Permission::DENY) => or_all!(
+            READ WRITE CREATE DELETE ALTER DESCRIBE CLUSTER_ACTION DESCRIBE_CONFIGS ALTER_CONFIGS
+            IDEMPOTENT_WRITE CREATE_TOKENS DESCRIBE_TOKENS TWO_PHASE_COMMIT
+        ),
+        _ => &[],
+    }
+}

@@ -1,0 +1,90 @@
+//! Problems that were accepted, so that an audit shows only what is new.
+
+use crate::base::problem::{AffectedObjects, Code};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// Accepted problems by code.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Baseline(BTreeMap<String, AcceptedObjects>);
+
+/// The accepted problems of one code.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct AcceptedObjects {
+    /// Tree paths of the objects, locations for read problems, or summaries for problems between copies.
+    pub(crate) objects: BTreeSet<String>,
+    /// Set if there were too many objects to list: any objects are then accepted, up to this count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) up_to: Option<u64>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct BaselineFile {
+    version: u32,
+    accepted: BTreeMap<String, AcceptedObjects>,
+}
+
+/// The error for an invalid baseline.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InvalidBaseline(String);
+
+impl fmt::Display for InvalidBaseline {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "not an audit baseline: {}", self.0)
+    }
+}
+
+impl std::error::Error for InvalidBaseline {}
+
+impl Baseline {
+    const VERSION: u32 = 1;
+    /// How many objects of one problem are accepted by name.
+    pub const MAX_LISTED: usize = 10_000;
+
+    /// Accepts the objects that violate a rule. If only some are listed, accepts any objects up to their count.
+    pub fn add_objects(&mut self, code: Code, affected: &AffectedObjects) {
+        let accepted = self.0.entry(code.to_string()).or_default();
+        if affected.count > affected.objects.len() as u64 {
+            accepted.up_to = accepted.up_to.max(Some(affected.count));
+        }
+        accepted.objects.extend(affected.objects.iter().map(|object| object.path.clone()));
+    }
+
+    /// Accepts a problem that is not about objects, by a key that identifies it.
+    pub fn add(&mut self, code: Code, key: String) {
+        self.0.entry(code.to_string()).or_default().objects.insert(key);
+    }
+
+    /// Whether a problem was accepted with [`Baseline::add`].
+    pub fn contains(&self, code: Code, key: &str) -> bool {
+        self.accepted_for(code.as_str()).is_some_and(|accepted| accepted.objects.contains(key))
+    }
+
+    /// Parses the JSON written by [`Baseline::to_json`].
+    ///
+    /// # Errors
+    /// If the text is not a baseline, or has an unsupported version.
+    pub fn parse(text: &str) -> Result<Self, InvalidBaseline> {
+        let document: BaselineFile = serde_json::from_str(text).map_err(|error| InvalidBaseline(error.to_string()))?;
+        if document.version != Self::VERSION {
+            let version = document.version;
+            return Err(InvalidBaseline(format!("its version is {version}, not 1")));
+        }
+        Ok(Self(document.accepted))
+    }
+
+    /// Serializes to JSON, in a stable order.
+    ///
+    /// # Errors
+    /// Never in practice: all keys are strings.
+    pub fn to_json(&self) -> serde_json::Result<String> {
+        serde_json::to_string_pretty(&BaselineFile { version: Self::VERSION, accepted: self.0.clone() })
+    }
+
+    pub(crate) fn accepted_for(&self, id: &str) -> Option<&AcceptedObjects> {
+        self.0.get(id)
+    }
+}

@@ -1,0 +1,45 @@
+//! A map keyed by broker id, fast enough for several lookups on each of millions of partitions.
+
+use foldhash::HashMap;
+
+/// Low ids, the only ones in most clusters, are indexed directly.
+#[derive(Debug)]
+pub(crate) struct BrokerMap<T> {
+    direct: Vec<Option<T>>,
+    others: HashMap<i32, T>,
+}
+
+impl<T> Default for BrokerMap<T> {
+    fn default() -> Self {
+        const DIRECT_IDS: usize = 1024;
+        Self { direct: std::iter::repeat_with(|| None).take(DIRECT_IDS).collect(), others: HashMap::default() }
+    }
+}
+
+impl<T> BrokerMap<T> {
+    #[inline]
+    pub(crate) fn get(&self, id: i32) -> Option<&T> {
+        match usize::try_from(id).ok().and_then(|index| self.direct.get(index)) {
+            Some(slot) => slot.as_ref(),
+            None => self.others.get(&id),
+        }
+    }
+
+    /// Returns the value for `id`, inserting the default if there is none.
+    #[inline]
+    pub(crate) fn entry(&mut self, id: i32) -> &mut T
+    where
+        T: Default,
+    {
+        match usize::try_from(id).ok().and_then(|index| self.direct.get_mut(index)) {
+            Some(slot) => slot.get_or_insert_default(),
+            None => self.others.entry(id).or_default(),
+        }
+    }
+
+    /// Iterates in unspecified order.
+    pub(crate) fn into_iter(self) -> impl Iterator<Item = (i32, T)> {
+        let direct = (0..).zip(self.direct).filter_map(|(id, slot)| Some((id, slot?)));
+        direct.chain(self.others)
+    }
+}

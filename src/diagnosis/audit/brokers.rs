@@ -1,0 +1,134 @@
+//! Broker lookups for partition rules: the status of each broker and of each log directory.
+
+use super::broker_map::BrokerMap;
+use crate::base::ids::Uuid;
+use crate::image::{BrokerState, Image, METADATA_VERSION, PartitionView};
+use std::collections::{BTreeSet, HashMap};
+
+/// The status of a replica's log directory, according to the metadata.
+// Kafka: DirectoryId, and BrokerRegistration.hasOnlineDir.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DirectoryStatus {
+    /// Registered by the broker, or impossible to check.
+    Known,
+    /// MIGRATING: the replica was placed before there were directory ids.
+    Migrating,
+    /// UNASSIGNED: the broker has not reported the directory yet.
+    Unassigned,
+    /// LOST: it was in a directory that failed.
+    Lost,
+    /// Not among the broker's current directories.
+    Removed,
+    /// Belongs to another broker.
+    Foreign,
+}
+
+#[derive(Debug, Default)]
+struct BrokerInfo {
+    state: BrokerState,
+    directories: Vec<Uuid>,
+    /// The newest metadata.version that it supports, which shows its release.
+    max_metadata_version: i16,
+    /// Whether its clients may reach another broker instead.
+    shares_address: bool,
+}
+
+/// The registered brokers.
+#[derive(Debug)]
+pub struct BrokerIndex {
+    by_id: BrokerMap<BrokerInfo>,
+    owners: foldhash::HashMap<Uuid, i32>,
+}
+
+impl BrokerIndex {
+    pub(crate) fn from_image(image: &Image) -> Self {
+        let mut all = Self { by_id: BrokerMap::default(), owners: HashMap::default() };
+        let mut addresses: HashMap<(String, u16), i32> = HashMap::new();
+        let mut sharing_address = BTreeSet::new();
+        for broker in image.cluster().brokers().values() {
+            let view = image.broker(broker);
+            let registration = view.as_ref().map(|view| view.registration);
+            let endpoints = registration.iter().flat_map(|record| record.end_points.iter()).filter(|_| !broker.fenced);
+            for address in endpoints.map(|e| (e.host.to_str().to_lowercase(), e.port)) {
+                let first = *addresses.entry(address).or_insert(broker.id);
+                if first != broker.id {
+                    sharing_address.extend([first, broker.id]);
+                }
+            }
+            let mut features = registration.iter().flat_map(|record| record.features.iter());
+            let level = features.find(|f| f.name.bytes() == METADATA_VERSION.as_bytes());
+            let directories: Vec<Uuid> = view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect());
+            all.owners.extend(directories.iter().map(|id| (*id, broker.id)));
+            let state = broker.state();
+            let level = level.map_or(0, |f| f.max_supported_version);
+            *all.by_id.entry(broker.id) =
+                BrokerInfo { state, directories, max_metadata_version: level, shares_address: false };
+        }
+        // Lookups are faster in a table that is mostly empty.
+        all.owners.reserve(all.owners.len());
+        for id in sharing_address {
+            all.by_id.entry(id).shares_address = true;
+        }
+        all
+    }
+
+    pub fn state(&self, id: i32) -> BrokerState {
+        self.by_id.get(id).map_or(BrokerState::Unregistered, |b| b.state)
+    }
+
+    /// Whether the broker is fenced or not registered.
+    pub fn is_down(&self, id: i32) -> bool {
+        matches!(self.state(id), BrokerState::Fenced | BrokerState::Unregistered)
+    }
+
+    /// Whether the broker is up and shares an address with another broker that is up.
+    pub fn shares_address(&self, id: i32) -> bool {
+        self.by_id.get(id).is_some_and(|broker| broker.shares_address)
+    }
+
+    /// The newest metadata.version that a broker supports; 0 if unknown.
+    pub fn max_metadata_version(&self, id: i32) -> i16 {
+        self.by_id.get(id).map_or(0, |broker| broker.max_metadata_version)
+    }
+
+    /// Formats broker ids, with the status of the inactive ones: `1, 2 (fenced)`.
+    pub fn describe_ids(&self, ids: impl IntoIterator<Item = i32>) -> String {
+        let labels = ids.into_iter().map(|id| match self.state(id) {
+            BrokerState::Active => id.to_string(),
+            state => format!("{id} ({})", state.describe()),
+        });
+        match labels.collect::<Vec<_>>() {
+            all if all.is_empty() => "nobody".to_owned(),
+            all => all.join(", "),
+        }
+    }
+
+    /// Each replica of a partition, with the status of its directory.
+    #[inline(always)]
+    pub(crate) fn replica_dirs(&self, view: &PartitionView<'_>) -> impl Iterator<Item = (i32, DirectoryStatus)> {
+        let replicas = view.replicas.iter().zip(view.directories.iter());
+        replicas.map(
+            #[inline(always)]
+            |(broker, id)| (broker, self.directory_status(broker, id)),
+        )
+    }
+
+    #[inline(always)]
+    fn directory_status(&self, broker: i32, id: Uuid) -> DirectoryStatus {
+        match id {
+            _ if !id.is_reserved() => {}
+            Uuid::ZERO => return DirectoryStatus::Migrating,
+            Uuid::UNASSIGNED => return DirectoryStatus::Unassigned,
+            Uuid::LOST => return DirectoryStatus::Lost,
+            _ => {}
+        }
+        let own = || self.by_id.get(broker).map_or(&[][..], |info| &info.directories);
+        match self.owners.get(&id) {
+            Some(owner) if *owner == broker || own().contains(&id) => DirectoryStatus::Known,
+            // Kafka: if a broker registers no directories, any directory counts as online.
+            _ if own().is_empty() => DirectoryStatus::Known,
+            Some(_) => DirectoryStatus::Foreign,
+            None => DirectoryStatus::Removed,
+        }
+    }
+}

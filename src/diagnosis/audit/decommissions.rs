@@ -1,0 +1,90 @@
+//! Tracks controller decommissions, including those no longer visible in the state.
+
+use super::Context;
+use crate::image::Change;
+use crate::kafka::levels::METADATA_VERSION;
+use crate::source::RecordRef;
+use std::collections::{BTreeMap, VecDeque};
+
+/// A period during which a controller was decommissioned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Decommission {
+    /// The first registration with the decommission marker.
+    pub since: RecordRef,
+    /// The metadata.version finalized at that time, if any.
+    pub level: Option<i16>,
+    /// The last consecutive registration with the marker.
+    pub last: RecordRef,
+    /// The record that ended the period: a registration without the marker, or an unregistration.
+    pub end: Option<RecordRef>,
+}
+
+/// How many of the most recent periods are kept per controller.
+const MAX_PERIODS: usize = 16;
+
+/// The decommission periods of each controller, in log order.
+#[derive(Clone, Debug, Default)]
+pub struct DecommissionHistory {
+    level: Option<i16>,
+    by_controller: BTreeMap<i32, VecDeque<Decommission>>,
+}
+
+impl DecommissionHistory {
+    pub(crate) fn on_change(&mut self, record: RecordRef, change: &Change) {
+        match change {
+            Change::Feature { name, after, .. } if **name == *METADATA_VERSION => {
+                self.level = after.map(|(level, _)| level);
+            }
+            Change::Controller { id, after, .. } => {
+                let marked = after.as_ref().is_some_and(|c| c.decommission.is_some());
+                self.on_registration(*id, record, marked);
+            }
+            _ => {}
+        }
+    }
+
+    fn on_registration(&mut self, id: i32, record: RecordRef, marked: bool) {
+        let existing = self.by_controller.get_mut(&id);
+        let open = existing.and_then(|periods| periods.back_mut().filter(|last| last.end.is_none()));
+        match (open, marked) {
+            (Some(open), true) => open.last = record,
+            (Some(open), false) => open.end = Some(record),
+            (None, true) => {
+                let periods = self.by_controller.entry(id).or_default();
+                if periods.len() == MAX_PERIODS {
+                    periods.pop_front();
+                }
+                periods.push_back(Decommission { since: record, level: self.level, last: record, end: None });
+            }
+            (None, false) => {}
+        }
+    }
+
+    /// Yields each period with its controller, by ascending id and then in log order.
+    pub fn iter(&self) -> impl Iterator<Item = (i32, &Decommission)> {
+        let periods = self.by_controller.iter();
+        periods.flat_map(|(id, periods)| periods.iter().map(|period| (*id, period)))
+    }
+
+    /// The periods that have not ended.
+    pub fn current(&self) -> impl Iterator<Item = (i32, &Decommission)> {
+        self.iter().filter(|(_, period)| period.end.is_none())
+    }
+}
+
+impl Decommission {
+    /// Describes when it began and under which leader: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the leader
+    /// of epoch 2".
+    pub fn describe(&self, context: &Context<'_>) -> String {
+        let marked = format!("decommissioned {}", context.format_time(self.since));
+        let origin = context.log().origin(self.since);
+        let Some(origin) = origin.filter(|origin| !origin.in_snapshot) else {
+            return marked;
+        };
+        let leader = context.image().quorum().leader_of(origin.epoch);
+        leader.map_or_else(
+            || format!("{marked} in epoch {}", origin.epoch),
+            |l| format!("{marked} by {}, the leader of epoch {}", l.leader, l.epoch),
+        )
+    }
+}

@@ -1,0 +1,65 @@
+//! Actions with their commands, for the fixes that several rules share. Each fits [`Violations::fix_each`].
+
+use super::{Context, Violations};
+use crate::base::ids::NodeId;
+use crate::base::problem::Fix;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::levels::CONTROLLERS_UNREGISTER;
+use crate::kafka::tools::{AdminCommand, ConfigChange};
+use crate::model::Id;
+
+/// The condition for removing a node.
+pub(crate) const IF_GONE: &str = "if it never comes back";
+
+/// The action for offline partitions whose only complete replica is in a missing log directory.
+pub(crate) const RESTORE_DISK: &str = "restore the disk and restart the broker: no other replica is known to be complete. \
+                                       If the disk is lost, so are the records that only it had";
+
+pub(crate) fn unregister_broker(object: &Id) -> Option<(String, AdminCommand)> {
+    let Id::Broker(id) = object else { return None };
+    Some((format!("unregister broker {id}"), AdminCommand::UnregisterBroker(NodeId(*id))))
+}
+
+/// Unregisters a controller, or decommissions it where metadata.version does not allow that yet. A voter gets no
+/// command: it has to leave the quorum first.
+pub(crate) fn retire_controller(context: &Context<'_>, object: &Id) -> Option<(String, AdminCommand)> {
+    let Id::Controller(id) = object else { return None };
+    let id = Some(NodeId(*id)).filter(|id| !context.image().quorum().voter_ids().contains(id))?;
+    Some(if can_unregister_controllers(context) {
+        (format!("unregister controller {id}"), AdminCommand::UnregisterController(id))
+    } else {
+        (format!("decommission controller {id}"), AdminCommand::DecommissionController(id))
+    })
+}
+
+pub(crate) fn can_unregister_controllers(context: &Context<'_>) -> bool {
+    context.members().metadata_version >= Some(CONTROLLERS_UNREGISTER)
+}
+
+/// Adds the fixes that take the voters among the objects out of the quorum.
+pub(crate) fn remove_voters(context: &Context<'_>, violations: &mut Violations<'_>, when: &'static str) {
+    let Some(set) = context.image().quorum().voters() else {
+        return violations.add_fix(Fix::new("take it out of controller.quorum.voters on every node").when(when));
+    };
+    violations.fix_each(when, |object| {
+        let (Id::Voter(id) | Id::Controller(id)) = object else { return None };
+        let voter = set.voters.iter().find(|voter| voter.id.0 == *id)?;
+        Some((format!("remove voter {id}"), AdminCommand::RemoveController(voter.id, voter.directory)))
+    });
+}
+
+pub(crate) fn delete_config(object: &Id) -> Option<(String, AdminCommand)> {
+    let Id::Config(resource, key) = object else { return None };
+    let entity_type = match ConfigResourceType(resource.kind) {
+        ConfigResourceType::TOPIC => "topics",
+        ConfigResourceType::BROKER => "brokers",
+        ConfigResourceType::BROKER_LOGGER => "broker-loggers",
+        ConfigResourceType::CLIENT_METRICS => "client-metrics",
+        ConfigResourceType::GROUP => "groups",
+        _ => return None,
+    };
+    // Only brokers have a default entity.
+    let name = Some(&*resource.name).filter(|name| !name.is_empty());
+    let change = (name.is_some() || entity_type == "brokers").then(|| ConfigChange::delete(entity_type, name, key))?;
+    Some((format!("delete {}", object.describe(None)), AdminCommand::AlterConfigs(change)))
+}

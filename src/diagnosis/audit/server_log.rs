@@ -1,0 +1,84 @@
+//! Recognizes Kafka's own error messages, for people who have a server log but not yet the files.
+
+use super::{RULES, means_no_leader};
+use crate::base::problem::Code;
+use regex::bytes::{Regex, RegexBuilder};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::io::{self, BufRead, Read as _};
+use std::sync::LazyLock;
+
+/// A known message that was found in a text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KnownMessage {
+    /// The problems that make Kafka log it.
+    pub codes: Vec<Code>,
+    /// How many lines have it.
+    pub count: u64,
+    /// The last of these lines, counted from 1.
+    pub line: u64,
+    /// That line from where the message begins, shortened. It is not escaped.
+    pub text: String,
+}
+
+/// Longer lines are searched in pieces of this many bytes.
+const MAX_LINE: u64 = 1 << 20;
+/// How many bytes of a line are quoted.
+const MAX_QUOTE: usize = 240;
+/// A node logs this once it has a leader. Until then, a healthy start complains that there is none.
+// Kafka: MetadataLoader.stillNeedToCatchUp.
+const CAUGHT_UP: &str = "The loader finished catching up";
+
+struct Patterns {
+    /// Matches if any message does. Most lines are rejected by this alone.
+    any: Regex,
+    caught_up: Regex,
+    each: Vec<(Regex, Vec<Code>)>,
+}
+
+static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
+    let file_codes = Code::ALL.iter().map(|code| (*code, code.messages()));
+    let mut codes: BTreeMap<&str, Vec<Code>> = BTreeMap::new();
+    for (code, messages) in file_codes.chain(RULES.iter().map(|rule| (rule.code(), rule.messages))) {
+        messages.iter().for_each(|message| codes.entry(message).or_default().push(code));
+    }
+    Patterns {
+        any: compile(codes.keys().copied()),
+        caught_up: compile([CAUGHT_UP]),
+        each: codes.into_iter().map(|(message, codes)| (compile([message]), codes)).collect(),
+    }
+});
+
+fn compile<'a>(messages: impl IntoIterator<Item = &'a str>) -> Regex {
+    let pattern = |message: &str| message.split('*').map(regex::escape).collect::<Vec<_>>().join(".*");
+    let alternatives: Vec<String> = messages.into_iter().map(pattern).collect();
+    let regex = RegexBuilder::new(&alternatives.join("|")).case_insensitive(true).unicode(false).build();
+    regex.expect("the messages are escaped constants")
+}
+
+/// Finds the known messages in a server log, a stack trace or a single line. Those with the fewest possible causes come
+/// first, and among them the latest. Complaints about a missing leader are left out if the node found one later.
+///
+/// # Errors
+/// If `input` cannot be read.
+pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessage>> {
+    let mut found: BTreeMap<usize, KnownMessage> = BTreeMap::new();
+    let (mut bytes, mut line) = (Vec::new(), 1u64);
+    while input.by_ref().take(MAX_LINE).read_until(b'\n', &mut bytes)? > 0 {
+        if PATTERNS.caught_up.is_match(&bytes) {
+            found.retain(|_, message| !message.codes.iter().copied().any(means_no_leader));
+        } else if PATTERNS.any.is_match(&bytes) {
+            for (index, (regex, codes)) in PATTERNS.each.iter().enumerate() {
+                let Some(rest) = regex.find(&bytes).and_then(|matched| bytes.get(matched.start()..)) else { continue };
+                let text = String::from_utf8_lossy(rest.get(..MAX_QUOTE).unwrap_or(rest).trim_ascii_end()).into_owned();
+                let count = found.get(&index).map_or(1, |earlier| earlier.count.saturating_add(1));
+                found.insert(index, KnownMessage { codes: codes.clone(), count, line, text });
+            }
+        }
+        line = line.saturating_add(bytes.ends_with(b"\n").into());
+        bytes.clear();
+    }
+    let mut found: Vec<KnownMessage> = found.into_values().collect();
+    found.sort_by_key(|message| (message.codes.len(), Reverse(message.line)));
+    Ok(found)
+}

@@ -1,0 +1,298 @@
+//! Collects the objects that violate a rule: counts all of them and keeps the first few.
+
+use super::baseline::AcceptedObjects;
+use super::{AuditOptions, Check, Context, PartitionImpact, Rule, Summary};
+use crate::base::problem::{AffectedObject, AffectedObjects, Consequence, ConsequenceKind, Fix, Problem, Severity};
+use crate::base::text::{Thousands, join_and};
+use crate::image::{Image, record_location};
+use crate::kafka::tools::AdminCommand;
+use crate::model::analysis::admin_endpoints;
+use crate::model::{Id, Kind};
+use crate::source::RecordRef;
+use std::path::Path;
+
+/// The objects that violate one rule.
+#[derive(Debug)]
+pub struct Violations<'a> {
+    rule: &'static Rule,
+    image: &'a Image,
+    limit: usize,
+    baseline: Option<&'a AcceptedObjects>,
+    accepted: u64,
+    affected: AffectedObjects,
+    consequences: Vec<Consequence>,
+    fixes: Vec<Fix>,
+    total: Option<u64>,
+    severity: Severity,
+    headline: Option<String>,
+    template: Summary,
+    kafka: Option<&'static str>,
+    /// The first objects.
+    first_ids: Vec<Id>,
+}
+
+impl<'a> Violations<'a> {
+    /// The default number of objects listed per problem.
+    pub const MAX_LISTED: usize = 100;
+    /// How many objects are named in a summary, and get a command of their own.
+    const MAX_NAMED: usize = 3;
+
+    pub(crate) fn new(rule: &'static Rule, image: &'a Image, parameters: &'a AuditOptions) -> Self {
+        Self {
+            rule,
+            image,
+            limit: parameters.max_objects,
+            baseline: parameters.baseline.accepted_for(rule.code.id),
+            accepted: 0,
+            affected: AffectedObjects::default(),
+            consequences: Vec::new(),
+            fixes: Vec::new(),
+            total: None,
+            severity: rule.code.severity,
+            headline: None,
+            template: rule.summary,
+            kafka: None,
+            first_ids: Vec::new(),
+        }
+    }
+
+    /// Adds an object, with a description and the responsible record, if any.
+    pub fn add(&mut self, object: &Id, record: impl Into<Option<RecordRef>>, detail: impl Into<String>) {
+        let record = record.into();
+        self.add_lazy(|| (object.clone(), record, detail.into()));
+    }
+
+    /// Lazy variant of `add` for millions of objects: calls `tell` only to list the object or look it up in the
+    /// baseline. Returns false if the baseline accepts it.
+    pub fn add_lazy(&mut self, describe: impl FnOnce() -> (Id, Option<RecordRef>, String)) -> bool {
+        let (image, mut id) = (self.image, None);
+        let is_counted = self.add_named(|| {
+            let (object, record, detail) = describe();
+            let topic = object.topic_name(image);
+            let label = match object {
+                Id::Partition(..) => object.name(topic),
+                _ => object.describe(topic),
+            };
+            let path = object.path(topic);
+            id = Some(object);
+            ((label, path), record, detail)
+        });
+        if is_counted && self.first_ids.len() < Self::MAX_NAMED {
+            self.first_ids.extend(id);
+        }
+        is_counted
+    }
+
+    fn add_named(&mut self, describe: impl FnOnce() -> ((String, String), Option<RecordRef>, String)) -> bool {
+        let room = self.affected.objects.len() < self.limit;
+        if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED as u64 {
+            let ((object, path), record, detail) = describe();
+            if self.baseline.is_some_and(|baseline| baseline.objects.contains(&path)) {
+                self.accepted = self.accepted.saturating_add(1);
+                return false;
+            }
+            if room {
+                self.affected.objects.push(AffectedObject {
+                    name: object,
+                    path,
+                    description: detail,
+                    location: record.map(|record| record_location(self.image.log(), record)).unwrap_or_default(),
+                });
+            }
+        }
+        self.affected.count = self.affected.count.saturating_add(1);
+        true
+    }
+
+    /// Adds something that is not a state object, by name and tree path.
+    pub fn add_other(
+        &mut self,
+        (object, path): (String, String),
+        record: impl Into<Option<RecordRef>>,
+        detail: impl Into<String>,
+    ) {
+        let record = record.into();
+        self.add_named(|| ((object, path), record, detail.into()));
+    }
+
+    /// Adds a file of the log.
+    pub fn add_file(&mut self, path: &Path, record: Option<RecordRef>, detail: String) {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let mut node = "/files".to_owned();
+        crate::base::text::path::push(&mut node, &name);
+        self.add_other((format!("file {name}"), node), record, detail);
+    }
+
+    /// Counts objects whose details were not kept.
+    pub fn add_count(&mut self, count: u64) {
+        self.affected.count = self.affected.count.saturating_add(count);
+    }
+
+    /// Counts the most recently added partition under a kind of consequence.
+    pub fn count_consequence(&mut self, kind: ConsequenceKind) {
+        self.add_to_consequence(kind, 1);
+    }
+
+    fn add_to_consequence(&mut self, kind: ConsequenceKind, partitions: u64) {
+        match self.consequences.iter_mut().find(|consequence| consequence.kind == kind) {
+            Some(consequence) => consequence.partitions = consequence.partitions.saturating_add(partitions),
+            None => self.add_consequence(kind, partitions, None),
+        }
+    }
+
+    /// Appends the objects of `next` and merges its labeled counts.
+    pub(crate) fn merge(&mut self, next: Self) {
+        self.accepted = self.accepted.saturating_add(next.accepted);
+        self.affected.count = self.affected.count.saturating_add(next.affected.count);
+        let room = self.limit.saturating_sub(self.affected.objects.len());
+        self.affected.objects.extend(next.affected.objects.into_iter().take(room));
+        let room = Self::MAX_NAMED.saturating_sub(self.first_ids.len());
+        self.first_ids.extend(next.first_ids.into_iter().take(room));
+        for consequence in next.consequences {
+            self.add_to_consequence(consequence.kind, consequence.partitions);
+        }
+    }
+
+    /// Records a consequence: the number of affected partitions and the name of the first.
+    pub fn add_consequence(&mut self, kind: ConsequenceKind, partitions: u64, first: Option<String>) {
+        if partitions > 0 {
+            self.consequences.push(Consequence { kind, partitions, first });
+        }
+    }
+
+    /// Adds a fix for these objects. Fixes replace the rule's general advice.
+    pub fn add_fix(&mut self, add_fix: Fix) {
+        self.fixes.push(add_fix);
+    }
+
+    /// Adds the rule's general advice as a fix.
+    pub fn add_general_advice(&mut self) {
+        self.add_fix(Fix::new(self.rule.advice));
+    }
+
+    /// Adds a fix for each of the first few objects for which `fix` returns an action and its command.
+    pub fn fix_each(
+        &mut self,
+        when: impl Into<Option<&'static str>>,
+        fix: impl Fn(&Id) -> Option<(String, AdminCommand)>,
+    ) {
+        let (when, before) = (when.into(), self.fixes.len());
+        for (action, command) in self.first_ids.iter().filter_map(fix) {
+            self.fixes.push(Fix::new(action).when(when).command(command.command(&admin_endpoints(self.image))));
+        }
+        if self.fixes.len() > before && self.affected.count > self.first_ids.len() as u64 {
+            self.add_fix(Fix::new("do the same for the others").when(when));
+        }
+    }
+
+    /// Runs the `fixes` of a partition rule.
+    pub(crate) fn add_partition_fixes(&mut self, context: &Context<'_>) {
+        if let Check::Partitions { fixes: Some(fixes), .. } = self.rule.check {
+            fixes(context, self);
+        }
+    }
+
+    /// Overrides the rule's severity.
+    pub fn set_severity(&mut self, severity: Severity) {
+        self.severity = severity;
+    }
+
+    /// Sets the summary to use instead of a count if exactly one object violates the rule.
+    pub fn set_headline(&mut self, summary: String) {
+        self.headline = Some(summary);
+    }
+
+    /// Like `headline`, for a summary that makes the object's description redundant.
+    pub fn set_full_headline(&mut self, summary: String) {
+        self.set_headline(summary);
+        self.affected.is_in_summary = true;
+    }
+
+    /// Sets what Kafka does about it.
+    pub fn set_kafka_behavior(&mut self, behavior: &'static str) {
+        self.kafka = Some(behavior);
+    }
+
+    /// Records what brokers that are down or unreachable do to partitions that still have a leader.
+    pub fn add_replica_shortage(&mut self, impact: PartitionImpact) {
+        self.add_consequence(ConsequenceKind::TooFewInSync, impact.read_only, None);
+        self.add_consequence(ConsequenceKind::OutOfSync, impact.out_of_sync, None);
+    }
+
+    /// The first few objects.
+    pub fn first_ids(&self) -> &[Id] {
+        &self.first_ids
+    }
+
+    /// Adds a fix for the partitions that were counted under `kind`, and the general advice for any others.
+    pub fn fix_consequence(&mut self, kind: ConsequenceKind, action: &str) {
+        let Some(part) = self.consequences.iter().find(|consequence| consequence.kind == kind) else { return };
+        if part.partitions >= self.affected.count {
+            return self.add_fix(Fix::new(action));
+        }
+        self.add_fix(Fix::new(action).when(kind.label()));
+        self.add_general_advice();
+    }
+
+    /// Overrides the rule's summary.
+    pub fn set_summary(&mut self, set_summary: Summary) {
+        self.template = set_summary;
+    }
+
+    /// Sets the total number of objects checked.
+    pub fn set_total(&mut self, all: u64) {
+        self.total = Some(all);
+    }
+
+    /// How many the baseline accepted.
+    pub(crate) fn accepted_count(&self) -> u64 {
+        if self.is_accepted() {
+            return self.accepted.saturating_add(self.affected.count);
+        }
+        self.accepted
+    }
+
+    /// Whether the count is within the limit of a baseline that could not list every object.
+    fn is_accepted(&self) -> bool {
+        let up_to = self.baseline.and_then(|baseline| baseline.up_to);
+        up_to.is_some_and(|up_to| self.affected.count.saturating_add(self.accepted) <= up_to)
+    }
+
+    /// Builds the problem. Returns `None` if there are no violations or the baseline accepts them.
+    pub(crate) fn into_problem(mut self) -> Option<Problem> {
+        if self.affected.count == 0 || self.is_accepted() {
+            return None;
+        }
+        self.affected.is_in_summary &= self.affected.count == 1;
+        let summary = self.headline.take().filter(|_| self.affected.count == 1).unwrap_or_else(|| self.summary());
+        if self.fixes.is_empty() {
+            self.add_general_advice();
+        }
+        let location = self.affected.objects.first().map(|first| first.location.clone()).unwrap_or_default();
+        let mut problem =
+            Problem::new(self.rule.code(), location, summary).severity(self.severity).affected(self.affected);
+        problem.kafka = self.kafka.map(str::to_owned);
+        Some(Problem { consequences: self.consequences, fixes: self.fixes, ..problem })
+    }
+
+    /// `orders-0 has no leader`, `brokers 1 and 2 are down`, `17 of 19 partitions have no leader`.
+    fn summary(&self) -> String {
+        let (count, is_one) = (Thousands(self.affected.count), self.affected.count == 1);
+        let (Summary::Counted([one, many]) | Summary::Named(_, [one, many])) = self.template;
+        let (phrase, s) = if is_one { (one, "") } else { (many, "s") };
+        let Summary::Named(noun, _) = self.template else { return format!("{count} {phrase}") };
+        // Brokers and controllers are only named if they are not mixed.
+        let kind =
+            self.first_ids.first().map(Id::kind).filter(|kind| self.first_ids.iter().all(|id| id.kind() == *kind));
+        let names: Vec<String> = self.first_ids.iter().map(|id| id.name(id.topic_name(self.image))).collect();
+        let subject = match (kind.filter(|_| names.len() as u64 == self.affected.count), self.total) {
+            (Some(Kind::Partition), _) => join_and(&names),
+            (Some(kind @ (Kind::Broker | Kind::Controller | Kind::Voter | Kind::Topic)), _) => {
+                format!("{}{s} {}", kind.name(), join_and(&names))
+            }
+            (_, Some(all)) if all > self.affected.count => format!("{count} of {} {noun}s", Thousands(all)),
+            _ => format!("{count} {noun}{s}"),
+        };
+        format!("{subject} {phrase}")
+    }
+}

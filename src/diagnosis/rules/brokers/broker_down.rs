@@ -1,0 +1,189 @@
+use super::gone_broker::is_gone;
+use crate::base::ids::NodeId;
+use crate::base::problem::{ConsequenceKind, Fix, RuleCode, Severity};
+use crate::base::text::{Thousands, counted, join_and};
+use crate::diagnosis::audit::{BrokerState, Check, Context, Placement, Rule, Summary, Violations};
+use crate::diagnosis::rules::partitions::reassigned_partition::find_stalled_reassignments;
+use crate::history::activity::stopped_majority;
+use crate::image::{Broker, Topic};
+use crate::kafka::tools::AdminCommand;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "broker-down", severity: Severity::Warning },
+    title: "Brokers that are down",
+    summary: Summary::Named("broker", ["is down", "are down"]),
+    meaning: "The controllers fenced the broker: it has stopped, or it cannot reach them. Partitions are offline when \
+              all their complete replicas are on brokers that are down. The others continue with fewer copies, and \
+              refuse producers with acks=all when fewer than min.insync.replicas are left.",
+    advice: "Start the brokers with their existing disks. Nothing needs to be reassigned. Do not unregister or format \
+             a broker that offline partitions depend on.",
+    kafka: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
+    messages: &[],
+    check: Check::State(check),
+};
+
+/// How long a broker may take to come up: 10 minutes, in milliseconds.
+const MAX_STARTUP_MS: i64 = 600_000;
+/// A cluster observed for less than this many milliseconds may still be starting.
+const MIN_OBSERVED_MS: i64 = 300_000;
+/// The default of broker.session.timeout.ms.
+const SESSION_TIMEOUT_MS: i64 = 9000;
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let brokers = context.image().cluster().brokers().values();
+    // Restarts are routine only as long as they leave a quorum.
+    let has_quorum = stopped_majority(context.image()).is_none();
+    let mut is_expected = true;
+    let mut down = Vec::new();
+    for broker in brokers.clone().filter(|broker| broker.fenced) {
+        let placement = context.placements.get(&broker.id).copied().unwrap_or_default();
+        if is_gone(context, broker, &placement) {
+            continue;
+        }
+        let starting = is_starting(context, broker);
+        is_expected &= starting || is_restarting(context, broker, has_quorum);
+        down.push((broker, placement, describe_state(context, broker, starting)));
+    }
+    let is_moving = down.iter().any(|(_, placement, _)| placement.moving > 0);
+    let stalled = if is_moving { find_stalled_reassignments(context) } else { Vec::new() };
+    for (broker, placement, (verb, state)) in &down {
+        let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.name));
+        violations.set_full_headline(format!("broker {} {verb}{state}{}", broker.id, waits.unwrap_or_default()));
+        violations.add(&Id::Broker(broker.id), broker.fenced_by, format!("{state}; {}", describe_impact(placement)));
+    }
+    let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline);
+    let offline = offline.min_by_key(|(topic, id)| (topic.name(), *id));
+    let all = context.down_impact;
+    violations.add_consequence(
+        ConsequenceKind::Offline,
+        all.offline,
+        offline.map(|(topic, id)| format!("{}-{id}", topic.name())),
+    );
+    violations.add_replica_shortage(all);
+    // A snapshot in which all brokers are fenced could show either an outage or a start.
+    let is_only_in_snapshot = |broker: &Broker| {
+        let origin = context.log().origin(broker.fenced_by);
+        origin.is_some_and(|o| o.in_snapshot && context.uptime_since(broker.fenced_by) < MIN_OBSERVED_MS)
+    };
+    if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
+        violations.set_severity(Severity::Info);
+    } else if all.offline > 0 || all.read_only > 0 {
+        violations.set_severity(Severity::Error);
+    }
+    let ids: Vec<i32> = down.iter().map(|(broker, ..)| broker.id).collect();
+    add_fixes(context, &ids, offline, violations);
+    if let Some(first) = stalled.first() {
+        violations.add_consequence(
+            ConsequenceKind::Group("moves that wait"),
+            stalled.len() as u64,
+            Some(first.name.clone()),
+        );
+        // A cancel covers all partitions of a file, so one that is refused matters most.
+        violations.add_fix(stalled.iter().find(|stalled| !stalled.can_cancel).unwrap_or(first).fix());
+    }
+}
+
+/// Returns a leading verb, if needed, and a phrase saying since when the broker has been unavailable.
+fn describe_state(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'static str, String) {
+    let fenced_by = broker.fenced_by;
+    // A newly registered broker is fenced until it has caught up.
+    let has_registered = context.image().records().broker(fenced_by).is_some()
+        && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
+    match (starting, has_registered) {
+        (true, _) => ("is ", format!("starting {}", context.format_since(fenced_by))),
+        (false, true) => ("", format!("has not come up since it registered {}", context.format_time(fenced_by))),
+        (false, false) => ("is ", format!("down {}", context.format_since(fenced_by))),
+    }
+}
+
+/// Adds the fix steps, including the case of a lost disk.
+fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, violations: &mut Violations<'_>) {
+    let (brokers, disks) = match ids {
+        [_] => ("broker", "its disk"),
+        _ => ("brokers", "their disks"),
+    };
+    let truncated = ids.iter().filter_map(|id| Some((*id, context.placements.get(id)?)));
+    let (behind, placement): (Vec<i32>, Vec<&Placement<'_>>) =
+        truncated.filter(|(_, placement)| placement.truncated > 0).unzip();
+    if let Some((topic, id)) = placement.first().and_then(|placement| placement.first_truncated) {
+        let is_same = |(other, number): (&Topic, i32)| (other.id(), number) == (topic.id(), id);
+        let is_one = placement
+            .iter()
+            .all(|placement| placement.truncated == 1 && placement.first_truncated.is_some_and(is_same));
+        let which = if is_one { format!("{}-{id}", topic.name()) } else { "the recovering partitions".to_owned() };
+        let brokers = if behind.len() == 1 { "broker" } else { "brokers" };
+        violations.add_fix(Fix::new(format!("first back up {which} on {brokers} {}", join_and(&behind))));
+    }
+    let start = Fix::new(format!("start {brokers} {} with {disks}; nothing needs to be reassigned", join_and(ids)));
+    violations.add_fix(start.starting(ids.iter().map(|id| NodeId(*id))));
+    let Some((topic, id)) = offline else { return };
+    let Some(partition) = topic.partition(id) else { return };
+    let name = topic.name();
+    let view = context.image().partition(partition);
+    let alive = view.replicas.iter().any(|id| context.brokers.state(id) == BrokerState::Active);
+    // With several ELR members, other complete replicas are down as well.
+    let is_only_one = view.elr.len() < 2;
+    let when = if is_only_one { "if a disk is lost" } else { "if all disks are lost" };
+    let fix = if alive {
+        let election = context.command(AdminCommand::ElectUnclean(name.to_string(), id));
+        Fix::new("elect another replica, which loses any records it lacks").command(election)
+    } else if partition.replica_count() > 1 {
+        Fix::new(format!(
+            "start the other replicas of {name}-{id} first: one of them can lead, without the records that it lacks"
+        ))
+    } else {
+        Fix::new(format!("the records of {name}-{id} are lost: there is no other replica"))
+    };
+    violations.add_fix(fix.when(when));
+}
+
+/// Whether the broker registered recently and has not been unfenced yet.
+pub(crate) fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
+    let origin = |record| context.log().origin(record);
+    let Some(registered) = origin(broker.registration) else {
+        return false;
+    };
+    !registered.in_snapshot && context.uptime_since(broker.registration) < MAX_STARTUP_MS && {
+        let fenced = origin(broker.fenced_by);
+        fenced.is_none_or(|fenced| fenced.offset <= registered.offset)
+    }
+}
+
+/// Whether it was fenced a moment ago as part of a restart, of itself or of the whole cluster.
+fn is_restarting(context: &Context<'_>, broker: &Broker, has_quorum: bool) -> bool {
+    let cluster = context.image().cluster();
+    // A combined node registers as a controller first, and as a broker when its old session has expired.
+    let time = |record| context.log().origin(record).map_or(0, |origin| origin.time.0);
+    let is_back = cluster.controllers().get(&broker.id).is_some_and(|controller| {
+        context.is_recent(controller.registration)
+            && time(controller.registration).saturating_sub(time(broker.registration)) > SESSION_TIMEOUT_MS
+    });
+    let mut up = cluster.brokers().values().filter(|other| !other.fenced).peekable();
+    // After a cold start its old session may expire when the others are already back.
+    let epoch = |broker: &Broker| context.log().origin(broker.registration).map(|origin| origin.epoch);
+    let all_restarted = up.peek().is_some()
+        && up.all(|other| {
+            context.was_unfenced_after(
+                other.id,
+                if epoch(other) > epoch(broker) { broker.registration } else { broker.fenced_by },
+            )
+        });
+    context.uptime_since(broker.fenced_by) < MIN_OBSERVED_MS
+        && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
+}
+
+/// Describes the effect of the broker's absence on partitions.
+fn describe_impact(placement: &Placement<'_>) -> String {
+    let offline = placement.first_offline.map(|(topic, id)| {
+        let name = format!("{}-{id}", topic.name());
+        match placement.offline {
+            1 => format!("{name} is offline"),
+            many => format!("{} partitions are offline, the first is {name}", Thousands(many)),
+        }
+    });
+    let out_of_sync = (placement.out_of_sync > 0)
+        .then(|| format!("{} out of sync", counted(placement.out_of_sync, "replica", "replicas")));
+    let parts: Vec<String> = [offline, out_of_sync].into_iter().flatten().collect();
+    if parts.is_empty() { "no partition needs it".to_owned() } else { parts.join("; ") }
+}

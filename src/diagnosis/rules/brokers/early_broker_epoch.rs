@@ -1,0 +1,30 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "early-broker-epoch", severity: Severity::Info },
+    title: "Brokers with an epoch from the future",
+    summary: Summary::Named(
+        "broker",
+        ["has an epoch above the offset of its registration", "have epochs above the offsets of their registrations"],
+    ),
+    meaning: "A broker's epoch is the offset at which the controller answered its registration, so it never exceeds \
+              the record's offset. This one was damaged, or comes from another log.",
+    advice: "Compare the copies of other controllers with kraftlens compare. A restart of the broker gives \
+              it a new epoch.",
+    kafka: "QuorumController.registerBroker",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for broker in context.image().cluster().brokers().values() {
+        let origin = context.log().origin(broker.registration);
+        let offset = origin.map(|origin| origin.offset).filter(|offset| offset.0 >= 0);
+        if let Some(offset) = offset.filter(|offset| broker.epoch > offset.0) {
+            let detail = format!("epoch {}, registered at offset {offset} or before", broker.epoch);
+            violations.add(&Id::Broker(broker.id), broker.registration, detail);
+        }
+    }
+}

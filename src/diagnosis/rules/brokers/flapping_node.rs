@@ -1,0 +1,93 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::base::text::{HumanDuration, counted, join_and};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::history::activity::{Flapping, NodeRegistrations, NodeRole};
+use crate::model::Id;
+use std::collections::BTreeSet;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "flapping-node", severity: Severity::Warning },
+    title: "Brokers and controllers that keep re-registering",
+    summary: Summary::Named("node", ["keeps re-registering", "keep re-registering"]),
+    meaning: "Each process registers under a new incarnation id, which invalidates the epoch of the previous one. If processes \
+              alternate, several of them share one node.id. Reported after five restarts at most ten minutes \
+              apart, or when an earlier process comes back. After a quick restart, DUPLICATE_BROKER_REGISTRATION is \
+              normal until the old session expires.",
+    advice: "Check the node's server log to see why it stops. If it registers from several hosts, stop all but one, \
+             and give the others their own node.id.",
+    kafka: "ClusterControlManager.registerBroker, BrokerHeartbeatManager",
+    messages: &["DUPLICATE_BROKER_REGISTRATION", "Another broker is registered with that broker id"],
+    check: Check::State(check),
+};
+
+/// The maximum number of processes or hosts listed.
+const MAX_LISTED: usize = 4;
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    if !context.growth().flapping_nodes().any(|(_, flapping)| is_current(context, &flapping)) {
+        violations.set_severity(Severity::Info);
+    }
+    for (node, flapping) in context.growth().flapping_nodes() {
+        let id = match node.role {
+            NodeRole::Broker => Id::Broker(node.id),
+            NodeRole::Controller => Id::Controller(node.id),
+        };
+        let cluster = context.image().cluster();
+        let record = match node.role {
+            NodeRole::Broker => cluster.brokers().get(&node.id).map(|b| b.registration),
+            NodeRole::Controller => cluster.controllers().get(&node.id).map(|c| c.registration),
+        };
+        violations.add(&id, record, describe(node, &flapping));
+        if flapping.reappearances > 0 {
+            let hosts: BTreeSet<&str> = node.processes.iter().filter_map(|process| process.host.as_deref()).collect();
+            let hosts: Vec<&str> = hosts.into_iter().take(MAX_LISTED).collect();
+            let processes = counted(node.processes.len(), "process runs", "processes run");
+            violations.set_headline(format!("{processes} as {}, on {}", id.describe(None), join_and(&hosts)));
+            violations.add_fix(Fix::new("stop all but one, and give the others their own node.id"));
+        }
+    }
+}
+
+fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
+    let duration = flapping.last.time.0.saturating_sub(flapping.first.time.0).max(0);
+    let times = match flapping.restarts {
+        1 => "once".to_owned(),
+        many => format!("{many} times"),
+    };
+    let mut description = format!(
+        "restarted {times} within {}, offsets {} to {}",
+        HumanDuration(duration),
+        flapping.first.offset,
+        flapping.last.offset
+    );
+    if let Some(rate) = flapping.restarts_per_minute().filter(|rate| *rate >= 0.1) {
+        description.push_str(&format!(" ({rate:.1} a minute)"));
+    }
+    if flapping.reappearances > 0 {
+        let processes = node.processes.iter().take(MAX_LISTED).map(|process| {
+            let host = process.host.as_deref().unwrap_or("no host");
+            format!(
+                "{} at {host} ({})",
+                process.incarnation,
+                counted(process.registration_count, "registration", "registrations")
+            )
+        });
+        let processes: Vec<String> = processes.collect();
+        description.push_str(&format!("; several processes use this id: {}", processes.join(", ")));
+    }
+    description
+}
+
+/// Whether it is still going on, and is more than somebody restarting a development cluster.
+fn is_current(context: &Context<'_>, flapping: &Flapping) -> bool {
+    let growth = context.growth();
+    let quiet_ms = growth.uptime_ms(flapping.last.time, context.now());
+    if flapping.reappearances > 0 {
+        return quiet_ms < 86_400_000;
+    }
+    let offsets = flapping.first.offset..flapping.last.offset;
+    let elections = growth.elections.iter().filter(|election| offsets.contains(&election.offset)).count() as u64;
+    // A restart of the whole cluster brings an election each time.
+    let is_loop = elections < flapping.restarts || flapping.restarts_per_minute().is_some_and(|rate| rate >= 1.0);
+    is_loop && quiet_ms < 600_000 && !growth.silences.iter().any(|silence| silence.after >= flapping.last.offset)
+}

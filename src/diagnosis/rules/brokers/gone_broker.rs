@@ -1,0 +1,70 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::base::text::{Thousands, join_and};
+use crate::diagnosis::audit::fixes::{IF_GONE, unregister_broker};
+use crate::diagnosis::audit::{Check, Context, Placement, Rule, Summary, Violations};
+use crate::image::Broker;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "gone-broker", severity: Severity::Warning },
+    title: "Brokers that are registered but seem to be gone",
+    summary: Summary::Named("broker", ["is registered but seems to be gone", "are registered but seem to be gone"]),
+    meaning: "The broker has been down for a day or longer while the cluster kept running, and no partition depends \
+              on it. Its registration stays, and still decides which upgrades are accepted.",
+    advice: "If the broker will not come back, move its replicas elsewhere with kafka-reassign-partitions.sh, then \
+             unregister it.",
+    kafka: "ClusterControlManager, UnregisterBrokerRecord",
+    messages: &["Invalid update version * Broker * only supports versions"],
+    check: Check::State(check),
+};
+
+/// How long a broker must be down to be called gone: a day, in milliseconds.
+const MIN_DOWNTIME_MS: i64 = 86_400_000;
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let (mut with_replicas, mut is_any_down) = (Vec::new(), false);
+    for broker in context.image().cluster().brokers().values() {
+        let placement = context.placements.get(&broker.id).copied().unwrap_or_default();
+        if is_gone(context, broker, &placement) {
+            let detail =
+                format!("{}; fenced {}", describe_replicas(&placement), context.format_since(broker.fenced_by));
+            violations.add(&Id::Broker(broker.id), broker.fenced_by, detail);
+            with_replicas.extend(placement.first.map(|_| broker.id));
+        } else {
+            is_any_down |= broker.fenced;
+        }
+    }
+    // Otherwise broker-down counts these partitions.
+    if !is_any_down {
+        violations.add_replica_shortage(context.down_impact);
+        if context.down_impact.read_only > 0 && !with_replicas.is_empty() {
+            violations.set_severity(Severity::Error);
+        }
+    }
+    if !with_replicas.is_empty() {
+        let action =
+            format!("move the replicas of {} elsewhere with kafka-reassign-partitions.sh", join_and(&with_replicas));
+        violations.add_fix(Fix::new(action).when(IF_GONE));
+    }
+    violations.fix_each(IF_GONE, unregister_broker);
+}
+
+/// Whether a broker has been down for a long time and no partition depends on it.
+pub(crate) fn is_gone(context: &Context<'_>, broker: &Broker, placement: &Placement<'_>) -> bool {
+    broker.fenced && !placement.is_needed() && context.uptime_since(broker.fenced_by) >= MIN_DOWNTIME_MS
+}
+
+/// Describes the replicas still assigned to the broker.
+fn describe_replicas(placement: &Placement<'_>) -> String {
+    match placement.first {
+        None => "safe to unregister: it has no replicas".to_owned(),
+        Some((topic, id)) if placement.replicas == 1 => {
+            format!("still holds a replica of {}-{id}", topic.name())
+        }
+        Some((topic, id)) if placement.replicas > 0 => {
+            let count = Thousands(placement.replicas);
+            format!("still holds {count} replicas, starting with {}-{id}", topic.name())
+        }
+        Some((topic, id)) => format!("a reassignment of {}-{id} still includes it", topic.name()),
+    }
+}

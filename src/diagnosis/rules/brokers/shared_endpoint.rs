@@ -1,0 +1,156 @@
+use crate::base::ids::NodeId;
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::base::text::join_and;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::tools::AdminCommand;
+use crate::model::Id;
+use crate::source::RecordRef;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "shared-endpoint", severity: Severity::Warning },
+    title: "Nodes that share an address",
+    summary: Summary::Named("node", ["has the same address as another node", "have the same address as another node"]),
+    meaning: "Only one process can listen on a host and port. Either one of the brokers was replaced under a new id, \
+              or clients reach the wrong one. Voters that all use localhost or one load balancer cannot reach each \
+              other, and elect no leader.",
+    advice: "If a node is gone, move the replicas of the old broker id with kafka-reassign-partitions.sh and \
+             unregister it. If both run, give each its own host and port in advertised.listeners.",
+    kafka: "advertised.listeners, RegisterBrokerRecord, VotersRecord",
+    messages: &[],
+    check: Check::State(check),
+};
+
+/// Maps each address to the first node that claimed it.
+#[derive(Default)]
+struct AddressOwners(BTreeMap<(String, u16), (i32, RecordRef)>);
+
+impl AddressOwners {
+    /// Claims a node's addresses. Returns the first one that is already taken, with its owner and the owner's record.
+    fn claim(
+        &mut self,
+        (id, record): (i32, RecordRef),
+        addresses: impl Iterator<Item = (String, u16)>,
+    ) -> Option<(String, i32, RecordRef)> {
+        let mut shared = None;
+        for (host, port) in addresses.filter(|(host, port)| !host.is_empty() && *port != 0) {
+            match self.0.entry((host.to_lowercase(), port)) {
+                Entry::Vacant(free) => {
+                    free.insert((id, record));
+                }
+                Entry::Occupied(owners) => {
+                    let &(other, since) = owners.get();
+                    if other != id && shared.is_none() {
+                        shared = Some((format!("{host}:{port}"), other, since));
+                    }
+                }
+            }
+        }
+        shared
+    }
+}
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    violations.add_replica_shortage(context.shared_address_impact);
+    if context.shared_address_impact.out_of_sync > 0 {
+        violations.set_severity(Severity::Error);
+    }
+    let mut brokers: Vec<_> = image.cluster().brokers().values().collect();
+    brokers.sort_by_key(|broker| broker.registration);
+    let mut owners = AddressOwners::default();
+    let mut sharing = BTreeSet::new();
+    for broker in brokers {
+        let Some(record) = image.records().broker(broker.registration) else {
+            continue;
+        };
+        let addresses = record.end_points.iter();
+        let addresses = addresses.map(|e| (e.host.to_str().into_owned(), e.port));
+        let node = (broker.id, broker.registration);
+        if let Some((address, other, since)) = owners.claim(node, addresses) {
+            let since = context.format_since(since);
+            let detail = format!("at {address}, where broker {other} is registered {since}");
+            violations.add(&Id::Broker(broker.id), broker.registration, detail);
+            sharing.extend([broker.id, other]);
+        }
+    }
+    add_broker_fixes(context, &sharing.iter().copied().collect::<Vec<_>>(), violations);
+    let mut owners = AddressOwners::default();
+    if let Some(set) = image.quorum().voters() {
+        let mut shared = None;
+        for voter in &set.voters {
+            let addresses = voter.endpoints.iter();
+            let addresses = addresses.map(|e| (e.host.to_string(), e.port));
+            if let Some((address, other, _)) = owners.claim((voter.id.0, set.record), addresses) {
+                let detail = format!("at {address}, as voter {other}");
+                violations.add(&Id::Voter(voter.id.0), set.record, detail);
+                shared = Some(address);
+            }
+        }
+        if let Some(address) = shared {
+            add_voter_fixes(&address, violations);
+        }
+        return;
+    }
+    // A static quorum connects to the addresses in controller.quorum.voters, whatever its nodes register.
+    if !sharing.is_empty() {
+        return;
+    }
+    violations.set_severity(Severity::Info);
+    // In a static quorum, only registrations contain addresses. Those of former voters do not matter.
+    let voters = image.quorum().voter_ids();
+    for controller in image.cluster().controllers().values() {
+        let record = image.records().controller(controller.registration);
+        let Some(record) = record.filter(|_| voters.iter().any(|id| id.0 == controller.id)) else {
+            continue;
+        };
+        let addresses = record.end_points.iter();
+        let addresses = addresses.map(|e| (e.host.to_str().into_owned(), e.port));
+        let node = (controller.id, controller.registration);
+        if let Some((address, other, since)) = owners.claim(node, addresses) {
+            let since = context.format_since(since);
+            let detail = format!("at {address}, where controller {other} is registered {since}");
+            violations.add(&Id::Controller(controller.id), controller.registration, detail);
+            violations.add_fix(Fix::new(format!(
+                "if tools must reach controller {}, give it its own address in listeners",
+                controller.id
+            )));
+        }
+    }
+}
+
+/// Adds the fix steps for brokers that share an address, depending on whether one is down.
+fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violations<'_>) {
+    let down: Vec<i32> = ids.iter().copied().filter(|id| context.brokers.is_down(*id)).collect();
+    let separate =
+        format!("give each of brokers {} its own address in advertised.listeners, and restart them", join_and(ids));
+    match down.as_slice() {
+        _ if ids.is_empty() => {}
+        [] => violations.add_fix(Fix::new(separate)),
+        [first, ..] => {
+            let gone = format!(
+                "move the replicas of broker {} with kafka-reassign-partitions.sh, then unregister it",
+                join_and(&down)
+            );
+            let unregister = context.command(AdminCommand::UnregisterBroker(NodeId(*first)));
+            violations.add_fix(Fix::new(gone).when("if it is gone").command(unregister));
+            violations.add_fix(Fix::new(separate).when("if all are in use"));
+        }
+    }
+}
+
+/// Only a leader can change the voter set, so the first election has to work with the wrong address.
+// Checked with Kafka 4.4.0, with three voters at localhost:9093.
+fn add_voter_fixes(address: &str, violations: &mut Violations<'_>) {
+    violations.set_severity(Severity::Error);
+    violations.add_fix(Fix::new(
+        "give each controller its own address in listeners and advertised.listeners, and restart them one at a time",
+    ));
+    violations.add_fix(
+        Fix::new(format!(
+            "on each controller, forward {address} to another controller until a leader has written the new addresses"
+        ))
+        .when(Fix::WHEN_NO_LEADER),
+    );
+}

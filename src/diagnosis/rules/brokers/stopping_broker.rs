@@ -1,0 +1,47 @@
+use super::stuck_shutdown::STUCK_AFTER_MS;
+use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
+use crate::base::text::Thousands;
+use crate::diagnosis::audit::{Check, Context, Placement, Rule, Summary, Violations};
+use crate::image::Broker;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "stopping-broker", severity: Severity::Info },
+    title: "Brokers in controlled shutdown",
+    summary: Summary::Named("broker", ["is in controlled shutdown", "are in controlled shutdown"]),
+    meaning: "The broker asked to shut down, and the controller is moving its leaderships away. It is fenced when \
+              that is done. A shutdown of ten minutes or more is reported as stuck-shutdown.",
+    advice: "Nothing, if it is being restarted. Partitions that it still leads have no other replica in sync: they go \
+             offline when it stops.",
+    kafka: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager",
+    messages: &[],
+    check: Check::State(check),
+};
+
+/// Milliseconds that the broker has been in controlled shutdown; `None` if it is not shutting down.
+pub(crate) fn shutdown_ms(context: &Context<'_>, broker: &Broker) -> Option<i64> {
+    (broker.in_controlled_shutdown && !broker.fenced).then(|| context.uptime_since(broker.shutdown_by))
+}
+
+/// Describes how many partitions the broker still leads.
+pub(crate) fn describe_leaderships(placement: &Placement<'_>) -> String {
+    match placement.leads {
+        0 => "no longer leads any partition".to_owned(),
+        1 => "still leads 1 partition".to_owned(),
+        many => format!("still leads {} partitions", Thousands(many)),
+    }
+}
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for broker in context.image().cluster().brokers().values() {
+        if shutdown_ms(context, broker).is_some_and(|shutdown_ms| shutdown_ms < STUCK_AFTER_MS) {
+            let placement = context.placements.get(&broker.id).copied();
+            let detail = describe_leaderships(&placement.unwrap_or_default());
+            violations.add(&Id::Broker(broker.id), broker.shutdown_by, detail);
+        }
+    }
+    if !context.has_fenced_broker() {
+        violations.add_consequence(ConsequenceKind::Offline, context.down_impact.offline, None);
+        violations.add_replica_shortage(context.down_impact);
+    }
+}

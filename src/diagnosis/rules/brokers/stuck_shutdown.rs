@@ -1,0 +1,55 @@
+use super::stopping_broker::{describe_leaderships, shutdown_ms};
+use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
+use crate::base::text::{HumanDuration, Thousands};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "stuck-shutdown", severity: Severity::Warning },
+    title: "Brokers stuck in controlled shutdown",
+    summary: Summary::Named(
+        "broker",
+        [
+            "has been in controlled shutdown for ten minutes or more",
+            "have been in controlled shutdown for ten minutes or more",
+        ],
+    ),
+    meaning: "A controlled shutdown takes seconds, or minutes if many leaders have to move. Then the broker stops and \
+              is fenced. This one was never fenced: either it hangs but still sends heartbeats, or it stopped and \
+              cannot register again.",
+    advice: "Check whether the process is running. If so, its log shows why it hangs. Partitions that it still leads \
+             have no other replica in sync. If it leads nothing, it may be killed. If it was started again and does \
+             not register, see KAFKA-19047.",
+    kafka: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager, KAFKA-19047",
+    messages: &[],
+    check: Check::State(check),
+};
+
+/// The threshold: 10 minutes, in milliseconds.
+pub(crate) const STUCK_AFTER_MS: i64 = 600_000;
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for broker in context.image().cluster().brokers().values() {
+        let Some(duration) = shutdown_ms(context, broker).filter(|duration| *duration >= STUCK_AFTER_MS) else {
+            continue;
+        };
+        let placement = context.placements.get(&broker.id).copied();
+        let placement = placement.unwrap_or_default();
+        let in_sync = match placement.in_sync {
+            0 => String::new(),
+            1 => "; in sync with 1 partition".to_owned(),
+            many => format!("; in sync with {} partitions", Thousands(many)),
+        };
+        let detail = format!(
+            "{}, for {}; {}{in_sync}",
+            context.format_since(broker.shutdown_by),
+            HumanDuration(duration),
+            describe_leaderships(&placement)
+        );
+        violations.add(&Id::Broker(broker.id), broker.shutdown_by, detail);
+    }
+    if !context.has_fenced_broker() {
+        violations.add_consequence(ConsequenceKind::Offline, context.down_impact.offline, None);
+        violations.add_replica_shortage(context.down_impact);
+    }
+}

@@ -1,0 +1,82 @@
+use crate::base::ids::NodeId;
+use crate::base::problem::{ConsequenceKind, Fix, RuleCode, Severity};
+use crate::base::text::join_and;
+use crate::diagnosis::audit::{BrokerState, Check, Context, Rule, Summary, Violations, Watcher};
+use crate::image::{Change, METADATA_VERSION};
+use crate::kafka::levels;
+use crate::model::Id;
+use crate::source::RecordRef;
+use std::collections::BTreeMap;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "unregistered-broker", severity: Severity::Error },
+    title: "Replicas on brokers that are not registered",
+    summary: Summary::Named("broker", ["has replicas, but is not registered", "have replicas, but are not registered"]),
+    meaning: "The broker was unregistered, or never registered, but partitions still list it as a replica, a member \
+              of the ISR, or even the leader. Kafka does not take an unregistered broker out of partitions.",
+    advice: "Start the broker with its disk: it registers again. If it is gone, move its replicas to other brokers \
+             with kafka-reassign-partitions.sh.",
+    kafka: "ClusterControlManager, UnregisterBrokerRecord",
+    messages: &[],
+    check: Check::Log(|| Box::new(UnregistrationWatcher::default())),
+};
+
+/// The last registration of each broker that was unregistered.
+#[derive(Default)]
+struct UnregistrationWatcher(BTreeMap<i32, RecordRef>);
+
+impl Watcher for UnregistrationWatcher {
+    fn change(&mut self, _: RecordRef, change: &Change) {
+        if let Change::Broker { id, before: Some(before), after: None } = change {
+            self.0.insert(*id, before.registration);
+        }
+    }
+
+    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
+        // Kafka: ClusterControlManager.registerBroker refuses a broker that does not support a finalized level.
+        let level = context.image().features().metadata_version().map_or(0, |(level, _)| level);
+        let is_outdated = |record: RecordRef| {
+            let mut features = context.image().records().broker(record).into_iter().flat_map(|r| r.features.iter());
+            features.any(|feature| feature.name == *METADATA_VERSION && feature.max_supported_version < level)
+        };
+        let needed = self.0.iter().filter(|(id, _)| context.placements.contains_key(id));
+        let away = needed.filter(|(id, _)| context.brokers.state(**id) == BrokerState::Unregistered);
+        let outdated: Vec<i32> = away.filter(|(_, record)| is_outdated(**record)).map(|(id, _)| *id).collect();
+        if let Some(release) = levels::first_release(level).filter(|_| !outdated.is_empty()) {
+            violations.add_fix(Fix::new(format!(
+                "first install Kafka {release} or later on broker {}: the release that it last ran cannot register at \
+                 this metadata.version",
+                join_and(&outdated)
+            )));
+        }
+        check(context, violations);
+    }
+}
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let (mut ids, mut offline, mut first) = (Vec::new(), 0u64, None);
+    for (&id, placement) in &context.placements {
+        if id >= 0 && context.brokers.state(id) == BrokerState::Unregistered {
+            violations.add(&Id::Broker(id), None, placement.describe());
+            if placement.offline > 0 {
+                ids.push(id);
+                offline = offline.saturating_add(placement.offline);
+                first = first.or(placement.first_offline);
+            }
+        }
+    }
+    if !context.has_fenced_broker() {
+        violations.add_replica_shortage(context.down_impact);
+    }
+    let Some((topic, id)) = first else { return violations.add_general_advice() };
+    violations.add_consequence(ConsequenceKind::Offline, offline, Some(format!("{}-{id}", topic.name())));
+    let (broker, disks) = match ids.as_slice() {
+        [_] => ("broker", "its disk: it registers"),
+        _ => ("brokers", "their disks: they register"),
+    };
+    let start =
+        format!("start {broker} {} with {disks} again, and the partitions get their leaders back", join_and(&ids));
+    violations.add_fix(Fix::new(start).starting(ids.into_iter().map(NodeId)));
+    let action = "the records of these partitions are lost; move other replicas with kafka-reassign-partitions.sh";
+    violations.add_fix(Fix::new(action).when("if a disk is lost"));
+}

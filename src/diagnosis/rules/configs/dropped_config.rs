@@ -1,0 +1,41 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::delete_config;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{Scope, config, survives_replay};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "dropped-config", severity: Severity::Info },
+    title: "Configs that Kafka 4.2 and later drop",
+    summary: Summary::Counted([
+        "config is dropped by Kafka 4.2 and later",
+        "configs are dropped by Kafka 4.2 and later",
+    ]),
+    meaning: "Since 4.2, nodes silently skip unknown topic, group and client metrics configs, and all broker logger \
+              configs. These have no effect, and disappear with the next snapshot. Kafka 4.0 and 4.1 keep them, but \
+              reject any config change to a topic that has an unknown key.",
+    advice: "Delete the key while the cluster runs 3.9 or earlier; on 4.0 and 4.1 upgrade to 4.2 or later. If Kafka \
+             never had the key, look for a typo, or for other software that reads it.",
+    kafka: "DefaultSupportedConfigChecker, ConfigurationDelta, KAFKA-19851",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (resource, configs) in context.image().configs().iter() {
+        let kind = ConfigResourceType(resource.kind);
+        for (key, record) in configs.iter().filter(|(key, _)| !survives_replay(kind, key)) {
+            violations.add_lazy(|| {
+                let known = Scope::from_resource_type(kind).and_then(|scope| config(scope, key));
+                let detail = match known {
+                    Some(known) => format!("gone after {}", known.last),
+                    None => "Kafka has no such key for this resource".to_owned(),
+                };
+                (Id::Config(resource.clone(), key.clone()), Some(*record), detail)
+            });
+        }
+    }
+    violations.fix_each("Kafka 3.9 or earlier", delete_config);
+    violations.add_fix(Fix::new("upgrade to 4.2 or later").when("Kafka 4.0 or 4.1"));
+}

@@ -1,0 +1,68 @@
+use crate::base::ids::Offset;
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::delete_config;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::image::Resource;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::features::ELR_VERSION;
+use crate::kafka::secrets::{REDACTED, is_secret_static_config};
+use crate::kafka::tools::{AdminCommand, ConfigChange};
+use crate::model::Id;
+use crate::model::analysis::MIN_ISR;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "elr-min-isr", severity: Severity::Error },
+    title: "Settings of min.insync.replicas that conflict with eligible leader replicas",
+    summary: Summary::Counted([
+        "setting of min.insync.replicas breaks eligible leader replicas",
+        "settings of min.insync.replicas break eligible leader replicas",
+    ]),
+    meaning: "With eligible.leader.replicas.version 1 the controller uses min.insync.replicas to decide which \
+              replicas can lead without loss. This needs a cluster-wide default and no per-broker values. Otherwise a \
+              broker acknowledges writes with a different number of copies than the controller assumes. Kafka refuses \
+              to set such a value.",
+    advice: "Set a cluster-wide default for min.insync.replicas, and delete the values of single brokers.",
+    kafka: "ConfigurationControlManager.maybeGenerateElrSafetyRecords, KIP-966",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    // A freshly formatted node has no default yet: the first leader writes one.
+    if image.features().level(ELR_VERSION) < 1 || image.provenance().offset < Offset(0) {
+        return;
+    }
+    let mut default = None;
+    for (resource, configs) in image.configs().iter() {
+        if resource.kind != ConfigResourceType::BROKER.0 {
+            continue;
+        }
+        let Some(&record) = configs.get(MIN_ISR) else {
+            continue;
+        };
+        let value = image.config_value(record).unwrap_or_default();
+        let is_displayable = image.records().has_valid_crc(record) && !is_secret_static_config(MIN_ISR, &value);
+        let value = match is_displayable {
+            true => value.into_owned(),
+            false => REDACTED.to_owned(),
+        };
+        if resource.name.is_empty() {
+            default = Some(value);
+            continue;
+        }
+        let default = default.as_deref().unwrap_or("not set");
+        let detail = format!("{value}, but the cluster default is {default}");
+        violations.add(&Id::Config(resource.clone(), MIN_ISR.into()), record, detail);
+    }
+    if default.is_none() {
+        let resource = Resource { kind: ConfigResourceType::BROKER.0, name: "".into() };
+        let detail = "not set, so every node uses its own value";
+        let record = image.features().record(ELR_VERSION);
+        violations.add(&Id::Config(resource, MIN_ISR.into()), record, detail);
+        let set = AdminCommand::AlterConfigs(ConfigChange::set("brokers", None, MIN_ISR, "2"));
+        violations.add_fix(Fix::new("set a default for the cluster, such as 2").command(context.command(set)));
+    }
+    let is_per_broker = |id: &Id| matches!(id, Id::Config(resource, _) if !resource.name.is_empty());
+    violations.fix_each(None, |id| delete_config(id).filter(|_| is_per_broker(id)));
+}

@@ -1,0 +1,49 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::fixes::delete_config;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::ignore_reason;
+use crate::kafka::secrets::{REDACTED, is_secret_config};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "ignored-broker-config", severity: Severity::Warning },
+    title: "Dynamic configs that brokers ignore",
+    summary: Summary::Counted(["dynamic broker config has no effect", "dynamic broker configs have no effect"]),
+    meaning: "Brokers ignore such a config when they start, with a line in their log: the value is not allowed, or \
+              the key cannot be set there. They fall back to the cluster default, then to the configuration file. \
+              Checked against Kafka 4.4.",
+    advice: "Set a valid value, or delete the config. Static settings belong in server.properties.",
+    kafka: "DynamicBrokerConfig, AbstractKafkaConfig",
+    messages: &["config contains invalid values*these configs will be ignored"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    let of_brokers = image.configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
+    for (resource, configs) in of_brokers {
+        for (key, &record) in configs.iter() {
+            let Some(value) = image.config_value(record) else {
+                continue;
+            };
+            let Some(why) = ignore_reason(key, &value, resource.name.is_empty()) else {
+                continue;
+            };
+            violations.add_lazy(|| {
+                let hidden =
+                    !image.records().has_valid_crc(record) || is_secret_config(ConfigResourceType::BROKER, key, &value);
+                let shown = match &*value {
+                    _ if hidden => REDACTED,
+                    "" => "an empty value",
+                    value => value,
+                };
+                let config = Id::Config(resource.clone(), key.clone());
+                (config, Some(record), format!("{shown}: {why}"))
+            });
+        }
+    }
+    violations.fix_each(None, |id| {
+        delete_config(id).map(|(delete, command)| (format!("set a valid value, or {delete}"), command))
+    });
+}

@@ -1,0 +1,36 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "ip-quota-by-name", severity: Severity::Warning },
+    title: "IP quotas set for a host name",
+    summary: Summary::Counted([
+        "quota is for a host name, not for an address",
+        "quotas are for host names, not for addresses",
+    ]),
+    meaning: "A broker resolves the name at startup. If that fails, it logs one line and stops loading quotas, so \
+              some unrelated quotas are not enforced either.",
+    advice: "Set the quota for the address with kafka-configs.sh. Then delete the host name's quota while the name \
+             still resolves.",
+    kafka: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
+    messages: &["Unable to resolve address"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (entity, quotas) in context.image().quotas().iter() {
+        let Some(Some(name)) = entity.part("ip") else {
+            continue;
+        };
+        if name.parse::<IpAddr>().is_ok() {
+            continue;
+        }
+        for (key, quota) in quotas.iter() {
+            let detail = format!("{name} is not an address");
+            violations.add(&Id::Quota(entity.clone(), Arc::clone(key)), quota.record, detail);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::fixes::delete_config;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::ConfigResourceType;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "orphan-broker-config", severity: Severity::Info },
+    title: "Configs of nodes that are not registered",
+    summary: Summary::Counted([
+        "config belongs to a node that is not registered",
+        "configs belong to nodes that are not registered",
+    ]),
+    meaning: "Unregistering a broker does not remove its dynamic configs. A new broker with the same id inherits \
+              them, passwords and throttles included.",
+    advice: "If the id will not be used again, delete them.",
+    kafka: "ConfigurationControlManager, UnregisterBrokerRecord",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    let cluster = image.cluster();
+    for (resource, configs) in image.configs().iter() {
+        if resource.kind != ConfigResourceType::BROKER.0 || resource.name.is_empty() {
+            continue;
+        }
+        // Controllers have dynamic configs, too.
+        let id = resource.name.parse::<i32>().ok();
+        let registered =
+            id.is_some_and(|id| cluster.brokers().contains_key(&id) || cluster.controllers().contains_key(&id));
+        if registered {
+            continue;
+        }
+        for (key, record) in configs.iter() {
+            let detail = match id {
+                Some(id) => format!("node {id} is not registered"),
+                None => "that is not a node id".to_owned(),
+            };
+            violations.add(&Id::Config(resource.clone(), key.clone()), *record, detail);
+        }
+    }
+    violations.fix_each("if the id is not used again", delete_config);
+}

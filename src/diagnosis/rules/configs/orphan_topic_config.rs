@@ -1,0 +1,41 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::delete_config;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::ConfigResourceType;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "orphan-topic-config", severity: Severity::Warning },
+    title: "Configs of topics that do not exist",
+    summary: Summary::Counted([
+        "config belongs to a topic that does not exist",
+        "configs belong to topics that do not exist",
+    ]),
+    meaning: "Kafka deletes a topic's configs with the topic, unless it was created, configured and deleted in one \
+              batch. A later topic with the same name inherits these configs.",
+    advice: "Create a topic of that name and delete it again, or create it and delete the configs.",
+    kafka: "ConfigurationsDelta.replay(RemoveTopicRecord)",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    for (resource, configs) in image.configs().iter() {
+        if resource.kind != ConfigResourceType::TOPIC.0 || image.topics().by_name(&resource.name).is_some() {
+            continue;
+        }
+        for (key, record) in configs.iter() {
+            violations.add_lazy(|| {
+                let detail = match &*resource.name {
+                    "" => "empty topic name: topics have no default entity",
+                    _ => "no such topic",
+                };
+                let key = Id::Config(resource.clone(), key.clone());
+                (key, Some(*record), detail.to_owned())
+            });
+        }
+    }
+    violations.add_fix(Fix::new("create a topic of that name and delete it again"));
+    violations.fix_each("if you keep the new topic", delete_config);
+}

@@ -1,0 +1,98 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations, Watcher};
+use crate::image::{Change, Resource};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::levels;
+use crate::model::Id;
+use crate::model::analysis::ConfigSource;
+use crate::source::RecordRef;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "refused-thread-count", severity: Severity::Warning },
+    title: "Dynamic thread counts that a broker refuses at its next start",
+    summary: Summary::Counted([
+        "dynamic thread count is refused at the next start",
+        "dynamic thread counts are refused at the next start",
+    ]),
+    meaning: "A broker at most doubles or halves a thread count in one step. At its start it goes from the value in \
+              its file straight to the last dynamic one. If that is too far, it drops all dynamic configs that are set \
+              in the same place. From 4.1 on it starts with the values in its newest snapshot instead.",
+    advice: "Put the value into server.properties.",
+    kafka: "DynamicThreadPool.validateReconfiguration, DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
+    messages: &["Dynamic thread count update validation failed"],
+    check: Check::Log(|| Box::new(ThreadCountWatcher::default())),
+};
+
+const THREAD_KEYS: [&str; 6] = [
+    "background.threads",
+    "log.cleaner.threads",
+    "num.io.threads",
+    "num.network.threads",
+    "num.recovery.threads.per.data.dir",
+    "num.replica.fetchers",
+];
+
+/// The records that set each thread count, oldest first.
+#[derive(Default)]
+struct ThreadCountWatcher(BTreeMap<(Resource, Arc<str>), Vec<RecordRef>>);
+
+impl Watcher for ThreadCountWatcher {
+    fn change(&mut self, record_ref: RecordRef, change: &Change) {
+        if let Change::Config { resource, key, .. } = change
+            && THREAD_KEYS.contains(&&**key)
+        {
+            self.0.entry((resource.clone(), key.clone())).or_default().push(record_ref);
+        }
+    }
+
+    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
+        for (key, &broker) in
+            THREAD_KEYS.iter().flat_map(|key| context.image().cluster().brokers().keys().map(move |id| (*key, id)))
+        {
+            let settings = context.configs.broker_settings(broker, key);
+            let Some(setting) = settings.first() else { continue };
+            let name = match setting.source {
+                ConfigSource::Broker => broker.to_string(),
+                ConfigSource::ClusterDefault => String::new(),
+                _ => continue,
+            };
+            let config = (Resource { kind: ConfigResourceType::BROKER.0, name: name.into() }, Arc::from(key));
+            let saved = self
+                .in_snapshot(context, &config)
+                .filter(|_| context.brokers.max_metadata_version(broker) >= levels::HIGHEST_OF_4_1);
+            let is_known = saved.is_some() || context.configs.knows_static_configs(broker);
+            let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
+            let number = |value: &str| value.trim().parse::<u32>().ok();
+            let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);
+            let Some((start, requested)) = start.zip(setting.value.as_deref().and_then(number)) else { continue };
+            let id = Id::Config(config.0, config.1);
+            if (start.div_euclid(2)..=start.saturating_mul(2)).contains(&requested)
+                || violations.first_ids().contains(&id)
+            {
+                continue;
+            }
+            let (low, high) = (requested.div_ceil(2), requested.saturating_mul(2));
+            let unless = if is_known { String::new() } else { format!(", unless its file sets {low} to {high}") };
+            violations.set_headline(format!("broker {broker} refuses {key}={requested} at its next start{unless}"));
+            let detail =
+                format!("{requested}, but broker {broker} starts with {start}; it drops the configs beside it, too");
+            violations.add(&id, setting.record, detail);
+            violations
+                .add_fix(Fix::new(format!("put {key}={requested} into server.properties before the next restart")));
+        }
+    }
+}
+
+impl ThreadCountWatcher {
+    /// The value in the newest snapshot.
+    fn in_snapshot(&self, context: &Context<'_>, config: &(Resource, Arc<str>)) -> Option<String> {
+        let end = context.growth().snapshots.last().map(|snapshot| snapshot.end);
+        let is_saved = |record_ref: &&RecordRef| {
+            context.log().origin(**record_ref).is_some_and(|o| o.in_snapshot || Some(o.offset) < end)
+        };
+        let record = self.0.get(config)?.iter().rfind(is_saved)?;
+        context.image().config_value(*record).map(|value| value.to_string())
+    }
+}

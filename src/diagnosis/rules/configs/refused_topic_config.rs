@@ -1,0 +1,75 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::base::text::join_and;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::levels;
+use crate::kafka::secrets::{REDACTED, is_secret_config};
+use crate::kafka::tools::{AdminCommand, ConfigChange};
+use crate::model::Id;
+use std::collections::BTreeMap;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "refused-topic-config", severity: Severity::Error },
+    title: "Topic configs that keep brokers from starting",
+    summary: Summary::Counted([
+        "topic config has a value that keeps every broker from starting",
+        "topic configs have values that keep every broker from starting",
+    ]),
+    meaning: "A broker reads the configs of all topics when it starts, even those it has no replicas of, and stops \
+              with \"Error starting LogManager\" at an invalid value. Running brokers keep working until their next \
+              restart. Checked against Kafka 4.4. A value that was valid when it was set can break an upgrade if the \
+              new release has a higher minimum.",
+    advice: "Set a valid value, or delete the config. From metadata.version 3.7-IV0 on the controllers accept this \
+             even when no broker is up. Do it before a broker is restarted or upgraded.",
+    kafka: "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
+    messages: &["Error starting LogManager"],
+    check: Check::State(check),
+};
+
+/// How many topics get a command of their own.
+const MAX_COMMANDS: usize = 5;
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    let mut topics: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for refused in image.invalid_topic_configs() {
+        let is_new = violations.add_lazy(|| {
+            let (key, value) = (refused.key, &*refused.value);
+            let hidden = !image.records().has_valid_crc(refused.record)
+                || is_secret_config(ConfigResourceType::TOPIC, key, value);
+            let shown = if hidden { REDACTED } else { value };
+            let key = Id::Config(refused.resource.clone(), key.clone());
+            (key, Some(refused.record), format!("{shown}: {}", refused.reason))
+        });
+        if is_new {
+            topics.entry(&*refused.resource.name).or_default().push(&**refused.key);
+        }
+    }
+    if topics.is_empty() {
+        return;
+    }
+    let level = image.features().metadata_version().map_or(0, |(level, _)| level);
+    // Kafka: clients find controllers by their registrations.
+    let can_reach_controllers = level >= levels::CONTROLLERS_REGISTER;
+    if !can_reach_controllers {
+        violations.add_fix(Fix::new("start a broker of the release that allowed the value, then change it there"));
+    } else if image.quorum().voter_ids().iter().any(|id| image.cluster().brokers().contains_key(&id.0)) {
+        // Kafka: a combined node exits when its broker fails.
+        let detail = "the controllers are brokers, too: start them first with process.roles=controller, and only the \
+                    controller listener in listeners";
+        violations.add_fix(Fix::new(detail));
+    }
+    for (topic, keys) in topics.iter().take(MAX_COMMANDS) {
+        let change = ConfigChange {
+            entity: vec![("topics", Some((*topic).to_owned()))],
+            delete: keys.iter().map(|key| (*key).to_owned()).collect(),
+            to_controllers: can_reach_controllers,
+            ..ConfigChange::default()
+        };
+        let action = format!("delete {} of topic {topic}", join_and(keys));
+        violations.add_fix(Fix::new(action).command(context.command(AdminCommand::AlterConfigs(change))));
+    }
+    if let more @ 1.. = topics.len().saturating_sub(MAX_COMMANDS) {
+        violations.add_fix(Fix::new(format!("the same for {more} more topics")));
+    }
+}

@@ -1,0 +1,58 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::remove_voters;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::image::EpochLeader;
+use crate::model::Id;
+use std::collections::BTreeMap;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "decommissioned-leader", severity: Severity::Error },
+    title: "Decommissioned controllers that led the quorum",
+    summary: Summary::Named(
+        "controller",
+        ["led the quorum although it was decommissioned", "led the quorum although they were decommissioned"],
+    ),
+    meaning: "A controller that leads is a voter and in use, but patched Kafka ignores it when it decides on an \
+              upgrade: a level may be finalized that this voter cannot read.",
+    advice: "Do not raise any feature. Restart the controller: it then registers again and counts again. To retire \
+             it, remove it from the quorum first.",
+    kafka: "LeaderChangeMessage, KAFKA-20395",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let mut led: BTreeMap<i32, Vec<&EpochLeader>> = BTreeMap::new();
+    for leader in context.image().quorum().leaders() {
+        led.entry(leader.leader.0).or_default().push(leader);
+    }
+    let log = context.log();
+    let offset = |record| log.origin(record).map(|origin| origin.offset);
+    for (id, decommission) in context.decommissions.iter() {
+        let (from, to) = (offset(decommission.since), decommission.end.and_then(offset));
+        // The epochs in which this controller was elected while decommissioned.
+        let mut led = led.get(&id).into_iter().flatten().filter(|leader| {
+            let began = offset(leader.record);
+            began > from && to.is_none_or(|to| began < Some(to))
+        });
+        let Some(first) = led.next() else {
+            continue;
+        };
+        let more = match led.count() {
+            0 => String::new(),
+            1 => " and another epoch".to_owned(),
+            more => format!(" and {more} more epochs"),
+        };
+        let detail = format!(
+            "{}, and led epoch {} {}{more}",
+            decommission.describe(context),
+            first.epoch,
+            context.format_since(first.record)
+        );
+        violations.add(&Id::Controller(id), first.record, detail);
+    }
+    violations.add_fix(Fix::new(
+        "do not raise any feature before you have restarted the controller: it then registers again",
+    ));
+    remove_voters(context, violations, "to retire it");
+}

@@ -1,0 +1,35 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+use std::collections::BTreeSet;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "decommissioned-static-voter", severity: Severity::Error },
+    title: "Decommissioned controllers among the static voters",
+    summary: Summary::Counted([
+        "decommissioned controller is a static voter",
+        "decommissioned controllers are static voters",
+    ]),
+    meaning: "Each id in controller.quorum.voters of the active controller must have a valid registration. Patched \
+              Kafka ignores a decommissioned one, and refuses every upgrade with \"has not registered\", even where \
+              stock Kafka accepts it.",
+    advice: "Take the id out of controller.quorum.voters on every node, and restart the controllers one by \
+             one.",
+    kafka: "FeatureControlManager, QuorumFeatures, controller.quorum.voters",
+    messages: &["has not registered, and may not support this feature"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let voters = &context.members().static_voters;
+    let ids: BTreeSet<i32> = voters.ids.iter().copied().collect();
+    for (id, decommission) in context.decommissions.current() {
+        if ids.contains(&id) {
+            violations.add_lazy(|| {
+                let (description, source) = (decommission.describe(context), voters.source.describe());
+                let detail = format!("{description}, and a static voter ({source})");
+                (Id::Controller(id), Some(decommission.since), detail)
+            });
+        }
+    }
+}

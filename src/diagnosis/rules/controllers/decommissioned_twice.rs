@@ -1,0 +1,32 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "decommissioned-twice", severity: Severity::Warning },
+    title: "Controllers that were decommissioned twice",
+    summary: Summary::Named(
+        "controller",
+        [
+            "was decommissioned twice without registering in between",
+            "were decommissioned twice without registering in between",
+        ],
+    ),
+    meaning: "A patched Kafka writes nothing for a controller that is decommissioned already. A second record means \
+              that something else wrote one, or that the leader did not know of the first.",
+    advice: "Compare both records: the later one wins, and its feature ranges may differ.",
+    kafka: "RegisterControllerRecord, KAFKA-20395",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (id, decommission) in context.decommissions.iter() {
+        if decommission.last == decommission.since {
+            continue;
+        }
+        let again = context.format_time(decommission.last);
+        let detail = format!("{}, and again {again}", decommission.describe(context));
+        violations.add(&Id::Controller(id), decommission.last, detail);
+    }
+}

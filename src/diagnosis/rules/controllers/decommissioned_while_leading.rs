@@ -1,0 +1,31 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+use std::collections::BTreeMap;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "decommissioned-while-leading", severity: Severity::Error },
+    title: "Controllers that were decommissioned while they led",
+    summary: Summary::Named(
+        "controller",
+        ["was decommissioned while it led the quorum", "were decommissioned while they led the quorum"],
+    ),
+    meaning: "The active controller writes this record, and must never write one about itself. A patched Kafka \
+              refuses to, so something else wrote it.",
+    advice: "Do not raise any feature before you have restarted the controller: it then registers again and counts \
+             again. Find out what wrote the record.",
+    kafka: "LeaderChangeMessage, KAFKA-20395",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let leaders = context.image().quorum().leaders().iter();
+    let leaders: BTreeMap<_, _> = leaders.map(|l| (l.epoch, l.leader.0)).collect();
+    for (id, decommission) in context.decommissions.iter() {
+        let epoch = context.log().origin(decommission.since).map(|o| o.epoch);
+        if epoch.and_then(|epoch| leaders.get(&epoch)) == Some(&id) {
+            violations.add_lazy(|| (Id::Controller(id), Some(decommission.since), decommission.describe(context)));
+        }
+    }
+}

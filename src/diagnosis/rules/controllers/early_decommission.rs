@@ -1,0 +1,33 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::levels::{CONTROLLERS_REGISTER, LevelText};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "early-decommission", severity: Severity::Warning },
+    title: "Controllers that were decommissioned below metadata.version 3.7-IV0",
+    summary: Summary::Named(
+        "controller",
+        [
+            "was decommissioned below metadata.version 3.7-IV0 (15)",
+            "were decommissioned below metadata.version 3.7-IV0 (15)",
+        ],
+    ),
+    meaning: "Below metadata.version 3.7-IV0 controllers do not register: snapshots cannot hold the record, and a \
+              patched Kafka does not write it.",
+    advice: "Find out what wrote this record. If the controller still blocks an upgrade at 3.7-IV0 or above, \
+             decommission it again.",
+    kafka: "MetadataVersion.isControllerRegistrationSupported, KAFKA-20395",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (id, decommission) in context.decommissions.iter() {
+        let early = decommission.level.filter(|level| *level < CONTROLLERS_REGISTER);
+        if let Some(level) = early {
+            let detail = format!("{}, at {}", decommission.describe(context), LevelText(level));
+            violations.add(&Id::Controller(id), decommission.since, detail);
+        }
+    }
+}

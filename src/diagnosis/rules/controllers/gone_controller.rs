@@ -1,0 +1,66 @@
+use crate::base::ids::NodeId;
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::base::text::join_and;
+use crate::diagnosis::audit::fixes::{IF_GONE, can_unregister_controllers, retire_controller};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::levels::METADATA_VERSION;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "gone-controller", severity: Severity::Warning },
+    title: "Controllers that are registered but not voters",
+    summary: Summary::Named("controller", ["is registered but not a voter", "are registered but not voters"]),
+    meaning: "It left the quorum, or has not been added yet. Controllers are never fenced, so its registration stays, \
+              and its supported feature ranges can still block an upgrade.",
+    advice: "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below that level, stock \
+             Kafka needs the node to start once on the newer release. Patched Kafka can decommission it.",
+    kafka: "QuorumFeatures, ClusterControlManager, KAFKA-20395",
+    messages: &["Invalid update version * Controller * only supports versions"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let voters = context.image().quorum().voter_ids();
+    if voters.is_empty() {
+        return;
+    }
+    // The highest level that all brokers and voters support. A non-voter may block the upgrade to it.
+    let members = context.members();
+    let voter_members = members.controllers.values().filter(|member| voters.contains(&NodeId(member.id)));
+    let newest = members.brokers.values().chain(voter_members).map(|member| member.range(METADATA_VERSION).1).min();
+    let (mut blocking, mut gone) = (0, Vec::new());
+    for controller in context.image().cluster().controllers().values() {
+        // Decommissioned controllers have their own rules.
+        if voters.contains(&NodeId(controller.id)) || controller.decommission.is_some() {
+            continue;
+        }
+        let own = members.controllers.get(&controller.id).map(|member| member.range(METADATA_VERSION).1);
+        blocking = usize::from(own < newest).saturating_add(blocking);
+        let since = context.format_since(controller.registration);
+        let voters: Vec<String> = voters.iter().map(ToString::to_string).collect();
+        let detail = format!("registered {since}; voters are {}", voters.join(", "));
+        violations.add(&Id::Controller(controller.id), controller.registration, detail);
+        gone.push(controller.id);
+    }
+    add_fixes(context, &gone, violations);
+    if blocking == 0 {
+        violations.set_severity(Severity::Info);
+    } else if blocking == gone.len() {
+        violations.set_summary(Summary::Named(
+            "controller",
+            ["blocks upgrades, although it is not a voter", "block upgrades, although they are not voters"],
+        ));
+    }
+}
+
+/// Adds the steps for a stale registration, which depend only on metadata.version.
+fn add_fixes(context: &Context<'_>, gone: &[i32], violations: &mut Violations<'_>) {
+    if can_unregister_controllers(context) {
+        return violations.fix_each(IF_GONE, |id| retire_controller(context, id));
+    }
+    let each = if gone.len() == 1 { "id" } else { "each of the ids" };
+    let start =
+        format!("start a controller with {each} {} on the new release once: it registers again", join_and(gone));
+    violations.add_fix(Fix::new(start).when("stock Kafka"));
+    violations.fix_each("patched Kafka", |id| retire_controller(context, id));
+}

@@ -1,0 +1,39 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::{IF_GONE, can_unregister_controllers, retire_controller};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "open-ranges", severity: Severity::Warning },
+    title: "Controllers that claim to support every level",
+    summary: Summary::Named(
+        "controller",
+        [
+            "claims to support every level, but is not decommissioned",
+            "claim to support every level, but are not decommissioned",
+        ],
+    ),
+    meaning: "No software registers ranges up to 32767. Somebody opened them so that a controller that has left no \
+              longer blocks upgrades, but nothing records why. A controller that is still in use would accept a \
+              level that it cannot read.",
+    advice: "If the controller runs, restart it: it registers what it supports. If it has left, decommission it with \
+             a patched Kafka, or unregister it from metadata.version 4.4-IV2 on.",
+    kafka: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for member in context.members().controllers.values() {
+        if member.decommissioned || !member.has_open_ranges() {
+            continue;
+        }
+        let open = member.ranges.iter().filter(|(_, range)| range.1 == i16::MAX);
+        let open: Vec<String> = open.map(|(name, (min, max))| format!("{name} {min} to {max}")).collect();
+        let key = Id::Controller(member.id);
+        violations.add(&key, member.registration, open.join(", "));
+    }
+    violations.add_fix(Fix::new("restart it: it registers what it supports").when("if it runs"));
+    let when = if can_unregister_controllers(context) { IF_GONE } else { "if it has left (patched Kafka)" };
+    violations.fix_each(when, |id| retire_controller(context, id));
+}

@@ -1,0 +1,35 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::retire_controller;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "returned-controller", severity: Severity::Info },
+    title: "Controllers that came back after they were decommissioned",
+    summary: Summary::Counted([
+        "decommissioned controller has registered again",
+        "decommissioned controllers have registered again",
+    ]),
+    meaning: "A controller that was decommissioned started again. Its new registration counts again when an upgrade \
+              is decided.",
+    advice: "If that was not intended, stop it, take the id out of controller.quorum.voters and decommission it \
+             again; from metadata.version 4.4-IV2 on unregister it.",
+    kafka: "ClusterControlManager.registerController, KAFKA-20395",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (id, decommission) in context.decommissions.iter() {
+        // Unregistration is the expected end of a decommission.
+        let Some(end) = decommission.end.filter(|end| context.image().records().controller(*end).is_some()) else {
+            continue;
+        };
+        let detail =
+            format!("{}, cleared {} by its registration", decommission.describe(context), context.format_time(end));
+        violations.add(&Id::Controller(id), end, detail);
+    }
+    let when = "if that was not intended";
+    violations.add_fix(Fix::new("stop it, and take its id out of controller.quorum.voters").when(when));
+    violations.fix_each(when, |id| retire_controller(context, id));
+}

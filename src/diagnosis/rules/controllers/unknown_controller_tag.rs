@@ -1,0 +1,37 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "unknown-controller-tag", severity: Severity::Warning },
+    title: "Controller registrations with an unknown tagged field",
+    summary: Summary::Counted([
+        "controller registration has a tagged field that no known release writes",
+        "controller registrations have tagged fields that no known release writes",
+    ]),
+    meaning: "A fork may have decommissioned the controller in this way. Stock Kafka skips the field and does not \
+              write it into its snapshots, so it is lost with the next one.",
+    advice: "Ask whoever maintains the fork what the field means. If it decommissions a controller that is no \
+             longer a voter, do that again with the fork's current version.",
+    kafka: "RegisterControllerRecord, KAFKA-20395",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    if image.features().confluent_feature().is_some() {
+        return;
+    }
+    for controller in image.cluster().controllers().values() {
+        let Some(record) = image.records().controller(controller.registration) else {
+            continue;
+        };
+        let tags = record.unknown_tags.iter();
+        let tags: Vec<String> = tags.map(|(tag, bytes)| format!("tag {tag} of {} bytes", bytes.len())).collect();
+        if !tags.is_empty() {
+            let key = Id::Controller(controller.id);
+            violations.add(&key, controller.registration, tags.join(", "));
+        }
+    }
+}

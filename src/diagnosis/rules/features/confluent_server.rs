@@ -1,0 +1,26 @@
+use crate::base::problem::{Code, RuleCode, Severity};
+use crate::base::text::{Thousands, counted};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "confluent-server", severity: Severity::Info },
+    title: "A cluster that runs Confluent Server",
+    summary: Summary::Counted(["cluster runs Confluent Server", "clusters run Confluent Server"]),
+    meaning: "Confluent Server has features and record types of its own. kraftlens shows these records, but does not \
+              know what they do. Apache Kafka does not start on such a log.",
+    advice: "Nothing, as long as Confluent Server runs it.",
+    kafka: "MetadataRecordSerde",
+    messages: &["Unknown metadata version for Feature*confluent."],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    if let Some((name, record)) = context.image().features().confluent_feature() {
+        let unknown = context.state.defects().counts().filter(|(code, ..)| *code == Code::UnknownRecordType);
+        let unknown = unknown.fold(0u64, |sum, (.., count)| sum.saturating_add(count));
+        let detail = format!("{} of its own types", counted(Thousands(unknown), "record", "records"));
+        violations.set_headline("this cluster runs Confluent Server".to_owned());
+        violations.add(&Id::Feature(name.clone()), record, detail);
+    }
+}

@@ -1,0 +1,31 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "repeated-feature", severity: Severity::Warning },
+    title: "Registrations that list a feature twice",
+    summary: Summary::Counted([
+        "registration lists a feature more than once",
+        "registrations list a feature more than once",
+    ]),
+    meaning: "Kafka makes a map of the list, in which the last entry of a name counts; a reader that takes \
+              the first sees another range. No release writes such a list by itself.",
+    advice: "Restart the node: it registers again. If a controller has left, find out whether its registration was \
+             written by hand.",
+    kafka: "BrokerRegistration, ControllerRegistration",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let members = context.members();
+    let brokers = members.brokers.values().map(|m| (Id::Broker(m.id), m));
+    let controllers = members.controllers.values();
+    let controllers = controllers.map(|m| (Id::Controller(m.id), m));
+    for (key, member) in brokers.chain(controllers) {
+        if !member.repeated.is_empty() {
+            violations.add(&key, member.registration, member.repeated.join(", "));
+        }
+    }
+}

@@ -1,0 +1,81 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::{IF_GONE, can_unregister_controllers, retire_controller, unregister_broker};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::features::{self, KRAFT_VERSION};
+use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
+use crate::model::Id;
+use crate::predict::upgrade::RegisteredNode;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "unsupported-feature", severity: Severity::Warning },
+    title: "Nodes that do not support a finalized feature",
+    summary: Summary::Named("node", ["does not support a finalized feature", "do not support a finalized feature"]),
+    meaning: "A broker that registers must support every finalized level, so this one was down when the level was \
+              raised: it cannot come back on its old release. A controller stops when it reads the level. Controllers \
+              are not checked if they are decommissioned, or below metadata.version 3.7-IV0.",
+    advice: "Upgrade the node before you start it. If it will not come back, unregister it; a controller needs \
+             metadata.version 4.4-IV2 for that.",
+    kafka: "ClusterControlManager.registerBroker, FeatureControlManager.replay",
+    messages: &["Unable to register because the broker does not support"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let members = context.members();
+    if let (Some(release), Some((level, record))) =
+        (context.options.overrides.release, context.image().features().metadata_version())
+        && let Some(needed) = levels::first_release(level).filter(|needed| *needed > release)
+    {
+        violations.set_headline(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
+        violations.add(
+            &Id::Feature(METADATA_VERSION.into()),
+            record,
+            format!("raised {}", context.format_time(record)),
+        );
+        violations.set_severity(Severity::Error);
+        return violations.add_fix(Fix::new(format!("start the nodes with Kafka {needed} or later")));
+    }
+    let brokers = members.brokers.values().map(|m| (Id::Broker(m.id), m));
+    let controllers = members.controllers.values();
+    let controllers = controllers.filter(|m| members.checks_controllers() && !m.decommissioned);
+    let controllers = controllers.map(|m| (Id::Controller(m.id), m));
+    let mut finalized: Vec<(&str, i16)> =
+        members.metadata_version.iter().map(|level| (METADATA_VERSION, *level)).collect();
+    // kraft.version is decided by the voters, not by registrations.
+    let others = members.features.iter().map(|(name, level)| (&**name, *level));
+    finalized.extend(others.filter(|(name, _)| *name != KRAFT_VERSION));
+    for (id, member) in brokers.chain(controllers) {
+        let mismatches = finalized.iter();
+        let mismatches: Vec<String> =
+            mismatches.filter_map(|(name, level)| describe_mismatch(member, name, *level)).collect();
+        if !mismatches.is_empty() {
+            violations.add(&id, member.registration, mismatches.join(", "));
+        }
+    }
+    violations.add_fix(Fix::new("upgrade the node before you start it"));
+    let unregister_controller =
+        |id: &Id| retire_controller(context, id).filter(|_| can_unregister_controllers(context));
+    violations.fix_each(IF_GONE, |id| unregister_broker(id).or_else(|| unregister_controller(id)));
+}
+
+/// Describes the mismatch if the node does not support `level`.
+fn describe_mismatch(member: &RegisteredNode, name: &str, level: i16) -> Option<String> {
+    let (min, max) = member.range(name);
+    if (min..=max).contains(&level) {
+        return None;
+    }
+    // A registration that omits a feature of its release was not written by Kafka and proves nothing.
+    let release = levels::first_release(member.range(METADATA_VERSION).1);
+    let knows = release.and_then(|release| features::supported_range(name, release));
+    if !member.ranges.contains_key(name) && knows.is_some() {
+        return None;
+    }
+    let level = match name {
+        METADATA_VERSION => LevelText(level).to_string(),
+        _ => level.to_string(),
+    };
+    Some(match max {
+        0 => format!("{name} is {level}, but it does not know the feature"),
+        _ => format!("{name} is {level}, but it supports {min} to {max}"),
+    })
+}

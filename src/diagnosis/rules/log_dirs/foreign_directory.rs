@@ -1,0 +1,26 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, DirectoryStatus, Rule, Summary};
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "foreign-directory", severity: Severity::Error },
+    title: "Replicas in a log directory of another broker",
+    summary: Summary::Named(
+        "partition",
+        ["has a replica in a log directory of another broker", "have replicas in log directories of other brokers"],
+    ),
+    meaning: "The replica's directory id is registered by a different broker. A disk was moved or copied between \
+              nodes.",
+    advice: "Give each log directory to one node only. Move the disk back to its node, or format it again so that it \
+             gets a new id.",
+    kafka: "ClusterControlManager.registerBroker, DirectoryId, KIP-858",
+    messages: &[],
+    check: Check::Partitions {
+        is_violated: |partition| partition.has_replica_in(DirectoryStatus::Foreign),
+        describe: |partition| {
+            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Foreign));
+            (partition.state.last(), format!("on broker {on}, in another broker's directory"))
+        },
+        categories: &[],
+        fixes: None,
+    },
+};

@@ -1,0 +1,39 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "foreign-log-directory", severity: Severity::Error },
+    title: "A log directory that another broker has registered",
+    summary: Summary::Counted([
+        "log directory is registered by another broker",
+        "log directories are registered by another broker",
+    ]),
+    meaning: "The disk is in the wrong machine, or node.id is wrong. As long as the other broker has this \
+              directory.id, the controllers refuse the registration, and the broker does not come up.",
+    advice: "Put the disk back into the machine of the broker that registered it, or correct node.id.",
+    kafka: "ClusterControlManager.registerBroker, KIP-858",
+    messages: &["is already registered with directory"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    let Some((node, Some(directory))) = context.identity else {
+        return;
+    };
+    for broker in image.cluster().brokers().values().filter(|broker| broker.id != node.0) {
+        if image.broker(broker).is_some_and(|view| view.log_dirs.iter().any(|id| id == directory)) {
+            let detail = format!("registered directory.id {directory}");
+            violations.add(&Id::Broker(broker.id), broker.registration, detail);
+            violations.set_headline(format!(
+                "node {node} has a log directory of broker {}, so it does not come up",
+                broker.id
+            ));
+            let id = broker.id;
+            violations.add_fix(Fix::new(format!(
+                "put the disk back into the machine of broker {id}, or set node.id={id} here"
+            )));
+        }
+    }
+}

@@ -1,0 +1,27 @@
+use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::RESTORE_DISK;
+use crate::diagnosis::audit::{Check, DirectoryStatus, Rule, Summary};
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "lost-directory", severity: Severity::Error },
+    title: "Replicas in a log directory that failed",
+    summary: Summary::Named(
+        "partition",
+        ["has a replica in a log directory that failed", "have replicas in log directories that failed"],
+    ),
+    meaning: "The broker reported the directory as failed (the reserved id LOST), and cannot serve these replicas. \
+              They stay offline until the directory is back or they are moved.",
+    advice: "Repair or replace the disk and restart the broker: replicas whose directory is lost are copied again \
+             from their leaders. Or move them to other brokers with kafka-reassign-partitions.sh.",
+    kafka: "DirectoryId.LOST, ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
+    messages: &[],
+    check: Check::Partitions {
+        is_violated: |partition| partition.has_replica_in(DirectoryStatus::Lost),
+        describe: |partition| {
+            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Lost));
+            (partition.state.last(), format!("lost on broker {on}"))
+        },
+        categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
+        fixes: Some(|_, violations| violations.fix_consequence(ConsequenceKind::Offline, RESTORE_DISK)),
+    },
+};

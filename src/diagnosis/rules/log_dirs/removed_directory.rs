@@ -1,0 +1,35 @@
+use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::RESTORE_DISK;
+use crate::diagnosis::audit::{Check, DirectoryStatus, Rule, Summary};
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "removed-directory", severity: Severity::Error },
+    title: "Replicas in a log directory that their broker does not have",
+    summary: Summary::Named(
+        "partition",
+        [
+            "has a replica in a log directory that its broker does not have",
+            "have replicas in log directories that their brokers do not have",
+        ],
+    ),
+    meaning: "The broker registered without the directory that the replica is assigned to: the disk failed, \
+              or was taken out of log.dirs. For brokers the replica is offline.",
+    advice: "Compare log.dirs and the meta.properties of the broker's disks with its registration \
+              (`kraftlens verify` does it), and bring the directory back, or let the broker report where the \
+              replica is now.",
+    kafka: "DirectoryId.isOnline, BrokerRegistration.directoryIntersection, KIP-858",
+    messages: &[],
+    check: Check::Partitions {
+        is_violated: |partition| partition.has_replica_in(DirectoryStatus::Removed),
+        describe: |partition| {
+            let on = partition.context.brokers.describe_ids(partition.replicas_in(DirectoryStatus::Removed));
+            let detail = match partition.replicas_in(DirectoryStatus::Removed).count() {
+                1 => format!("on broker {on}, which has no such directory"),
+                _ => format!("on brokers {on}, which have no such directories"),
+            };
+            (partition.state.last(), detail)
+        },
+        categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
+        fixes: Some(|_, violations| violations.fix_consequence(ConsequenceKind::Offline, RESTORE_DISK)),
+    },
+};

@@ -1,0 +1,34 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::image::TransactionEnd;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "aborted-transaction", severity: Severity::Info },
+    title: "Metadata transactions that were aborted",
+    summary: Summary::Counted(["metadata transaction was aborted", "metadata transactions were aborted"]),
+    meaning: "A metadata transaction groups records that must apply together. These were aborted, usually by a \
+              controller failover, and have no effect.",
+    advice: "Nothing: the new controller redoes what is needed. The objects in these transactions never existed.",
+    kafka: "OffsetControlManager, AbortTransactionRecord, KIP-868",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (n, transaction) in context.state.transactions().iter().enumerate() {
+        let TransactionEnd::Aborted { reason, .. } = &transaction.end else {
+            continue;
+        };
+        let name = transaction.name.as_deref().unwrap_or("without a name");
+        let records = match transaction.records {
+            1 => "1 record".to_owned(),
+            many => format!("{many} records"),
+        };
+        let mut detail = format!("{records}, begun {}", context.format_time(transaction.begin));
+        if let Some(reason) = reason {
+            detail.push_str(&format!("; {reason}"));
+        }
+        let object = (format!("transaction {name}"), format!("/transactions/{n}"));
+        violations.add_other(object, transaction.begin, detail);
+    }
+}

@@ -1,0 +1,45 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::base::text::{ByteSize, HumanDuration};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::history::activity::RecordType;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "fast-growth", severity: Severity::Warning },
+    title: "Logs that grow by more than 1 GiB a day",
+    summary: Summary::Counted(["log grows by more than 1 GiB a day", "logs grow by more than 1 GiB a day"]),
+    meaning: "An idle cluster writes about 12 MiB a day, a busy one a few hundred. More than that means constant \
+              churn: flapping brokers, automated topic creation and deletion, or configs that an operator writes in a \
+              loop. Only logs of an hour or more are checked.",
+    advice: "See what grows with `kraftlens growth`, and look at those records with `kraftlens records`.",
+    kafka: "QuorumController, KIP-876",
+    messages: &[],
+    check: Check::State(check),
+};
+
+/// The threshold, in bytes per day.
+const MAX_BYTES_PER_DAY: u64 = 1 << 30;
+/// The minimum time that the log must cover: an hour, in milliseconds.
+const MIN_DURATION_MS: i64 = 3_600_000;
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let growth = context.growth();
+    let Some(per_day) = growth.bytes_per_day().filter(|bytes| *bytes > MAX_BYTES_PER_DAY) else {
+        return;
+    };
+    let segment = context.log().segments().last();
+    let Some(segment) = segment.filter(|_| growth.active_ms() >= MIN_DURATION_MS) else {
+        return;
+    };
+    let largest = growth.types.iter().max_by_key(|(_, tally)| tally.bytes);
+    let largest = largest.map_or_else(String::new, |(kind, tally)| {
+        let name = match kind {
+            RecordType::Metadata(key) => context.log().schemas().metadata(*key).map(|s| s.name()),
+            _ => None,
+        };
+        let share = tally.bytes as f64 * 100.0 / growth.bytes().max(1) as f64;
+        format!("; {share:.0} % are {}", name.unwrap_or("other records"))
+    });
+    let detail =
+        format!("{:#} a day, based on {} of log{largest}", ByteSize(per_day), HumanDuration(growth.active_ms()));
+    violations.add_file(segment.path(), None, detail);
+}

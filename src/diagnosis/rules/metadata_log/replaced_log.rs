@@ -1,0 +1,29 @@
+use crate::base::problem::{Code, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "replaced-log", severity: Severity::Warning },
+    title: "A log that is older than the snapshot of its only voter",
+    summary: Summary::Counted(["log is older than its snapshot", "logs are older than their snapshots"]),
+    meaning: "The node is the only voter: it writes its snapshots from its own log, and has nobody to fetch one from. \
+              So the log was cut, or replaced by an older one. What came after the snapshot is lost.",
+    advice: "Look for a newer copy of the log before the node starts: Kafka deletes the old segments then, and \
+             continues from the snapshot.",
+    kafka: "KafkaRaftLog.createLog",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let log = context.log();
+    let ahead = log.defects().stored().iter().find(|problem| problem.code == Code::SnapshotAhead);
+    let (Some(ahead), Some(snapshot)) = (ahead, log.snapshot()) else {
+        return;
+    };
+    if context.image().quorum().voter_ids().len() == 1 {
+        violations.set_headline(
+            "the log of the only voter ends before its own snapshot, so it was truncated or replaced".to_owned(),
+        );
+        violations.add_file(snapshot.path(), None, ahead.summary.clone());
+    }
+}

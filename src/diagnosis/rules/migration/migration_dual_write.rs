@@ -1,0 +1,44 @@
+use super::migration_waits::report_state;
+use super::skipped_migration::copied_nothing;
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::ZkMigrationState;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "migration-dual-write", severity: Severity::Info },
+    title: "A migration from ZooKeeper that is still in dual-write mode",
+    summary: Summary::Counted([
+        "migration from ZooKeeper has copied the metadata, but is not finalized",
+        "migrations from ZooKeeper have copied the metadata, but are not finalized",
+    ]),
+    meaning: "The metadata is here, and every change is written to ZooKeeper, too, so you can still roll back. Kafka \
+              4.0 cannot finish a migration, and brokers in ZooKeeper mode cannot join it. In a log written by 3.4 \
+              this state means that nothing was copied yet.",
+    advice: "Restart each listed broker in KRaft mode. When none is left, take zookeeper.metadata.migration.enable \
+             and zookeeper.connect out of the controllers and restart them one by one: that finishes it, and there is \
+             no way back.",
+    kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    const TO_ROLL_BACK: &str = "to go back";
+    if copied_nothing(context) {
+        return;
+    }
+    report_state(context, violations, ZkMigrationState::MIGRATION);
+    violations.set_headline("the metadata was copied from ZooKeeper, but the migration is not finished".to_owned());
+    violations.add_general_advice();
+    violations
+        .add_fix(Fix::new("restart KRaft brokers in ZooKeeper mode, then stop the controllers").when(TO_ROLL_BACK));
+    // Kafka: KAFKA-20488. Brokers ignore a ZooKeeper controller whose epoch is below the last one they saw.
+    let epoch = context.image().provenance().epoch;
+    if epoch.0 > 1 {
+        let raise = format!("read /controller_epoch in ZooKeeper, and set it above {epoch} if it is not");
+        violations.add_fix(Fix::new(raise).when(TO_ROLL_BACK));
+    }
+    let finish =
+        "delete /controller and /migration in ZooKeeper, then restart the brokers without the migration settings";
+    violations.add_fix(Fix::new(finish).when(TO_ROLL_BACK));
+}

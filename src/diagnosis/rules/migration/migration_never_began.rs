@@ -1,0 +1,60 @@
+use super::migration_waits::is_migrating;
+use crate::base::problem::{RuleCode, Severity};
+use crate::base::text::Thousands;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::ZkMigrationState;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "migration-never-began", severity: Severity::Error },
+    title: "Brokers in ZooKeeper mode whose migration cannot start",
+    summary: Summary::Named(
+        "broker",
+        ["expects a migration from ZooKeeper that cannot start", "expect a migration from ZooKeeper that cannot start"],
+    ),
+    meaning: "The controllers were first started without zookeeper.metadata.migration.enable, and Kafka never \
+              migrates into such a cluster. Topics, configs and ACLs exist only in ZooKeeper. A broker that is \
+              restarted in KRaft mode finds none of its partitions here, treats them all as strays, and renames or \
+              deletes them.",
+    advice: "Do not restart any broker in KRaft mode: leave them all in ZooKeeper mode, where they keep working. Stop \
+             the controllers, empty their metadata log directories, format them again with the cluster id that \
+             ZooKeeper has, and start them with zookeeper.metadata.migration.enable=true and zookeeper.connect.",
+    kafka: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
+    messages: &[],
+    check: Check::State(check),
+};
+
+/// The highest level of the releases that can migrate. Later ones do not record the migration state.
+const LAST_MIGRATION_LEVEL: i16 = 21;
+
+/// Whether no migration ever began: the state is NONE, or absent at a level that would record it.
+pub(crate) fn never_began(context: &Context<'_>) -> bool {
+    let level = context.members().metadata_version;
+    match context.image().migration() {
+        Some((state, _)) => ZkMigrationState(state) == ZkMigrationState::NONE,
+        None => level.is_some_and(|level| level <= LAST_MIGRATION_LEVEL),
+    }
+}
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    if !never_began(context) {
+        return;
+    }
+    let image = context.image();
+    let state = match image.migration() {
+        Some((_, record)) => format!("the migration state is NONE {}", context.format_since(record)),
+        None => "the log has no migration record".to_owned(),
+    };
+    let topics = match image.topics().len() {
+        0 => "no topic is here".to_owned(),
+        1 => "1 topic is here".to_owned(),
+        many => format!("{} topics are here", Thousands(many as u64)),
+    };
+    for broker in image.cluster().brokers().values() {
+        if is_migrating(context, broker) {
+            let registered = context.format_time(broker.registration);
+            let detail = format!("registered in ZooKeeper mode {registered}; {state}; {topics}");
+            violations.add(&Id::Broker(broker.id), broker.registration, detail);
+        }
+    }
+}

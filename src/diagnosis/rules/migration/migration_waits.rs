@@ -1,0 +1,97 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::base::text::{HumanDuration, Utc, join_and};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::image::Broker;
+use crate::kafka::codes::ZkMigrationState;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "migration-waits", severity: Severity::Warning },
+    title: "A migration from ZooKeeper that has not copied anything yet",
+    summary: Summary::Counted([
+        "migration from ZooKeeper is not finished",
+        "migrations from ZooKeeper are not finished",
+    ]),
+    meaning: "The controllers wait until every one of them is ready and all brokers of the ZooKeeper cluster have \
+              registered. Then the active one copies the metadata in one transaction. Until then, topics, configs and \
+              ACLs exist only in ZooKeeper. Kafka 3.4 swapped the codes of this state and the next.",
+    advice: "If a controller is not ready, or a broker has not registered: set \
+             zookeeper.metadata.migration.enable=true and zookeeper.connect there, on brokers also \
+             controller.quorum.voters, and restart it. If the copy started but did not finish, the log of the \
+             controller that was active says why; the next one aborts it and copies again. Leave the brokers in \
+             ZooKeeper mode until then.",
+    kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
+    messages: &[],
+    check: Check::State(|context, violations| report_state(context, violations, ZkMigrationState::PRE_MIGRATION)),
+};
+
+/// The highest level of the releases that can migrate.
+const LAST_MIGRATION_LEVEL: i16 = 21;
+const LEVEL_3_4: i16 = 8;
+
+/// Reports a migration that is in this state.
+pub(crate) fn report_state(context: &Context<'_>, violations: &mut Violations<'_>, expected: ZkMigrationState) {
+    let image = context.image();
+    let level = context.members().metadata_version.unwrap_or(0);
+    let Some((state, record_ref)) = image.migration().filter(|_| level <= LAST_MIGRATION_LEVEL) else {
+        return;
+    };
+    let state = ZkMigrationState(state);
+    if state != expected {
+        return;
+    }
+    let mut detail = state.readable().to_string();
+    if let Some(origin) = context.log().origin(record_ref) {
+        let duration = context.now().0.saturating_sub(origin.time.0).max(0);
+        detail.push_str(&format!(" since {}, for {}", Utc(origin.time), HumanDuration(duration)));
+    }
+    if let Some(copy) = context.state.open_transaction() {
+        let name = copy.name.as_deref().unwrap_or("without a name");
+        detail.push_str(&format!(
+            "; the copy from ZooKeeper (transaction {name}) began {} and has not ended",
+            context.format_time(copy.begin)
+        ));
+    }
+    const ENABLE_MIGRATION: &str = "set zookeeper.metadata.migration.enable=true and zookeeper.connect on";
+    let mut reasons = Vec::new();
+    let brokers = image.cluster().brokers();
+    if brokers.is_empty() {
+        detail.push_str("; no broker has registered yet");
+        reasons.push("no broker has registered".to_owned());
+        violations.add_fix(Fix::new(format!(
+            "{ENABLE_MIGRATION} each broker, with controller.quorum.voters, and restart it in ZooKeeper mode"
+        )));
+    }
+    let records = image.records();
+    let controllers = image.cluster().controllers().values();
+    let not_ready = controllers.filter(|controller| {
+        let record = records.controller(controller.registration);
+        record.is_some_and(|record| !record.zk_migration_ready)
+    });
+    let not_ready: Vec<i32> = not_ready.map(|controller| controller.id).collect();
+    if !not_ready.is_empty() {
+        let (s, are) = if not_ready.len() == 1 { ("", "is") } else { ("s", "are") };
+        let not_ready = join_and(&not_ready);
+        detail.push_str(&format!("; controller{s} not ready: {not_ready}"));
+        reasons.push(format!("controller{s} {not_ready} {are} not ready"));
+        violations.add_fix(Fix::new(format!("{ENABLE_MIGRATION} controller{s} {not_ready}, and restart")));
+    }
+    if !reasons.is_empty() {
+        violations.set_headline(format!("the migration from ZooKeeper is not finished: {}", reasons.join(", and ")));
+    }
+    let in_zk_mode = brokers.values().filter(|broker| is_migrating(context, broker));
+    let in_zk_mode: Vec<String> = in_zk_mode.map(|broker| broker.id.to_string()).collect();
+    if !in_zk_mode.is_empty() {
+        detail.push_str(&format!("; brokers in ZooKeeper mode: {}", in_zk_mode.join(", ")));
+    }
+    if level <= LEVEL_3_4 {
+        detail.push_str("; if 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");
+    }
+    violations.add(&Id::ZkMigration, record_ref, detail);
+}
+
+/// Whether a broker registered in ZooKeeper mode.
+pub(crate) fn is_migrating(context: &Context<'_>, broker: &Broker) -> bool {
+    let record = context.image().records().broker(broker.registration);
+    record.is_some_and(|record| record.is_migrating_zk_broker.value())
+}

@@ -1,0 +1,44 @@
+use super::migration_waits::is_migrating;
+use super::skipped_migration::copied_nothing;
+use crate::base::ids::NodeId;
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "shared-node-id", severity: Severity::Error },
+    title: "Controllers that have the id of a broker in ZooKeeper mode",
+    summary: Summary::Named(
+        "broker",
+        [
+            "has the id of a controller, and will not start in KRaft mode",
+            "have the ids of controllers, and will not start in KRaft mode",
+        ],
+    ),
+    meaning: "Brokers and controllers share one range of ids. A broker in ZooKeeper mode is never a combined node, so \
+              these are two processes. Kafka refuses to start a broker whose id is among the voters.",
+    advice: "Go back to ZooKeeper, and migrate again with controllers that have unused ids. Do not renumber the broker, \
+             and do not give it the controller role.",
+    kafka: "KafkaConfig.validateValues, KIP-866",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let voters = context.image().quorum().voter_ids();
+    for broker in context.image().cluster().brokers().values() {
+        if voters.contains(&NodeId(broker.id)) && is_migrating(context, broker) {
+            violations.add(
+                &Id::Broker(broker.id),
+                broker.registration,
+                "registered in ZooKeeper mode, and a voter has its id",
+            );
+        }
+    }
+    if context.missing_records.is_none() && copied_nothing(context) {
+        violations.add_fix(Fix::new(
+            "nothing was copied yet: stop the controllers and format them with unused ids. Do not renumber the broker, \
+             and do not give it the controller role",
+        ));
+    }
+}

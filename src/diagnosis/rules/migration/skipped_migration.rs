@@ -1,0 +1,69 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations, Watcher};
+use crate::image::Change;
+use crate::kafka::codes::ZkMigrationState;
+use crate::model::Id;
+use crate::source::RecordRef;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "skipped-migration", severity: Severity::Warning },
+    title: "A migration from ZooKeeper that skipped its steps",
+    summary: Summary::Counted([
+        "migration from ZooKeeper skipped its steps",
+        "migrations from ZooKeeper skipped their steps",
+    ]),
+    meaning: "A migration goes from PRE_MIGRATION through MIGRATION, in which the metadata is copied, to \
+              POST_MIGRATION. Here one of these steps is missing.",
+    advice: "Do not finish this migration: if ZooKeeper still has topics, they would be lost to the cluster. Check what \
+             ZooKeeper has, and start the migration again with controllers that are formatted for it.",
+    kafka: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
+    messages: &[],
+    check: Check::Log(|| Box::new(FirstStateWatcher::default())),
+};
+
+/// The first migration state in the log.
+#[derive(Debug, Default)]
+struct FirstStateWatcher(Option<(i8, RecordRef)>);
+
+impl Watcher for FirstStateWatcher {
+    fn change(&mut self, record: RecordRef, change: &Change) {
+        if let Change::Migration { before: None, after } = change {
+            self.0.get_or_insert((after.0, record));
+        }
+    }
+
+    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
+        let image = context.image();
+        let in_log = |record| context.log().origin(record).is_some_and(|origin| !origin.in_snapshot);
+        if context.missing_records.is_some() {
+            return;
+        }
+        if let Some((state, record)) = self.0.filter(|(_, record)| in_log(*record))
+            && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
+        {
+            let detail = format!("finished {}, without the earlier steps", context.format_time(record));
+            violations.set_headline("the migration from ZooKeeper skipped some of its steps".to_owned());
+            violations.add(&Id::ZkMigration, record, detail);
+            let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \
+                       copied";
+            violations.add_fix(Fix::new(fix));
+        } else if let Some((state, record)) = image.migration()
+            && ZkMigrationState(state) == ZkMigrationState::MIGRATION
+            && copied_nothing(context)
+        {
+            let detail = format!("MIGRATION {}, but no topic, config or ACL was copied", context.format_since(record));
+            violations.set_headline("the migration is in dual-write mode, but nothing came from ZooKeeper".to_owned());
+            violations.add(&Id::ZkMigration, record, detail);
+            violations.add_fix(Fix::new(
+                "unless the cluster really has no topics, stop the controllers, and do not finish it",
+            ));
+            violations.add_general_advice();
+        }
+    }
+}
+
+/// Whether the state contains nothing that could have come from ZooKeeper.
+pub(crate) fn copied_nothing(context: &Context<'_>) -> bool {
+    let image = context.image();
+    image.topics().is_empty() && image.configs().iter().next().is_none() && image.acls().iter().next().is_none()
+}

@@ -1,0 +1,236 @@
+//! The rules, one per file. To add a rule, create its file, declare the module below and list it in [`RULES`].
+
+pub(crate) mod brokers;
+pub(crate) mod configs;
+pub(crate) mod controllers;
+pub(crate) mod features;
+pub(crate) mod log_dirs;
+pub(crate) mod metadata_log;
+pub(crate) mod migration;
+pub(crate) mod partitions;
+pub(crate) mod quorum;
+pub(crate) mod security;
+pub(crate) mod static_configs;
+pub(crate) mod topics;
+pub(crate) mod voters;
+
+pub(crate) use brokers::broker_down::is_starting;
+pub(crate) use static_configs::client_push_policy::is_push_config;
+
+use super::audit::Rule;
+use crate::base::problem::Code;
+
+/// The codes of the rules that other code refers to.
+impl Code {
+    pub const AT_MIN_ISR: Self = partitions::at_min_isr::RULE.code();
+    pub const BROKER_DOWN: Self = brokers::broker_down::RULE.code();
+    pub const CONFLUENT_SERVER: Self = features::confluent_server::RULE.code();
+    pub const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
+    pub const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
+    pub const FLAPPING_NODE: Self = brokers::flapping_node::RULE.code();
+    pub const LOST_DIRECTORY: Self = log_dirs::lost_directory::RULE.code();
+    pub const LOST_MAJORITY: Self = quorum::lost_majority::RULE.code();
+    pub const MIGRATION_DUAL_WRITE: Self = migration::migration_dual_write::RULE.code();
+    pub const OFFLINE_PARTITION: Self = partitions::offline_partition::RULE.code();
+    pub const REASSIGNED_PARTITION: Self = partitions::reassigned_partition::RULE.code();
+    pub const RECOVERING_PARTITION: Self = partitions::recovering_partition::RULE.code();
+    pub const REMOVED_CONTROLLER: Self = voters::removed_controller::RULE.code();
+    pub const REMOVED_DIRECTORY: Self = log_dirs::removed_directory::RULE.code();
+    pub const REPLACED_VOTER_DIRECTORY: Self = voters::replaced_voter_directory::RULE.code();
+    pub const SERVER_PROPERTIES: Self = static_configs::server_properties::RULE.code();
+    pub const STUCK_SHUTDOWN: Self = brokers::stuck_shutdown::RULE.code();
+    pub const UNAVAILABLE_PARTITION: Self = partitions::unavailable_partition::RULE.code();
+    pub const UNDER_MIN_ISR: Self = partitions::under_min_isr::RULE.code();
+    pub const UNDER_REPLICATED_PARTITION: Self = partitions::under_replicated_partition::RULE.code();
+    pub const UNFOLLOWED_LEADER: Self = quorum::unfollowed_leader::RULE.code();
+    pub const UNREGISTERED_BROKER: Self = brokers::unregistered_broker::RULE.code();
+}
+
+/// All rules, in reporting order within a severity. Those that affect clients come first.
+pub const RULES: &[&Rule] = &[
+    &static_configs::server_properties::RULE,
+    &features::old_metadata_version::RULE,
+    &configs::connection_limit::RULE,
+    &quorum::lost_majority::RULE,
+    &quorum::unfollowed_leader::RULE,
+    &quorum::failed_elections::RULE,
+    &quorum::failed_starts::RULE,
+    &quorum::nobody_registered::RULE,
+    &log_dirs::foreign_log_directory::RULE,
+    &voters::replaced_voter_directory::RULE,
+    &voters::removed_controller::RULE,
+    &metadata_log::replaced_log::RULE,
+    &brokers::shared_endpoint::RULE,
+    &partitions::recovering_partition::RULE,
+    &partitions::unclean_election::RULE,
+    &brokers::broker_down::RULE,
+    &partitions::offline_partition::RULE,
+    &brokers::unregistered_broker::RULE,
+    &partitions::unavailable_partition::RULE,
+    &partitions::under_min_isr::RULE,
+    &log_dirs::lost_directory::RULE,
+    &log_dirs::removed_directory::RULE,
+    &log_dirs::foreign_directory::RULE,
+    &configs::refused_topic_config::RULE,
+    &partitions::broken_partition::RULE,
+    &partitions::falling_epoch::RULE,
+    &brokers::early_broker_epoch::RULE,
+    &security::untyped_principal::RULE,
+    &partitions::under_replicated_partition::RULE,
+    &brokers::gone_broker::RULE,
+    &brokers::flapping_node::RULE,
+    &brokers::stuck_shutdown::RULE,
+    &voters::no_voters::RULE,
+    &voters::voter_kraft_version::RULE,
+    &voters::unregistered_voter::RULE,
+    &controllers::gone_controller::RULE,
+    &quorum::leader_without_vote::RULE,
+    &voters::replaced_voters::RULE,
+    &configs::elr_min_isr::RULE,
+    &features::elr_without_feature::RULE,
+    &features::unsupported_feature::RULE,
+    &voters::static_voters::RULE,
+    &controllers::decommissioned_leader::RULE,
+    &controllers::decommissioned_while_leading::RULE,
+    &controllers::decommissioned_static_voter::RULE,
+    &controllers::removable_controller::RULE,
+    &controllers::decommissioned_no_ranges::RULE,
+    &controllers::open_ranges::RULE,
+    &controllers::early_decommission::RULE,
+    &controllers::decommissioned_twice::RULE,
+    &controllers::unknown_controller_tag::RULE,
+    &features::repeated_feature::RULE,
+    &controllers::decommissioned_controller::RULE,
+    &controllers::returned_controller::RULE,
+    &migration::migration_never_began::RULE,
+    &migration::shared_node_id::RULE,
+    &migration::skipped_migration::RULE,
+    &migration::migration_left_broker::RULE,
+    &migration::migration_waits::RULE,
+    &migration::migration_dual_write::RULE,
+    &static_configs::reported_secret::RULE,
+    &static_configs::static_config_drift::RULE,
+    &static_configs::client_push_policy::RULE,
+    &static_configs::client_push_size::RULE,
+    &configs::ignored_broker_config::RULE,
+    &configs::refused_thread_count::RULE,
+    &static_configs::shadowed_static_config::RULE,
+    &static_configs::static_config_by_release::RULE,
+    &static_configs::no_static_configs::RULE,
+    &configs::orphan_topic_config::RULE,
+    &configs::orphan_broker_config::RULE,
+    &configs::dropped_config::RULE,
+    &security::wide_acl::RULE,
+    &security::denied_to_everyone::RULE,
+    &security::misnamed_cluster_acl::RULE,
+    &security::unmatched_acl_host::RULE,
+    &security::shadowed_acl::RULE,
+    &security::duplicate_acl::RULE,
+    &security::dangling_acl::RULE,
+    &configs::ip_quota_by_name::RULE,
+    &security::weak_scram::RULE,
+    &security::unusable_scram::RULE,
+    &security::uncreated_user::RULE,
+    &security::unknown_scram_mechanism::RULE,
+    &security::stillborn_token::RULE,
+    &metadata_log::producer_ids::RULE,
+    &quorum::frequent_elections::RULE,
+    &metadata_log::missing_snapshot::RULE,
+    &metadata_log::fast_growth::RULE,
+    &quorum::silent_quorum::RULE,
+    &topics::topic_name_collision::RULE,
+    &topics::reserved_topic::RULE,
+    &topics::unreplicated_offsets::RULE,
+    &partitions::at_min_isr::RULE,
+    &partitions::reassigned_partition::RULE,
+    &brokers::stopping_broker::RULE,
+    &log_dirs::ineffective_cordon::RULE,
+    &log_dirs::unassigned_directory::RULE,
+    &features::confluent_server::RULE,
+    &metadata_log::aborted_transaction::RULE,
+];
+
+/// Rules that find a quorum without an active controller.
+pub(crate) const NO_LEADER_RULES: &[&Rule] =
+    &[&quorum::lost_majority::RULE, &quorum::unfollowed_leader::RULE, &quorum::failed_elections::RULE];
+
+/// Rules about a single log directory. The flag limits a rule to the directory with the metadata log.
+pub(crate) const LOG_DIR_RULES: &[(&Rule, bool)] = &[
+    (&log_dirs::foreign_log_directory::RULE, false),
+    (&voters::replaced_voter_directory::RULE, true),
+    (&voters::removed_controller::RULE, true),
+    (&topics::reserved_topic::RULE, true),
+];
+
+/// The rule about a node's own configuration.
+pub(crate) const SERVER_PROPERTIES_RULE: &Rule = &static_configs::server_properties::RULE;
+
+/// Rules that rely on the absence of a registration, topic, voter or feature.
+pub(crate) const ABSENCE_RULES: &[&Rule] = &[
+    // An empty ISR is valid with ELR, which the missing records may have enabled.
+    &partitions::broken_partition::RULE,
+    &brokers::unregistered_broker::RULE,
+    &voters::unregistered_voter::RULE,
+    &controllers::gone_controller::RULE,
+    &features::elr_without_feature::RULE,
+    &voters::static_voters::RULE,
+    &controllers::early_decommission::RULE,
+    &configs::orphan_topic_config::RULE,
+    &configs::orphan_broker_config::RULE,
+    &security::dangling_acl::RULE,
+];
+
+#[cfg(test)]
+mod tests {
+    use super::RULES;
+    use crate::base::problem::Code;
+    use crate::diagnosis::audit::Summary;
+    use std::collections::BTreeSet;
+    use std::path::Path;
+
+    #[test]
+    fn every_rule_file_is_listed() {
+        let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/diagnosis/rules");
+        let subjects = std::fs::read_dir(dir).unwrap().filter_map(|entry| entry.unwrap().path().read_dir().ok());
+        let files = subjects.flatten();
+        let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());
+        let found: BTreeSet<String> = names
+            .filter_map(|name| Some(name.strip_suffix(".rs")?.replace('_', "-")))
+            .filter(|name| name != "mod")
+            .collect();
+        let listed: BTreeSet<String> = RULES.iter().map(|rule| rule.code.id.to_owned()).collect();
+        assert_eq!(found, listed, "a rule's file has the name of its id");
+        assert_eq!(listed.len(), RULES.len(), "a rule is listed twice");
+    }
+
+    #[test]
+    fn rule_ids_differ_from_read_codes() {
+        for rule in RULES {
+            let taken = Code::ALL.iter().any(|code| code.as_str() == rule.code.id);
+            assert!(!taken, "{}", rule.code.id);
+        }
+    }
+
+    #[test]
+    fn rule_texts_are_well_formed() {
+        for rule in RULES {
+            let id = rule.code.id;
+            assert!(!rule.title.ends_with('.'), "{id}");
+            assert!(rule.title.starts_with(char::is_uppercase), "{id}");
+            let (Summary::Counted(phrases) | Summary::Named(_, phrases)) = rule.summary;
+            for text in phrases {
+                // The text follows a count, so only a name such as ACL may be capitalized.
+                let word = text.split(' ').next().unwrap_or_default();
+                let is_name = word.chars().filter(|c| c.is_uppercase()).count() > 1;
+                assert!(!text.ends_with('.'), "{id}");
+                assert!(is_name || word.starts_with(char::is_lowercase), "{id}");
+            }
+            for text in [rule.meaning, rule.advice] {
+                assert!(text.ends_with('.') && !text.contains("  "), "{id}: {text}");
+                // Catches a command name split across lines.
+                assert!(!text.contains("- "), "{id}: {text}");
+            }
+            assert!(!rule.kafka.is_empty(), "{id}");
+        }
+    }
+}

@@ -1,0 +1,35 @@
+use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Rule, Summary};
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "at-min-isr", severity: Severity::Info },
+    title: "Partitions that can lose no more replicas",
+    summary: Summary::Named(
+        "partition",
+        ["has exactly min.insync.replicas replicas in sync", "have exactly min.insync.replicas replicas in sync"],
+    ),
+    meaning: "If one more broker stops, even for a restart, writes with acks=all fail. kafka-topics \
+              --at-min-isr-partitions also counts partitions with a single replica and those without a leader, which \
+              are left out here.",
+    advice: "Bring missing replicas back before the next restart. If all replicas are in sync, the partition has no \
+             headroom: add replicas, or lower min.insync.replicas.",
+    kafka: "TopicCommand.PartitionDescription.isAtMinIsrPartitions, Partition.isAtMinIsr",
+    messages: &[],
+    check: Check::Partitions {
+        is_violated: |partition| {
+            partition.isr_count() == partition.min_isr.0
+                && partition.state.replica_count() > 1
+                && !partition.state.is_offline()
+        },
+        describe: |partition| {
+            let replica_count = partition.state.replica_count();
+            let detail =
+                format!("{} of {replica_count} in sync, {}", partition.isr_count(), partition.describe_min_isr());
+            (partition.state.isr_record(), detail)
+        },
+        categories: &[(ConsequenceKind::Group("all replicas in sync"), |partition| {
+            partition.state.isr_count() == partition.state.replica_count()
+        })],
+        fixes: None,
+    },
+};

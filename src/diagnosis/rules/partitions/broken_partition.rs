@@ -1,0 +1,69 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, PartitionContext, Rule, Summary, Violations};
+use crate::model::analysis::{ReplicaSet, has_duplicates};
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "broken-partition", severity: Severity::Error },
+    title: "Partitions in an invalid state",
+    summary: Summary::Named("partition", ["is in an invalid state", "are in an invalid state"]),
+    meaning: "The replica lists contradict each other, for example a leader outside the ISR or a duplicate replica. \
+              No controller writes this. Brokers do not validate it, so their behavior is undefined.",
+    advice: "Find out from the partition's history what wrote the record. A reassignment with \
+             kafka-reassign-partitions.sh sets the replicas again.",
+    kafka: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
+    messages: &[],
+    check: Check::Partitions {
+        is_violated: |partition| {
+            !is_plainly_valid(partition) && find_faults(partition).iter().any(|(is_broken, _)| *is_broken)
+        },
+        describe: |partition| {
+            let find_faults: Vec<&str> = find_faults(partition)
+                .into_iter()
+                .filter_map(|(is_broken, detail)| is_broken.then_some(detail))
+                .collect();
+            (partition.state.last(), find_faults.join("; "))
+        },
+        categories: &[],
+        fixes: Some(fixes),
+    },
+};
+
+/// Whether all replicas are valid and in sync, the first one leads, and nothing else is going on.
+#[inline(always)]
+fn is_plainly_valid(PartitionContext { state: partition, view, .. }: &PartitionContext<'_>) -> bool {
+    (partition.has_preferred_leader() && !partition.is_offline())
+        && !(partition.is_reassigning() || partition.has_elr())
+        && view.isr.len() == view.replicas.len()
+        && view.isr.iter().zip(view.replicas).all(|(in_sync, id)| in_sync == id && id >= 0)
+        && !has_duplicates(view.replicas)
+}
+
+/// Checks the replica lists. Returns each possible fault with whether it is present.
+#[inline(always)]
+fn find_faults(partition: &PartitionContext<'_>) -> [(bool, &'static str); 12] {
+    let view = &partition.view;
+    let leader = partition.state.leader().0;
+    let (replicas, isr) = (view.replicas, view.isr);
+    let (among_replicas, in_sync) = (ReplicaSet::new(replicas), ReplicaSet::new(isr));
+    [
+        (replicas.is_empty(), "no replicas"),
+        (replicas.iter().any(|id| id < 0), "a replica with a negative id"),
+        (has_duplicates(replicas), "a replica twice"),
+        (has_duplicates(isr), "a replica twice in the ISR"),
+        (!among_replicas.contains_all(isr), "an ISR member that is not a replica"),
+        // Kafka: with eligible leader replicas, the last replica may leave the ISR.
+        (isr.is_empty() && !partition.context.elr_enabled, "an empty ISR"),
+        (leader < -1, "a leader with a negative id"),
+        (leader >= 0 && !in_sync.contains(leader), "a leader outside the ISR"),
+        (view.elr.iter().any(|id| in_sync.contains(id)), "an eligible leader replica that is in the ISR"),
+        (!among_replicas.contains_all(view.elr), "an ELR member that is not a replica"),
+        (!among_replicas.contains_all(view.adding), "an adding replica that is not in the replica list"),
+        (!among_replicas.contains_all(view.removing), "a removing replica that is not in the replica list"),
+    ]
+}
+
+fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let history = violations.first_ids().first().map(|first| context.history_command(first));
+    violations.add_fix(Fix::new("find out what wrote the record").command(history));
+    violations.add_fix(Fix::new("set the replicas again with kafka-reassign-partitions.sh"));
+}

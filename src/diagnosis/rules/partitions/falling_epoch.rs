@@ -1,0 +1,35 @@
+use crate::base::ids::Epoch;
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, PartitionEventWatcher, Rule, Summary};
+use crate::image::Partition;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "falling-epoch", severity: Severity::Error },
+    title: "Partitions whose epochs went backwards",
+    summary: Summary::Named("partition", ["has an epoch that went backwards", "have epochs that went backwards"]),
+    meaning: "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new leader as stale \
+              and do not follow it. No controller writes this: the log may contain records from another cluster or an \
+              older copy.",
+    advice: "Compare the copies of all controllers with `kraftlens compare`. If all have it, restart the brokers that \
+             hold the partition, so that they load its current state.",
+    kafka: "PartitionRegistration.merge, Partition.makeLeader",
+    messages: &[],
+    check: Check::Log(|| Box::new(PartitionEventWatcher::new(describe_decrease, |_, _| false))),
+};
+
+fn describe_decrease(before: &Partition, after: &Partition) -> Option<String> {
+    let describe = |name: &str, before: Epoch, after: Epoch| {
+        (after < before).then(|| format!("{name} epoch {after} after {before}"))
+    };
+    let (old, new) = (before.leader_epoch(), after.leader_epoch());
+    let leader = describe("leader", old, new).or_else(|| {
+        // From metadata.version 35 on, the record contains the epoch.
+        let is_same_epoch = new == old && after.leader() != before.leader();
+        is_same_epoch.then(|| format!("another leader in the same epoch {new}"))
+    });
+    let partition = describe("partition", before.partition_epoch(), after.partition_epoch());
+    match (leader, partition) {
+        (Some(leader), Some(partition)) => Some(format!("{leader}, {partition}")),
+        (one, other) => one.or(other),
+    }
+}

@@ -1,0 +1,12 @@
+//! Partition leaders, in-sync replicas and reassignments.
+
+pub(crate) mod at_min_isr;
+pub(crate) mod broken_partition;
+pub(crate) mod falling_epoch;
+pub(crate) mod offline_partition;
+pub(crate) mod reassigned_partition;
+pub(crate) mod recovering_partition;
+pub(crate) mod unavailable_partition;
+pub(crate) mod unclean_election;
+pub(crate) mod under_min_isr;
+pub(crate) mod under_replicated_partition;

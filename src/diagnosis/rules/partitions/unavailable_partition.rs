@@ -1,0 +1,36 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{BrokerState, Check, Rule, Summary};
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "unavailable-partition", severity: Severity::Error },
+    title: "Partitions whose leader is down",
+    summary: Summary::Named(
+        "partition",
+        ["is led by a broker that is fenced or not registered", "are led by brokers that are fenced or not registered"],
+    ),
+    meaning: "Clients are sent to a broker that does not answer. A running controller elects another leader as soon \
+              as it fences a broker, so this is either transient, or no controller has been active since. \
+              kafka-topics --unavailable-partitions counts these together with partitions without a leader; \
+              OfflinePartitionsCount leaves them out.",
+    advice: "Check that a controller is active. It elects new leaders automatically.",
+    kafka: "TopicCommand.PartitionDescription.hasUnavailablePartitions, KRaftMetadataCache",
+    messages: &[],
+    check: Check::Partitions {
+        is_violated: |partition| {
+            let leader = partition.state.leader().0;
+            let dead = || match partition.context.brokers.state(leader) {
+                BrokerState::Fenced => true,
+                // Its registration may be among the records that are missing.
+                BrokerState::Unregistered => partition.context.missing_records.is_none(),
+                _ => false,
+            };
+            leader >= 0 && dead()
+        },
+        describe: |partition| {
+            let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);
+            (partition.state.leader_record(), format!("led by broker {leader}"))
+        },
+        categories: &[],
+        fixes: None,
+    },
+};

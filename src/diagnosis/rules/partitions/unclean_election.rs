@@ -1,0 +1,47 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, PartitionEvent, PartitionEventWatcher, Rule, Summary};
+use crate::image::Partition;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "unclean-election", severity: Severity::Warning },
+    title: "Past unclean elections",
+    summary: Summary::Named("partition", ["had an unclean election", "had unclean elections"]),
+    meaning: "An out-of-sync replica was elected, and the records it lacked are lost. Reported for elections that are \
+              still in the log, if the partition has recovered since.",
+    advice: "Inform the topic owners, with the time. Topics that must not lose data need \
+             unclean.leader.election.enable=false.",
+    kafka: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
+    messages: &[],
+    check: Check::Log(|| Box::new(PartitionEventWatcher::new(detect_election, is_harmless).with_fix(backup_advice))),
+};
+
+/// A partition that starts recovering had an unclean election.
+fn detect_election(before: &Partition, after: &Partition) -> Option<String> {
+    let begins = after.is_recovering() && !before.is_recovering();
+    begins.then(|| format!("{} was elected", after.leader()))
+}
+
+/// Advises backing up a replica that is still down and will drop records when it starts.
+// Kafka: a follower truncates its log to match the leader's.
+fn backup_advice(context: &Context<'_>, event: &PartitionEvent) -> Option<String> {
+    let image = context.image();
+    let topic = image.topics().by_id(event.topic)?;
+    let now = image.partition(topic.partition(event.after.id())?);
+    let before = image.partition(&event.before);
+    let mut complete = before.isr.iter().chain(before.elr.iter()).chain(before.last_known_elr.iter());
+    let down = complete.find(|id| context.brokers.is_down(*id) && now.replicas.iter().any(|other| other == *id))?;
+    let name = format!("{}-{}", topic.name(), event.after.id());
+    Some(format!("back up the directory {name} on broker {down} before you start it: it truncates to the new leader"))
+}
+
+/// Whether the only replica or the last leader was elected, or another rule already reports the election.
+fn is_harmless(context: &Context<'_>, event: &PartitionEvent) -> bool {
+    let PartitionEvent { topic, before, after, .. } = event;
+    let image = context.image();
+    let now = image.topics().by_id(*topic).and_then(|topic| Some((topic, topic.partition(after.id())?)));
+    let view = image.partition(before);
+    let last = view.last_known_elr;
+    now.is_some_and(|(topic, now)| super::recovering_partition::is_reported(context, topic, now))
+        || before.replica_count() == 1
+        || (view.isr.is_empty() && view.elr.is_empty() && last.len() == 1 && last.first() == Some(after.leader().0))
+}

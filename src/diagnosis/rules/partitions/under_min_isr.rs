@@ -1,0 +1,54 @@
+use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, MissingReplicaCause, Rule, Summary, Violations};
+use crate::model::analysis::ConfigSource;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "under-min-isr", severity: Severity::Error },
+    title: "Partitions with fewer in-sync replicas than min.insync.replicas",
+    summary: Summary::Named(
+        "partition",
+        [
+            "is below min.insync.replicas and refuses writes with acks=all",
+            "are below min.insync.replicas and refuse writes with acks=all",
+        ],
+    ),
+    meaning: "Producers with acks=all get NOT_ENOUGH_REPLICAS. Brokers on 3.7 and later cap the minimum at the \
+              replication factor. If brokers are down, see broker-down.",
+    advice: "Find out why the other replicas are out of sync. Lowering min.insync.replicas to the number that is \
+             in sync lets producers continue, with fewer copies of what they write.",
+    kafka: "Partition.isUnderMinIsr, KafkaConfigSchema.resolveEffectiveTopicConfig",
+    messages: &["is insufficient to satisfy the min.isr requirement", "NOT_ENOUGH_REPLICAS"],
+    check: Check::Partitions {
+        is_violated: |partition| {
+            partition.is_read_only()
+                && matches!(partition.missing_cause(), MissingReplicaCause::Nothing | MissingReplicaCause::Other)
+        },
+        describe: |partition| {
+            let replica_count = partition.state.replica_count();
+            let capped = if partition.required_isr() < partition.min_isr.0 {
+                format!("{replica_count} needed: ")
+            } else {
+                String::new()
+            };
+            let detail = format!(
+                "{} of {replica_count} in sync, {capped}{}",
+                partition.isr_count(),
+                partition.describe_min_isr()
+            );
+            (partition.state.isr_record(), detail)
+        },
+        categories: &[
+            (ConsequenceKind::TooFewReplicas, |partition| {
+                partition.state.isr_count() >= partition.state.replica_count()
+            }),
+            (ConsequenceKind::Group("Kafka's default of 1"), |partition| partition.min_isr.1 == ConfigSource::Default),
+        ],
+        fixes: Some(fixes),
+    },
+};
+
+fn fixes(_: &Context<'_>, violations: &mut Violations<'_>) {
+    let action = "set min.insync.replicas no higher than the number of replicas, or add replicas with \
+                  kafka-reassign-partitions.sh";
+    violations.fix_consequence(ConsequenceKind::TooFewReplicas, action);
+}

@@ -1,0 +1,71 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::base::text::join_and;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::history::activity::Shutdown;
+use crate::model::{Id, SideFile};
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "failed-elections", severity: Severity::Warning },
+    title: "Controllers that repeatedly failed to elect a leader",
+    summary: Summary::Counted([
+        "controller repeatedly failed to elect a leader",
+        "controllers repeatedly failed to elect a leader",
+    ]),
+    meaning: "Every election raises the epoch in quorum-state, and every leader writes a record to the log. Many \
+              epochs without such a record mean that this controller could not reach a majority, or their leader, \
+              for a long time.",
+    advice: "Start the other voters. If they are up, check their logs for connection errors: host names and ports of \
+             controller.quorum.voters, certificates, or authentication. Controllers cannot log in to each other with \
+             SCRAM when none of them leads, because the users are in the metadata log: use SASL/PLAIN or TLS client \
+             certificates on the controller listener. Do not format, and do not delete quorum-state.",
+    kafka: "QuorumState, CandidateState, KIP-900",
+    messages: &[
+        "Starting voters are VoterSet(voters={})",
+        "AuthorizerNotReadyException",
+        "we still don't know the high water mark",
+        "unable to register with the controller quorum",
+    ],
+    check: Check::State(check),
+};
+
+/// Some failed elections are normal while a voter waits for the others to start.
+const MIN_FAILED_EPOCHS: i32 = 50;
+/// A new quorum has no log to replay, so its voters start within seconds of each other.
+const MIN_FAILED_EPOCHS_AT_FIRST_START: i32 = 15;
+/// The last node to be stopped keeps trying for up to five minutes.
+const MIN_FAILED_EPOCHS_AFTER_SHUTDOWN: i32 = 300;
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let Some(file) = context.quorum_state() else { return };
+    // The log may have lost its end.
+    let epochs = context.log().side_files().leader_epochs.iter().flat_map(|file| &file.entries);
+    let last = epochs.map(|(epoch, _)| epoch.0).fold(context.image().provenance().epoch.0.max(0), i32::max);
+    let failed = file.leader_epoch.0.saturating_sub(last);
+    let threshold = match last {
+        0 => MIN_FAILED_EPOCHS_AT_FIRST_START,
+        _ if Shutdown::detect(context.log()).is_some_and(|stop| stop.is_controlled()) => {
+            MIN_FAILED_EPOCHS_AFTER_SHUTDOWN
+        }
+        _ => MIN_FAILED_EPOCHS,
+    };
+    if file.leader_id.0 >= 0 || failed < threshold {
+        return;
+    }
+    violations.set_headline(match last {
+        0 => format!("this node was started, but has seen no leader in {failed} epochs"),
+        _ => format!("this node has received nothing since epoch {last}, though {failed} more epochs have passed"),
+    });
+    let detail = format!("epoch {} without a leader, and the log ends in epoch {last}", file.leader_epoch);
+    violations.add(&Id::SideFile(SideFile::QuorumState), None, detail);
+    let own = context.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
+    let voters = context.image().quorum().voter_ids();
+    let others: Vec<String> = voters.iter().filter(|id| Some(**id) != own).map(ToString::to_string).collect();
+    let others =
+        if others.is_empty() { "the other voters".to_owned() } else { format!("controllers {}", join_and(&others)) };
+    violations.add_fix(Fix::new(format!("start {others}; do not format, and do not delete quorum-state")));
+    let action = "check their logs for connection errors: addresses, certificates or authentication";
+    violations.add_fix(Fix::new(action).when("if they run"));
+    let action = "use SASL/PLAIN or TLS client certificates between controllers: SCRAM users are in the metadata log, which \
+                 nobody has read while there is no leader";
+    violations.add_fix(Fix::new(action).when("if they log in with SCRAM"));
+}

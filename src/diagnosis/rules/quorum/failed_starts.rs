@@ -1,0 +1,68 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::base::text::Utc;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::history::activity::{LeaderElection, NodeRole, has_broker_files};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "failed-starts", severity: Severity::Warning },
+    title: "A single node that is started again and again, and never comes up",
+    summary: Summary::Counted([
+        "node was started repeatedly and never came up",
+        "nodes were started repeatedly and never came up",
+    ]),
+    meaning: "The only voter is elected once at each start, so its epochs count its starts. In three or more in a \
+              row the controller never became active, or the broker of the same node never registered. A broker gives \
+              up after initial.broker.registration.timeout.ms (a minute), and stops the process.",
+    advice: "Read the first error in the node's server log. Another restart will not help.",
+    kafka: "BrokerLifecycleManager, KafkaRaftClient.initialize",
+    messages: &["unable to register with the controller quorum"],
+    check: Check::State(check),
+};
+
+/// One or two starts may be a node that is being set up.
+const MIN_STARTS: usize = 3;
+/// A process that ran longer did not give up on its registration: 5 minutes, in milliseconds.
+const MAX_RUN_MS: i64 = 300_000;
+
+/// The elections of the starts that this rule reports; empty if there are too few.
+pub(crate) fn starts<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
+    let (image, growth) = (context.image(), context.growth());
+    let [voter] = image.quorum().voter_ids()[..] else { return &[] };
+    let brokers = growth.registrations.iter().filter(|node| node.role == NodeRole::Broker);
+    let registered = brokers.filter_map(|node| node.registrations.last()).map(|last| last.offset).max();
+    let has_failed = |start: &LeaderElection| {
+        Some(start.offset) > registered
+            && start.active_until.is_none_or(|end| end.0.saturating_sub(start.time.0) < MAX_RUN_MS)
+    };
+    let starts = growth.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
+    let is_broker = || {
+        image.cluster().brokers().contains_key(&voter.0)
+            || context.identity.is_some_and(|(own, _)| own == voter) && has_broker_files(context.log())
+    };
+    match growth.failed_elections() {
+        fruitless if fruitless.len() >= MIN_STARTS => fruitless,
+        _ if starts.len() >= MIN_STARTS && is_broker() => starts,
+        _ => &[],
+    }
+}
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let starts = starts(context);
+    let (Some(first), Some(last)) = (starts.first(), starts.last()) else { return };
+    let (node, count) = (last.leader, starts.len());
+    let record = context.image().quorum().leader_of(last.epoch).map(|leadership| leadership.record);
+    violations.add(
+        &Id::EpochLeader(last.epoch),
+        record,
+        format!("{count} starts from {} to {}", Utc(first.time), Utc(last.time)),
+    );
+    if last.active_until.is_none() {
+        violations
+            .set_headline(format!("node {node} stopped at once in its last {count} starts: its server log says why"));
+    } else {
+        violations.set_headline(format!("node {node} is a broker, too, and did not register in {count} starts"));
+        violations
+            .add_fix(Fix::new("check that the address in controller.quorum.voters leads to the controller listener"));
+    }
+}

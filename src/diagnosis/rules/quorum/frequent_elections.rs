@@ -1,0 +1,84 @@
+use super::{failed_starts, unfollowed_leader};
+use crate::base::problem::{RuleCode, Severity};
+use crate::base::text::{HumanDuration, Utc};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::history::activity::{LeaderElection, NodeRole};
+use crate::model::Id;
+use std::collections::BTreeSet;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "frequent-elections", severity: Severity::Warning },
+    title: "Frequent controller elections",
+    summary: Summary::Counted([
+        "period in which the active controller kept changing",
+        "periods in which the active controller kept changing",
+    ]),
+    meaning: "A healthy quorum keeps its leader for weeks. Without a leader nothing can change: no partition gets a \
+              leader, no topic is created. Reported after six elections at most 15 minutes apart. Elections around a \
+              controller restart do not count.",
+    advice: "Check the controller logs for what preceded each election: a fetch timeout, or a leader that resigned. \
+             The usual causes are a slow disk under the metadata log, too little CPU, long GC pauses, or a network \
+             that drops connections. Until that is fixed, a higher controller.quorum.fetch.timeout.ms (default: 2000) \
+             helps.",
+    kafka: "LeaderChangeMessage, KafkaRaftClient",
+    messages: &[],
+    check: Check::State(check),
+};
+
+/// The maximum gap between elections in one run: 15 minutes, in milliseconds.
+const MAX_GAP_MS: i64 = 900_000;
+/// More elections than a restart of every controller explains.
+const MIN_ELECTIONS: usize = 6;
+/// A controller registers within a minute of its start.
+const RESTART_WINDOW_MS: u64 = 60_000;
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let growth = context.growth();
+    // Before 3.7 a combined node registers only as a broker.
+    let voters = context.image().quorum().voter_ids();
+    let controllers = growth
+        .registrations
+        .iter()
+        .filter(|node| node.role == NodeRole::Controller || voters.iter().any(|id| id.0 == node.id));
+    let mut starts: Vec<i64> = controllers.flat_map(|node| &node.registrations).map(|start| start.time.0).collect();
+    // A machine that wakes up elects a leader, too.
+    starts.extend(growth.silences.iter().map(|silence| silence.to.0));
+    starts.sort_unstable();
+    let is_without_restart = |election: &&LeaderElection| {
+        let after = starts.partition_point(|start| *start < election.time.0);
+        let neighbors = [after.checked_sub(1), Some(after)].into_iter().flatten();
+        !neighbors
+            .filter_map(|index| starts.get(index))
+            .any(|start| start.abs_diff(election.time.0) <= RESTART_WINDOW_MS)
+    };
+    let reported = [unfollowed_leader::elections(context), failed_starts::starts(context)];
+    let is_new = |election: &&LeaderElection| {
+        reported.iter().filter_map(|run| run.first()).all(|from| election.offset < from.offset)
+    };
+    let elections: Vec<&LeaderElection> =
+        growth.elections.iter().take_while(is_new).filter(is_without_restart).collect();
+    let is_close = |a: &&LeaderElection, b: &&LeaderElection| b.time.0.saturating_sub(a.time.0) <= MAX_GAP_MS;
+    for run in elections.chunk_by(is_close).filter(|run| run.len() >= MIN_ELECTIONS) {
+        let (Some(first), Some(last)) = (run.first(), run.last()) else {
+            continue;
+        };
+        // The newest run decides. A single voter is elected each time it starts.
+        let is_over = growth.uptime_ms(last.time, context.now()) > 86_400_000;
+        violations.set_severity(if is_over || voters.len() == 1 { Severity::Info } else { Severity::Warning });
+        let leaders: BTreeSet<i32> = run.iter().map(|election| election.leader.0).collect();
+        let leaders: Vec<String> = leaders.iter().map(i32::to_string).collect();
+        let detail = format!(
+            "{} elections within {} from {}, up to epoch {}; leaders were {}",
+            run.len(),
+            HumanDuration(last.time.0.saturating_sub(first.time.0)),
+            Utc(first.time),
+            last.epoch,
+            leaders.join(", ")
+        );
+        let duration = HumanDuration(last.time.0.saturating_sub(first.time.0));
+        violations.set_headline(format!("the active controller changed {} times within {duration}", run.len()));
+        let known = context.image().quorum().leader_of(first.epoch);
+        let record = known.map(|leadership| leadership.record);
+        violations.add(&Id::EpochLeader(first.epoch), record, detail);
+    }
+}

@@ -1,0 +1,29 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "leader-without-vote", severity: Severity::Warning },
+    title: "Quorum leaders that are not voters",
+    summary: Summary::Counted(["epoch has a leader that is not a voter", "epochs have leaders that are not voters"]),
+    meaning: "Only a voter can be elected, and a leader begins its epoch with a record of all voters, including \
+              itself. Kafka does not write this: the log was edited, or spliced from several logs.",
+    advice: "Compare the copies of all controllers (kraftlens compare) before any of them is started, and keep one \
+             whose epochs are led by voters.",
+    kafka: "LeaderChangeMessage, LeaderState.appendLeaderChangeMessage",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for led in context.image().quorum().leaders() {
+        if led.voters.is_empty() || led.voters.contains(&led.leader) {
+            continue;
+        }
+        violations.add_lazy(|| {
+            let voters: Vec<String> = led.voters.iter().map(ToString::to_string).collect();
+            let detail = format!("led by {}; voters are {}", led.leader, voters.join(", "));
+            (Id::EpochLeader(led.epoch), Some(led.record), detail)
+        });
+    }
+}

@@ -1,0 +1,48 @@
+use super::failed_starts;
+use crate::base::problem::{RuleCode, Severity};
+use crate::base::text::HumanDuration;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::levels;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "nobody-registered", severity: Severity::Warning },
+    title: "A leader with which no node has registered",
+    summary: Summary::Counted([
+        "leader has received no registration at all",
+        "leaders have received no registration at all",
+    ]),
+    meaning: "A majority of the controllers fetches from the leader, but neither a controller nor a broker has ever \
+              registered. So all of them fail to reach the address that the leader advertises, often because a host \
+              name did not resolve when they started. The disks are intact.",
+    advice: "Restart the controllers one by one, then the brokers. If that does not help, look for \
+             ControllerRegistrationManager in the logs of the controllers, and check that their host names resolve. \
+             Do not format or delete anything.",
+    kafka: "ControllerRegistrationManager, BrokerLifecycleManager",
+    messages: &[],
+    check: Check::State(check),
+};
+
+/// Nodes normally register seconds after an election. Allow 5 minutes, in milliseconds.
+const MIN_DURATION_MS: i64 = 300_000;
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let cluster = context.image().cluster();
+    let level = context.image().features().metadata_version().map_or(0, |(level, _)| level);
+    let has_beginning = context.log().segments().first().is_some_and(|_| context.log().snapshot().is_none());
+    if level < levels::CONTROLLERS_REGISTER || !has_beginning || context.missing_records.is_some() {
+        return;
+    }
+    let growth = context.growth();
+    if !cluster.brokers().is_empty() || !cluster.controllers().is_empty() || growth.active_ms() < MIN_DURATION_MS {
+        return;
+    }
+    if let Some(leader) =
+        context.image().quorum().leaders().last().filter(|_| failed_starts::starts(context).is_empty())
+    {
+        let duration = HumanDuration(growth.active_ms());
+        violations.set_headline(format!("no controller and no broker has registered in {duration}"));
+        let detail = format!("leads as node {}, for {duration}", leader.leader);
+        violations.add(&Id::EpochLeader(leader.epoch), leader.record, detail);
+    }
+}

@@ -1,0 +1,33 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::base::text::{HumanDuration, Utc};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "silent-quorum", severity: Severity::Info },
+    title: "Periods without an active controller",
+    summary: Summary::Counted(["period without an active controller", "periods without an active controller"]),
+    meaning: "An active controller writes a record twice a second even when idle (metadata.max.idle.interval.ms). A \
+              minute or more without a record means that the controllers were stopped, or could not elect a leader.",
+    advice: "If the controllers were not stopped on purpose, check their logs for that period.",
+    kafka: "NoOpRecord, KIP-835",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let log = context.log();
+    for silence in &context.growth().silences {
+        let Some(batch) = log.batch_at_offset(silence.after) else {
+            continue;
+        };
+        let record = batch.records().next().and_then(Result::ok);
+        let detail = format!(
+            "nothing after offset {} from {} to {}, for {}",
+            silence.after,
+            Utc(silence.from),
+            Utc(silence.to),
+            HumanDuration(silence.to.0.saturating_sub(silence.from.0))
+        );
+        violations.add_file(batch.file().path(), record.map(|record| record.reference()), detail);
+    }
+}

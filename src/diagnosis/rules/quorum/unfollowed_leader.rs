@@ -1,0 +1,64 @@
+use crate::base::ids::NodeId;
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::base::text::{Utc, join_and};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::history::activity::LeaderElection;
+use crate::model::Id;
+use std::collections::BTreeSet;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "unfollowed-leader", severity: Severity::Error },
+    title: "A leader that wins every election, but that no voter follows",
+    summary: Summary::Counted([
+        "leader is elected, but no voter fetches from it",
+        "leaders are elected, but no voter fetches from them",
+    ]),
+    meaning: "A candidate connects to the voters for their votes, but they must connect to the leader to fetch. If \
+              only the first works, the leader resigns after a few seconds and is elected again. It never becomes the \
+              active controller, and nothing is committed.",
+    advice: "Check that the other voters can connect to the leader: its address, the firewall, certificates and \
+             authentication. Do not format, and do not delete quorum-state.",
+    kafka: "LeaderState.timeUntilCheckQuorumExpires, KafkaRaftClient",
+    messages: &[
+        "we still don't know the high water mark",
+        "Did not receive fetch request from the majority of the voters",
+    ],
+    check: Check::State(check),
+};
+
+/// More elections without an active controller than stopping the voters one by one explains.
+const MIN_ELECTIONS: usize = 4;
+
+/// The elections that this rule reports; empty if there are too few.
+pub(crate) fn elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
+    let elections = context.growth().failed_elections();
+    if elections.len() >= MIN_ELECTIONS && context.image().quorum().voter_ids().len() > 1 { elections } else { &[] }
+}
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let (quorum, elections) = (context.image().quorum(), elections(context));
+    let (Some(first), Some(last)) = (elections.first(), elections.last()) else { return };
+    let (leader, since) = (last.leader, Utc(first.time));
+    let won: Vec<_> = quorum.leaders().iter().filter(|won| won.epoch >= first.epoch && won.leader == leader).collect();
+    violations.set_headline(format!(
+        "nothing has been committed since {since}: node {leader} is elected, but no voter follows it"
+    ));
+    let detail = format!("{} elections up to epoch {}, and no record from any winner", elections.len(), last.epoch);
+    violations.add(&Id::EpochLeader(first.epoch), quorum.leader_of(first.epoch).map(|won| won.record), detail);
+    // A leader change lists only the votes that made the majority.
+    let granting: BTreeSet<NodeId> = won.iter().flat_map(|won| &won.granting).copied().collect();
+    let others = quorum.voter_ids().into_iter().filter(|id| *id != leader);
+    let (voted, not_voted): (Vec<_>, Vec<_>) = others.partition(|id| granting.contains(id));
+    if !voted.is_empty() {
+        let voted = join_and(&voted);
+        violations.add_fix(Fix::new(format!(
+            "check the connection from node {voted} to node {leader}: address, firewall and authentication"
+        )));
+    }
+    if !not_voted.is_empty() {
+        violations.add_fix(Fix::new(format!(
+            "check that the other voters run: no vote of node {} is recorded",
+            join_and(&not_voted)
+        )));
+    }
+}

@@ -1,0 +1,36 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Acl, Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::{AclPatternType, AclResourceType};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "dangling-acl", severity: Severity::Info },
+    title: "ACLs on topics and tokens that do not exist",
+    summary: Summary::Counted([
+        "ACL refers to a topic or token that does not exist",
+        "ACLs refer to topics or tokens that do not exist",
+    ]),
+    meaning: "ACLs survive the deletion of a topic, and apply to any later topic with the same name. They may also \
+              have been created ahead of the topic.",
+    advice: "If the topic will not be created, remove its ACLs with kafka-acls.sh.",
+    kafka: "AclControlManager, ReplicationControlManager.deleteTopic",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    // Prefixed ACLs are meant to cover future resources.
+    let literal = |acl: &&Acl<'_>| acl.pattern == AclPatternType::LITERAL && !acl.is_wildcard_resource();
+    for acl in context.acls.iter().filter(literal) {
+        let name = acl.name.to_str();
+        let exists = match acl.resource {
+            AclResourceType::TOPIC => image.topics().by_name(&name).is_some(),
+            AclResourceType::DELEGATION_TOKEN => image.tokens().get(&*name).is_some(),
+            _ => true,
+        };
+        if !exists {
+            violations.add_lazy(|| (Id::Acl(acl.id), Some(acl.record), acl.describe()));
+        }
+    }
+}

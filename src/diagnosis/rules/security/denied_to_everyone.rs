@@ -1,0 +1,30 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::{AclOperation, AclPermissionType, AclResourceType};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "denied-to-everyone", severity: Severity::Warning },
+    title: "ACLs that shut everyone out",
+    summary: Summary::Counted([
+        "ACL denies everyone every operation on a whole resource type",
+        "ACLs deny everyone every operation on a whole resource type",
+    ]),
+    meaning: "DENY overrides ALLOW. With this ACL only super users can access resources of this type, and ALLOW ACLs \
+              on them have no effect.",
+    advice: "Unless this is intended, remove it with kafka-acls.sh. Access is denied by default as long as \
+             allow.everyone.if.no.acl.found is false.",
+    kafka: "StandardAuthorizerData.authorize, StandardAcl",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for acl in context.acls.iter() {
+        let everywhere = acl.is_wildcard_resource() || acl.resource == AclResourceType::CLUSTER;
+        let all = acl.operation == AclOperation::ALL_OPERATIONS && acl.permission == AclPermissionType::DENY;
+        if all && everywhere && acl.is_for_everyone() {
+            violations.add(&Id::Acl(acl.id), acl.record, acl.describe());
+        }
+    }
+}

@@ -1,0 +1,26 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "duplicate-acl", severity: Severity::Info },
+    title: "Duplicate ACLs",
+    summary: Summary::Counted(["ACL duplicates an older one", "ACLs duplicate older ones"]),
+    meaning: "They differ only in their ids. Kafka never adds an ACL that already exists, so something else wrote \
+              them. They slow down startup and have no effect.",
+    advice: "kafka-acls.sh removes all duplicates at once, so remove the ACL and add it again. Clients that need it \
+             are denied in between.",
+    kafka: "AclControlManager, StandardAcl",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for found in context.acls.duplicates() {
+        let (acl, by) = (found.acl, found.covered_by);
+        violations.add_lazy(|| {
+            let detail = format!("{}, as {} does", acl.describe(), by.id);
+            (Id::Acl(acl.id), Some(acl.record), detail)
+        });
+    }
+}

@@ -1,0 +1,15 @@
+//! ACLs, SCRAM credentials and delegation tokens.
+
+pub(crate) mod dangling_acl;
+pub(crate) mod denied_to_everyone;
+pub(crate) mod duplicate_acl;
+pub(crate) mod misnamed_cluster_acl;
+pub(crate) mod shadowed_acl;
+pub(crate) mod stillborn_token;
+pub(crate) mod uncreated_user;
+pub(crate) mod unknown_scram_mechanism;
+pub(crate) mod unmatched_acl_host;
+pub(crate) mod untyped_principal;
+pub(crate) mod unusable_scram;
+pub(crate) mod weak_scram;
+pub(crate) mod wide_acl;

@@ -1,0 +1,32 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::AclPermissionType;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "shadowed-acl", severity: Severity::Info },
+    title: "ACLs that are shadowed by a broader one",
+    summary: Summary::Counted(["ACL is shadowed by another one", "ACLs are shadowed by other ones"]),
+    meaning: "A broader ACL covers the same principal and resource. It either grants the same or denies what this one \
+              allows, and DENY always wins. A shadowed ALLOW may still imply DESCRIBE.",
+    advice: "If the broader ACL is intended, remove the narrow one with kafka-acls.sh. If access is denied by \
+             mistake, remove or narrow the DENY.",
+    kafka: "StandardAuthorizerData.authorize",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for found in context.acls.shadowed() {
+        let (acl, by) = (found.acl, found.covered_by);
+        violations.add_lazy(|| {
+            let verb = match (acl.permission, by.permission) {
+                (AclPermissionType::ALLOW, AclPermissionType::DENY) => "but",
+                _ => "and so does",
+            };
+            let by = format!("{verb} {}, which {}", by.id, by.describe());
+            let detail = format!("{}, {by}", acl.describe());
+            (Id::Acl(acl.id), Some(acl.record), detail)
+        });
+    }
+}

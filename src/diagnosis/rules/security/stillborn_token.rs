@@ -1,0 +1,36 @@
+use crate::base::ids::Timestamp;
+use crate::base::problem::{RuleCode, Severity};
+use crate::base::text::Utc;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+use crate::record::MetadataRecord;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "stillborn-token", severity: Severity::Warning },
+    title: "Delegation tokens that expired before they were issued",
+    summary: Summary::Counted([
+        "delegation token expired before it was issued",
+        "delegation tokens expired before they were issued",
+    ]),
+    meaning: "Nobody could ever log in with them: the requested lifetime was too short or negative, or the clocks of \
+              the controllers differ.",
+    advice: "Compare the clocks of the controllers, and delegation.token.expiry.time.ms with \
+             delegation.token.max.lifetime.ms on each. Then create the token again with kafka-delegation-tokens.sh.",
+    kafka: "DelegationTokenControlManager.createDelegationToken, KAFKA-17315",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    for (id, record_ref) in image.tokens().iter() {
+        let Some(MetadataRecord::DelegationToken(token)) = image.records().read(record_ref) else {
+            continue;
+        };
+        let end = token.max_timestamp.min(token.expiration_timestamp);
+        if end <= token.issue_timestamp {
+            let detail = format!("issued {}, expired {}", Utc(Timestamp(token.issue_timestamp)), Utc(Timestamp(end)));
+            violations.add(&Id::Token(id.clone()), record_ref, detail);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations, Watcher};
+use crate::image::{Change, State};
+use crate::model::Id;
+use crate::record::MetadataRecord;
+use crate::source::RecordRef;
+use std::sync::Arc;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "uncreated-user", severity: Severity::Warning },
+    title: "SCRAM users that formatting asked for, but that do not exist",
+    summary: Summary::Counted([
+        "SCRAM user that formatting asked for does not exist",
+        "SCRAM users that formatting asked for do not exist",
+    ]),
+    meaning: "Only the first leader of a cluster writes its bootstrap.checkpoint to the log. A user given to \
+              --add-scram on another node, or at a later time, is silently ignored. If the beginning of the log is gone, \
+              the user may also have been deleted, and this is only a note.",
+    advice: "Create the user with kafka-configs.sh. Formatting again does not help.",
+    kafka: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
+    messages: &[],
+    check: Check::Log(|| Box::new(DeletionWatcher::default())),
+};
+
+/// The records of the first objects that were deleted, credentials among them.
+#[derive(Default)]
+struct DeletionWatcher(Vec<RecordRef>);
+
+impl Watcher for DeletionWatcher {
+    fn change(&mut self, _: RecordRef, change: &Change) {
+        const MAX_DELETIONS: usize = 10_000;
+        if let Change::Record { before: Some(before), after: None } = change
+            && self.0.len() < MAX_DELETIONS
+        {
+            self.0.push(*before);
+        }
+    }
+
+    fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
+        let image = context.image();
+        if image.features().metadata_version().is_none() || context.missing_records.is_some() {
+            return;
+        }
+        let Some(bootstrap) = context.log().open_bootstrap().map(|log| State::read(Arc::new(log))) else { return };
+        if context.log().apply_from().0 > 0 {
+            violations.set_severity(Severity::Info);
+        }
+        for (key @ (mechanism, user), _) in bootstrap.image().scram().iter() {
+            let is_user = |record_ref: &RecordRef| matches!(image.records().read(*record_ref), Some(MetadataRecord::UserScramCredential(r)) if r.name == **user);
+            if image.scram().get(key).is_none() && !self.0.iter().any(is_user) {
+                violations.set_headline(format!("formatting asked for the SCRAM user {user}, who does not exist"));
+                violations.add(&Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
+            }
+        }
+    }
+}

@@ -1,0 +1,30 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::ScramMechanism;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "unknown-scram-mechanism", severity: Severity::Warning },
+    title: "SCRAM credentials with an unknown mechanism",
+    summary: Summary::Counted([
+        "SCRAM credential has an unknown mechanism",
+        "SCRAM credentials have unknown mechanisms",
+    ]),
+    meaning: "Nobody can log in with them, and no tool lists them. A broker that starts stops reading credentials at \
+              the first of them, so other users cannot log in there either. The next snapshot writes the mechanism as \
+              0, which merges a user's unknown credentials.",
+    advice: "Set the password again with kafka-configs.sh, using SCRAM-SHA-256 or SCRAM-SHA-512. Nothing removes the \
+             old credential.",
+    kafka: "ScramMechanism.fromType, ScramImage, ScramPublisher",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (&(mechanism, ref user), record) in context.image().scram().iter() {
+        if ScramMechanism(mechanism).name().is_none() {
+            let key = Id::Scram(mechanism, user.clone());
+            violations.add(&key, record, format!("mechanism {mechanism}"));
+        }
+    }
+}

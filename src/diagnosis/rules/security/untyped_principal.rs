@@ -1,0 +1,27 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "untyped-principal", severity: Severity::Error },
+    title: "ACLs whose principal has no type",
+    summary: Summary::Counted([
+        "ACL has a principal without a type, so requests for its resource fail",
+        "ACLs have principals without a type, so requests for their resources fail",
+    ]),
+    meaning: "A principal is a type and a name, as in User:alice. Without the colon the authorizer throws an \
+              exception, so every request for the resource fails, except for super users. Kafka's own tools refuse \
+              such an ACL: something else wrote it.",
+    advice: "Remove the ACL with kafka-acls.sh as a super user, and add it again with User: before the name.",
+    kafka: "StandardAcl.kafkaPrincipal, StandardAuthorizerData",
+    messages: &["Could not parse principal from"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for acl in context.acls.iter() {
+        if !acl.principal.bytes().contains(&b':') {
+            violations.add(&Id::Acl(acl.id), acl.record, acl.describe());
+        }
+    }
+}

@@ -1,0 +1,37 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::codes::{AclOperation, AclPermissionType, AclResourceType};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "wide-acl", severity: Severity::Warning },
+    title: "ACLs that let everyone in everywhere",
+    summary: Summary::Counted([
+        "ACL grants everyone more than DESCRIBE on a whole resource type",
+        "ACLs grant everyone more than DESCRIBE on a whole resource type",
+    ]),
+    meaning: "User:* matches every user, including unauthenticated ones (User:ANONYMOUS). Reported when it grants \
+              more than DESCRIBE on the cluster or on all resources of a type. Anyone with ALTER on the cluster can \
+              grant themselves any permission.",
+    advice: "Find out who needs it, grant it to them by name, and remove this one with kafka-acls.sh.",
+    kafka: "StandardAuthorizerData.authorize, StandardAcl",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for acl in context.acls.iter() {
+        let harmless = matches!(
+            acl.operation,
+            AclOperation::DESCRIBE
+                | AclOperation::DESCRIBE_CONFIGS
+                | AclOperation::DESCRIBE_TOKENS
+                | AclOperation::IDEMPOTENT_WRITE
+        );
+        let everywhere = acl.is_wildcard_resource() || acl.resource == AclResourceType::CLUSTER;
+        let allows = acl.permission == AclPermissionType::ALLOW;
+        if allows && everywhere && !harmless && acl.is_for_everyone() {
+            violations.add(&Id::Acl(acl.id), acl.record, acl.describe());
+        }
+    }
+}

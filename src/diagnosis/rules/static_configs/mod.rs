@@ -1,0 +1,10 @@
+//! Static configs, as brokers report them or as `server.properties` has them.
+
+pub(crate) mod client_push_policy;
+pub(crate) mod client_push_size;
+pub(crate) mod no_static_configs;
+pub(crate) mod reported_secret;
+pub(crate) mod server_properties;
+pub(crate) mod shadowed_static_config;
+pub(crate) mod static_config_by_release;
+pub(crate) mod static_config_drift;

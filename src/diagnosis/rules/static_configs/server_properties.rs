@@ -1,0 +1,344 @@
+use crate::base::ids::NodeId;
+use crate::base::problem::{Code, Fix, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::migration::migration_waits::is_migrating;
+use crate::log::{STATIC_VOTERS, ServerProperties};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "server-properties", severity: Severity::Error },
+    title: "A server.properties that keeps the node out of its quorum",
+    summary: Summary::Counted([
+        "setting of the node does not fit the quorum",
+        "settings of the node do not fit the quorum",
+    ]),
+    meaning: "With this server.properties the node does not start, or does not find or join the other voters. Nothing \
+              is lost or damaged. Reported only when the file is given.",
+    advice: "Correct the file and start the node again. Do not format anything, and do not delete quorum-state.",
+    kafka: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
+    messages: &[
+        "we still don't know the high water mark",
+        "unable to register with the controller quorum",
+        "Starting voters are VoterSet(voters={})",
+        "AuthorizerNotReadyException",
+        "If process.roles contains * in the set of voters",
+        "If using process.roles, *controller.quorum",
+        "Stored node id * doesn't match previous node id",
+    ],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let Some(file) = &context.options.properties else {
+        return;
+    };
+    let all = [
+        check_node_id(context, file).or_else(|| check_meta_properties(context, file)),
+        check_roles(context, file).or_else(|| check_missing_role(context, file)),
+        check_metadata_dir(context, file),
+        check_log_dirs(context, file),
+        check_static_voters(context, file).or_else(|| check_required_keys(file)),
+        check_listener(context, file),
+        check_quorum_addresses(context, file),
+        check_voter_addresses(context, file),
+        check_scram_login(context, file),
+        check_super_users(context, file),
+    ];
+    for Misconfiguration { detail, fix } in all.into_iter().flatten() {
+        violations.set_full_headline(detail.clone());
+        violations.add_file(&file.path, None, detail);
+        violations.add_fix(Fix::new(fix));
+    }
+}
+
+/// A mistake in the file, and its fix.
+struct Misconfiguration {
+    detail: String,
+    fix: String,
+}
+
+fn node_id(file: &ServerProperties) -> Option<i32> {
+    file.get("node.id")?.trim().parse().ok()
+}
+
+/// The node's id, unless a voter and a broker in ZooKeeper mode share it: no change of roles repairs that.
+fn own_id(context: &Context<'_>, file: &ServerProperties) -> Option<i32> {
+    let is_migrating = |id: &i32| context.image().cluster().brokers().get(id).is_some_and(|b| is_migrating(context, b));
+    node_id(file).filter(|id| !is_migrating(id))
+}
+
+// Kafka: MetaPropertiesEnsemble.verify.
+fn check_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let own = context.log().side_files().meta_properties.as_ref()?.node_id?;
+    let configured = node_id(file).filter(|configured| *configured != own.0)?;
+    Some(Misconfiguration {
+        detail: format!(
+            "node.id is {configured} in the file, but the directory belongs to node {own}: the node refuses to start"
+        ),
+        fix: format!("set node.id={own} in the file, or start node {configured} on its own log directories"),
+    })
+}
+
+// Kafka: KafkaConfig.validateValues.
+fn check_roles(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let voters = file.static_voters().ok().filter(|voters| !voters.is_empty())?;
+    let node = own_id(context, file)?;
+    let is_controller = list_value(file, "process.roles")?.contains(&"controller");
+    match (is_controller, voters.contains(&node)) {
+        (true, false) => Some(Misconfiguration {
+            detail: format!("process.roles has controller, but {STATIC_VOTERS} lacks node {node}: it refuses to start"),
+            fix: format!(
+                "add node {node} to {STATIC_VOTERS} if it is a voter, otherwise remove controller from process.roles"
+            ),
+        }),
+        (false, true) => Some(Misconfiguration {
+            detail: format!("{STATIC_VOTERS} has node {node}, but process.roles lacks controller: it refuses to start"),
+            fix: format!(
+                "add controller to process.roles if node {node} is a voter, otherwise remove it from {STATIC_VOTERS}"
+            ),
+        }),
+        _ => None,
+    }
+}
+
+/// A static quorum gets its voters only from the config files.
+fn check_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let image = context.image();
+    let last = image.quorum().leaders().last().filter(|last| !last.voters.is_empty())?;
+    if image.quorum().voters().is_some()
+        || image.kraft_level() != Some(0)
+        || file.get(STATIC_VOTERS).is_some_and(|voters| !voters.trim().is_empty())
+    {
+        return None;
+    }
+    let address = |id: &NodeId| {
+        let controller = image.cluster().controllers().get(&id.0)?;
+        let record = image.records().controller(controller.registration)?;
+        let endpoint = record.end_points.iter().next()?;
+        Some(format!("{id}@{}:{}", endpoint.host.to_str(), endpoint.port))
+    };
+    let voters = last.voters.iter().map(|id| address(id).unwrap_or_else(|| format!("{id}@HOST:PORT")));
+    let line = format!("{STATIC_VOTERS}={}", voters.collect::<Vec<_>>().join(","));
+    Some(Misconfiguration {
+        detail: format!(
+            "the quorum is static, but the file has no {STATIC_VOTERS}: the node knows no voter, and none is elected"
+        ),
+        fix: format!("put this line into the file of every node, as bootstrap servers do not replace it: {line}"),
+    })
+}
+
+/// Voters of a dynamic quorum look for each other at the addresses in the log.
+fn check_voter_addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    // A single voter needs nobody else, and brokers may bootstrap through any name.
+    let voters = context.image().quorum().voters().filter(|set| set.voters.len() > 1)?;
+    if list_value(file, "process.roles").is_some_and(|roles| !roles.contains(&"controller")) {
+        return None;
+    }
+    let listed =
+        ["controller.quorum.bootstrap.servers", STATIC_VOTERS, "advertised.listeners"].map(|key| file.get(key));
+    let listed: Vec<String> = listed.into_iter().flatten().map(str::to_lowercase).collect();
+    let hosts = || voters.voters.iter().flat_map(|voter| &voter.endpoints).map(|endpoint| &endpoint.host);
+    let is_known = |host: &str| {
+        listed.iter().any(|text| text.contains(&host.to_lowercase()))
+            || file.get("listeners").is_some_and(|text| text.contains(host))
+    };
+    if listed.is_empty() || hosts().next().is_none() || hosts().any(|host| is_known(host)) {
+        return None;
+    }
+    let names: Vec<String> = hosts().map(ToString::to_string).collect();
+    Some(Misconfiguration {
+        detail: format!(
+            "the voters look for each other at the addresses in the log, and none of these is in the file: {}",
+            names.join(", ")
+        ),
+        fix: "make these names resolve to the controllers (DNS or /etc/hosts) until there is a leader: then each \
+              controller writes its new address by itself"
+            .to_owned(),
+    })
+}
+
+/// SCRAM users are in the metadata log, which a controller reads only once there is a leader.
+fn check_scram_login(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let mechanism = file.get("sasl.mechanism.controller.protocol").filter(|value| value.trim().starts_with("SCRAM"))?;
+    let has_sasl = controller_listener(file).and_then(|(_, protocol)| protocol).is_none_or(|p| p.contains("SASL"));
+    (has_sasl && has_other_voters(context, file)).then(|| Misconfiguration {
+        detail: format!(
+            "controllers log in to each other with {mechanism}, which fails when none of them leads, because the users \
+             are in the metadata log"
+        ),
+        fix: "use SASL/PLAIN or TLS client certificates between controllers".to_owned(),
+    })
+}
+
+/// ACLs are in the metadata log, too. Until it is loaded, only super users may ask for a vote.
+// Kafka: StandardAuthorizerData.authorize throws AuthorizerNotReadyException.
+fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    file.get("authorizer.class.name").filter(|class| class.trim().ends_with(".StandardAuthorizer"))?;
+    let is_custom = |key: &str| key.ends_with("principal.builder.class");
+    if !list_value(file, "process.roles")?.contains(&"controller")
+        || !has_other_voters(context, file)
+        || file.keys().any(is_custom)
+    {
+        return None;
+    }
+    let (listener, protocol) = controller_listener(file)?;
+    let user = match protocol.unwrap_or("PLAINTEXT") {
+        "PLAINTEXT" => "ANONYMOUS",
+        "SASL_PLAINTEXT" | "SASL_SSL" if file.get("sasl.mechanism.controller.protocol")?.trim() == "PLAIN" => {
+            let jaas = file.get(&format!("listener.name.{}.plain.sasl.jaas.config", listener.to_lowercase()))?;
+            jaas.split_whitespace().find_map(|option| option.strip_prefix("username=\""))?.split_once('"')?.0
+        }
+        // The principal is in a certificate or a token.
+        _ => return None,
+    };
+    let principal = format!("User:{user}");
+    let mut super_users = file.get("super.users").unwrap_or_default().split(';');
+    (!super_users.any(|user| user.trim() == principal)).then(|| Misconfiguration {
+        detail: format!(
+            "{principal} is not in super.users, so the controllers refuse each other's votes: ACLs are loaded only \
+             once there is a leader"
+        ),
+        fix: format!("add {principal} to super.users on every controller; an ACL cannot help, and do not format"),
+    })
+}
+
+/// The listener on which controllers reach each other, and its protocol if the file maps it.
+fn controller_listener(file: &ServerProperties) -> Option<(&str, Option<&str>)> {
+    let listener = *list_value(file, "controller.listener.names")?.first()?;
+    let protocols = list_value(file, "listener.security.protocol.map").unwrap_or_default();
+    let mut protocols = protocols.into_iter().filter_map(|entry| entry.split_once(':'));
+    Some((listener, protocols.find(|(name, _)| name.eq_ignore_ascii_case(listener)).map(|(_, protocol)| protocol)))
+}
+
+fn has_other_voters(context: &Context<'_>, file: &ServerProperties) -> bool {
+    context.image().quorum().voter_ids().len() > 1 || file.static_voters().is_ok_and(|voters| voters.len() > 1)
+}
+
+/// The entries of a comma-separated setting.
+fn list_value<'a>(file: &'a ServerProperties, key: &str) -> Option<Vec<&'a str>> {
+    Some(file.get(key)?.split(',').map(str::trim).filter(|entry| !entry.is_empty()).collect())
+}
+
+/// A role that the node has in the log but not in the file.
+fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let (node, roles) = (own_id(context, file)?, list_value(file, "process.roles")?);
+    let needed = [
+        ("controller", "is a voter", context.image().quorum().voter_ids().contains(&NodeId(node))),
+        ("broker", "has replicas", context.placements.contains_key(&node)),
+    ];
+    let (role, why, _) = needed.into_iter().find(|(role, _, is_needed)| *is_needed && !roles.contains(role))?;
+    Some(Misconfiguration {
+        detail: format!("node {node} {why}, but process.roles lacks {role}"),
+        fix: format!("add {role} to process.roles"),
+    })
+}
+
+/// The metadata log is in another log directory than the configured one. This may be a copy, so paths are matched by
+/// their last components.
+// Kafka: KafkaRaftServer.initializeLogDirs.
+fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let dirs = list_value(file, "log.dirs").or_else(|| list_value(file, "log.dir"))?;
+    let configured = file.get("metadata.log.dir").map(str::trim).or(dirs.first().copied())?;
+    let dir = std::path::absolute(context.log().dir()?).ok()?;
+    let log_dir = dir.parent()?;
+    let matched = |dir: &str| Path::new(dir).iter().rev().zip(log_dir.iter().rev()).take_while(|(a, b)| a == b).count();
+    let actual = dirs.into_iter().max_by_key(|dir| matched(dir)).filter(|dir| matched(dir) > matched(configured))?;
+    Some(Misconfiguration {
+        detail: format!(
+            "the metadata log is in {actual}, but the file expects it in {configured}: the node refuses to start"
+        ),
+        fix: format!("set metadata.log.dir={actual}"),
+    })
+}
+
+/// The file has fewer log directories than the broker keeps replicas in.
+fn check_log_dirs(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let (image, node) = (context.image(), node_id(file)?);
+    let listed = list_value(file, "log.dirs").or_else(|| list_value(file, "log.dir"))?.len();
+    let views = image.topics().iter().flat_map(|topic| topic.partitions()).map(|partition| image.partition(partition));
+    let own = views.filter_map(|view| view.replicas.iter().zip(view.directories.iter()).find(|(id, _)| *id == node));
+    let used = own.map(|(_, dir)| dir).filter(|dir| !dir.is_reserved()).collect::<BTreeSet<_>>().len();
+    (used > listed).then(|| Misconfiguration {
+        detail: format!("broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"),
+        fix: "add the missing directories to log.dirs, or the broker recreates their replicas empty".to_owned(),
+    })
+}
+
+/// Settings that every node needs. A file without listeners is taken to be an excerpt.
+// Kafka: KafkaConfig.validateValues.
+fn check_required_keys(file: &ServerProperties) -> Option<Misconfiguration> {
+    file.get("process.roles").and(file.get("listeners"))?;
+    let needed: [&[&str]; 2] =
+        [&["controller.listener.names"], &["controller.quorum.bootstrap.servers", STATIC_VOTERS]];
+    let key = needed.into_iter().find(|keys| keys.iter().all(|key| file.get(key).is_none()))?.first()?;
+    Some(Misconfiguration {
+        detail: format!("the file has no {key}: the node refuses to start"),
+        fix: format!("set {key} as on the other nodes"),
+    })
+}
+
+/// The node does not listen where the other voters of a dynamic quorum look for it.
+fn check_listener(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let (set, node) = (context.image().quorum().voters().filter(|set| set.voters.len() > 1)?, node_id(file)?);
+    let endpoints = &set.voters.iter().find(|voter| voter.id.0 == node)?.endpoints;
+    let own = [list_value(file, "listeners")?, list_value(file, "advertised.listeners").unwrap_or_default()].concat();
+    let is_served = endpoints.iter().any(|endpoint| {
+        own.iter().filter_map(|own| own.split_once("://")).any(|(name, address)| {
+            name.eq_ignore_ascii_case(&endpoint.name) && address.ends_with(&format!(":{}", endpoint.port))
+        })
+    });
+    let first = endpoints.first().filter(|_| !is_served)?;
+    Some(Misconfiguration {
+        detail: format!(
+            "the other voters expect node {node} at {}://{}:{}, but the file has no such listener",
+            first.name, first.host, first.port
+        ),
+        fix: "restore that listener; change listeners on one node at a time, while the others have a leader".to_owned(),
+    })
+}
+
+/// An address of the quorum at which a broker is registered, or a different controller.
+fn check_quorum_addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let (cluster, records) = (context.image().cluster(), context.image().records());
+    let mut owners = Vec::new();
+    for broker in cluster.brokers().values().filter_map(|broker| records.broker(broker.registration)) {
+        owners.extend(
+            broker.end_points.iter().map(|e| (format!("{}:{}", e.host.to_str(), e.port), "broker", broker.broker_id)),
+        );
+    }
+    for node in cluster.controllers().values().filter_map(|node| records.controller(node.registration)) {
+        owners.extend(
+            node.end_points
+                .iter()
+                .map(|e| (format!("{}:{}", e.host.to_str(), e.port), "controller", node.controller_id)),
+        );
+    }
+    [STATIC_VOTERS, "controller.quorum.bootstrap.servers"].into_iter().find_map(|key| {
+        list_value(file, key)?.into_iter().find_map(|entry| {
+            let (wanted, address) =
+                entry.split_once('@').map_or((None, entry), |(id, address)| (id.parse().ok(), address));
+            let mut at_address = owners.iter().filter(|(known, ..)| known == address);
+            let is_right = at_address
+                .clone()
+                .any(|(_, role, id)| *role == "controller" && wanted.is_none_or(|wanted: i32| wanted == *id));
+            let (_, role, id) = at_address.next().filter(|_| !is_right)?;
+            Some(Misconfiguration {
+                detail: format!("{key} has {entry}, but {role} {id} is registered at that address"),
+                fix: format!("correct the address in {key}"),
+            })
+        })
+    })
+}
+
+/// meta.properties is missing from the very directory that the file names, so this is not a partial copy.
+fn check_meta_properties(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let dirs = ["metadata.log.dir", "log.dirs", "log.dir"].into_iter().find_map(|key| list_value(file, key))?;
+    let (log_dir, log) = (Path::new(dirs.first()?), context.log());
+    let is_here = std::path::absolute(log.dir()?).ok()?.parent() == Some(log_dir);
+    let is_reported = log.defects().counts().any(|(code, ..)| code == Code::NoIdentity);
+    (is_here && !is_reported && !log.storage().is_file(&log_dir.join("meta.properties"))).then(|| Misconfiguration {
+        detail: format!("{} has no meta.properties: the node refuses to start", log_dir.display()),
+        fix: "recreate it with version=1 and the node's old node.id, cluster.id and directory.id".to_owned(),
+    })
+}

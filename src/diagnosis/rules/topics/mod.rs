@@ -1,0 +1,5 @@
+//! Topic names and internal topics.
+
+pub(crate) mod reserved_topic;
+pub(crate) mod topic_name_collision;
+pub(crate) mod unreplicated_offsets;

@@ -1,0 +1,29 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::tools::AdminCommand;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "reserved-topic", severity: Severity::Warning },
+    title: "A topic with the name of the metadata log",
+    summary: Summary::Named("topic", ["has the name of the metadata log", "have the name of the metadata log"]),
+    meaning: "A client created a topic __cluster_metadata, which releases up to 3.3 allowed. Its partition needs the \
+              same directory as the metadata log, so it can never hold data. The metadata is intact.",
+    advice: "Find out who creates it, and delete the topic with kafka-topics.sh. That leaves the directory alone. Do \
+             not delete, move or rename __cluster_metadata-0 by hand.",
+    kafka: "Topic.CLUSTER_METADATA_TOPIC_NAME",
+    messages: &["already contained topic ID AAAAAAAAAAAAAAAAAAAAAQ"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for topic in context.image().topics().all_with_name("__cluster_metadata") {
+        let detail = format!("id {}, created {}", topic.id(), context.format_time(topic.record()));
+        violations.add(&Id::Topic(topic.id()), topic.record(), detail);
+    }
+    let delete = context.command(AdminCommand::DeleteTopic("__cluster_metadata".to_owned()));
+    violations.add_fix(
+        Fix::new("find out who creates the topic, and delete it; that leaves the directory alone").command(delete),
+    );
+    violations.add_fix(Fix::new("do not delete, move or rename __cluster_metadata-0 by hand"));
+}

@@ -1,0 +1,40 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::image::Topic;
+use crate::model::Id;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "topic-name-collision", severity: Severity::Warning },
+    title: "Topics whose names collide in metrics",
+    summary: Summary::Named(
+        "topic",
+        ["has a name that collides with another topic's", "have names that collide with other topics"],
+    ),
+    meaning: "Metric names do not distinguish a period from an underscore, so both topics report under one name. \
+              Kafka refuses to create the second topic, so these were created some other way.",
+    advice: "Read metrics of these topics with care, and move one of them to another name.",
+    kafka: "Topic.unifyCollisionChars, ReplicationControlManager.createTopics",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let topics = context.image().topics();
+    // Colliding names are equal once underscores become dots, so at least one of them has an underscore.
+    let mut unified: HashMap<String, Vec<&Arc<Topic>>> = HashMap::new();
+    for topic in topics.iter().filter(|topic| topic.name().contains('_') && topics.is_reachable_by_name(topic)) {
+        let dotted = unified.entry(topic.name().replace('_', "."));
+        dotted.or_insert_with_key(|name| Vec::from_iter(topics.by_name(name))).push(topic);
+    }
+    let colliding: BTreeMap<_, _> = unified.into_iter().filter(|(_, alike)| alike.len() > 1).collect();
+    for mut alike in colliding.into_values() {
+        alike.sort_by(|a, b| a.name().cmp(b.name()));
+        let first = alike.first().map(|topic| Arc::clone(topic.name()));
+        for topic in alike.iter().skip(1) {
+            let detail = format!("collides with {}", first.as_deref().unwrap_or_default());
+            violations.add(&Id::Topic(topic.id()), topic.record(), detail);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::base::text::join_and;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::image::Topic;
+use crate::model::Id;
+use std::collections::BTreeSet;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "unreplicated-offsets", severity: Severity::Warning },
+    title: "Internal topics with a single replica",
+    summary: Summary::Named("topic", ["has only one replica", "have only one replica"]),
+    meaning: "Consumer groups and transactions stop while the broker with their partition is down, however well the other \
+              topics are replicated. This is a warning if other topics are replicated and one broker holds all \
+              partitions. Clusters with a single broker are not checked.",
+    advice: "Add replicas with kafka-reassign-partitions.sh. Changing offsets.topic.replication.factor does not affect \
+             an existing topic.",
+    kafka: "offsets.topic.replication.factor, transaction.state.log.replication.factor",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    if image.cluster().brokers().len() < 2 {
+        return;
+    }
+    let is_replicated = |topic: &Topic| topic.partitions().iter().any(|partition| partition.replica_count() > 1);
+    let internal = ["__consumer_offsets", "__transaction_state"].map(|name| image.topics().by_name(name));
+    violations.set_severity(Severity::Info);
+    for topic in internal.into_iter().flatten().filter(|topic| !is_replicated(topic)) {
+        let brokers: BTreeSet<i32> =
+            topic.partitions().iter().filter_map(|p| image.partition(p).replicas.first()).collect();
+        let detail = match Vec::from_iter(brokers).as_slice() {
+            [] => continue,
+            [broker] => {
+                if image.topics().iter().any(|other| is_replicated(other)) {
+                    violations.set_severity(Severity::Warning);
+                }
+                format!("its clients stop whenever broker {broker} is down")
+            }
+            brokers => format!("some of its clients stop whenever one of brokers {} is down", join_and(brokers)),
+        };
+        violations.add(&Id::Topic(topic.id()), topic.record(), detail);
+    }
+}

@@ -1,0 +1,35 @@
+use crate::base::ids::Offset;
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::image::KRAFT_VERSION;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "no-voters", severity: Severity::Error },
+    title: "A quorum without voters",
+    summary: Summary::Counted([
+        "quorum has no voters, and never elects a leader",
+        "quorums have no voters, and never elect a leader",
+    ]),
+    meaning: "With kraft.version 1 the voters come only from the log, and it lists none, so the node waits forever. \
+              Setting controller.quorum.voters does not help, because it is ignored.",
+    advice: "Use the metadata of another controller. If none has voters, the last set is in an older copy or \
+             snapshot: `kraftlens history` shows those that this log had.",
+    kafka: "KRaftControlRecordStateMachine, KIP-853",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    let quorum = image.quorum();
+    // A node that joins is formatted without voters, and learns them with the first records.
+    if image.provenance().offset < Offset(0) {
+        return;
+    }
+    let empty = quorum.voters().is_none_or(|set| set.voters.is_empty());
+    if let Some((level, record)) = quorum.kraft_version().filter(|(level, _)| *level > 0 && empty) {
+        let record = quorum.voters().map_or(record, |set| set.record);
+        violations.add(&Id::Feature(KRAFT_VERSION.into()), record, format!("{level}, and no voter"));
+    }
+}

@@ -1,0 +1,57 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::tools::AdminCommand;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "removed-controller", severity: Severity::Warning },
+    title: "The disk of a controller that is no longer a voter",
+    summary: Summary::Counted(["controller is no longer a voter", "controllers are no longer voters"]),
+    meaning: "The node was removed from the voters, and its own log records this. In a dynamic quorum it only follows \
+              the leader when it starts, and registers again: upgrades are then refused until it supports them. In a \
+              static quorum it asks for votes, as long as its own file has it in controller.quorum.voters.",
+    advice: "Leave the node off. To make it a voter again, start it and add it with kafka-metadata-quorum.sh; in a \
+             static quorum change controller.quorum.voters on every node.",
+    kafka: "KafkaRaftClient, ControllerRegistrationManager, KIP-853",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let Some((node, _)) = context.identity else { return };
+    let image = context.image();
+    let quorum = image.quorum();
+    // A node that is also a broker stays in use without a vote.
+    if quorum.voter_ids().contains(&node) || image.cluster().brokers().contains_key(&node.0) {
+        return;
+    }
+    let is_dynamic = quorum.voters().is_some();
+    let sets: Vec<_> = match is_dynamic {
+        true => {
+            let sets = quorum.voter_history().iter();
+            sets.map(|set| (set.record, set.voters.iter().any(|voter| voter.id == node))).collect()
+        }
+        false => {
+            quorum.leaders().iter().map(|leadership| (leadership.record, leadership.voters.contains(&node))).collect()
+        }
+    };
+    let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last.saturating_add(1)));
+    let Some((record, _)) = removed else { return };
+    violations.set_full_headline(format!(
+        "controller {node} is no longer a voter: it was removed {}",
+        context.format_time(*record)
+    ));
+    violations.add(&Id::Voter(node.0), *record, format!("removed {}", context.format_time(*record)));
+    let (if_started, rejoin) = match is_dynamic {
+        true => (
+            "if it starts, it only follows the leader, and registers again",
+            Fix::new("start it, then run this on it").command(context.command(AdminCommand::AddController)),
+        ),
+        false => (
+            "if it starts with its old controller.quorum.voters, it asks for votes",
+            Fix::new("stop all controllers, and give every node the same controller.quorum.voters"),
+        ),
+    };
+    violations.add_fix(Fix::new(format!("leave node {node} off: {if_started}")));
+    violations.add_fix(rejoin.when("to make it a voter again"));
+}

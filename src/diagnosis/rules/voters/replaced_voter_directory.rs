@@ -1,0 +1,69 @@
+use crate::base::ids::Uuid;
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::tools::AdminCommand;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "replaced-voter-directory", severity: Severity::Error },
+    title: "A metadata directory that is not the voter's",
+    summary: Summary::Counted([
+        "metadata directory does not have the directory.id of its voter",
+        "metadata directories do not have the directory.ids of their voters",
+    ]),
+    meaning: "In a dynamic quorum a voter is identified by its node id and directory id. On another disk the node is \
+              only an observer, and the quorum has one vote less than it seems. The disk was replaced, formatted \
+              again, or put into the wrong machine.",
+    advice: "If the directory.id belongs to another voter, put the disks back into their machines. Otherwise start \
+             the other voters first. While they have a leader, remove the old voter and add this node with \
+             kafka-metadata-quorum.sh. Without a leader both commands time out. If the missing voters never come \
+             back, stop this node, copy its metadata directory, write the directory.id of the voter into \
+             meta.properties, and start it: that is a last resort.",
+    kafka: "VoterSet.isVoter, ReplicaKey, KIP-853",
+    messages: &["sent a voter key*match the local key", "INVALID_VOTER_KEY"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    let (Some((node, directory)), Some(set)) = (context.identity, image.quorum().voters()) else {
+        return;
+    };
+    let voter = set.voters.iter().find(|voter| voter.id == node);
+    let known = voter.filter(|voter| voter.directory != Uuid::ZERO);
+    if let Some(voter) = known.filter(|voter| Some(voter.directory) != directory) {
+        let own = match directory {
+            Some(directory) => format!("directory.id {directory}"),
+            None => "no directory.id".to_owned(),
+        };
+        let owner = set.voters.iter().find(|other| directory.is_some_and(|own| other.directory == own));
+        let detail = format!("{own} here, {} among the voters", voter.directory);
+        violations.add(&Id::Voter(node.0), set.record, detail);
+        if let Some(owner) = owner {
+            violations.set_headline(format!("node {node} has the disk of voter {}, so it has no vote", owner.id));
+            let action =
+                format!("put the disk back into the machine of node {}, and find that of node {node}", owner.id);
+            return violations.add_fix(Fix::new(action));
+        }
+        if directory.is_none() {
+            violations.set_headline(format!("node {node} has no directory.id, so it has no vote"));
+            let action = format!("write directory.id={} into its meta.properties before it starts", voter.directory);
+            return violations.add_fix(Fix::new(action));
+        }
+        violations.set_headline(format!(
+            "node {node} does not have the disk that voter {node} registered, so it has no vote"
+        ));
+        violations.add_fix(Fix::new("start the other voters first").when(Fix::WHEN_NO_LEADER));
+        let remove = context.command(AdminCommand::RemoveController(node, voter.directory));
+        violations.add_fix(Fix::new("remove the old voter").when(Fix::WHEN_QUORUM_HAS_LEADER).command(remove));
+        let add = context.command(AdminCommand::AddController);
+        violations.add_fix(
+            Fix::new("then run this on the node, to add it again").when(Fix::WHEN_QUORUM_HAS_LEADER).command(add),
+        );
+        let last_resort = format!(
+            "save a copy of the metadata directory, write directory.id={} into meta.properties, and start this node",
+            voter.directory
+        );
+        violations.add_fix(Fix::new(last_resort).when("if the others are lost"));
+    }
+}

@@ -1,0 +1,48 @@
+use crate::base::problem::{RuleCode, Severity};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::image::{Voter, VoterSet};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "replaced-voters", severity: Severity::Warning },
+    title: "Several voters that changed at once",
+    summary: Summary::Counted(["voter changed together with others", "voters changed together with others"]),
+    meaning: "Kafka adds or removes one voter at a time, so that the old and new majorities always overlap. If \
+              several change in one record, both groups may elect a leader. The record was written by hand or by a \
+              tool that restores clusters.",
+    advice: "Make sure that no removed voter still runs with its old log. Compare the copies of all controllers \
+             (kraftlens compare) if one did.",
+    kafka: "VoterSet.hasOverlappingMajority, KIP-853",
+    messages: &[],
+    check: Check::State(check),
+};
+
+/// The voters in `one` but not in `other`, compared by node id and directory id.
+fn difference<'a>(one: &'a VoterSet, other: &VoterSet) -> Vec<&'a Voter> {
+    let is_in = |voter: &Voter| {
+        let mut others = other.voters.iter();
+        others.any(|o| o.id == voter.id && o.directory == voter.directory)
+    };
+    one.voters.iter().filter(|voter| !is_in(voter)).collect()
+}
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    // Intermediate voter sets may be in the missing records.
+    if context.missing_records.is_some() {
+        return;
+    }
+    for pair in context.image().quorum().voter_history().windows(2) {
+        let [before, after] = pair else { continue };
+        let (gone, new) = (difference(before, after), difference(after, before));
+        if gone.len() <= 1 && new.len() <= 1 {
+            continue;
+        }
+        let time = context.format_time(after.record);
+        for (voters, detail) in [(gone, "removed"), (new, "added")] {
+            for voter in voters {
+                let detail = format!("{detail} {time}, with directory {}", voter.directory);
+                violations.add(&Id::Voter(voter.id.0), after.record, detail);
+            }
+        }
+    }
+}

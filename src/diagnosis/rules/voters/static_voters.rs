@@ -1,0 +1,72 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::base::text::join_and;
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::image::KRAFT_VERSION;
+use crate::model::Id;
+use crate::predict::upgrade::VoterSource;
+use std::collections::BTreeSet;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "static-voters", severity: Severity::Warning },
+    title: "Static voters that are not the voters of the quorum",
+    summary: Summary::Counted([
+        "mismatch between controller.quorum.voters and the log",
+        "mismatches between controller.quorum.voters and the log",
+    ]),
+    meaning: "With kraft.version 1 the voters are in the log, and Raft ignores controller.quorum.voters. The \
+              controller still requires a registration for each id in it when it decides on an upgrade: one that is \
+              gone blocks every upgrade. In a static quorum nodes with different voter lists can elect two leaders. \
+              Only checked with --server-properties or --voters.",
+    advice: "In a dynamic quorum take controller.quorum.voters out of the files, and set \
+             controller.quorum.bootstrap.servers. In a static one give every node the same \
+             controller.quorum.voters: bootstrap servers alone give it no voters.",
+    kafka: "QuorumFeatures, controller.quorum.voters, IgnoredStaticVoters",
+    messages: &["voter set*is different from the*state file"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let members = context.members();
+    let configured = &members.static_voters;
+    // Without a list the quorum is dynamic, or another rule reports it.
+    if configured.ids.is_empty() || !matches!(configured.source, VoterSource::Named | VoterSource::Config(_)) {
+        return;
+    }
+    let quorum = context.image().quorum();
+    let (voters, record_ref): (Vec<i32>, _) = match (quorum.voters(), quorum.leaders().last()) {
+        (Some(set), _) => (set.voters.iter().map(|v| v.id.0).collect(), set.record),
+        (None, Some(last)) => (last.voters.iter().map(|id| id.0).collect(), last.record),
+        (None, None) => return,
+    };
+    if let Some((1.., record)) = quorum.kraft_version() {
+        let detail = "the quorum is dynamic, but controller.quorum.voters is still set";
+        violations.add(&Id::Feature(KRAFT_VERSION.into()), record, detail);
+        let fix = "take controller.quorum.voters out of the files, and set controller.quorum.bootstrap.servers";
+        violations.add_fix(Fix::new(fix));
+    }
+    let in_list: BTreeSet<i32> = configured.ids.iter().copied().collect();
+    let voters: BTreeSet<i32> = voters.into_iter().collect();
+    if quorum.voters().is_none() && in_list != voters {
+        violations.set_severity(Severity::Error);
+        violations.set_summary(Summary::Counted(["voter differs between controller.quorum.voters and the log: older releases refuse to start", "voters differ between controller.quorum.voters and the log: older releases refuse to start, and newer ones can elect two leaders"]));
+        let old: Vec<i32> = voters.iter().copied().collect();
+        violations.add_fix(
+            Fix::new(format!("list {} in controller.quorum.voters of every node, and nobody else", join_and(&old)))
+                .when("to go back"),
+        );
+        let change = "stop all controllers, and give every node the same controller.quorum.voters. Delete the file \
+                      quorum-state where it has the old voters, and nothing else. Then start them all";
+        violations.add_fix(Fix::new(change).when("to change the voters"));
+    }
+    let is_registered = |id: &i32| members.controllers.contains_key(id);
+    for id in in_list.difference(&voters) {
+        let detail = match members.checks_controllers() && !is_registered(id) {
+            true => "listed, but neither a voter nor registered: it blocks upgrades",
+            false => "listed, but not a voter",
+        };
+        violations.add(&Id::Voter(*id), record_ref, detail);
+    }
+    for id in voters.difference(&in_list) {
+        violations.add(&Id::Voter(*id), record_ref, "a voter, but not listed");
+    }
+}

@@ -1,0 +1,41 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::{IF_GONE, remove_voters};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::kafka::levels;
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "unregistered-voter", severity: Severity::Warning },
+    title: "Voters that did not register",
+    summary: Summary::Counted(["voter is not registered as a controller", "voters are not registered as controllers"]),
+    meaning: "From metadata.version 3.7-IV0 on every controller registers when it starts. One that has not has been \
+              down since, or cannot reach the active controller. The quorum may have lost a member without anybody \
+              noticing, and in a static quorum upgrades are refused.",
+    advice: "Start the controller, or check its log to see why it does not register. If it will not come back, take \
+             it out of the voters: with kafka-metadata-quorum.sh, or in a static quorum from controller.quorum.voters \
+             in the file of every node.",
+    kafka: "ControllerRegistrationManager, QuorumFeatures",
+    messages: &["has not registered, and may not support this feature"],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let image = context.image();
+    let level = image.features().metadata_version();
+    // A log that has just begun has no registrations yet.
+    let register = level.is_some_and(|(level, _)| level >= levels::CONTROLLERS_REGISTER)
+        && !image.cluster().controllers().is_empty();
+    if image.cluster().brokers().values().all(|broker| broker.fenced)
+        && level.is_some_and(|(_, set)| context.is_recent(set))
+    {
+        violations.set_severity(Severity::Info);
+    }
+    for voter in image.quorum().voter_ids() {
+        if register && !image.cluster().controllers().contains_key(&voter.0) {
+            let record = image.quorum().voters().map(|set| set.record);
+            violations.add(&Id::Voter(voter.0), record, "no registration");
+        }
+    }
+    violations.add_fix(Fix::new("start the controller, or check its log to see why it does not register"));
+    remove_voters(context, violations, IF_GONE);
+}

@@ -1,0 +1,36 @@
+use crate::base::problem::{Fix, RuleCode, Severity};
+use crate::diagnosis::audit::fixes::{IF_GONE, remove_voters};
+use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::model::Id;
+
+pub(crate) const RULE: Rule = Rule {
+    code: RuleCode { id: "voter-kraft-version", severity: Severity::Error },
+    title: "Voters that do not support the finalized kraft.version",
+    summary: Summary::Counted([
+        "voter does not support the finalized kraft.version",
+        "voters do not support the finalized kraft.version",
+    ]),
+    meaning: "The voter set lists which levels of kraft.version each voter supports. One that does not support the \
+              current level cannot read the voter set that it is part of: it stops, and the quorum loses a member.",
+    advice: "Upgrade the controller; when it starts it brings its entry up to date. If it will not come back, remove \
+             it from the voters.",
+    kafka: "VoterSet.supportsVersion, UpdateVoterHandler, KIP-853",
+    messages: &[],
+    check: Check::State(check),
+};
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let quorum = context.image().quorum();
+    let (Some((level, _)), Some(set)) = (quorum.kraft_version(), quorum.voters()) else {
+        return;
+    };
+    for voter in &set.voters {
+        let (min, max) = voter.kraft_version;
+        if !(min..=max).contains(&level) {
+            let detail = format!("kraft.version is {level}, but it supports {min} to {max}");
+            violations.add(&Id::Voter(voter.id.0), set.record, detail);
+        }
+    }
+    violations.add_fix(Fix::new("upgrade the controller; when it starts it brings its entry up to date"));
+    remove_voters(context, violations, IF_GONE);
+}

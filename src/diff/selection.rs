@@ -1,0 +1,199 @@
+//! Selections of objects and fields: the meaning of `--only` and `--ignore`.
+
+use super::{Action, Difference};
+use crate::base::text::edit_distance;
+use crate::model::{FieldChange, Id, Kind, Object, Selector, Subject};
+use std::str::FromStr;
+
+/// One term of a selection.
+#[derive(Clone, Debug, PartialEq)]
+pub enum SelectionTerm {
+    /// `settings`: what an administrator sets. Topics, partitions and their replicas, dynamic and static configs,
+    /// quotas, ACLs, SCRAM credentials and feature levels.
+    Settings,
+    /// `image`: every field of the objects in Kafka's image tree, except the provenance.
+    Image,
+    Objects(Selector),
+    /// A field of any object, or a part of one: `isr`, `features.metadata.version`.
+    Field(String),
+}
+
+fn compared_kinds() -> impl Iterator<Item = Kind> {
+    Kind::ALL.iter().copied().filter(|kind| kind.is_compared())
+}
+
+/// Fails for a term that can match nothing in any cluster.
+impl FromStr for SelectionTerm {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        match text {
+            "" => return Err("a value is empty".to_owned()),
+            "settings" => return Ok(Self::Settings),
+            "image" => return Ok(Self::Image),
+            _ => {}
+        }
+        match text.parse::<Selector>().map_err(|error| error.to_string())? {
+            // Elsewhere a bare word is a topic name, but here it is a field name.
+            Selector::Named(Kind::Topic, name) if *name == *text => {}
+            query if compared_kinds().any(|kind| query.can_match(kind)) => return Ok(Self::Objects(query)),
+            _ => return Err(format!("{text} has no object of a cluster; `kraftlens help objects` lists them")),
+        }
+        let field = Self::Field(text.to_owned());
+        if compared_kinds().any(|kind| field.can_match(kind)) {
+            return Ok(field);
+        }
+        let kinds = compared_kinds().flat_map(|kind| [kind.name(), kind.plural()]);
+        let fields = compared_kinds().flat_map(Kind::compared_fields).map(|field| field.name);
+        let known = kinds.chain(fields).chain(["settings", "image"]);
+        let nearest = known.filter_map(|known| Some((edit_distance(text, known)?, known))).min();
+        let hint = nearest.map_or_else(String::new, |(_, known)| format!("; did you mean {known}?"));
+        Err(format!("{text} is neither a kind nor a compared field{hint}; a topic is topic:NAME"))
+    }
+}
+
+/// Whether `name` is the field `whole`, or one of its parts.
+fn is_field_or_part(name: &str, parent: &str) -> bool {
+    name.strip_prefix(parent).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '#']))
+}
+
+impl SelectionTerm {
+    fn can_match(&self, kind: Kind) -> bool {
+        match self {
+            Self::Settings => matches!(
+                kind,
+                Kind::Feature
+                    | Kind::Topic
+                    | Kind::Partition
+                    | Kind::Config
+                    | Kind::StaticConfig
+                    | Kind::Quota
+                    | Kind::Acl
+                    | Kind::Scram
+            ),
+            Self::Image => kind.is_in_kafka_tree(),
+            Self::Objects(query) => query.can_match(kind),
+            Self::Field(name) => kind
+                .compared_fields()
+                .any(|field| name == field.name || (field.has_subfields() && is_field_or_part(name, field.name))),
+        }
+    }
+
+    /// Whether the term covers the object itself, which includes its creation and removal.
+    fn covers(&self, about: &Subject<'_>) -> bool {
+        match self {
+            Self::Settings => about.kind.is_some_and(|kind| self.can_match(kind)),
+            Self::Image => about.id.as_ref().is_some_and(Id::is_in_kafka_tree),
+            Self::Objects(query) => query.matches(about),
+            Self::Field(_) => false,
+        }
+    }
+
+    /// Whether the term covers a field of an object. `covers_object` is the result of `covers`.
+    fn covers_field(&self, kind: Kind, field: &FieldChange, covers_object: bool) -> bool {
+        match self {
+            Self::Field(name) => is_field_or_part(&field.name, name),
+            // The controller decides the rest.
+            Self::Settings if kind == Kind::Partition => {
+                matches!(&*field.name, "replicas" | "addingReplicas" | "removingReplicas")
+            }
+            _ => covers_object,
+        }
+    }
+
+    /// Whether the term asks for volatile objects of this kind, and does not just happen to include them.
+    fn explicitly_targets(&self, kind: Kind) -> bool {
+        match self {
+            Self::Objects(Selector::Path(path)) => path.len() > 1 && self.can_match(kind),
+            Self::Objects(query) => query.targets(kind),
+            Self::Settings | Self::Image | Self::Field(_) => false,
+        }
+    }
+}
+
+/// Which objects and fields to include: those that any term of `only` covers and no term of `ignore` does.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Selection {
+    /// Empty means everything.
+    pub only: Vec<SelectionTerm>,
+    pub ignore: Vec<SelectionTerm>,
+    /// Includes values that change on their own: epochs, incarnation ids, the provenance, epoch leaders and ACL ids.
+    /// Without it they are included only if a term of `only` names them.
+    pub include_volatile: bool,
+    /// Compares by name, as for two different clusters, ignoring ids, epochs and addresses.
+    pub by_name: bool,
+}
+
+impl Selection {
+    /// Selects everything a snapshot stores: the whole image, the state from its control records, and static broker
+    /// configs.
+    pub(crate) fn snapshot_contents() -> Self {
+        let kinds = [Kind::Quota, Kind::Scram, Kind::Feature, Kind::Voter, Kind::StaticConfig];
+        let kinds = kinds.into_iter().map(|kind| SelectionTerm::Objects(Selector::Kind(kind)));
+        Self {
+            only: [SelectionTerm::Image].into_iter().chain(kinds).collect(),
+            include_volatile: true,
+            ..Self::default()
+        }
+    }
+
+    /// Whether it has no terms.
+    pub fn is_everything(&self) -> bool {
+        self.only.is_empty() && self.ignore.is_empty()
+    }
+
+    /// Whether it can include anything of an object of this kind.
+    pub fn can_select(&self, kind: Kind) -> bool {
+        (self.only.is_empty() || self.only.iter().any(|term| term.can_match(kind)))
+            && !self.ignore.contains(&SelectionTerm::Objects(Selector::Kind(kind)))
+    }
+
+    /// Whether it includes the object itself. Fields are not considered: see [`Self::selects_field`].
+    pub fn selects(&self, about: &Subject<'_>) -> bool {
+        (self.only.is_empty() || self.only.iter().any(|term| term.covers(about)))
+            && !self.ignore.iter().any(|term| term.covers(about))
+    }
+
+    /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's `replicas`, but not
+    /// its `leader`.
+    pub fn selects_field(&self, about: &Subject<'_>, field: &FieldChange) -> bool {
+        let covers =
+            |term: &SelectionTerm| about.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers(about)));
+        (self.only.is_empty() || self.only.iter().any(covers)) && !self.ignore.iter().any(covers)
+    }
+
+    /// Reduces a difference to its selected parts, or `None` if nothing remains. `object` may be from either state.
+    pub(super) fn narrow(&self, mut difference: Difference, object: &Object<'_>) -> Option<Difference> {
+        let kind = difference.kind();
+        let covers = |term: &SelectionTerm| {
+            [Some(&difference.id), difference.former_id.as_ref()]
+                .into_iter()
+                .flatten()
+                .any(|id| term.covers(&object.subject_as(id.clone())))
+        };
+        let [only, ignore] =
+            [&self.only, &self.ignore].map(|terms| Vec::from_iter(terms.iter().map(|term| (term, covers(term)))));
+        let volatile = self.include_volatile
+            || only.contains(&(&SelectionTerm::Image, true))
+            || (kind.is_volatile() && only.iter().any(|(term, covers)| *covers && term.explicitly_targets(kind)));
+        // An object that comes or goes is one change, whichever of its fields are selected.
+        let is_added_or_removed = difference.action != Action::Changed;
+        if (!volatile && (kind.is_volatile() || difference.action == Action::Renumbered))
+            || (is_added_or_removed && ignore.iter().any(|(_, covers)| *covers))
+        {
+            return None;
+        }
+        difference.fields.retain(|field| {
+            let covers = |(term, covers): &(&SelectionTerm, bool)| term.covers_field(kind, field, *covers);
+            let is_named = || {
+                only.iter()
+                    .any(|(term, _)| matches!(term, SelectionTerm::Field(name) if is_field_or_part(&field.name, name)))
+            };
+            (only.is_empty() || only.iter().any(covers))
+                && (volatile || !field.is_volatile || is_named())
+                && !ignore.iter().any(covers)
+        });
+        let is_selected = only.is_empty() || only.iter().any(|(_, covers)| *covers);
+        ((is_added_or_removed && is_selected) || !difference.fields.is_empty()).then_some(difference)
+    }
+}

@@ -1,0 +1,100 @@
+//! A state as sorted lines, one fact each, for version control.
+
+use super::pairs::is_unset_kraft_version;
+use super::{Action, Difference, Selection};
+use crate::base::text::escape;
+use crate::image::Image;
+use crate::model::{
+    FieldChange, Id, Kind, Object, Value, ValueFormat, ValueWriter, WriteValue as _, diff_fields, find_data_in_image,
+    ids_in_image,
+};
+use rayon::prelude::*;
+
+/// Passes the selected facts of `image` to `write`, some complete lines at a time, sorted by their bytes.
+///
+/// A line is `OBJECT FIELD=VALUE`, or only `OBJECT` if none of its selected fields has a value. Since ACLs are compared
+/// by content, an ACL is one line with all its fields. Two images give the same lines exactly when [`diff`](super::diff)
+/// with this selection finds no difference, except in secrets that are masked.
+///
+/// # Errors
+/// Stops at the first error from `write` and returns it.
+pub fn write_state_lines<E>(
+    image: &Image,
+    selection: &Selection,
+    reveal: bool,
+    write: &mut dyn FnMut(&str) -> Result<(), E>,
+) -> Result<(), E> {
+    /// Objects per round.
+    const OBJECTS_PER_ROUND: usize = 1 << 12;
+    let mut kinds: Vec<Kind> =
+        Kind::ALL.iter().copied().filter(|kind| kind.is_compared() && selection.can_select(*kind)).collect();
+    kinds.sort_by_key(|kind| kind.name());
+    for kind in kinds {
+        // Labels have no spaces or control characters, so their order is that of their lines.
+        let mut objects: Vec<(Box<str>, Id)> =
+            ids_in_image(image, kind).into_par_iter().map(|id| (label(image, &id).into(), id)).collect();
+        objects.par_sort_unstable();
+        let mut runs = objects.chunk_by(|(a, _), (b, _)| a == b).peekable();
+        while runs.peek().is_some() {
+            let round: Vec<_> = runs.by_ref().take(OBJECTS_PER_ROUND).collect();
+            let text = round.into_par_iter().map(|run| {
+                let objects = run.iter().filter_map(|(label, id)| object_lines(image, label, id, selection, reveal));
+                let mut lines: Vec<String> = objects.flatten().collect();
+                lines.sort_unstable();
+                lines.into_iter().map(|line| line + "\n").collect::<String>()
+            });
+            write(&text.collect::<String>())?;
+        }
+    }
+    Ok(())
+}
+
+fn label(image: &Image, id: &Id) -> String {
+    let label = match (id, find_data_in_image(image, id)) {
+        (Id::Acl(_), Some(part)) => {
+            let acl = Object::new(image.log(), id.clone(), part);
+            let text = |field| acl.get(field).as_ref().and_then(Value::as_text).unwrap_or_default().to_owned();
+            format!("acl:{}:{}", text("resourceType").to_lowercase(), text("resourceName"))
+        }
+        _ => id.notation(id.topic_name(image)),
+    };
+    escape(&label).replace(' ', "\\x20")
+}
+
+fn object_lines(image: &Image, label: &str, id: &Id, selection: &Selection, reveal: bool) -> Option<Vec<String>> {
+    let part = find_data_in_image(image, id).filter(|part| !is_unset_kraft_version(id, Some(*part)))?;
+    let object = Object::new(image.log(), id.clone(), part);
+    let fields = || diff_fields(id.kind(), None, Some(&object));
+    let added = Difference {
+        id: id.clone(),
+        former_id: None,
+        topic: None,
+        action: Action::Added,
+        before_record: None,
+        after_record: None,
+        fields: fields(),
+    };
+    let selected = selection.narrow(added, &object)?.fields;
+    let fact = |field: &FieldChange| {
+        // The lists of a partition are never null, and most are empty.
+        let is_unset = |value: &&Value| **value == Value::Null || (id.kind() == Kind::Partition && value.is_empty());
+        let value = field.after.as_ref().filter(|value| !is_unset(value))?;
+        let mut fact = format!(" {}=", escape(&field.name));
+        value.put(&mut ValueWriter::new(&mut fact, ValueFormat::Plain, reveal));
+        Some(fact)
+    };
+    let facts: Vec<String> = match id {
+        Id::Acl(_) => {
+            vec![fields().iter().filter(|field| !field.name.starts_with("resource")).filter_map(fact).collect()]
+        }
+        Id::Topic(_) if id.topic_name(image).is_some() => {
+            selected.iter().filter(|field| field.name != "name").filter_map(fact).collect()
+        }
+        _ => selected.iter().filter_map(fact).collect(),
+    };
+    Some(if facts.is_empty() {
+        vec![label.to_owned()]
+    } else {
+        facts.iter().map(|fact| format!("{label}{fact}")).collect()
+    })
+}

@@ -1,0 +1,247 @@
+//! Checks that each epoch begins with a leader change, and that `quorum-state` and `leader-epoch-checkpoint` agree with
+//! the log.
+
+use crate::base::error::Location;
+use crate::base::ids::{Epoch, NodeId, Offset};
+use crate::base::problem::{Circumstance, Code, Defect, Defects, Severity};
+use crate::image::State;
+use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
+use crate::record::{self, ControlRecord, LeaderChangeMessage};
+
+/// Checks the epochs of a log and the files that record them.
+pub fn check_epochs(state: &State) -> Defects {
+    let log = state.image().log();
+    let (mut epochs, mut defects) = (EpochTracker::default(), Defects::default());
+    for file in log.segments() {
+        for batch in log.file_batches(file) {
+            epochs.add_batch(&batch, &mut defects);
+        }
+    }
+    epochs.check_side_files(state, &mut defects);
+    defects
+}
+
+/// Tracks the epochs across segments.
+#[derive(Debug, Default)]
+struct EpochTracker {
+    epoch: Option<Epoch>,
+    highest: Option<Epoch>,
+    leader: Option<NodeId>,
+    /// The expected next offset, if the previous batch is trusted.
+    next: Option<Offset>,
+    /// The start offset of each epoch, unless records are missing right before it.
+    starts: Vec<(Epoch, Offset)>,
+}
+
+impl EpochTracker {
+    /// Processes the next batch of the log.
+    // Kafka: LeaderState appends the LeaderChangeMessage before anything else of its epoch.
+    fn add_batch(&mut self, batch: &Batch<'_>, defects: &mut Defects) {
+        if !batch.is_trusted() {
+            self.next = None;
+            return;
+        }
+        let header = batch.header();
+        let (base, epoch) = (header.base_offset, header.epoch);
+        // Only a new highest epoch counts. A decrease is reported elsewhere.
+        let is_epoch_start = match self.highest {
+            None => base == Offset(0),
+            Some(before) => epoch > before && self.next == Some(base),
+        };
+        let is_same_epoch = self.epoch == Some(epoch);
+        let leader = leader_change(batch);
+        match leader {
+            // Kafka: up to 3.5 the first leader could write its bootstrap records first (KAFKA-15345).
+            None if is_epoch_start && base > Offset(0) => {
+                let message = format!("epoch {epoch} begins without a leader change record");
+                defects.push(
+                    Defect::new(Code::LeaderChangeMismatch, batch.location(), message)
+                        .values("a leader change", "another record")
+                        .kafka("does not look for it at start"),
+                );
+            }
+            Some(leader) if is_same_epoch && (self.leader.is_some() || self.starts.len() > 1) => {
+                self.report_second_leader_change(batch, leader, defects);
+            }
+            _ => {}
+        }
+        if is_epoch_start && !is_same_epoch {
+            self.starts.push((epoch, base));
+        }
+        self.leader = if is_same_epoch { leader.or(self.leader) } else { leader };
+        self.epoch = Some(epoch);
+        self.highest = self.highest.max(self.epoch);
+        self.next = Some(header.last_offset().plus(1));
+    }
+
+    fn report_second_leader_change(&self, batch: &Batch<'_>, leader: NodeId, defects: &mut Defects) {
+        let epoch = batch.header().epoch;
+        let defect = match self.leader {
+            Some(before) if before != leader => Defect::new(
+                Code::LeaderChangeMismatch,
+                batch.location(),
+                format!("epoch {epoch} has a second leader, {leader}, after {before}"),
+            )
+            .values(before.0.to_string(), leader.0.to_string())
+            .severity(Severity::Error),
+            _ => Defect::new(
+                Code::LeaderChangeMismatch,
+                batch.location(),
+                format!("a leader change inside epoch {epoch}, which has begun already"),
+            ),
+        };
+        defects.push(defect.kafka("does not look for it at start"));
+    }
+
+    /// Compares `leader-epoch-checkpoint` and `quorum-state` with the log.
+    fn check_side_files(&self, state: &State, defects: &mut Defects) {
+        let log = state.image().log();
+        if let Some(file) = &log.side_files().leader_epochs {
+            self.check_leader_epochs(file, log, defects);
+        }
+        if let Some(file) = &log.side_files().quorum_state {
+            self.check_quorum_state(file, state, defects);
+        }
+    }
+
+    // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
+    // to a leader that has not written yet.
+    fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
+        let start = log
+            .segments()
+            .first()
+            .and_then(|segment| log.batch(segment.batches().start))
+            .map(|batch| batch.header().base_offset);
+        let (Some(start), Some(end)) = (start, log.log_end()) else {
+            return;
+        };
+        let mut wrong = Vec::new();
+        let first = file.entries.first().map_or(start, |entry| entry.1);
+        for &(epoch, offset) in &file.entries {
+            // Entries past the end of the log are reported separately.
+            if offset < start || offset >= end {
+                continue;
+            }
+            if let Some(batch) = log.batch_at_offset(offset) {
+                let found = batch.header();
+                // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
+                if found.epoch != epoch || (found.base_offset != offset && offset != first) {
+                    wrong.push(format!(
+                        "epoch {epoch} from offset {offset}, but the log has epoch {} there, in a batch from {}",
+                        found.epoch, found.base_offset
+                    ));
+                }
+            }
+        }
+        let last = file.entries.last().map(|entry| entry.0);
+        let mut missing = 0u64;
+        for start in &self.starts {
+            if file.entries.contains(start) || start.1 < first {
+            } else if last.is_none_or(|last| start.0 > last) {
+                missing = missing.saturating_add(1);
+            } else {
+                wrong.push(format!("no epoch {} from offset {}, but the log has it", start.0, start.1));
+            }
+        }
+        let defect = |message: String| {
+            Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message)
+                .kafka("rebuilds the entries from the log at start")
+        };
+        if let Some(first) = wrong.first() {
+            let more = match wrong.len() {
+                1 => String::new(),
+                n => format!(" ({} more like it)", n.saturating_sub(1)),
+            };
+            defects.push(defect(format!("leader-epoch-checkpoint says: {first}{more}")).kafka("keeps the entries"));
+        }
+        if missing > 0 {
+            let last = match missing {
+                1 => "the last epoch".to_owned(),
+                n => format!("the last {n} epochs"),
+            };
+            let message = format!("leader-epoch-checkpoint does not have {last} of the log yet");
+            defects.push(defect(message).severity(Severity::Info).kafka("adds what is missing at start"));
+        }
+    }
+
+    // Kafka: QuorumState.initialize takes the log's epoch when it is later than that of the file.
+    fn check_quorum_state(&self, file: &QuorumState, state: &State, defects: &mut Defects) {
+        let image = state.image();
+        let log = image.log();
+        let defect = |message: String| Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message);
+        if let Some(epoch) = self.epoch.filter(|epoch| *epoch > file.leader_epoch) {
+            let message =
+                format!("quorum-state has epoch {}, but the log has reached epoch {epoch}", file.leader_epoch);
+            defects.push(
+                defect(message)
+                    .values(format!("at least {epoch}"), file.leader_epoch.0.to_string())
+                    .kafka("takes the epoch of the log, and forgets the vote"),
+            );
+        }
+        if let Some(leader) = image.quorum().leader_of(file.leader_epoch) {
+            let location = crate::image::record_location(log, leader.record);
+            if file.leader_id.0 >= 0 && file.leader_id != leader.leader {
+                let message = format!(
+                    "quorum-state names {} as the leader of epoch {}, but the log names {}",
+                    file.leader_id, leader.epoch, leader.leader
+                );
+                defects.push(
+                    defect(message)
+                        .values(leader.leader.0.to_string(), file.leader_id.0.to_string())
+                        .conflicts_with(location.clone(), format!("leader change to {}", leader.leader))
+                        .kafka("does not compare them: one epoch then has two leaders"),
+                );
+            }
+            let sorted = |ids: &[NodeId]| {
+                let mut ids = ids.to_vec();
+                ids.sort();
+                ids
+            };
+            if let Some(voters) = &file.current_voters
+                && !voters.is_empty()
+                && sorted(voters) != sorted(&leader.voters)
+            {
+                let message =
+                    format!("quorum-state lists different voters than the leader of epoch {} had", leader.epoch);
+                defects.push(
+                    defect(message)
+                        .values(join_ids(&leader.voters), join_ids(voters))
+                        .conflicts_with(location, "the leader change with its voters")
+                        .kafka("uses controller.quorum.voters of each node")
+                        .circumstance(Circumstance::VotersDiffer),
+                );
+            }
+        }
+        // Kafka: ReplicaKey. Only voters of a dynamic quorum have directory ids.
+        let kraft = image.quorum().kraft_version().map_or(0, |(level, _)| level);
+        if let Some(id) = file.voted_directory_id.filter(|_| kraft == 0) {
+            let message = format!(
+                "quorum-state has a vote for {} with directory id {id}, which only dynamic quorums use, but the log \
+                 says that kraft.version is 0",
+                file.voted_id
+            );
+            defects.push(defect(message).severity(Severity::Info));
+        }
+    }
+}
+
+fn join_ids(ids: &[NodeId]) -> String {
+    let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
+    ids.join(", ")
+}
+
+/// The new leader, if the batch starts with a leader change.
+fn leader_change(batch: &Batch<'_>) -> Option<NodeId> {
+    if !batch.header().is_control() {
+        return None;
+    }
+    let first = batch.records().next()?.ok()?;
+    let key = first.key()?;
+    if record::control_type(key) != Ok(LeaderChangeMessage::TYPE) {
+        return None;
+    }
+    match record::read_control(key, first.value()?) {
+        Ok(ControlRecord::LeaderChange(change)) => Some(NodeId(change.leader_id)),
+        _ => None,
+    }
+}

@@ -1,0 +1,111 @@
+//! Checks of a metadata directory that a replay does not make: record frames, snapshots against the log, epochs against
+//! the small files, and whatever Kafka never loads.
+//!
+//! Nothing here affects the state, which `image` builds.
+
+#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
+
+mod epochs;
+mod records;
+mod snapshot;
+mod snapshot_content;
+
+pub use epochs::check_epochs;
+pub use snapshot_content::check_snapshot;
+
+use crate::base::error::Location;
+use crate::base::problem::{Code, Defect, Defects, Severity};
+use crate::image::State;
+use crate::log::{Log, LogFile, LogOptions};
+use std::path::Path;
+use std::sync::Arc;
+
+/// Checks what Kafka reads at a start, as far as a replay has not. This is quick.
+pub fn check_loaded(log: &Log) -> Defects {
+    let mut defects = records::check_frames(log);
+    if let Some(file) = log.snapshot() {
+        snapshot::check_structure(file, log, &mut defects);
+        snapshot::check_against_log(file, log, &mut defects);
+    }
+    defects.extend(check_unfinished_snapshot(log));
+    // Opening does not report an empty log, because a new log is empty too.
+    let is_empty = log.batch_count() == 0 && log.defects().max_severity() <= Some(Severity::Info);
+    if let Some(file) = log.files().first().filter(|_| is_empty) {
+        let location = Location::file(Arc::clone(file.path()));
+        defects.push(Defect::new(Code::EmptyLog, location, "no record in any file: no controller has led yet"));
+    }
+    defects
+}
+
+/// Kafka loads the newest snapshot even if it has no footer, and then stops at any damage in it.
+fn check_unfinished_snapshot(log: &Log) -> Defects {
+    use Code::{CrcMismatch, NoFooter, NoHeader, NotABatch, UnsupportedMagic, ZeroTail};
+    let unfinished = log.defects().stored().iter().filter(|defect| defect.code == NoFooter);
+    let newest = unfinished.filter_map(|defect| defect.location.file.as_ref()).max();
+    let Some(path) = newest.filter(|path| log.snapshot().is_none_or(|used| used.path() < *path)) else {
+        return Defects::default();
+    };
+    let mut defects = check_snapshot_file(path, log);
+    defects.retain_codes(|code| matches!(code, CrcMismatch | NoHeader | NotABatch | UnsupportedMagic | ZeroTail));
+    defects.without(log.defects())
+}
+
+/// The size in bytes of all that [`check_every_record`] reads.
+pub fn total_size(log: &Log) -> u64 {
+    let unused = unused_snapshots(log).filter_map(|path| log.storage().size(path));
+    log.files().iter().map(LogFile::size).chain(unused).fold(0, u64::saturating_add)
+}
+
+fn unused_snapshots(log: &Log) -> impl Iterator<Item = &Arc<Path>> {
+    log.snapshot_paths().filter(|path| log.snapshot().is_none_or(|used| used.path() != *path))
+}
+
+/// Decodes every record, including those of older snapshots and of the log before the newest one. Kafka loads none of
+/// these, so nothing here is worse than a warning.
+pub fn check_every_record(log: &Log) -> Defects {
+    let mut defects = records::check_records(log);
+    // Damage that made a snapshot unusable was reported when the log was opened.
+    let is_reported = |path: &Path| {
+        log.defects()
+            .stored()
+            .iter()
+            .any(|defect| defect.location.file.as_deref() == Some(path) && defect.severity > Severity::Info)
+    };
+    for path in unused_snapshots(log).filter(|path| !is_reported(path)) {
+        defects.extend(check_unused_snapshot(path, log));
+    }
+    defects.edit(|defect| defect.severity = defect.severity.min(Severity::Warning));
+    defects
+}
+
+fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
+    let snapshot = match Log::open(path, &LogOptions { at: None, ..log.options().clone() }) {
+        Ok(snapshot) => Arc::new(snapshot),
+        Err(error) => {
+            let unreadable = || {
+                let summary = format!("the file cannot be read: {error}");
+                Defect::new(Code::UnreadableFile, Location::file(Arc::clone(path)), summary)
+            };
+            return Defects::from_iter([error.denied().map_or_else(unreadable, |denied| Defect::denied(path, denied))]);
+        }
+    };
+    let mut defects = State::read(Arc::clone(&snapshot)).defects().clone();
+    // The snapshot shares its small files with the log.
+    defects.retain(|defect| defect.location.file.as_ref() == Some(path) && defect.code.is_damage());
+    defects.extend(records::check_records(&snapshot));
+    for file in snapshot.files() {
+        snapshot::check_structure(file, &snapshot, &mut defects);
+        snapshot::check_against_log(file, log, &mut defects);
+    }
+    defects
+}
+
+fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
+    let mut defects = check_snapshot_file(path, log);
+    defects.edit(|defect| {
+        defect.summary = format!("in an older snapshot, {}", defect.summary);
+        (defect.effect, defect.kafka) = (None, Some("does not load this file".to_owned()));
+        defect.circumstance = Some(crate::base::problem::Circumstance::UnusedSnapshot);
+    });
+    defects
+}

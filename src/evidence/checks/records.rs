@@ -1,0 +1,175 @@
+//! Walks the batches and records of a file, and reports what a replay skips or does not look for.
+
+use crate::base::error::Location;
+use crate::base::problem::{Code, Defect, Defects};
+use crate::image::{DecodedRecord, parse_error_defect, unknown_tags_defect};
+use crate::log::{Batch, Log, LogFile, Record};
+use crate::record::schema::Schemas;
+use crate::record::{self, Frame, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, SpanSink};
+use rayon::prelude::*;
+use std::sync::Arc;
+
+/// Calls `check` for every trusted batch, on all cores. The defects are in the order of the log.
+fn for_each_batch(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + Sync) -> Defects {
+    let batches = (0..log.batch_count()).into_par_iter().with_min_len(64).filter_map(|index| log.batch(index));
+    let parts = batches.filter(Batch::is_trusted).fold(Defects::default, |mut defects, batch| {
+        check(&batch, &mut defects);
+        defects
+    });
+    parts.reduce(Defects::default, |mut all, more| {
+        all.extend(more);
+        all
+    })
+}
+
+/// Checks the frames of the records that Kafka replays from the log.
+pub(super) fn check_frames(log: &Log) -> Defects {
+    for_each_batch(log, |batch, defects| {
+        if is_replayed(batch, log) {
+            check_frame(batch, defects);
+        }
+    })
+}
+
+fn is_replayed(batch: &Batch<'_>, log: &Log) -> bool {
+    !batch.in_snapshot() && batch.header().next_offset() > log.apply_from()
+}
+
+fn check_frame(batch: &Batch<'_>, defects: &mut Defects) {
+    for (index, record) in (0i64..).zip(batch.records()) {
+        // Framing and decompression errors are reported when the state is read.
+        let Ok(record) = record else { return };
+        batch.check_record(index, &record, defects);
+    }
+    batch.check_offset_span(defects);
+}
+
+/// Decodes every record, and checks the frames that [`check_frames`] leaves out.
+pub(super) fn check_records(log: &Log) -> Defects {
+    for_each_batch(log, |batch, defects| {
+        if !is_replayed(batch, log) {
+            check_frame(batch, defects);
+        }
+        for record in batch.records().filter_map(Result::ok) {
+            if batch.header().is_control() {
+                check_control_record(batch, &record, defects);
+            } else {
+                check_data_record(log, batch, &record, defects);
+            }
+        }
+    })
+}
+
+fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
+    let value = record.value().unwrap_or_default();
+    // Defects in replayed records are already reported.
+    let is_reported = batch.in_snapshot() || record.offset() >= log.apply_from();
+    if !log.has_only_built_in_schemas() {
+        let decoded = DecodedRecord::decode(log, record);
+        if !matches!(decoded, DecodedRecord::Typed(_) | DecodedRecord::Undecodable(_)) {
+            // Kafka's encoding of this record is unknown.
+            let defect = decoded.defect(|| batch.record_location(record));
+            if let Some(defect) = defect.filter(|_| !is_reported) {
+                defects.push(defect);
+            }
+            return;
+        }
+    }
+    let mut strings = InvalidUtf8(None);
+    let parsed = record::read_with(value, &mut strings);
+    match &parsed {
+        Ok(parsed) => {
+            let name = type_name(parsed.frame.api_key);
+            if parsed.unknown_tags > 0 && !is_reported {
+                let location = batch.record_location(record);
+                defects.push(unknown_tags_defect(location, name, parsed.unknown_tags));
+            }
+            if batch.in_snapshot() && !belongs_in_snapshot(parsed.frame.api_key) {
+                report_misplaced(batch, record, &format!("{name} in a snapshot; Kafka writes none there"), defects);
+            }
+        }
+        Err(unread) if !is_reported => {
+            defects.push(parse_error_defect(batch.record_location(record), unread));
+        }
+        Err(_) => {}
+    }
+    if strings.0.is_some() {
+        let api_key = Frame::parse(value).map_or(-1, |frame| frame.api_key);
+        strings.report(type_name(api_key), || batch.record_location(record), defects);
+    }
+}
+
+// Kafka: RecordsIterator throws on control records that Raft does not write; ControlRecordType treats every key
+// version as 0.
+fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
+    let key = record.key().unwrap_or_default();
+    let mut strings = InvalidUtf8(None);
+    let Ok(parsed) = record::read_control_with(key, record.value().unwrap_or_default(), &mut strings) else {
+        return;
+    };
+    let location = || batch.record_location(record);
+    if !parsed.leftover.is_empty() {
+        let message =
+            format!("a control record of type {} with {} bytes after its end", parsed.type_id, parsed.leftover.len());
+        defects.push(
+            Defect::new(Code::LeftoverBytes, location(), message)
+                .values("0", parsed.leftover.len().to_string())
+                .kafka("ignores them"),
+        );
+    }
+    strings.report("control record", location, defects);
+    let kind = parsed.type_id;
+    let snapshot = matches!(kind, SnapshotHeaderRecord::TYPE | SnapshotFooterRecord::TYPE);
+    if !batch.in_snapshot() && snapshot {
+        report_misplaced(batch, record, "a snapshot header or footer in the log", defects);
+    }
+    if batch.in_snapshot() && kind == LeaderChangeMessage::TYPE {
+        report_misplaced(batch, record, "a leader change in a snapshot", defects);
+    }
+}
+
+fn report_misplaced(batch: &Batch<'_>, record: &Record<'_>, message: &str, defects: &mut Defects) {
+    defects.push(Defect::new(Code::MisplacedRecord, batch.record_location(record), message));
+}
+
+/// Which records a snapshot holds: those that set something, not those that change or remove it.
+// Kafka: MetadataImage.write; ZkMigrationStateRecord until 3.9.
+fn belongs_in_snapshot(api_key: i16) -> bool {
+    // Transaction records are reported separately.
+    matches!(api_key, 0 | 2..=4 | 10..=12 | 14 | 15 | 18 | 21 | 23..=25 | 26 | 27)
+}
+
+fn type_name(api_key: i16) -> &'static str {
+    Schemas::builtin().metadata(api_key).map_or("record", |schema| schema.name())
+}
+
+/// The position of the first string in a record that is not UTF-8.
+struct InvalidUtf8(Option<usize>);
+
+impl SpanSink for InvalidUtf8 {
+    const CHECKS_UTF8: bool = true;
+
+    fn field(&mut self, _: &'static str, _: usize, _: usize) {}
+
+    fn unknown_tag(&mut self, _: u32, _: usize, _: usize) {}
+
+    fn invalid_utf8(&mut self, position: usize) {
+        self.0.get_or_insert(position);
+    }
+}
+
+impl InvalidUtf8 {
+    fn report(&self, name: &str, location: impl Fn() -> Location, defects: &mut Defects) {
+        if let Some(position) = self.0 {
+            let message = format!("{name} with a string that is not UTF-8, at byte {position} of its value");
+            defects.push(
+                Defect::new(Code::BadUtf8, location(), message)
+                    .kafka("reads it with replacement characters, and keeps them in later snapshots"),
+            );
+        }
+    }
+}
+
+pub(super) fn file_location(file: &LogFile) -> Location {
+    Location::file(Arc::clone(file.path()))
+}

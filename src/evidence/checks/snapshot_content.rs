@@ -1,0 +1,117 @@
+//! Compares the state that a node loads from its newest snapshot with the one that a replay of its log gives.
+//!
+//! If they differ, nodes that start from the snapshot diverge from nodes that replay the log. Kafka never compares the
+//! two.
+
+use crate::base::error::Location;
+use crate::base::problem::{Circumstance, Code, Defect, Defects, Severity};
+use crate::diff::{Action, Difference, Selection, diff};
+use crate::image::{Records, State};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs;
+use crate::model::{FieldChange, Id, Value};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+/// Reports each object that differs between `replayed`, read from an earlier base, and `loaded`, read from the newest
+/// snapshot. Nothing if they end at different offsets: the log then does not reach the snapshot.
+pub fn check_snapshot(replayed: &State, loaded: &State) -> Defects {
+    let mut defects = Defects::default();
+    let has_same_end = replayed.image().provenance().offset == loaded.image().provenance().offset;
+    if let Some(snapshot) = loaded.image().log().snapshot().filter(|_| has_same_end) {
+        let (limits, location) = (SnapshotWriterLimits::new(replayed), Location::file(Arc::clone(snapshot.path())));
+        let Ok(()) = diff(replayed, loaded, &Selection::snapshot_contents(), &mut |difference: Difference| {
+            defects.push(defect(&difference, limits.explain(&difference), replayed, location.clone()));
+            Ok::<_, Infallible>(())
+        });
+    }
+    defects
+}
+
+/// Models what Kafka's snapshot writer cannot represent at a state's feature levels.
+// Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord.
+struct SnapshotWriterLimits<'a> {
+    records: Records<'a>,
+    level: i16,
+    has_elr: bool,
+}
+
+impl<'a> SnapshotWriterLimits<'a> {
+    fn new(state: &'a State) -> Self {
+        let features = state.image().features();
+        Self {
+            records: state.image().records(),
+            level: features.metadata_version().map_or(1, |(level, _)| level),
+            has_elr: features.level("eligible.leader.replicas.version") > 0,
+        }
+    }
+
+    /// Returns the explanation if the difference is expected.
+    fn explain(&self, difference: &Difference) -> Option<String> {
+        let is_removed = difference.action == Action::Removed;
+        let only = |names: &[&str]| {
+            difference.action == Action::Changed && difference.fields.iter().all(|field| names.contains(&&*field.name))
+        };
+        let below = |level: i16, what: &str| {
+            (self.level < level).then(|| {
+                format!("a snapshot at metadata.version {} cannot hold {what}; that needs {level}", self.level)
+            })
+        };
+        match &difference.id {
+            Id::Partition(..) if !self.has_elr && only(&["elr", "lastKnownElr"]) => {
+                Some("Kafka's writer leaves ELR out while the feature is off".into())
+            }
+            Id::Partition(..) if only(&["directories"]) => below(17, "directories of replicas"),
+            Id::Broker(_) if only(&["logDirs"]) => below(17, "log directories of brokers"),
+            Id::Broker(_) if only(&["cordonedLogDirs"]) => below(30, "cordoned directories"),
+            Id::Broker(_) if only(&["isMigratingZkBroker"]) => below(8, "that a broker migrates from ZooKeeper"),
+            Id::Config(resource, key)
+                if is_removed && !configs::survives_replay(ConfigResourceType(resource.kind), key) =>
+            {
+                Some("Kafka 4.2 and later drop keys that they do not know when they load a log".into())
+            }
+            _ if is_removed => {
+                let first = self.records.first_level(difference.before_record?)?;
+                below(first.level, first.description)
+            }
+            _ => None,
+        }
+    }
+}
+
+fn defect(difference: &Difference, cause: Option<String>, replayed: &State, location: Location) -> Defect {
+    let (name, object) =
+        (location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display(), difference.describe());
+    let summary = match difference.action {
+        Action::Added => format!("{name} has {object}, which the log does not have"),
+        Action::Removed => format!("{name} lacks {object}, which the log has"),
+        Action::Recreated | Action::Renumbered => format!("{name} has another id for {object} than the log"),
+        Action::Changed => format!("{name} has another value for {object} than the log"),
+    };
+    let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));
+    let mut defect = Defect::new(Code::SnapshotDiffers, location.clone(), summary);
+    if difference.action == Action::Changed {
+        let side = |pick: fn(&FieldChange) -> &Option<Value>| {
+            let all = difference.fields.iter().map(|field| {
+                let text = pick(field).as_ref().map_or_else(|| "absent".to_owned(), Value::inline);
+                format!("{} {text}", field.name)
+            });
+            all.collect::<Vec<_>>().join(", ")
+        };
+        defect = defect.values(side(|field| &field.before), side(|field| &field.after));
+    }
+    if let Some(origin) = difference.before_record.and_then(|record| replayed.image().log().origin(record)) {
+        let other = Location::file(origin.file).with_position(origin.position).with_offset(origin.offset);
+        defect = defect.conflicts_with(other, "the record of the log that last set it");
+    }
+    let is_volatile = difference.action == Action::Changed && difference.fields.iter().all(|field| field.is_volatile);
+    match difference.id {
+        _ if cause.is_some() || is_volatile => defect.severity(Severity::Info),
+        Id::Controller(_) if difference.action == Action::Removed => defect
+            .severity(Severity::Warning)
+            .kafka("starts without the registration; each controller registers again when it starts")
+            .circumstance(Circumstance::ControllerDropped),
+        _ => defect
+            .kafka("starts from the snapshot without a warning, and treats the partitions of missing topics as strays"),
+    }
+}

@@ -1,0 +1,194 @@
+//! Groups nodes by cluster. The records decide, and cluster.id is only a fallback: ids get copied from web pages,
+//! reused when a cluster is reformatted, and written in different forms.
+
+use super::cluster::split_histories;
+use super::fork::are_clones;
+use super::overlap::overlap;
+use super::{Cluster, Node};
+use crate::base::ids::{NodeId, Offset};
+use crate::evidence::log_dirs::registered_dirs;
+use crate::model::analysis::admin_endpoints;
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Two clusters with the same cluster.id, as indexes into the list of clusters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct IdCollision {
+    /// The one whose log begins first or, if they share a beginning, ends first.
+    pub older: usize,
+    /// The other.
+    pub newer: usize,
+    /// How they are related.
+    pub relation: Relation,
+    /// The last offset that they have in common.
+    pub last_common: Option<Offset>,
+}
+
+/// How two clusters with the same cluster.id are related.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Relation {
+    /// One ended before the other began.
+    Replaced,
+    /// One ended before the other began, on the same single node: it was reformatted.
+    FormattedAgain,
+    /// They share a beginning: one continued from a copy of the other.
+    Cloned,
+    /// Unrelated: the id was used twice.
+    Strangers,
+}
+
+type NodeGroup = Vec<Arc<Node>>;
+
+/// Normalizes a cluster.id: some installations of 3.7 wrote `Some(id)`.
+pub(super) fn normalize_id(id: &str) -> Option<&str> {
+    let id = id.trim();
+    let id = id.strip_prefix("Some(").and_then(|id| id.strip_suffix(')')).unwrap_or(id);
+    (!id.is_empty()).then_some(id)
+}
+
+fn cluster_id(node: &Node) -> Option<&str> {
+    normalize_id(node.cluster_id()?)
+}
+
+/// Groups nodes by cluster. Clusters with an id come first, and the nodes of each are sorted by id and path.
+pub(super) fn group(mut nodes: NodeGroup) -> Vec<NodeGroup> {
+    if nodes.len() < 2 {
+        return nodes.into_iter().map(|node| vec![node]).collect();
+    }
+    // Empty disks come last, when the clusters that they might belong to are known.
+    nodes.sort_by_key(|node| (cluster_id(node).is_none(), !node.has_records()));
+    let mut groups: Vec<NodeGroup> = Vec::new();
+    for node in nodes {
+        let named = groups.iter().filter(|group| group.iter().any(|other| cluster_id(other).is_some())).count();
+        let verdicts = groups.iter().map(|group| group.iter().find_map(|other| shares_records(&node, other)));
+        let verdicts: Vec<Option<bool>> = verdicts.collect();
+        let by_id = || {
+            let shares_id = |group: &NodeGroup| group.iter().any(|other| cluster_id(other) == cluster_id(&node));
+            let matches = |group: &NodeGroup| shares_id(group) || cluster_id(&node).is_none() && named <= 1;
+            groups.iter().zip(&verdicts).position(|(group, verdict)| verdict.is_none() && matches(group))
+        };
+        match verdicts.iter().position(|verdict| *verdict == Some(true)).or_else(by_id) {
+            Some(index) => groups[index].push(node),
+            None => groups.push(vec![node]),
+        }
+    }
+    let mut groups: Vec<NodeGroup> = groups.into_iter().flat_map(split_clones).collect();
+    for index in (0..groups.len()).rev() {
+        let nodes = groups.remove(index);
+        match groups.iter_mut().find(|cluster| is_missing_nodes(cluster, &nodes)) {
+            Some(cluster) => cluster.extend(nodes),
+            None => groups.insert(index, nodes),
+        }
+    }
+    for group in &mut groups {
+        group.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
+    }
+    groups.sort_by_cached_key(|group| {
+        let id = group.iter().find_map(|node| cluster_id(node)).map(str::to_owned);
+        (id.is_none(), id, group[0].path().to_owned())
+    });
+    groups
+}
+
+/// Whether the records of two nodes show one cluster or two. `None` if they have no offset in common.
+fn shares_records(one: &Node, other: &Node) -> Option<bool> {
+    let shared = overlap(&one.log, &other.log);
+    let ids = cluster_id(one).zip(cluster_id(other));
+    let diverge = shared.difference.is_some() || shared.harmless_difference.is_some();
+    match shared.difference {
+        // Different ids alone may be a wrong meta.properties. If the logs also diverge, these are two clusters.
+        _ if diverge && ids.is_some_and(|(one, other)| one != other) => Some(false),
+        _ if shared.common_records > 0 => Some(true),
+        // Nodes of one quorum may each have continued alone from the start.
+        Some(difference) if difference.offset == Offset(0) => {
+            let times = one.time_span().zip(other.time_span());
+            let is_apart = times.is_some_and(|((from, to), (since, until))| to < since || until < from);
+            Some(!is_apart && first_voters(one) == first_voters(other))
+        }
+        _ => None,
+    }
+}
+
+fn first_voters(node: &Node) -> BTreeSet<NodeId> {
+    let first = node.state().image().quorum().leaders().first();
+    first.map_or_else(BTreeSet::new, |leader| leader.voters.iter().copied().collect())
+}
+
+/// Splits off histories that were started from a copy, and have been a cluster of their own since.
+fn split_clones(nodes: NodeGroup) -> Vec<NodeGroup> {
+    let mut clusters: Vec<Vec<NodeGroup>> = Vec::new();
+    for history in split_histories(&nodes).0 {
+        let history: NodeGroup = history.into_iter().map(|index| Arc::clone(&nodes[index])).collect();
+        match clusters.iter_mut().find(|cluster| !cluster.iter().any(|other| are_clones(other, &history))) {
+            Some(cluster) => cluster.push(history),
+            None => clusters.push(vec![history]),
+        }
+    }
+    clusters.into_iter().map(|cluster| cluster.concat()).collect()
+}
+
+/// Whether `cluster` is waiting for exactly these nodes, although their records or their cluster.id say otherwise. That
+/// is how a node looks that was formatted again.
+fn is_missing_nodes(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
+    let Some(newest) = cluster.iter().filter(|node| !node.voter_ids().is_empty()).max_by_key(|node| node.log_end())
+    else {
+        return false;
+    };
+    let image = newest.state().image();
+    nodes.iter().all(|node| {
+        let Some(id) = node.id().filter(|_| !node.uses_zookeeper()) else { return false };
+        let is_absent = cluster.iter().all(|other| other.id().is_some_and(|other| other != id));
+        let is_missing_voter = is_absent && newest.voter_ids().contains(&id);
+        if node.has_records() {
+            let own = admin_endpoints(node.state().image()).controllers;
+            let has_same_addresses = !own.is_empty() && own == admin_endpoints(image).controllers;
+            return is_missing_voter && (cluster_id(node) == cluster_id(newest) || has_same_addresses);
+        }
+        let is_registered = node.directory_id().is_some_and(|dir| registered_dirs(image, id.0).contains(&dir));
+        let is_same_quorum = newest.has_records() || node.voter_ids() == newest.voter_ids();
+        node.damage_counts().0 == 0 && (is_registered || is_missing_voter && is_same_quorum)
+    })
+}
+
+/// Finds the clusters that share an id, or a beginning.
+pub(super) fn find_collisions(clusters: &[Cluster]) -> Vec<IdCollision> {
+    let pairs = (0..clusters.len()).flat_map(|one| (one + 1..clusters.len()).map(move |other| (one, other)));
+    pairs.filter_map(|(one, other)| find_collision((one, &clusters[one]), (other, &clusters[other]))).collect()
+}
+
+fn find_collision((index, one): (usize, &Cluster), (other_index, other): (usize, &Cluster)) -> Option<IdCollision> {
+    let id = one.id().and_then(normalize_id);
+    if id != other.id().and_then(normalize_id) {
+        return None;
+    }
+    let time_span = |cluster: &Cluster| {
+        let times = cluster.nodes.iter().filter_map(|node| node.time_span());
+        times.reduce(|all, own| (all.0.min(own.0), all.1.max(own.1)))
+    };
+    let ids = |cluster: &Cluster| cluster.nodes.iter().filter_map(|node| node.id()).collect::<BTreeSet<_>>();
+    let (time_span, other_time_span) = (time_span(one)?, time_span(other)?);
+    let last_common = overlap(&one.best_node().log, &other.best_node().log).last_common.map(|(offset, _)| offset);
+    if id.is_none() && last_common.is_none() {
+        return None;
+    }
+    let is_first =
+        if last_common.is_some() { time_span.1 <= other_time_span.1 } else { time_span.0 <= other_time_span.0 };
+    let (older, newer) = if is_first { (index, other_index) } else { (other_index, index) };
+    let has_ended = if is_first { time_span.1 < other_time_span.0 } else { other_time_span.1 < time_span.0 };
+    let (ids, other_ids) = (ids(one), ids(other));
+    let relation = if last_common.is_some() {
+        Relation::Cloned
+    } else if !has_ended || ids.is_disjoint(&other_ids) {
+        Relation::Strangers
+    } else if ids == other_ids && ids.len() == 1 {
+        Relation::FormattedAgain
+    } else {
+        Relation::Replaced
+    };
+    Some(IdCollision { older, newer, relation, last_common })
+}

@@ -1,0 +1,315 @@
+//! Log activity over time: records by type, snapshots, elections, and nodes that keep re-registering.
+//!
+//! Reads only segments and needs no image: a snapshot shows the result of growth, not its rate.
+
+#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
+
+mod buckets;
+mod node_exit;
+mod registrations;
+mod shutdown;
+
+pub use buckets::{RecordType, TimeBucket};
+pub use node_exit::{NodeExit, has_broker_files, has_clean_shutdown_file};
+pub use registrations::{Flapping, NodeProcess, NodeRegistrations, NodeRole, Registration};
+pub use shutdown::{BrokerDeparture, Shutdown, Stop, stopped_majority};
+
+use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
+use crate::image::{DecodedRecord, TypeTally};
+use crate::log::{Batch, FileKind, Log};
+use crate::record::{self, ControlRecord, Frame, MetadataRecord, NoOpRecord};
+use buckets::{TimeBuckets, add_tallies, tally_batch};
+use registrations::RegistrationCollector;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// Statistics over time for the valid batches of all segments.
+///
+/// Times are the leaders' batch timestamps. Each batch's size on disk, including its header, is divided among its
+/// records in proportion to their lengths, so the sizes per type add up to the total.
+#[derive(Clone, Debug)]
+pub struct LogActivity {
+    /// The first and the last batch, by offset.
+    pub span: Option<LogSpan>,
+    pub batch_count: u64,
+    /// Record counts and bytes on disk, by type.
+    pub types: BTreeMap<RecordType, TypeTally>,
+    /// The length of a step, in milliseconds.
+    pub bucket_ms: i64,
+    /// At most 21 steps from the first batch to the last, including empty ones.
+    pub buckets: Vec<TimeBucket>,
+    /// Periods without writes, see [`Silence`].
+    pub silences: Vec<Silence>,
+    /// Elections, in the order of the log.
+    pub elections: Vec<LeaderElection>,
+    /// The directory's snapshots by end offset, excluding the one from `format`.
+    pub snapshots: Vec<SnapshotInfo>,
+    /// Brokers and controllers that registered, by role and id.
+    pub registrations: Vec<NodeRegistrations>,
+    /// The size of the first batch, which precedes the measured period.
+    first_bytes: u64,
+}
+
+/// From the first batch to the last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LogSpan {
+    /// The first offset.
+    pub first: Offset,
+    /// The last offset.
+    pub last: Offset,
+    /// The earliest time of a batch.
+    pub from: Timestamp,
+    /// The latest time of a batch.
+    pub to: Timestamp,
+}
+
+/// A period without an active controller, which would write a NoOp record every half second when idle.
+///
+/// Detected only in logs with NoOp records, as at least a minute without a batch. If such pauses are common, it must
+/// also be ten times the average interval.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Silence {
+    /// The last offset before it.
+    pub after: Offset,
+    /// The latest batch time before it.
+    pub from: Timestamp,
+    /// The time of the next batch.
+    pub to: Timestamp,
+}
+
+/// A leader began an epoch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LeaderElection {
+    pub epoch: Epoch,
+    pub leader: NodeId,
+    /// The offset of the LeaderChangeMessage.
+    pub offset: Offset,
+    /// When it was written.
+    pub time: Timestamp,
+    /// When the last metadata record of the epoch was written. `None` if the leader never became the active controller.
+    pub active_until: Option<Timestamp>,
+}
+
+/// A snapshot of the directory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SnapshotInfo {
+    /// The offset after the last record in it.
+    pub end: Offset,
+    /// The epoch of that record.
+    pub epoch: Epoch,
+    pub bytes: u64,
+    /// When that record was written, if it is still in the log.
+    pub time: Option<Timestamp>,
+}
+
+impl LogActivity {
+    const MIN_SILENCE_MS: i64 = 60_000;
+    const UNUSUAL_GAP_FACTOR: i64 = 10;
+    const DAY_MS: i128 = 86_400_000;
+
+    /// Collects the statistics up to the offset or time at which the log was opened.
+    pub fn from_log(log: &Log) -> Self {
+        let valid_batches = || {
+            log.batches().filter(|batch| {
+                let base = batch.header().base_offset;
+                !batch.in_snapshot() && batch.is_applicable() && log.includes_offset(base)
+            })
+        };
+        let span = span(valid_batches());
+        let mut buckets = TimeBuckets::new(span);
+        let mut activity = Self {
+            span,
+            batch_count: 0,
+            types: BTreeMap::new(),
+            bucket_ms: buckets.length(),
+            buckets: Vec::new(),
+            silences: Vec::new(),
+            elections: Vec::new(),
+            snapshots: snapshots(log),
+            registrations: Vec::new(),
+            first_bytes: 0,
+        };
+        let mut collector = RegistrationCollector::default();
+        let mut before: Option<(Offset, Timestamp)> = None;
+        for batch in valid_batches() {
+            let header = batch.header();
+            let (last, time) = (header.last_offset(), header.max_timestamp);
+            match before {
+                None => activity.first_bytes = header.length.into(),
+                Some((after, from)) if time.0.saturating_sub(from.0) >= Self::MIN_SILENCE_MS => {
+                    activity.silences.push(Silence { after, from, to: time });
+                }
+                Some(_) => {}
+            }
+            // A new leader's clock may be behind the previous leader's.
+            let latest = before.map_or(time, |(_, latest)| latest.max(time));
+            before = Some((last, latest));
+            activity.batch_count = activity.batch_count.saturating_add(1);
+            let shares = tally_batch(&batch);
+            add_tallies(&mut activity.types, &shares);
+            if let Some(bucket) = buckets.bucket_at(time) {
+                bucket.batch_count = bucket.batch_count.saturating_add(1);
+                add_tallies(&mut bucket.types, &shares);
+            }
+            activity.scan_batch(&batch, &mut collector);
+        }
+        let average_gap = activity.elapsed_ms().checked_div(i64::try_from(activity.batch_count).unwrap_or(0));
+        let unusual_gap = average_gap.unwrap_or(0).saturating_mul(Self::UNUSUAL_GAP_FACTOR);
+        // One very long pause raises the average, and must not hide the shorter ones.
+        let are_rare = (activity.silences.len() as u64).saturating_mul(10) <= activity.batch_count;
+        let is_long = |s: &Silence| are_rare || s.to.0.saturating_sub(s.from.0) >= unusual_gap;
+        let has_no_ops = activity.no_ops().records > 0;
+        activity.silences.retain(|silence| has_no_ops && is_long(silence));
+        activity.buckets = buckets.finish();
+        activity.registrations = collector.finish();
+        activity
+    }
+
+    /// Collects the elections and registrations in a batch.
+    fn scan_batch(&mut self, batch: &Batch<'_>, collector: &mut RegistrationCollector) {
+        let header = batch.header();
+        if let Some(election) = self.elections.last_mut().filter(|e| e.epoch == header.epoch && !header.is_control()) {
+            election.active_until = Some(header.max_timestamp);
+        }
+        for record in batch.records().map_while(Result::ok) {
+            let value = record.value().unwrap_or_default();
+            if header.is_control() {
+                let read = record::read_control(record.key().unwrap_or_default(), value);
+                if let Ok(ControlRecord::LeaderChange(change)) = read {
+                    self.elections.push(LeaderElection {
+                        epoch: header.epoch,
+                        leader: NodeId(change.leader_id),
+                        offset: record.offset(),
+                        time: record.timestamp(),
+                        active_until: None,
+                    });
+                }
+                continue;
+            }
+            // Decode only registrations.
+            if !Frame::parse(value).is_ok_and(|frame| collector.wants(frame.api_key)) {
+                continue;
+            }
+            let decoded = DecodedRecord::decode(batch.log(), &record);
+            match decoded.record() {
+                Some(MetadataRecord::RegisterBroker(r)) => {
+                    let host = r.end_points.iter().next().map(|e| e.host);
+                    let node = (NodeRole::Broker, r.broker_id);
+                    collector.add(node, &record, r.incarnation_id, host);
+                }
+                Some(MetadataRecord::RegisterController(r)) => {
+                    let host = r.end_points.iter().next().map(|e| e.host);
+                    let node = (NodeRole::Controller, r.controller_id);
+                    collector.add(node, &record, r.incarnation_id, host);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// The total size of the batches on disk.
+    pub fn bytes(&self) -> u64 {
+        TypeTally::sum_of(&self.types).bytes
+    }
+
+    /// Records of all types.
+    pub fn record_count(&self) -> u64 {
+        TypeTally::sum_of(&self.types).records
+    }
+
+    /// NoOp records: what an active controller writes when nothing happens.
+    pub fn no_ops(&self) -> TypeTally {
+        let kind = RecordType::Metadata(NoOpRecord::API_KEY);
+        self.types.get(&kind).copied().unwrap_or_default()
+    }
+
+    /// Milliseconds from the first batch to the last.
+    fn elapsed_ms(&self) -> i64 {
+        self.span.map_or(0, |span| span.to.0.saturating_sub(span.from.0))
+    }
+
+    /// Milliseconds from the first batch to the last, without the silences.
+    pub fn active_ms(&self) -> i64 {
+        self.span.map_or(0, |span| self.uptime_ms(span.from, span.to))
+    }
+
+    /// Milliseconds that the cluster ran between two times.
+    pub fn uptime_ms(&self, from: Timestamp, to: Timestamp) -> i64 {
+        let silent = self.silences.iter().map(|s| s.to.min(to).0.saturating_sub(s.from.max(from).0).max(0));
+        silent.fold(to.0.saturating_sub(from.0), i64::saturating_sub).max(0)
+    }
+
+    /// The average growth in bytes per day, excluding silences. `None` for less than a minute of activity, which may be
+    /// just a startup.
+    pub fn bytes_per_day(&self) -> Option<u64> {
+        let active_ms = i128::from(self.active_ms());
+        let bytes = i128::from(self.bytes().saturating_sub(self.first_bytes));
+        if active_ms < 60_000 {
+            return None;
+        }
+        u64::try_from(bytes.saturating_mul(Self::DAY_MS).checked_div(active_ms)?).ok()
+    }
+
+    /// The elections at the end of the log whose winners wrote nothing else, although a leader writes NoOp records as
+    /// soon as a majority has fetched its leader change. Empty in a cluster that does not write them.
+    pub fn failed_elections(&self) -> &[LeaderElection] {
+        /// More batches than a new leader writes before its first NoOp record.
+        const MAX_STARTUP_BATCHES: usize = 4;
+        if self.no_ops().records == 0
+            && self.batch_count > self.elections.len().saturating_add(MAX_STARTUP_BATCHES) as u64
+        {
+            return &[];
+        }
+        self.elections.rsplit(|election| election.active_until.is_some()).next().unwrap_or_default()
+    }
+
+    /// The nodes that keep re-registering.
+    pub fn flapping_nodes(&self) -> impl Iterator<Item = (&NodeRegistrations, Flapping)> {
+        let all = self.registrations.iter();
+        all.filter_map(|node| Some((node, node.flapping()?)))
+    }
+}
+
+fn span<'a>(batches: impl Iterator<Item = Batch<'a>>) -> Option<LogSpan> {
+    let to_item = |batch: &Batch<'_>| {
+        let header = batch.header();
+        LogSpan {
+            first: header.base_offset,
+            last: header.last_offset(),
+            from: header.max_timestamp,
+            to: header.max_timestamp,
+        }
+    };
+    batches.map(|batch| to_item(&batch)).reduce(|all, one| LogSpan {
+        first: all.first,
+        last: one.last,
+        from: all.from.min(one.from),
+        to: all.to.max(one.to),
+    })
+}
+
+fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
+    let used = log.snapshot().map(|file| &**file.path());
+    let others = log.ignored_files().iter().map(|file| &*file.path);
+    let to_item = |path: &Path| {
+        let name = path.file_name()?.to_string_lossy();
+        let kind = FileKind::from_name(&name).filter(|_| name.ends_with(".checkpoint"))?;
+        let FileKind::Snapshot { end, epoch } = kind else {
+            return None;
+        };
+        let last = end.plus(-1);
+        let time = || {
+            let batch = log.batch_at_offset(last)?;
+            Some(batch.header().max_timestamp)
+        };
+        (!kind.is_bootstrap() && log.includes_offset(last)).then(|| SnapshotInfo {
+            end,
+            epoch,
+            bytes: log.storage().size(path).unwrap_or(0),
+            time: time(),
+        })
+    };
+    let mut all: Vec<_> = used.into_iter().chain(others).filter_map(to_item).collect();
+    all.sort_by_key(|snapshot| (snapshot.end, snapshot.epoch));
+    all
+}

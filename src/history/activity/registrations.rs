@@ -1,0 +1,138 @@
+//! Tracks node registrations and detects flapping.
+
+use crate::base::ids::{Offset, Timestamp, Uuid};
+use crate::base::text::named;
+use crate::log::Record;
+use crate::record::{RegisterBrokerRecord, RegisterControllerRecord, Text};
+use std::collections::BTreeMap;
+
+named! {
+    /// What a node registered as.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum NodeRole {
+        /// By a RegisterBrokerRecord.
+        Broker = "broker",
+        /// By a RegisterControllerRecord.
+        Controller = "controller",
+    }
+}
+
+/// The registrations of one node in the log.
+#[derive(Clone, Debug)]
+pub struct NodeRegistrations {
+    pub role: NodeRole,
+    /// `node.id`.
+    pub id: i32,
+    /// In log order; never empty.
+    pub registrations: Vec<Registration>,
+    /// The processes that registered, in order of first appearance.
+    pub processes: Vec<NodeProcess>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Registration {
+    pub offset: Offset,
+    /// When it was written.
+    pub time: Timestamp,
+    /// An index into [`NodeRegistrations::processes`].
+    pub process_index: usize,
+}
+
+/// One run of a node. Each start generates a new incarnation id.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeProcess {
+    pub incarnation: Uuid,
+    /// The host of the first endpoint of its first registration. Raw.
+    pub host: Option<String>,
+    /// How often it registered.
+    pub registration_count: u64,
+}
+
+/// A node that keeps re-registering, or whose id several processes use in turn.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Flapping {
+    /// How often another process took over. One process may register several times, as brokers of 3.7 do.
+    pub restarts: u64,
+    pub first: Registration,
+    pub last: Registration,
+    /// How often an earlier process registered again after another one, which means that they share a node id.
+    pub reappearances: u64,
+}
+
+impl Flapping {
+    /// Restarts per minute; `None` if no time passed.
+    pub fn restarts_per_minute(&self) -> Option<f64> {
+        let elapsed_ms = self.last.time.0.saturating_sub(self.first.time.0);
+        (elapsed_ms > 0).then(|| self.restarts as f64 * 60_000.0 / elapsed_ms as f64)
+    }
+}
+
+impl NodeRegistrations {
+    /// Registrations at most ten minutes apart form a run. Restarts for an upgrade or config change cause only short
+    /// runs.
+    const MAX_RUN_GAP_MS: i64 = 600_000;
+    /// The number of restarts in a run that counts as flapping.
+    const MIN_FLAPPING_RESTARTS: u64 = 5;
+
+    /// The longest abnormal run of registrations; `None` for a healthy node.
+    pub fn flapping(&self) -> Option<Flapping> {
+        let near = |a: &Registration, b: &Registration| b.time.0.saturating_sub(a.time.0) <= Self::MAX_RUN_GAP_MS;
+        let runs = self.registrations.chunk_by(near).map(summarize_run);
+        let run = runs
+            .flatten()
+            .filter(|run| run.restarts >= Self::MIN_FLAPPING_RESTARTS || run.reappearances > 0)
+            .max_by_key(|run| (run.restarts, std::cmp::Reverse(run.first.offset)));
+        // Processes may alternate hours apart.
+        run.or_else(|| summarize_run(&self.registrations).filter(|all| all.reappearances > 0))
+    }
+}
+
+fn summarize_run(registrations: &[Registration]) -> Option<Flapping> {
+    let (first, last) = registrations.first().zip(registrations.last())?;
+    let mut seen = std::collections::BTreeSet::new();
+    let turns = || registrations.chunk_by(|a, b| a.process_index == b.process_index).filter_map(<[_]>::first);
+    let reappearances = turns().filter(|turn| !seen.insert(turn.process_index)).count() as u64;
+    Some(Flapping { restarts: turns().skip(1).count() as u64, first: *first, last: *last, reappearances })
+}
+
+/// Collects registrations.
+#[derive(Default)]
+pub(super) struct RegistrationCollector(BTreeMap<(NodeRole, i32), (NodeRegistrations, BTreeMap<Uuid, usize>)>);
+
+impl RegistrationCollector {
+    pub(super) fn wants(&self, api_key: i16) -> bool {
+        [RegisterBrokerRecord::API_KEY, RegisterControllerRecord::API_KEY].contains(&api_key)
+    }
+
+    pub(super) fn add(
+        &mut self,
+        (role, id): (NodeRole, i32),
+        record: &Record<'_>,
+        incarnation: Uuid,
+        host: Option<Text<'_>>,
+    ) {
+        let empty = || NodeRegistrations { role, id, registrations: Vec::new(), processes: Vec::new() };
+        let node = self.0.entry((role, id));
+        let (node, process_indexes) = node.or_insert_with(|| (empty(), BTreeMap::new()));
+        let process = *process_indexes.entry(incarnation).or_insert_with(|| {
+            node.processes.push(NodeProcess {
+                incarnation,
+                host: host.map(|host| host.to_str().into_owned()),
+                registration_count: 0,
+            });
+            node.processes.len().saturating_sub(1)
+        });
+        if let Some(process) = node.processes.get_mut(process) {
+            process.registration_count = process.registration_count.saturating_add(1);
+        }
+        node.registrations.push(Registration {
+            offset: record.offset(),
+            time: record.timestamp(),
+            process_index: process,
+        });
+    }
+
+    pub(super) fn finish(self) -> Vec<NodeRegistrations> {
+        self.0.into_values().map(|(node, _)| node).collect()
+    }
+}

@@ -1,0 +1,469 @@
+//! How a log ends: whether its brokers were stopped, or had just been started.
+
+use super::{NodeExit, has_clean_shutdown_file};
+use crate::base::ids::{Offset, Timestamp};
+use crate::image::{DecodedRecord, Image};
+use crate::kafka::levels;
+use crate::log::{Batch, Log};
+use crate::record::{
+    BrokerRegistrationChangeRecord, FenceBrokerRecord, Frame, MetadataRecord, NoOpRecord, PartitionChangeRecord,
+    RegisterBrokerRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
+};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A run of brokers leaving at the end of a log, with none coming back up afterwards.
+///
+/// A shutdown writes nearly the same records as an outage: brokers are fenced and partitions lose their leaders.
+/// [`Shutdown::stopped_cluster`] tells them apart. The run begins after the last event that implies a
+/// running cluster: a broker that crashed while others served, one that registered, or one that was unregistered after
+/// leaving.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Shutdown {
+    /// The index of its first batch in the log.
+    pub first_batch: usize,
+    /// The base offset of that batch.
+    pub start_offset: Offset,
+    /// The offset at which the last broker left, or the first one registered again.
+    pub offset: Offset,
+    /// When that was written.
+    pub time: Timestamp,
+    /// The brokers that left, by id.
+    pub brokers: BTreeMap<i32, BrokerDeparture>,
+    /// Milliseconds that the log continued after the last one had left.
+    pub trailing_ms: i64,
+    /// Whether partition leaders were elected later, which shows that a controller and some brokers kept running.
+    pub has_later_elections: bool,
+    /// The election with which the controllers came back after the last broker had left.
+    pub restart: Option<(Offset, Timestamp)>,
+    /// Like `after`, but including the records past the requested moment.
+    total_trailing_ms: i64,
+}
+
+/// How a cluster was stopped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Stop {
+    /// Every broker did a controlled shutdown.
+    Clean,
+    /// The broker of this node began to shut down, and was killed or copied before it had closed its logs.
+    Unfinished,
+    /// A broker led no partition, so its records are the same whether it was stopped or killed.
+    Unknown,
+}
+
+/// How a broker leaves.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct BrokerDeparture {
+    /// Whether it had entered controlled shutdown.
+    pub is_controlled: bool,
+    /// It has registered again since, but does not serve clients yet.
+    pub is_restarting: bool,
+}
+
+/// A broker lifecycle event or partition election.
+#[derive(Clone, Copy)]
+enum BrokerEvent {
+    ShutdownStarted(i32),
+    Fenced {
+        id: i32,
+        /// Whether it had entered controlled shutdown.
+        is_controlled: bool,
+    },
+    Registered(i32),
+    Unregistered {
+        id: i32,
+        /// Whether it had left shortly before.
+        had_left: bool,
+    },
+    /// A broker was unfenced.
+    Unfenced,
+    /// A partition got a leader.
+    LeaderElected,
+}
+
+/// An event and its position in the log.
+struct PositionedEvent {
+    event: BrokerEvent,
+    /// The index of its batch.
+    batch_index: usize,
+    offset: Offset,
+    time: Timestamp,
+    /// Milliseconds that the log continued after it, excluding time without an active controller.
+    trailing_ms: i64,
+}
+
+impl Shutdown {
+    /// The maximum gap between brokers leaving in one shutdown: 5 minutes.
+    const MAX_DEPARTURE_GAP_MS: i64 = 300_000;
+    /// Brokers that are killed together are fenced within a minute.
+    const MAX_KILL_GAP_MS: i64 = 60_000;
+    /// A controller elects leaders at once when it fences a broker.
+    const MAX_FAILOVER_MS: i64 = 10_000;
+    /// A minute without a record means that no controller was active.
+    const MIN_SILENCE_MS: i64 = 60_000;
+    /// The controller of a combined node stops within a minute of its broker.
+    pub const MAX_NODE_STOP_MS: i64 = 60_000;
+    /// How many batches to search backwards: about half a day of an idle cluster.
+    const MAX_SCANNED_BATCHES: usize = 100_000;
+
+    /// Detects a shutdown at the end of a log.
+    pub fn detect(log: &Log) -> Option<Self> {
+        let LogTail { recent_events, elected, restart } = read_tail(log);
+        let mut run: Option<Self> = None;
+        // The last controlled shutdown, the last killed broker, and the first registration after them.
+        let (mut last_controlled, mut last_killed, mut first_registered) =
+            (None::<&PositionedEvent>, None::<&PositionedEvent>, None::<&PositionedEvent>);
+        for entry in &recent_events {
+            let is_later =
+                |other: Option<&PositionedEvent>| other.is_some_and(|other| other.batch_index > entry.batch_index);
+            let id = match entry.event {
+                BrokerEvent::Fenced { is_controlled: false, .. }
+                    if is_later(last_controlled)
+                        || last_killed.is_some_and(|last| {
+                            entry.trailing_ms.saturating_sub(last.trailing_ms) > Self::MAX_KILL_GAP_MS
+                        }) =>
+                {
+                    break;
+                }
+                // After a cold start, the first broker may register just before the old sessions of the others expire.
+                BrokerEvent::Registered(id)
+                    if last_controlled.is_none()
+                        && last_killed.is_some_and(|last| {
+                            entry.trailing_ms.saturating_sub(last.trailing_ms) <= Self::MAX_FAILOVER_MS
+                        }) =>
+                {
+                    id
+                }
+                BrokerEvent::Registered(_) | BrokerEvent::Unregistered { had_left: true, .. }
+                    if is_later(last_controlled) || is_later(last_killed) =>
+                {
+                    break;
+                }
+                BrokerEvent::ShutdownStarted(id) | BrokerEvent::Fenced { id, .. } | BrokerEvent::Registered(id) => id,
+                BrokerEvent::Unregistered { .. } | BrokerEvent::Unfenced | BrokerEvent::LeaderElected => continue,
+            };
+            let run = run.get_or_insert_with(|| Self {
+                first_batch: entry.batch_index,
+                start_offset: entry.offset,
+                offset: entry.offset,
+                time: entry.time,
+                brokers: BTreeMap::new(),
+                trailing_ms: entry.trailing_ms,
+                has_later_elections: elected
+                    .is_some_and(|elected| elected.0.saturating_sub(entry.time.0) > Self::MAX_FAILOVER_MS),
+                restart,
+                total_trailing_ms: entry.trailing_ms.saturating_add(millis_after_cutoff(log)),
+            });
+            run.first_batch = match entry.event {
+                BrokerEvent::Fenced { is_controlled: false, .. } => first_fencing_batch(log, entry.batch_index),
+                _ => entry.batch_index,
+            };
+            run.start_offset = log.batch(run.first_batch).map_or(entry.offset, |batch| batch.header().base_offset);
+            let departure = run.brokers.entry(id).or_default();
+            match entry.event {
+                BrokerEvent::ShutdownStarted(_) => {
+                    departure.is_controlled = true;
+                    last_controlled.get_or_insert(entry);
+                }
+                BrokerEvent::Fenced { is_controlled: false, .. } => {
+                    last_killed.get_or_insert(entry);
+                }
+                BrokerEvent::Registered(_) => {
+                    departure.is_restarting = true;
+                    first_registered = Some(entry);
+                }
+                BrokerEvent::Fenced { .. }
+                | BrokerEvent::Unregistered { .. }
+                | BrokerEvent::Unfenced
+                | BrokerEvent::LeaderElected => {}
+            }
+        }
+        let mut run = run?;
+        let left = last_controlled.into_iter().chain(last_killed).max_by_key(|entry| entry.offset);
+        if let Some(last) = first_registered.or(left) {
+            (run.offset, run.time) = (last.offset, last.time);
+        }
+        Some(run)
+    }
+
+    /// Whether a record within the run could have been caused by the shutdown.
+    pub fn explains_record(record: &MetadataRecord<'_>) -> bool {
+        match record {
+            MetadataRecord::RegisterBroker(r) => r.fenced,
+            MetadataRecord::BrokerRegistrationChange(r) => {
+                r.fenced.value() == 1 || r.in_controlled_shutdown.value() == 1
+            }
+            other => matches!(other, MetadataRecord::FenceBroker(_) | MetadataRecord::PartitionChange(_)),
+        }
+    }
+
+    /// Whether it stopped the whole cluster in `before`: no broker is left, or no majority of the voters. If not, the
+    /// brokers that left are down.
+    pub fn stopped_cluster(&self, before: &Image) -> bool {
+        let brokers = before.cluster().brokers();
+        let mut up = brokers.values().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown).peekable();
+        if up.peek().is_none() {
+            return false;
+        }
+        if up.all(|broker| self.brokers.contains_key(&broker.id)) {
+            return self.is_orderly_end(before);
+        }
+        // A registration or election implies an active controller.
+        if self.has_later_elections
+            || self.has_restarted()
+            || self.total_trailing_ms > Self::MAX_NODE_STOP_MS
+            || self.has_crash(before)
+        {
+            return false;
+        }
+        // The last nodes cannot record their own stop, so only their files show whether they ran on.
+        let is_stopped = match NodeExit::detect(before.log()) {
+            NodeExit::Closed => true,
+            NodeExit::Open => self.local_broker(before.log()).is_some(),
+            NodeExit::Unknown => self.is_controlled(),
+        };
+        // A combined node also leaves as a voter, and one that was already down had no vote.
+        let has_left = |id| self.brokers.contains_key(&id) || brokers.get(&id).is_some_and(|broker| broker.fenced);
+        is_stopped && departed_majority(before, has_left).is_some()
+    }
+
+    /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
+    /// before it or, if that is unknown, after it.
+    pub fn is_orderly_end(&self, image: &Image) -> bool {
+        self.is_controlled() || self.total_trailing_ms <= Self::MAX_DEPARTURE_GAP_MS && !self.has_crash(image)
+    }
+
+    /// Whether a broker was fenced while it led partitions. After a cold start that is how the old sessions end.
+    // Kafka: BrokerHeartbeatManager.calculateNextBrokerState skips the controlled shutdown only without leaderships.
+    fn has_crash(&self, image: &Image) -> bool {
+        let level = image.features().metadata_version();
+        if self.has_restarted() || level.is_none_or(|(level, _)| level < levels::CONTROLLED_SHUTDOWN) {
+            return false;
+        }
+        let uncontrolled = self.brokers.iter().filter(|(_, departure)| !departure.is_controlled);
+        let brokers = uncontrolled.filter_map(|(id, _)| image.cluster().brokers().get(id));
+        let (fenced, up): (Vec<_>, Vec<_>) = brokers.filter(|b| !b.in_controlled_shutdown).partition(|b| b.fenced);
+        let up: BTreeSet<i32> = up.iter().map(|broker| broker.id).collect();
+        let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
+        !fenced.is_empty() && image.topics().partition_counts().offline > 0
+            || !up.is_empty() && partitions.any(|partition| up.contains(&partition.leader().0))
+    }
+
+    /// The id of this node, if its broker took part.
+    fn local_broker(&self, log: &Log) -> Option<i32> {
+        let local = log.side_files().meta_properties.as_ref()?.node_id?.0;
+        self.brokers.contains_key(&local).then_some(local)
+    }
+
+    /// How the brokers were stopped, according to the records and the files of this node.
+    pub fn stop_kind(&self, log: &Log) -> Stop {
+        let local = self.local_broker(log);
+        let closed = local.filter(|_| has_clean_shutdown_file(log));
+        if local.is_some() && closed.is_none() && NodeExit::detect(log) == NodeExit::Open {
+            Stop::Unfinished
+        } else if self.brokers.iter().all(|(id, departure)| departure.is_controlled || closed == Some(*id)) {
+            Stop::Clean
+        } else {
+            Stop::Unknown
+        }
+    }
+
+    /// Whether the controllers kept running long after the last broker left.
+    pub fn controllers_kept_running(&self) -> bool {
+        self.trailing_ms > Self::MAX_DEPARTURE_GAP_MS
+    }
+
+    /// Whether it began before the end of the snapshot, so that replay never passes through the state before it.
+    pub fn is_in_snapshot(&self, log: &Log) -> bool {
+        self.start_offset < log.apply_from()
+    }
+
+    /// Whether all brokers did a controlled shutdown.
+    pub fn is_controlled(&self) -> bool {
+        self.brokers.values().all(|broker| broker.is_controlled)
+    }
+
+    /// Whether any broker has registered again.
+    pub fn has_restarted(&self) -> bool {
+        self.brokers.values().any(|broker| broker.is_restarting)
+    }
+}
+
+/// The end of a log.
+struct LogTail {
+    /// The broker events since the last unfencing, newest first, up to a gap of more than `MAX_DEPARTURE_GAP_MS`.
+    recent_events: Vec<PositionedEvent>,
+    /// When a partition got a leader after them.
+    elected: Option<Timestamp>,
+    /// The last election after them that ended a pause.
+    restart: Option<(Offset, Timestamp)>,
+}
+
+fn read_tail(log: &Log) -> LogTail {
+    let (mut recent_events, mut elected, mut restart) = (Vec::new(), None, None);
+    // The following batch, the time to the end of the log, and that time for the most recently visited event.
+    let mut next_batch: Option<Batch<'_>> = None;
+    let (mut elapsed_ms, mut last, mut no_ops) = (0i64, None::<i64>, false);
+    'log: for batch_index in (0..log.batch_count()).rev().take(Shutdown::MAX_SCANNED_BATCHES) {
+        let Some(batch) = log
+            .batch(batch_index)
+            .filter(|batch| batch.is_applicable() && log.includes_offset(batch.header().base_offset))
+        else {
+            continue;
+        };
+        if batch.in_snapshot() {
+            break;
+        }
+        if let Some(later) = next_batch {
+            let gap = later.header().max_timestamp.0.saturating_sub(batch.header().max_timestamp.0).max(0);
+            let silent = gap >= Shutdown::MIN_SILENCE_MS && (no_ops || later.header().epoch > batch.header().epoch);
+            elapsed_ms = elapsed_ms.saturating_add(if silent { 0 } else { gap });
+            if last.is_none() && is_restart(&batch, &later) {
+                restart.get_or_insert((later.header().base_offset, later.header().max_timestamp));
+            }
+        }
+        next_batch = Some(batch);
+        let is_far = last.is_some_and(|last| elapsed_ms.saturating_sub(last) > Shutdown::MAX_DEPARTURE_GAP_MS);
+        if is_far || recent_events.len() > Shutdown::MAX_SCANNED_BATCHES {
+            break;
+        }
+        let time = batch.header().max_timestamp;
+        for (offset, event) in broker_events(&batch, &mut no_ops, last.is_none() && elected.is_none()).into_iter().rev()
+        {
+            match event {
+                BrokerEvent::Unfenced => break 'log,
+                BrokerEvent::LeaderElected => {
+                    elected.get_or_insert(time);
+                    continue;
+                }
+                BrokerEvent::ShutdownStarted(_) | BrokerEvent::Fenced { .. } | BrokerEvent::Registered(_) => {
+                    last = Some(elapsed_ms)
+                }
+                BrokerEvent::Unregistered { .. } => {}
+            }
+            recent_events.push(PositionedEvent { event, batch_index, offset, time, trailing_ms: elapsed_ms });
+        }
+    }
+    // `announced` and `had_left` depend on earlier events, so fill them in oldest first.
+    let (mut shutting_down, mut leaving) = (BTreeSet::new(), BTreeSet::new());
+    for entry in recent_events.iter_mut().rev() {
+        match &mut entry.event {
+            BrokerEvent::ShutdownStarted(id) => {
+                shutting_down.insert(*id);
+                leaving.insert(*id);
+            }
+            BrokerEvent::Fenced { id, is_controlled } => {
+                *is_controlled = shutting_down.contains(id);
+                leaving.insert(*id);
+            }
+            BrokerEvent::Unregistered { id, had_left } => *had_left = leaving.contains(id),
+            BrokerEvent::Registered(_) | BrokerEvent::Unfenced | BrokerEvent::LeaderElected => {}
+        }
+    }
+    LogTail { recent_events, elected, restart }
+}
+
+/// Whether the controllers were off between two adjacent batches. A failover takes only a few seconds.
+fn is_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
+    let (earlier, later) = (earlier.header(), later.header());
+    later.epoch > earlier.epoch
+        && later.max_timestamp.0.saturating_sub(earlier.max_timestamp.0) > Shutdown::MAX_FAILOVER_MS
+}
+
+/// Milliseconds that the controllers ran on after the requested moment, counted until it is more than `MAX_DEPARTURE_GAP_MS`.
+fn millis_after_cutoff(log: &Log) -> i64 {
+    let Some(until) = log.until().filter(|_| log.has_later_records()) else { return 0 };
+    let from = log.split_batches_at(until).0.saturating_sub(1);
+    let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
+    let mut batches = batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot());
+    let Some(mut last) = batches.next() else { return 0 };
+    let (start, mut ahead) = (last.header().max_timestamp.0, 0);
+    for batch in batches {
+        if ahead > Shutdown::MAX_DEPARTURE_GAP_MS || is_restart(&last, &batch) {
+            break;
+        }
+        ahead = batch.header().max_timestamp.0.saturating_sub(start).max(0);
+        last = batch;
+    }
+    ahead
+}
+
+/// The voters that are combined nodes and whose broker is down or leaving, if the others are no majority.
+pub fn stopped_majority(image: &Image) -> Option<Vec<i32>> {
+    let brokers = image.cluster().brokers();
+    departed_majority(image, |id| brokers.get(&id).is_some_and(|broker| broker.fenced || broker.in_controlled_shutdown))
+}
+
+/// The voters that have left, if the others are no majority.
+fn departed_majority(image: &Image, has_left: impl Fn(i32) -> bool) -> Option<Vec<i32>> {
+    let voters = image.quorum().voter_ids();
+    let left: Vec<i32> = voters.iter().map(|voter| voter.0).filter(|id| has_left(*id)).collect();
+    (!voters.is_empty() && left.len() >= voters.len().div_ceil(2)).then_some(left)
+}
+
+/// The index of the first batch of a fencing. The controller writes the partition changes first, in separate batches if
+/// there are many.
+fn first_fencing_batch(log: &Log, last: usize) -> usize {
+    let time = |batch: &Batch<'_>| batch.header().max_timestamp.0;
+    let Some(fenced_at) = log.batch(last).as_ref().map(time) else { return last };
+    let is_part = |batch: &Batch<'_>| {
+        let mut values = batch.records().map_while(Result::ok).filter_map(|record| record.value());
+        let is_change = |value| Frame::parse(value).is_ok_and(|frame| frame.api_key == PartitionChangeRecord::API_KEY);
+        !batch.in_snapshot()
+            && batch.is_applicable()
+            && fenced_at.saturating_sub(time(batch)) <= 1000
+            && values.all(is_change)
+    };
+    let before = (0..last).rev().take(Shutdown::MAX_SCANNED_BATCHES);
+    before.take_while(|batch_index| log.batch(*batch_index).is_some_and(|batch| is_part(&batch))).last().unwrap_or(last)
+}
+
+/// Returns the broker events in a batch, plus partition elections if `elections` is set. Sets `no_ops` if it sees a
+/// NoOp record.
+fn broker_events(batch: &Batch<'_>, no_ops: &mut bool, elections: bool) -> Vec<(Offset, BrokerEvent)> {
+    const BROKER_RECORD_KEYS: [i16; 5] = [
+        RegisterBrokerRecord::API_KEY,
+        UnregisterBrokerRecord::API_KEY,
+        FenceBrokerRecord::API_KEY,
+        UnfenceBrokerRecord::API_KEY,
+        BrokerRegistrationChangeRecord::API_KEY,
+    ];
+    let mut broker_events = Vec::new();
+    if batch.header().is_control() {
+        return broker_events;
+    }
+    for record in
+        batch.records().map_while(Result::ok).take_while(|record| batch.log().includes_offset(record.offset()))
+    {
+        let Ok(frame) = Frame::parse(record.value().unwrap_or_default()) else { continue };
+        *no_ops |= frame.api_key == NoOpRecord::API_KEY;
+        let is_wanted = elections && frame.api_key == PartitionChangeRecord::API_KEY;
+        if !is_wanted && !BROKER_RECORD_KEYS.contains(&frame.api_key) {
+            continue;
+        }
+        let mut add = |event| broker_events.push((record.offset(), event));
+        match DecodedRecord::decode(batch.log(), &record).record() {
+            Some(MetadataRecord::RegisterBroker(r)) if r.fenced => add(BrokerEvent::Registered(r.broker_id)),
+            Some(MetadataRecord::RegisterBroker(_) | MetadataRecord::UnfenceBroker(_)) => add(BrokerEvent::Unfenced),
+            Some(MetadataRecord::UnregisterBroker(r)) => {
+                add(BrokerEvent::Unregistered { id: r.broker_id, had_left: false });
+            }
+            Some(MetadataRecord::FenceBroker(r)) => add(BrokerEvent::Fenced { id: r.id, is_controlled: false }),
+            Some(MetadataRecord::BrokerRegistrationChange(r)) => {
+                if r.in_controlled_shutdown.value() == 1 {
+                    add(BrokerEvent::ShutdownStarted(r.broker_id));
+                }
+                match r.fenced.value() {
+                    1 => add(BrokerEvent::Fenced { id: r.broker_id, is_controlled: false }),
+                    -1 => add(BrokerEvent::Unfenced),
+                    _ => {}
+                }
+            }
+            Some(MetadataRecord::PartitionChange(r)) if r.leader.value() >= 0 => add(BrokerEvent::LeaderElected),
+            _ => {}
+        }
+    }
+    broker_events
+}

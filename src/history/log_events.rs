@@ -1,0 +1,41 @@
+//! Events about the log itself: snapshots and missing offsets.
+
+use super::object_event::{ObjectEvent, ObjectEventKind};
+use crate::base::ids::Offset;
+use crate::base::problem::Code;
+use crate::log::{FileKind, IgnoredFile, Log};
+
+/// Returns events for the snapshots among the ignored `files` and for offsets missing after `after`, sorted by offset.
+pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) -> Vec<ObjectEvent<'a>> {
+    let snapshot = |file: &IgnoredFile| {
+        let name = file.path.file_name()?.to_string_lossy();
+        match FileKind::from_name(&name)? {
+            FileKind::Snapshot { end, epoch } if file.kind == "checkpoint" && end > log.apply_from() => {
+                Some(ObjectEvent::log_event(
+                    ObjectEventKind::Snapshot,
+                    end,
+                    format!("a snapshot was taken here: {end}-{epoch}"),
+                ))
+            }
+            _ => None,
+        }
+    };
+    let missing = missing_offsets(log).filter(|(first, ..)| *first > after).map(|(first, last, code)| {
+        let text = format!("offsets {first} to {last} are missing: what changed there is unknown [{code}]");
+        ObjectEvent::log_event(ObjectEventKind::Missing, first, text)
+    });
+    let mut events: Vec<_> = files.iter().filter_map(snapshot).chain(missing).collect();
+    events.sort_by_key(|note| note.offset);
+    events
+}
+
+/// The inclusive ranges of offsets that should be replayed but cannot, in order, each with the code of its defect.
+pub(super) fn missing_offsets(log: &Log) -> impl Iterator<Item = (Offset, Offset, Code)> {
+    let lost = log.defects().stored().iter().filter_map(|defect| {
+        let (first, last) = defect.lost.as_ref()?.offsets?;
+        (log.includes_offset(first) && last >= log.apply_from()).then_some((first, last, defect.code))
+    });
+    let mut lost: Vec<_> = lost.collect();
+    lost.sort_by_key(|(first, ..)| *first);
+    lost.into_iter()
+}

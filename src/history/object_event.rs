@@ -1,0 +1,112 @@
+//! History events.
+
+use crate::base::ids::{NodeId, Offset, Timestamp};
+use crate::log::Origin;
+use crate::model::{FieldChange, ObjectKey, Subject};
+use crate::record::Text;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ObjectEventKind {
+    /// The object is in the initial snapshot, so it is unknown when it was set.
+    InSnapshot,
+    Created,
+    /// The object was changed, or set to the same value again.
+    Changed,
+    Removed,
+    /// A record that did not apply.
+    Refused,
+    /// A record that was applied, although Kafka's controller would fail on it.
+    AppliedWithWarning,
+    /// A record that was not understood.
+    Undecoded,
+    /// A record in a batch with a bad CRC, or after damage.
+    Untrusted,
+    /// A record of a transaction that was aborted.
+    Aborted,
+    /// A record in a transaction that is still open.
+    Pending,
+    /// A record older than the initial snapshot.
+    BeforeSnapshot,
+    /// A snapshot was taken.
+    Snapshot,
+    /// Offsets are missing: what changed there is unknown.
+    Missing,
+    /// The followed log was truncated, invalidating events from this offset on.
+    Truncated,
+}
+
+impl ObjectEventKind {
+    /// The JSON name and the display text. The text is empty if the note is enough.
+    fn labels(self) -> (&'static str, &'static str) {
+        match self {
+            Self::InSnapshot => ("held", "in the snapshot"),
+            Self::Created => ("created", "created"),
+            Self::Changed => ("changed", "changed"),
+            Self::Removed => ("removed", "removed"),
+            Self::Refused => ("refused", "did not apply"),
+            Self::AppliedWithWarning => ("warning", "applied, but a controller would refuse it"),
+            Self::Undecoded => ("unread", "not understood, did not apply"),
+            Self::Untrusted => ("untrusted", "damaged, did not apply"),
+            Self::Aborted => ("aborted", "aborted, did not apply"),
+            Self::Pending => ("pending", "pending"),
+            Self::BeforeSnapshot => ("earlier", "has a record"),
+            Self::Snapshot => ("snapshot", ""),
+            Self::Missing => ("missing", ""),
+            Self::Truncated => ("cut", ""),
+        }
+    }
+
+    pub fn name(self) -> &'static str {
+        self.labels().0
+    }
+
+    pub fn label(self) -> &'static str {
+        self.labels().1
+    }
+
+    /// Whether the event concerns an object rather than the log.
+    pub fn is_object_event(self) -> bool {
+        !matches!(self, Self::Snapshot | Self::Missing | Self::Truncated)
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct ObjectEvent<'a> {
+    pub kind: ObjectEventKind,
+    /// The affected object.
+    pub about: Subject<'a>,
+    /// The record's schema name, if the event comes from a record.
+    pub record: Option<&'static str>,
+    /// Where that record is.
+    pub origin: Option<Origin>,
+    /// The leader of the record's epoch, if known.
+    pub leader: Option<NodeId>,
+    pub fields: Vec<FieldChange>,
+    /// Additional human-readable detail.
+    pub note: Option<String>,
+    /// The offset of the record, or of what the note is about.
+    pub offset: Offset,
+    pub time: Option<Timestamp>,
+}
+
+impl ObjectEvent<'_> {
+    /// The object that it is about, if its record names one.
+    pub fn key(&self) -> Option<ObjectKey> {
+        Some(ObjectKey::new(self.about.id.as_ref()?, self.about.topic.map(Text::to_str).as_deref()))
+    }
+
+    /// Creates an event about the log itself.
+    pub fn log_event(kind: ObjectEventKind, offset: Offset, note: String) -> Self {
+        Self {
+            kind,
+            about: Subject::default(),
+            record: None,
+            origin: None,
+            leader: None,
+            fields: Vec::new(),
+            note: Some(note),
+            offset,
+            time: None,
+        }
+    }
+}

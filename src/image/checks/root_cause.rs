@@ -1,0 +1,412 @@
+//! Refines defects once reading is complete: which are caused by earlier damage, which Kafka would never reach at
+//! startup, and whether the rest of the log would load without a record.
+
+use crate::base::error::Location;
+use crate::base::ids::{Offset, Position, Uuid};
+use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity};
+use crate::image::{DecodedRecord, Image};
+use crate::log::{Batch, FileKind, Log, Record, Trust};
+use crate::record::{self, MetadataRecord};
+use crate::source::RecordRef;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// Finalizes the defects of one pass.
+pub(crate) fn refine_defects(defects: &mut Defects, image: &Image) {
+    let log = image.log();
+    name_removed_topics(defects, log);
+    link_to_damage(defects, log);
+    mark_unreachable(defects, log);
+    mark_rest_loads(defects, image);
+}
+
+/// For records that refer to a deleted topic, adds the topic's name and the record that removed it.
+fn name_removed_topics(defects: &mut Defects, log: &Log) {
+    let topic = |defect: &Defect| {
+        if defect.code != Code::UnknownTopic || defect.conflict.is_some() {
+            return None;
+        }
+        let record = record_at(log, &defect.location)?;
+        match required_object(MissingObject::Topic, &record)? {
+            ObjectKey::Topic(id) => Some(id),
+            _ => None,
+        }
+    };
+    let wanted: BTreeSet<Uuid> = defects.stored().iter().filter_map(topic).collect();
+    if wanted.is_empty() {
+        return;
+    }
+    let mut names: BTreeMap<Uuid, String> = BTreeMap::new();
+    let mut removals: BTreeMap<Uuid, (Location, Offset)> = BTreeMap::new();
+    for batch in log.batches().filter(Batch::is_applicable) {
+        if batch.header().is_control() {
+            continue;
+        }
+        for record in batch.records().filter_map(Result::ok) {
+            let decoded = DecodedRecord::decode(log, &record);
+            let Some(parsed) = decoded.parsed() else {
+                continue;
+            };
+            match &parsed.record {
+                MetadataRecord::Topic(topic) if wanted.contains(&topic.topic_id) => {
+                    names.insert(topic.topic_id, topic.name.to_str().into_owned());
+                }
+                MetadataRecord::RemoveTopic(topic) if wanted.contains(&topic.topic_id) => {
+                    let location = batch.record_location(&record);
+                    removals.entry(topic.topic_id).or_insert((location, record.offset()));
+                }
+                _ => {}
+            }
+        }
+    }
+    defects.edit(|defect| {
+        let Some(id) = topic(defect) else { return };
+        let Some((location, offset)) = removals.get(&id) else {
+            return;
+        };
+        if defect.location.offset.is_none_or(|own| own <= *offset) {
+            return;
+        }
+        let name = match names.get(&id) {
+            Some(name) => format!("topic {name:?}"),
+            None => "the topic".to_owned(),
+        };
+        defect.summary.push_str(&format!(": {name} was removed at offset {offset}"));
+        defect.conflict = Some((location.clone(), format!("{name} is removed")));
+    });
+}
+
+/// A location in reading order: file index and byte position.
+type ReadPosition = (usize, Position);
+
+fn read_position(log: &Log, location: &Location) -> Option<ReadPosition> {
+    let path = location.file.as_ref()?;
+    let file = log.files().iter().position(|f| f.path() == path)?;
+    Some((file, location.position.unwrap_or_default()))
+}
+
+fn is_in_snapshot(log: &Log, position: ReadPosition) -> bool {
+    log.files().get(position.0).is_some_and(|file| file.kind().is_snapshot())
+}
+
+/// Flags defects that Kafka never reaches, because it truncates the log or stops loading the snapshot earlier.
+fn mark_unreachable(defects: &mut Defects, log: &Log) {
+    if let Some(stop) = snapshot_load_failure(defects, log) {
+        defects.edit(|defect| {
+            let here = read_position(log, &defect.location);
+            if here.is_some_and(|here| !is_in_snapshot(log, here)) && defect.rest_loads.is_some() {
+                defect.kafka = Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
+                defect.rest_loads = None;
+            }
+        });
+    }
+    let Some(cut) = log.truncation() else { return };
+    let from = read_position(log, &cut.location);
+    // The truncated file may not be among the log's segments, so fall back to the next one.
+    let next = log.segments().iter().find(|segment| Some(segment.path()) > cut.location.file.as_ref());
+    let next = next.and_then(|segment| read_position(log, &Location::file(Arc::clone(segment.path()))));
+    defects.edit(|defect| {
+        let Some(here) = read_position(log, &defect.location) else {
+            return;
+        };
+        let behind = match from {
+            Some(from) => here > from,
+            None => next.is_some_and(|next| here >= next),
+        };
+        if behind && !is_in_snapshot(log, here) {
+            defect.kafka = Some(format!(
+                "never reaches it: it truncates the log earlier, at {}",
+                with_file_name_only(&cut.location)
+            ));
+            defect.rest_loads = None;
+        }
+    });
+}
+
+/// Where Kafka stops loading the snapshot that the state is based on.
+fn snapshot_load_failure(defects: &Defects, log: &Log) -> Option<Location> {
+    let path = log.snapshot()?.path();
+    let stops = |f: &&Defect| {
+        let code = matches!(f.code, Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic);
+        code && f.location.file.as_ref() == Some(path)
+    };
+    defects.stored().iter().find(stops).map(|f| with_file_name_only(&f.location))
+}
+
+/// Shortens a location's path to the file name.
+fn with_file_name_only(location: &Location) -> Location {
+    let name = location.file.as_ref().and_then(|file| file.file_name());
+    Location { file: name.map(|name| Arc::from(std::path::Path::new(name))), ..location.clone() }
+}
+
+/// For each record that stops a controller, determines whether everything after it loads.
+fn mark_rest_loads(defects: &mut Defects, image: &Image) {
+    // Defects that were only counted come after the kept ones.
+    let mut later = defects.counts().any(|(code, _, count)| count > Defects::MAX_STORED && stops(code));
+    let log = image.log();
+    let stops: Vec<bool> = defects.stored().iter().map(|defect| defect.rest_loads.is_some()).collect();
+    let mut loads = Vec::with_capacity(stops.len());
+    for (defect, stops) in defects.stored().iter().zip(&stops).rev() {
+        loads.push(!later && !has_dependents(defect, image, log));
+        later |= stops;
+    }
+    let mut loads = loads.into_iter().rev();
+    defects.edit(|defect| {
+        let loads = loads.next();
+        if defect.rest_loads.is_some() {
+            defect.rest_loads = loads;
+        }
+    });
+}
+
+/// Codes of records at which a controller may stop.
+fn stops(code: Code) -> bool {
+    MissingObject::from_code(code).is_some() || code.is_undecodable_record()
+}
+
+/// Whether later records depend on this rejected one, as when the second topic with a name has partitions.
+fn has_dependents(defect: &Defect, image: &Image, log: &Log) -> bool {
+    if defect.code != Code::DuplicateTopicName {
+        return false;
+    }
+    let Some(MetadataRecord::Topic(topic)) = record_at(log, &defect.location) else {
+        return false;
+    };
+    // If the topic no longer exists, the record that removed it depends on this one too.
+    image.topics().by_id(topic.topic_id).is_none_or(|topic| !topic.partitions().is_empty())
+}
+
+/// The kind of object that a record found missing or in an unexpected state.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum MissingObject {
+    Topic,
+    Partition,
+    Broker,
+    Controller,
+    Acl,
+    Name,
+    Transaction,
+    Removal,
+}
+
+impl MissingObject {
+    fn from_code(code: Code) -> Option<Self> {
+        Some(match code {
+            Code::UnknownTopic => Self::Topic,
+            Code::UnknownPartition => Self::Partition,
+            Code::UnknownBroker | Code::BrokerEpochMismatch => Self::Broker,
+            Code::UnknownController => Self::Controller,
+            Code::UnknownAcl => Self::Acl,
+            Code::DuplicateTopicName | Code::DuplicateTopicId => Self::Name,
+            Code::BadTransaction => Self::Transaction,
+            Code::RemovesNothing => Self::Removal,
+            _ => return None,
+        })
+    }
+
+    /// Whether a lost record of this type could explain the fault.
+    fn is_explained_by(self, api_key: i16) -> bool {
+        match self {
+            Self::Topic => api_key == 2,
+            Self::Partition => matches!(api_key, 2 | 3),
+            Self::Broker => api_key == 0,
+            Self::Controller => api_key == 27,
+            Self::Acl => api_key == 18,
+            Self::Name => api_key == 9,
+            Self::Transaction => matches!(api_key, 23..=25),
+            Self::Removal => matches!(api_key, 0 | 11 | 27),
+        }
+    }
+}
+
+/// An object that a record creates or depends on.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum ObjectKey {
+    Topic(Uuid),
+    Partition(Uuid, i32),
+    Broker(i32),
+    Controller(i32),
+    Acl(Uuid),
+}
+
+/// The object that a record creates.
+fn created_object(record: &MetadataRecord<'_>) -> Option<ObjectKey> {
+    use MetadataRecord as R;
+    Some(match record {
+        R::Topic(r) => ObjectKey::Topic(r.topic_id),
+        R::Partition(r) => ObjectKey::Partition(r.topic_id, r.partition_id),
+        R::RegisterBroker(r) => ObjectKey::Broker(r.broker_id),
+        R::RegisterController(r) => ObjectKey::Controller(r.controller_id),
+        R::AccessControlEntry(r) => ObjectKey::Acl(r.id),
+        _ => return None,
+    })
+}
+
+/// The object that a record with this fault depends on.
+fn required_object(missing: MissingObject, record: &MetadataRecord<'_>) -> Option<ObjectKey> {
+    use MetadataRecord as R;
+    Some(match (missing, record) {
+        (MissingObject::Topic, R::Partition(r)) => ObjectKey::Topic(r.topic_id),
+        (MissingObject::Topic, R::PartitionChange(r)) => ObjectKey::Topic(r.topic_id),
+        (MissingObject::Topic, R::RemoveTopic(r)) => ObjectKey::Topic(r.topic_id),
+        (MissingObject::Partition, R::PartitionChange(r)) => ObjectKey::Partition(r.topic_id, r.partition_id),
+        (MissingObject::Broker, R::BrokerRegistrationChange(r)) => ObjectKey::Broker(r.broker_id),
+        (MissingObject::Broker, R::FenceBroker(r)) => ObjectKey::Broker(r.id),
+        (MissingObject::Broker, R::UnfenceBroker(r)) => ObjectKey::Broker(r.id),
+        (MissingObject::Broker | MissingObject::Removal, R::UnregisterBroker(r)) => ObjectKey::Broker(r.broker_id),
+        (MissingObject::Controller | MissingObject::Removal, R::UnregisterController(r)) => {
+            ObjectKey::Controller(r.controller_id)
+        }
+        (MissingObject::Acl, R::RemoveAccessControlEntry(r)) => ObjectKey::Acl(r.id),
+        _ => return None,
+    })
+}
+
+/// A location where records are lost or skipped.
+struct SkippedRange {
+    position: ReadPosition,
+    location: Location,
+    message: String,
+    /// The record type, if exactly one record was skipped and its type is readable.
+    api_key: Option<i16>,
+}
+
+/// The maximum number of defects to explain, which bounds the time spent on hostile input.
+const MAX_EXPLAINED: usize = 1000;
+
+/// Links records that cannot be applied to the damage that caused the failure.
+fn link_to_damage(defects: &mut Defects, log: &Log) {
+    let conflicts = |f: &Defect| MissingObject::from_code(f.code).is_some() && f.rest_loads.is_some();
+    if !defects.stored().iter().any(conflicts) {
+        return;
+    }
+    let mut skipped_ranges: Vec<SkippedRange> = defects.stored().iter().filter_map(|f| skipped_range(f, log)).collect();
+    if skipped_ranges.is_empty() {
+        return;
+    }
+    skipped_ranges.sort_by_key(|skipped_range| skipped_range.position);
+    let untrusted_objects = untrusted_objects(log);
+    let mut left = MAX_EXPLAINED;
+    defects.edit(|defect| {
+        let Some(missing) = MissingObject::from_code(defect.code).filter(|_| defect.rest_loads.is_some()) else {
+            return;
+        };
+        let Some(here) = read_position(log, &defect.location) else {
+            return;
+        };
+        let Some(less) = left.checked_sub(1) else {
+            return;
+        };
+        left = less;
+        let exact = record_at(log, &defect.location)
+            .and_then(|record| required_object(missing, &record))
+            .and_then(|key| untrusted_objects.get(&key))
+            .filter(|found| found.0 < here);
+        let because = match exact {
+            Some((_, location, type_name)) => {
+                Some((location.clone(), format!("the {type_name} that it needs is in a batch that is ignored")))
+            }
+            None => {
+                let before = skipped_ranges.partition_point(|skipped_range| skipped_range.position < here);
+                let may_explain = |skipped_range: &&SkippedRange| {
+                    skipped_range.api_key.is_none_or(|key| missing.is_explained_by(key))
+                };
+                let skipped_range = skipped_ranges.get(..before).and_then(|all| all.iter().rev().find(may_explain));
+                skipped_range.map(|skipped_range| (skipped_range.location.clone(), skipped_range.message.clone()))
+            }
+        };
+        if because.is_some() {
+            defect.because = because;
+            defect.severity = defect.severity.min(Severity::Warning);
+        }
+    });
+}
+
+/// Describes the records that a defect removes from the state, if any.
+fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
+    let skips_batch = matches!(
+        defect.code,
+        Code::CrcMismatch
+            | Code::UnsupportedMagic
+            | Code::BadCompression
+            | Code::BatchTooLarge
+            | Code::BadRecordFrame
+            | Code::NotABatch
+            | Code::TruncatedBatch
+            | Code::OffsetGap
+            | Code::EmptySnapshot
+            | Code::NoFooter
+            | Code::StateBeforeUnknown
+    );
+    // Records beyond the header's count are skipped. If there are too few, nothing is lost.
+    let counted = defect.code == Code::RecordCountMismatch && defect.lost.is_some();
+    // A record decoded with an assumed layout is not lost.
+    let one = defect.code.is_undecodable_record() && defect.lost.is_some();
+    let applied = defect.code == Code::CrcMismatch && log.trust() == Trust::Untrusted;
+    if applied {
+        return None;
+    }
+    if !skips_batch && !counted && !one {
+        return None;
+    }
+    let api_key = if one {
+        let value = raw_record_at(log, &defect.location)?.value()?;
+        record::Frame::parse(value).ok().map(|frame| frame.api_key)
+    } else {
+        None
+    };
+    let message = match (one, &defect.lost) {
+        (true, _) => "it may depend on this record, which could not be decoded".to_owned(),
+        (false, Some(DataLoss { offsets: Some((first, last)), .. })) => {
+            format!("it may depend on the records skipped here, {}", describe_offsets(*first, *last))
+        }
+        _ => "it may depend on the records skipped here".to_owned(),
+    };
+    Some(SkippedRange {
+        position: read_position(log, &defect.location)?,
+        location: defect.location.clone(),
+        message,
+        api_key,
+    })
+}
+
+/// The objects that skipped batches would create, each with the location where it first appears.
+fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, &'static str)> {
+    let mut found = BTreeMap::new();
+    for batch in log.batches() {
+        if batch.is_applicable() || batch.is_trusted() || batch.header().is_control() {
+            continue;
+        }
+        for record in batch.records().filter_map(Result::ok) {
+            let decoded = DecodedRecord::decode(log, &record);
+            let Some(parsed) = decoded.parsed() else {
+                continue;
+            };
+            let location = batch.record_location(&record);
+            if let Some((key, position)) = created_object(&parsed.record).zip(read_position(log, &location)) {
+                let name = crate::image::replay::reader::type_name(parsed.frame.api_key);
+                found.entry(key).or_insert((position, batch.location(), name));
+            }
+        }
+    }
+    found
+}
+
+/// The undecoded record that a defect names.
+fn raw_record_at<'a>(log: &'a Log, location: &Location) -> Option<Record<'a>> {
+    let path = location.file.as_ref()?;
+    let file = log.files().iter().find(|f| f.path() == path)?;
+    let direct = RecordRef::new(file.buffer(), location.position?).and_then(|r| log.record(r));
+    // The records of a compressed batch are in a buffer of their own.
+    let record = direct.or_else(|| log.locate(location)?.1)?;
+    let in_log = matches!(file.kind(), FileKind::Segment { .. });
+    (!in_log || Some(record.offset()) == location.offset).then_some(record)
+}
+
+fn record_at<'a>(log: &'a Log, location: &Location) -> Option<MetadataRecord<'a>> {
+    DecodedRecord::decode(log, &raw_record_at(log, location)?).parsed().map(|parsed| parsed.record.clone())
+}
+
+fn describe_offsets(first: Offset, last: Offset) -> String {
+    if first == last { format!("of offset {first}") } else { format!("of offsets {first} to {last}") }
+}

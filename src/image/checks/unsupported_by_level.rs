@@ -1,0 +1,93 @@
+//! Finds state that the image's metadata.version cannot represent, as after a downgrade.
+
+use crate::base::problem::{Code, Defect, Defects};
+use crate::image::conflict::record_location;
+use crate::image::objects::partition::Directories;
+use crate::image::{Image, Partition};
+use crate::kafka::levels::{self, LevelText};
+use crate::log::Log;
+use crate::record::Frame;
+use crate::source::RecordRef;
+
+/// Reports the kinds of objects that the level cannot represent, with one example record.
+// Kafka: MetadataLoader.initializeNewPublishers writes the image again at its level before publishing it, and
+// ImageWriterOptions throws if metadata would be lost.
+pub(crate) fn report(log: &Log, image: &Image, defects: &mut Defects) {
+    let Some((level, set)) = image.features().metadata_version() else {
+        return;
+    };
+    let by_kind = [broker(image, level), partition(image, level), mirror(image, level)];
+    let lost: Vec<_> = by_kind.into_iter().flatten().chain(records(image, level)).collect();
+    let Some(&(_, first)) = lost.first() else {
+        return;
+    };
+    let kinds: Vec<_> = lost.iter().map(|(description, _)| *description).collect();
+    let kinds = match kinds.split_last() {
+        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => kinds.concat(),
+    };
+    let message = format!("the state has {kinds}, which metadata.version {} cannot express", LevelText(level));
+    defects.push(
+        Defect::new(Code::UnwritableState, record_location(log, set), message)
+            .conflicts_with(record_location(log, first), "the first such record")
+            .kafka(
+                "no controller starts: it rewrites the state at that level while loading, and fails because metadata \
+                 would be lost",
+            ),
+    );
+}
+
+type Unrepresentable = Option<(&'static str, RecordRef)>;
+
+fn broker(image: &Image, level: i16) -> Unrepresentable {
+    if level >= levels::CORDONED_DIRECTORIES {
+        return None;
+    }
+    let mut views = image.cluster().brokers().values().filter_map(|broker| image.broker(broker));
+    views.find_map(|view| {
+        let description = if level < levels::MIGRATION && view.registration.is_migrating_zk_broker.value() {
+            "brokers that migrate from ZooKeeper"
+        } else if level < levels::DIRECTORIES && !view.log_dirs.is_empty() {
+            "log directories of brokers"
+        } else if view.cordoned.is_some() {
+            "cordoned log directories"
+        } else {
+            return None;
+        };
+        Some((description, view.broker.last))
+    })
+}
+
+/// Objects whose records the level does not write.
+fn records(image: &Image, level: i16) -> impl Iterator<Item = (&'static str, RecordRef)> {
+    let controller = image.cluster().controllers().values().next().map(|controller| controller.registration);
+    image.sample_records().chain(controller).filter_map(move |handle| {
+        let first = image.records().first_level(handle)?;
+        (level < first.level).then_some((first.description, handle))
+    })
+}
+
+fn partition(image: &Image, level: i16) -> Unrepresentable {
+    if level >= levels::DIRECTORIES {
+        return None;
+    }
+    let mut all = image.topics().iter().flat_map(|topic| topic.partitions());
+    let first = all.find(|partition| lists_directories(image, partition))?;
+    Some(("replicas with log directories", first.last()))
+}
+
+fn lists_directories(image: &Image, partition: &Partition) -> bool {
+    // Record version 0 has no directories, so nearly all records can be skipped without decoding.
+    let handle = partition.directories_record();
+    let frame = image.records().value(handle).and_then(|value| Frame::parse(value).ok());
+    frame.is_none_or(|frame| frame.version > 0)
+        && matches!(image.partition(partition).directories, Directories::Listed(_))
+}
+
+fn mirror(image: &Image, level: i16) -> Unrepresentable {
+    if level >= levels::MIRRORS {
+        return None;
+    }
+    let first = image.topics().iter().find_map(|topic| topic.mirror())?;
+    Some(("topics in a cluster mirror", first))
+}

@@ -1,0 +1,172 @@
+//! Keeps a state up to date as its log grows.
+
+use super::replay::observer::{NoObserver, Observer};
+use super::replay::state::{PausedPass, State};
+use super::{Image, Replay};
+use crate::base::error::Result;
+use crate::log::{self, Divergence, Follower, Log, LogOptions};
+use std::ops::Range;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The state of a log that a node writes to.
+///
+/// [`advance`](Self::advance) polls once for new records and applies them; it never waits. To show a live state, call
+/// it from a dedicated thread every [`POLL_INTERVAL`](Self::POLL_INTERVAL):
+///
+/// ```no_run
+/// use kraftlens::internal::image::{LiveState, State};
+/// use kraftlens::internal::log::LogOptions;
+/// # fn show(state: State) -> bool { false }
+/// # fn main() -> kraftlens::internal::base::error::Result<()> {
+/// let mut followed = Followed::open("/var/lib/kafka/metadata".as_ref(), Options::default())?;
+/// let mut more = show(followed.state());
+/// while more {
+///     std::thread::sleep(Followed::PAUSE);
+///     if followed.advance()?.is_some() {
+///         more = show(followed.state());
+///     }
+/// }
+/// # Ok(())
+/// # }
+/// ```
+///
+/// Each returned [`State`] is independent and immutable, like one from [`State::read`], and shares unchanged data with
+/// the previous one. To observe each change, call [`poll`](Self::poll) and then [`read`](Self::read) with an
+/// [`Observer`] instead of `advance`.
+#[derive(Debug)]
+pub struct LiveState {
+    follower: Follower,
+    log: Arc<Log>,
+    paused: PausedPass,
+    /// The number of batches applied; `None` if the whole log has yet to be read.
+    applied_batches: Option<usize>,
+}
+
+/// What changed since the log was last polled.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LiveUpdate {
+    /// The log grew.
+    Appended {
+        /// The indexes of the new batches.
+        batches: Range<usize>,
+        /// The new snapshots, as indexes into [`Log::ignored_files`].
+        snapshots: Range<usize>,
+    },
+    /// The whole log is read again, usually because the node truncated or replaced it ([`Divergence::is_loss`]).
+    Diverged(Divergence),
+}
+
+impl LiveUpdate {
+    /// Returns what `after` adds to `before`.
+    fn between(before: &Log, after: &Log) -> Self {
+        Self::Appended {
+            batches: before.batch_count()..after.batch_count(),
+            snapshots: before.ignored_files().len()..after.ignored_files().len(),
+        }
+    }
+}
+
+impl LiveState {
+    /// The polling interval. An active controller writes a record every half second even when idle
+    /// (`metadata.max.idle.interval.ms`).
+    pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+    /// Opens a log and reads its state.
+    ///
+    /// # Errors
+    /// Fails like [`Log::open`], or if the input cannot grow; see [`Follower::new`].
+    pub fn open(path: &Path, options: LogOptions) -> Result<Self> {
+        let mut followed = Self::new(path, options)?;
+        followed.read(NoObserver);
+        Ok(followed)
+    }
+
+    /// Opens a log without replaying it. The next [`read`](Self::read) replays all of it.
+    ///
+    /// # Errors
+    /// As [`open`](Self::open).
+    pub fn new(path: &Path, options: LogOptions) -> Result<Self> {
+        let options = LogOptions { follow: true, ..options };
+        let log = Arc::new(Log::open(path, &options)?);
+        Ok(Self {
+            follower: Follower::new(&log, &options)?,
+            paused: PausedPass::new(&log, |_| true),
+            log,
+            applied_batches: None,
+        })
+    }
+
+    /// The log at the last poll.
+    pub fn log(&self) -> &Arc<Log> {
+        &self.log
+    }
+
+    /// The image built so far.
+    pub fn image(&self) -> &Image {
+        self.replay().image()
+    }
+
+    /// The image built so far, and the pending records of any open transaction.
+    pub fn replay(&self) -> &Replay {
+        self.paused.replay()
+    }
+
+    /// The state built so far.
+    pub fn state(&self) -> State {
+        self.paused.clone().resume(&self.log, NoObserver).finish()
+    }
+
+    /// Polls for new records and applies them. Returns `None` if nothing changed.
+    ///
+    /// # Errors
+    /// On an I/O error, or if the directory no longer exists.
+    pub fn advance(&mut self) -> Result<Option<LiveUpdate>> {
+        let update = self.poll()?;
+        if update.is_some() {
+            self.read(NoObserver);
+        }
+        Ok(update)
+    }
+
+    /// Polls for new records. They are applied by the next [`read`](Self::read).
+    ///
+    /// # Errors
+    /// As [`advance`](Self::advance).
+    pub fn poll(&mut self) -> Result<Option<LiveUpdate>> {
+        let Some(update) = self.follower.poll(&self.log)? else {
+            return Ok(None);
+        };
+        let (log, update) = match update {
+            log::LogUpdate::Appended(log) => {
+                let update = LiveUpdate::between(&self.log, &log);
+                (Arc::new(log), update)
+            }
+            log::LogUpdate::Reopened(log, divergence) => {
+                let log = Arc::new(log);
+                self.paused = PausedPass::new(&log, |_| true);
+                self.applied_batches = None;
+                (log, LiveUpdate::Diverged(divergence))
+            }
+        };
+        self.log = log;
+        Ok(Some(update))
+    }
+
+    /// Applies all unread records, notifying the observer, and returns the observer.
+    pub fn read<O: Observer>(&mut self, observer: O) -> O {
+        let log = Arc::clone(&self.log);
+        // Move instead of cloning, so that unshared data can be updated in place.
+        let paused = std::mem::replace(&mut self.paused, PausedPass::new(&log, |_| true));
+        let mut pass = paused.resume(&log, observer);
+        match self.applied_batches {
+            None => pass.read_all(),
+            Some(applied_batches) => pass.read_batches(applied_batches..log.batch_count()),
+        }
+        self.applied_batches = Some(log.batch_count());
+        let (paused, observer) = pass.pause();
+        self.paused = paused;
+        observer
+    }
+}

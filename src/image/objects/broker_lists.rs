@@ -1,0 +1,132 @@
+//! A partition's broker lists, optimized for membership tests over millions of partitions.
+
+use super::partition::Partition;
+use crate::image::records::Records;
+use crate::record::{self, Array, MetadataRecord, PartitionChangeRecord};
+
+/// Selects one of a partition's broker lists.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BrokerList {
+    Replicas,
+    Isr,
+    /// Replicas that a reassignment removes.
+    Removing,
+    /// Replicas that a reassignment adds.
+    Adding,
+    /// Eligible leader replicas (KIP-966).
+    Elr,
+    /// Last known eligible leader replicas.
+    LastKnownElr,
+}
+
+/// A filter over the broker ids in all of a partition's lists: 23 bits indexed by id modulo 23, plus a bit that says
+/// whether the filter is exact. It avoids most record reads, which cost more than any other work on a partition.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct BrokerFilter(pub(crate) u32);
+
+impl BrokerFilter {
+    /// The total number of bits used.
+    pub(crate) const BITS: u32 = Self::IDS + 1;
+    const IDS: u32 = 23;
+    /// Set if every id is in `0..IDS` and every list contains only replicas.
+    const EXACT: u32 = 1 << Self::IDS;
+
+    #[inline(always)]
+    pub(crate) fn from_replicas(replicas: Array<'_, i32>) -> Self {
+        Self(Self::id_bits(replicas) ^ Self::EXACT)
+    }
+
+    /// Adds the ids in the other lists.
+    #[inline(always)]
+    pub(crate) fn with_lists(self, [a, b, c, d, e]: [Array<'_, i32>; 5]) -> Self {
+        let own = self.0 & !Self::EXACT;
+        let all = own | Self::id_bits(a) | Self::id_bits(b) | Self::id_bits(c) | Self::id_bits(d) | Self::id_bits(e);
+        if all == own { self } else { Self(all & !Self::EXACT) }
+    }
+
+    /// Returns the bits for these ids, plus the next higher bit if any id is negative or too large for a bit of its
+    /// own.
+    #[inline(always)]
+    fn id_bits(list: Array<'_, i32>) -> u32 {
+        let mut bits = 0;
+        for id in list {
+            bits |= Self::bit(id) | u32::from(id.cast_unsigned() >= Self::IDS) << Self::IDS;
+        }
+        bits
+    }
+
+    #[inline]
+    fn bit(broker: i32) -> u32 {
+        1 << (broker.cast_unsigned() % Self::IDS)
+    }
+
+    /// Whether a broker is in a list; `None` if the record must be read to decide.
+    #[inline]
+    fn contains(self, list: BrokerList, broker: i32) -> Option<bool> {
+        if self.0 & Self::bit(broker) == 0 {
+            return Some(false);
+        }
+        match self.0 & Self::EXACT {
+            0 => None,
+            _ if broker.cast_unsigned() >= Self::IDS => Some(false),
+            _ => (list == BrokerList::Replicas).then_some(true),
+        }
+    }
+}
+
+/// Whether a broker is in one of a partition's lists. Reads the record only if the filter cannot decide.
+#[inline]
+pub(crate) fn contains_broker(partition: &Partition, list: BrokerList, broker: i32, records: Records<'_>) -> bool {
+    partition.broker_filter().contains(list, broker).unwrap_or_else(|| read(partition, list, records).contains(&broker))
+}
+
+/// Reads a single list, skipping the record if the list is known to be empty.
+#[inline(always)]
+pub(crate) fn read<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
+    let is_empty = match list {
+        BrokerList::Replicas | BrokerList::Isr => false,
+        BrokerList::Removing | BrokerList::Adding => !partition.is_reassigning(),
+        BrokerList::Elr | BrokerList::LastKnownElr => !partition.has_elr(),
+    };
+    if is_empty { Array::EMPTY } else { from_record(partition, list, records) }
+}
+
+fn from_record<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
+    let handle = partition.set_by(list);
+    // Most partitions never change, so decode their PartitionRecord only as far as the requested list.
+    let list_index = match list {
+        BrokerList::Replicas => Some(0),
+        BrokerList::Isr => Some(1),
+        BrokerList::Removing => Some(2),
+        BrokerList::Adding => Some(3),
+        BrokerList::Elr | BrokerList::LastKnownElr => None,
+    };
+    let value = list_index.and_then(|list_index| Some((records.value(handle)?, list_index)));
+    let first = value.and_then(|(value, list_index)| record::read_broker_list(value, list_index));
+    first.unwrap_or_else(|| match &records.read(handle) {
+        Some(MetadataRecord::Partition(record)) => match list {
+            BrokerList::Replicas => record.replicas,
+            BrokerList::Isr => record.isr,
+            BrokerList::Removing => record.removing_replicas,
+            BrokerList::Adding => record.adding_replicas,
+            BrokerList::Elr => record.eligible_leader_replicas.value().unwrap_or_default(),
+            BrokerList::LastKnownElr => record.last_known_elr.value().unwrap_or_default(),
+        },
+        Some(MetadataRecord::PartitionChange(record)) => changed_list(record, list).unwrap_or_default(),
+        // A ClearElrRecord.
+        _ => Array::EMPTY,
+    })
+}
+
+/// The list that a change sets, if it does.
+#[inline(always)]
+pub(crate) fn changed_list<'a>(record: &PartitionChangeRecord<'a>, list: BrokerList) -> Option<Array<'a, i32>> {
+    match list {
+        BrokerList::Replicas => record.replicas.value(),
+        BrokerList::Isr => record.isr.value(),
+        BrokerList::Removing => record.removing_replicas.value(),
+        BrokerList::Adding => record.adding_replicas.value(),
+        BrokerList::Elr => record.eligible_leader_replicas.value(),
+        BrokerList::LastKnownElr => record.last_known_elr.value(),
+    }
+}

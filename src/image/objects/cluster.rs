@@ -1,0 +1,357 @@
+//! Brokers and controllers. Follows `ClusterDelta`, `BrokerRegistration` and `ControllerRegistration`, and also tracks
+//! decommissioned controllers.
+
+use crate::base::ids::Uuid;
+use crate::base::problem::Code;
+use crate::image::change::Change;
+use crate::image::conflict::Conflict;
+use crate::image::records::Records;
+use crate::kafka::decommission;
+use crate::record::{Array, BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord};
+use crate::source::RecordRef;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// A broker's registration. Fields not stored here are read from the record on demand.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Broker {
+    /// `node.id`.
+    pub id: i32,
+    /// The broker epoch that its records must carry.
+    pub epoch: i64,
+    /// The process that registered.
+    pub incarnation: Uuid,
+    /// A fenced broker leads no partitions and serves no clients.
+    pub fenced: bool,
+    pub in_controlled_shutdown: bool,
+    /// The RegisterBrokerRecord.
+    pub registration: RecordRef,
+    /// The record that last changed it.
+    pub last: RecordRef,
+    /// The record that last changed `fenced`. Records that repeat the same value are ignored.
+    pub fenced_by: RecordRef,
+    /// The record that last changed `in_controlled_shutdown`.
+    pub shutdown_by: RecordRef,
+    /// The record that named its log directories.
+    pub(crate) log_dirs: RecordRef,
+    cordoned: RecordRef,
+}
+
+/// A broker's registration state.
+// Kafka: BrokerRegistrationState.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum BrokerState {
+    /// Neither fenced nor in controlled shutdown: it may lead.
+    Active,
+    /// In controlled shutdown.
+    ShuttingDown,
+    Fenced,
+    #[default]
+    Unregistered,
+}
+
+impl BrokerState {
+    /// A description for messages, such as "fenced".
+    pub fn describe(self) -> &'static str {
+        match self {
+            Self::Active => "active",
+            Self::ShuttingDown => "in controlled shutdown",
+            Self::Fenced => "fenced",
+            Self::Unregistered => "not registered",
+        }
+    }
+}
+
+impl Broker {
+    /// Fencing takes precedence over controlled shutdown.
+    pub fn state(&self) -> BrokerState {
+        match (self.fenced, self.in_controlled_shutdown) {
+            (true, _) => BrokerState::Fenced,
+            (false, true) => BrokerState::ShuttingDown,
+            (false, false) => BrokerState::Active,
+        }
+    }
+
+    fn set_fenced(&mut self, handle: RecordRef, fenced: bool) {
+        if self.fenced != fenced {
+            (self.fenced, self.fenced_by) = (fenced, handle);
+        }
+    }
+}
+
+/// A controller's registration.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Controller {
+    /// `node.id`.
+    pub id: i32,
+    /// The process that registered.
+    pub incarnation: Uuid,
+    /// The RegisterControllerRecord.
+    pub registration: RecordRef,
+    /// Set while the controller is decommissioned.
+    pub decommission: Option<Decommission>,
+}
+
+/// Indicates a decommissioned controller: its registration lists `__decommissioned_controller`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Decommission {
+    /// The first decommissioning record after the last normal registration.
+    pub since: RecordRef,
+    /// The registration that it replaced, if the files contain it.
+    pub replaced: Option<RecordRef>,
+}
+
+/// PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.
+const SECURITY_PROTOCOLS: std::ops::RangeInclusive<i16> = 0..=3;
+
+/// A broker together with the fields decoded from its records.
+#[derive(Clone, Copy, Debug)]
+pub struct BrokerView<'a> {
+    pub broker: &'a Broker,
+    pub registration: RegisterBrokerRecord<'a>,
+    /// `log.dirs` as directory ids, in the record's order.
+    pub log_dirs: Array<'a, Uuid>,
+    /// Cordoned directories; `None` if the broker has not reported them.
+    pub cordoned: Option<Array<'a, Uuid>>,
+}
+
+impl<'a> BrokerView<'a> {
+    pub(crate) fn read(broker: &'a Broker, records: Records<'a>) -> Option<Self> {
+        let registration = records.broker(broker.registration)?;
+        let change = |handle: RecordRef| match records.read(handle) {
+            Some(crate::record::MetadataRecord::BrokerRegistrationChange(change)) => Some(change),
+            _ => None,
+        };
+        Some(BrokerView {
+            broker,
+            registration,
+            log_dirs: if broker.log_dirs == broker.registration {
+                registration.log_dirs.value()
+            } else {
+                change(broker.log_dirs)?.log_dirs.value()
+            },
+            cordoned: if broker.cordoned == broker.registration {
+                registration.cordoned_log_dirs.value()
+            } else {
+                change(broker.cordoned)?.cordoned_log_dirs.value()
+            },
+        })
+    }
+}
+
+/// Brokers and controllers by id.
+#[derive(Clone, Debug, Default)]
+pub struct Cluster {
+    brokers: BTreeMap<i32, Arc<Broker>>,
+    controllers: BTreeMap<i32, Arc<Controller>>,
+}
+
+impl Cluster {
+    /// Registered brokers in ascending id order.
+    pub fn brokers(&self) -> &BTreeMap<i32, Arc<Broker>> {
+        &self.brokers
+    }
+
+    /// Registered controllers in ascending id order.
+    pub fn controllers(&self) -> &BTreeMap<i32, Arc<Controller>> {
+        &self.controllers
+    }
+
+    pub(crate) fn view<'a>(&self, broker: &'a Broker, records: Records<'a>) -> Option<BrokerView<'a>> {
+        BrokerView::read(broker, records)
+    }
+
+    // Kafka: ClusterDelta.replay(RegisterBrokerRecord) replaces the whole registration.
+    pub(crate) fn register_broker(
+        &mut self,
+        handle: RecordRef,
+        record: &RegisterBrokerRecord<'_>,
+    ) -> Result<(Change, Option<Conflict>), Conflict> {
+        // Kafka: Endpoint refuses an empty listener name.
+        if record.end_points.iter().any(|e| e.name.bytes().is_empty()) {
+            return Err(Conflict::new(
+                Code::InvalidValue,
+                handle,
+                format!("broker {} registers a listener without a name", record.broker_id),
+            ));
+        }
+        // Kafka: the image stores it as null; ClusterControlManager.replay throws.
+        let mut protocols = record.end_points.iter().map(|e| e.security_protocol);
+        let conflict = protocols.find(|p| !SECURITY_PROTOCOLS.contains(p)).map(|unknown| {
+            let message = format!("broker {} registers an unknown security protocol", record.broker_id);
+            Conflict::new(Code::InvalidValue, handle, message).values("0 to 3", unknown.to_string()).applied()
+        });
+        // A fenced broker that registers again as fenced keeps its original `fenced_by`.
+        let old = self.brokers.get(&record.broker_id);
+        let fenced = old.filter(|old| old.fenced == record.fenced);
+        let stopping = record.in_controlled_shutdown.value();
+        let shutdown = old.filter(|old| old.in_controlled_shutdown == stopping);
+        let broker = Arc::new(Broker {
+            id: record.broker_id,
+            epoch: record.broker_epoch,
+            incarnation: record.incarnation_id,
+            fenced: record.fenced,
+            in_controlled_shutdown: stopping,
+            registration: handle,
+            last: handle,
+            fenced_by: fenced.map_or(handle, |old| old.fenced_by),
+            shutdown_by: shutdown.map_or(handle, |old| old.shutdown_by),
+            log_dirs: handle,
+            cordoned: handle,
+        });
+        let before = self.brokers.insert(broker.id, broker.clone());
+        let change = Change::Broker { id: broker.id, before, after: Some(broker) };
+        Ok((change, conflict))
+    }
+
+    // Kafka: the image checks neither epoch nor existence here; ClusterControlManager stops at both.
+    pub(crate) fn unregister_broker(&mut self, handle: RecordRef, id: i32, epoch: i64) -> (Change, Option<Conflict>) {
+        let before = self.brokers.remove(&id);
+        let conflict = match &before {
+            None => Some(
+                Conflict::new(
+                    Code::RemovesNothing,
+                    handle,
+                    format!("broker {id} is unregistered but was never registered"),
+                )
+                .applied(),
+            ),
+            Some(broker) if broker.epoch != epoch => Some(epoch_conflict(handle, broker, epoch).applied()),
+            Some(_) => None,
+        };
+        (Change::Broker { id, before, after: None }, conflict)
+    }
+
+    fn broker_with_epoch(&self, handle: RecordRef, id: i32, epoch: i64) -> Result<Broker, Conflict> {
+        let Some(broker) = self.brokers.get(&id) else {
+            return Err(Conflict::new(
+                Code::UnknownBroker,
+                handle,
+                format!("broker {id} is changed but is not registered"),
+            ));
+        };
+        if broker.epoch != epoch {
+            return Err(epoch_conflict(handle, broker, epoch));
+        }
+        Ok((**broker).clone())
+    }
+
+    fn put(&mut self, broker: Broker) -> Change {
+        let id = broker.id;
+        let after = Arc::new(broker);
+        let before = self.brokers.insert(id, after.clone());
+        Change::Broker { id, before, after: Some(after) }
+    }
+
+    /// Applies the legacy FenceBrokerRecord or UnfenceBrokerRecord.
+    pub(crate) fn fence(&mut self, handle: RecordRef, id: i32, epoch: i64, fenced: bool) -> Result<Change, Conflict> {
+        let mut broker = self.broker_with_epoch(handle, id, epoch)?;
+        broker.set_fenced(handle, fenced);
+        broker.last = handle;
+        Ok(self.put(broker))
+    }
+
+    // Kafka: ClusterDelta.replay(BrokerRegistrationChangeRecord), BrokerRegistrationFencingChange and
+    // BrokerRegistrationInControlledShutdownChange: shutdown can be set and never cleared by a change.
+    pub(crate) fn change_broker(
+        &mut self,
+        handle: RecordRef,
+        record: &BrokerRegistrationChangeRecord<'_>,
+    ) -> Result<Change, Conflict> {
+        let mut broker = self.broker_with_epoch(handle, record.broker_id, record.broker_epoch)?;
+        let invalid = |field: &str, expected: &str, found: i8| {
+            Conflict::new(
+                Code::InvalidValue,
+                handle,
+                format!("change of broker {}: {field} is unknown", record.broker_id),
+            )
+            .values(expected, found.to_string())
+        };
+        match record.fenced.value() {
+            0 => {}
+            direction @ (1 | -1) => broker.set_fenced(handle, direction == 1),
+            other => return Err(invalid("fencing", "1, 0 or -1", other)),
+        }
+        match record.in_controlled_shutdown.value() {
+            0 => {}
+            1 if broker.in_controlled_shutdown => {}
+            1 => (broker.in_controlled_shutdown, broker.shutdown_by) = (true, handle),
+            other => return Err(invalid("controlled shutdown", "0 or 1", other)),
+        }
+        if !record.log_dirs.value().is_empty() {
+            broker.log_dirs = handle;
+        }
+        if record.cordoned_log_dirs.value().is_some() {
+            broker.cordoned = handle;
+        }
+        broker.last = handle;
+        Ok(self.put(broker))
+    }
+
+    // Kafka: ControllerRegistration refuses an unknown security protocol, unlike BrokerRegistration.
+    pub(crate) fn register_controller(
+        &mut self,
+        handle: RecordRef,
+        record: &RegisterControllerRecord<'_>,
+    ) -> Result<Change, Conflict> {
+        for endpoint in record.end_points.iter() {
+            if endpoint.name.bytes().is_empty() {
+                return Err(Conflict::new(
+                    Code::InvalidValue,
+                    handle,
+                    format!("controller {} registers a listener without a name", record.controller_id),
+                ));
+            }
+            if !SECURITY_PROTOCOLS.contains(&endpoint.security_protocol) {
+                return Err(Conflict::new(
+                    Code::InvalidValue,
+                    handle,
+                    format!("controller {} registers an unknown security protocol", record.controller_id),
+                )
+                .values("0 to 3", endpoint.security_protocol.to_string()));
+            }
+        }
+        let old = self.controllers.get(&record.controller_id);
+        let is_decommissioned =
+            record.features.iter().any(|f| f.name.bytes() == decommission::DECOMMISSIONED.as_bytes());
+        let decommission = is_decommissioned.then(|| match old.and_then(|c| c.decommission) {
+            Some(decommission) => decommission,
+            None => Decommission { since: handle, replaced: old.map(|c| c.registration) },
+        });
+        let controller = Arc::new(Controller {
+            id: record.controller_id,
+            incarnation: record.incarnation_id,
+            registration: handle,
+            decommission,
+        });
+        let before = self.controllers.insert(controller.id, controller.clone());
+        Ok(Change::Controller { id: controller.id, before, after: Some(controller) })
+    }
+
+    // Kafka: the image tolerates an unknown id; ClusterControlManager stops at it.
+    pub(crate) fn unregister_controller(&mut self, handle: RecordRef, id: i32) -> (Change, Option<Conflict>) {
+        let before = self.controllers.remove(&id);
+        let conflict = before.is_none().then(|| {
+            Conflict::new(
+                Code::RemovesNothing,
+                handle,
+                format!("controller {id} is unregistered but was never registered"),
+            )
+            .applied()
+        });
+        (Change::Controller { id, before, after: None }, conflict)
+    }
+}
+
+fn epoch_conflict(handle: RecordRef, broker: &Broker, epoch: i64) -> Conflict {
+    Conflict::new(
+        Code::BrokerEpochMismatch,
+        handle,
+        format!(
+            "record for broker {} carries epoch {epoch}; the broker is registered with {}",
+            broker.id, broker.epoch
+        ),
+    )
+    .values(broker.epoch.to_string(), epoch.to_string())
+    .against(broker.registration, format!("registration with epoch {}", broker.epoch))
+}

@@ -1,0 +1,88 @@
+//! Dynamic configs (`ConfigurationsDelta`): maps each resource and key to the ConfigRecord that set it.
+//!
+//! Keys that Kafka 4.2 and later drop on load are kept here, because they are in the log.
+
+use crate::image::Image;
+use crate::image::change::Change;
+use crate::record::{ConfigRecord, MetadataRecord};
+use crate::source::RecordRef;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// What a config belongs to. An empty name is the default of the type.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Resource {
+    /// `ConfigResource.Type` code: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group.
+    pub kind: i8,
+    /// Its name: a topic, a node id, a group, ...
+    pub name: Arc<str>,
+}
+
+pub type ResourceConfigs = BTreeMap<Arc<str>, RecordRef>;
+
+#[derive(Clone, Debug, Default)]
+pub struct Configs {
+    by_resource: BTreeMap<Resource, Arc<ResourceConfigs>>,
+}
+
+impl Configs {
+    /// Resources that have a config, by type code and name.
+    pub fn iter(&self) -> impl Iterator<Item = (&Resource, &Arc<ResourceConfigs>)> {
+        self.by_resource.iter()
+    }
+
+    pub fn get(&self, resource: &Resource) -> Option<&Arc<ResourceConfigs>> {
+        self.by_resource.get(resource)
+    }
+
+    /// How many resources have a config.
+    pub fn len(&self) -> usize {
+        self.by_resource.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.by_resource.is_empty()
+    }
+
+    // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value; a resource is removed with its last
+    // key.
+    pub(crate) fn set(&mut self, handle: RecordRef, record: &ConfigRecord<'_>) -> Change {
+        let resource = Resource { kind: record.resource_type, name: record.resource_name.to_str().into() };
+        let key: Arc<str> = record.name.to_str().into();
+        let after = record.value.is_some().then_some(handle);
+        let before = if after.is_some() {
+            let configs = self.by_resource.entry(resource.clone()).or_default();
+            Arc::make_mut(configs).insert(key.clone(), handle)
+        } else if let Some(configs) = self.by_resource.get_mut(&resource) {
+            let configs = Arc::make_mut(configs);
+            let before = configs.remove(&key);
+            if configs.is_empty() {
+                self.by_resource.remove(&resource);
+            }
+            before
+        } else {
+            None
+        };
+        if before.is_none() && after.is_none() {
+            return Change::None;
+        }
+        Change::Config { resource, key, before, after }
+    }
+
+    // Kafka: ConfigurationControlManager.deleteTopicConfigs; the image loaders of brokers do so only for
+    // configs that an earlier flush knew (ConfigurationsDelta.replay(RemoveTopicRecord)).
+    pub(crate) fn remove_topic(&mut self, name: &Arc<str>) -> Option<Arc<ResourceConfigs>> {
+        self.by_resource.remove(&Resource { kind: 2, name: name.clone() })
+    }
+}
+
+impl Image {
+    /// Reads a config's value from the record that [`Configs`] refers to.
+    pub fn config_value(&self, handle: RecordRef) -> Option<Cow<'_, str>> {
+        match self.records().read(handle)? {
+            MetadataRecord::Config(record) => Some(record.value?.to_str()),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,159 @@
+//! Finalised feature levels (`FeaturesDelta`).
+
+use crate::base::problem::{Code, Severity};
+use crate::image::change::Change;
+use crate::image::conflict::Conflict;
+use crate::kafka::features;
+use crate::kafka::levels::{self, LevelText};
+use crate::record::FeatureLevelRecord;
+use crate::source::RecordRef;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+pub use crate::kafka::features::KRAFT_VERSION;
+pub use crate::kafka::levels::METADATA_VERSION;
+
+/// Finalised levels, each with the record that set it.
+#[derive(Clone, Debug, Default)]
+pub struct Features {
+    metadata_version: Option<(i16, RecordRef)>,
+    others: BTreeMap<Arc<str>, (i16, RecordRef)>,
+}
+
+impl Features {
+    /// The first feature that only Confluent Server has, and the record that set it.
+    pub fn confluent_feature(&self) -> Option<(&Arc<str>, RecordRef)> {
+        self.others().find(|(name, ..)| name.starts_with("confluent.")).map(|(name, _, handle)| (name, handle))
+    }
+
+    /// The metadata.version level; `None` in a log created by 3.0 to 3.2.
+    pub fn metadata_version(&self) -> Option<(i16, RecordRef)> {
+        self.metadata_version
+    }
+
+    /// The other features, by name. Disabled features (level 0) are omitted.
+    pub fn others(&self) -> impl Iterator<Item = (&Arc<str>, i16, RecordRef)> {
+        self.others.iter().map(|(name, &(level, record))| (name, level, record))
+    }
+
+    /// The level of any feature but kraft.version, 0 when off.
+    pub fn level(&self, name: &str) -> i16 {
+        if name == METADATA_VERSION {
+            return self.metadata_version.map_or(0, |(level, _)| level);
+        }
+        self.others.get(name).map_or(0, |&(level, _)| level)
+    }
+
+    /// The record that set the level of a feature.
+    pub fn record(&self, name: &str) -> Option<RecordRef> {
+        if name == METADATA_VERSION {
+            return self.metadata_version.map(|(_, record)| record);
+        }
+        self.others.get(name).map(|&(_, record)| record)
+    }
+
+    pub(crate) fn set(
+        &mut self,
+        handle: RecordRef,
+        record: &FeatureLevelRecord<'_>,
+    ) -> Result<(Change, Option<Conflict>), Conflict> {
+        let name = record.name.to_str();
+        let level = record.feature_level;
+        match &*name {
+            // Kafka: FeaturesDelta skips it since 4.0; the control records are authoritative.
+            KRAFT_VERSION => Ok((
+                Change::None,
+                unsupported_level(handle, &name, level).or_else(|| {
+                    Some(
+                        Conflict::new(
+                            Code::InvalidValue,
+                            handle,
+                            "kraft.version as a feature level record, which has no effect",
+                        )
+                        .severity(Severity::Info)
+                        .kafka("4.0 and later skip it; 3.9 stored it")
+                        .controller_continues()
+                        .applied(),
+                    )
+                }),
+            )),
+            METADATA_VERSION => self.set_metadata_version(handle, level),
+            _ => {
+                let conflict = unsupported_level(handle, &name, level);
+                let before = self.others.get(&*name).copied();
+                let name: Arc<str> = name.into();
+                let after = (level != 0).then_some((level, handle));
+                match after {
+                    Some(value) => self.others.insert(name.clone(), value),
+                    None => self.others.remove(&name),
+                };
+                if before.is_none() && after.is_none() {
+                    return Ok((Change::None, conflict));
+                }
+                Ok((Change::Feature { name, before, after }, conflict))
+            }
+        }
+    }
+
+    // Kafka: MetadataVersion.fromFeatureLevel throws for a level that the reading release does not know. We accept any
+    // level from 1 up.
+    fn set_metadata_version(&mut self, handle: RecordRef, level: i16) -> Result<(Change, Option<Conflict>), Conflict> {
+        if level < 1 {
+            let mut conflict = Conflict::new(Code::InvalidValue, handle, "metadata.version is set to an invalid level")
+                .values("1 or more", level.to_string());
+            if let Some((old, record)) = self.metadata_version {
+                conflict = conflict.against(record, format!("level {old}, which stays"));
+            }
+            return Err(conflict);
+        }
+        let before = self.metadata_version.replace((level, handle));
+        let conflict = match levels::level(level) {
+            None => Some(
+                Conflict::new(
+                    Code::InvalidValue,
+                    handle,
+                    format!("metadata.version {level} is unknown to this version of kraftlens"),
+                )
+                .severity(Severity::Warning)
+                .kafka("a release that does not know the level keeps the previous one, or stops")
+                .applied(),
+            ),
+            Some(_) if level < levels::MINIMUM_4X => Some(
+                Conflict::new(
+                    Code::UnsupportedLevel,
+                    handle,
+                    format!("metadata.version {}, which 3.x reads but 4.0 and later do not", LevelText(level)),
+                )
+                .values(format!("{} or later", LevelText(levels::MINIMUM_4X)), LevelText(level).to_string())
+                .severity(Severity::Info)
+                .kafka("a controller of 4.0 or later stops at this record; raise the level with 3.9 first")
+                .applied(),
+            ),
+            Some(_) => None,
+        };
+        let name = Arc::from(METADATA_VERSION);
+        Ok((Change::Feature { name, before, after: Some((level, handle)) }, conflict))
+    }
+}
+
+/// Returns a conflict for a level that no release supports, since controllers stop at it. Level 0 (off) is always
+/// accepted.
+// Kafka: FeatureControlManager.replay(FeatureLevelRecord) throws outside the range that its build supports.
+fn unsupported_level(handle: RecordRef, name: &str, level: i16) -> Option<Conflict> {
+    let known = features::feature(name);
+    let highest = known.and_then(|feature| feature.levels.last()).map_or(0, |last| last.level);
+    if (0..=highest).contains(&level) {
+        return None;
+    }
+    let message = match known {
+        Some(_) => {
+            format!("feature {name:?} at level {level}, which no release up to 4.4 supports")
+        }
+        None => format!("feature {name:?}, which no release up to 4.4 knows, at level {level}"),
+    };
+    let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
+        .values(format!("0 to {highest}"), level.to_string())
+        .kafka("a controller stops at this record, unless its build supports the level; brokers apply it")
+        .applied();
+    Some(conflict)
+}

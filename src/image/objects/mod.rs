@@ -1,0 +1,12 @@
+//! The parts of an image, each with the code that applies its records.
+
+pub(crate) mod broker_lists;
+pub(crate) mod cluster;
+pub(crate) mod configs;
+pub(crate) mod features;
+pub(crate) mod partition;
+pub(crate) mod partition_counts;
+pub(crate) mod quorum;
+pub(crate) mod quotas;
+pub(crate) mod record_map;
+pub(crate) mod topics;

@@ -1,0 +1,527 @@
+//! A partition: the equivalent of `PartitionRegistration` in 48 bytes.
+//!
+//! Instead of its lists, a partition stores handles of the records that set them.
+
+use super::broker_lists::{self, BrokerFilter, BrokerList};
+use crate::base::ids::{Epoch, NodeId, Uuid};
+use crate::base::problem::Code;
+use crate::image::conflict::Conflict;
+use crate::image::records::Records;
+use crate::record::{self, Array, Field, MetadataRecord, PartitionChangeRecord, PartitionRecord};
+use crate::source::RecordRef;
+
+/// The state of one partition. Lists of replicas are not here: see [`PartitionView`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Partition {
+    set_by: Origins,
+    id: i32,
+    leader: i32,
+    leader_epoch: i32,
+    partition_epoch: i32,
+    replicas: u16,
+    isr: u16,
+    /// The low half of [`Named`].
+    broker_filter: u16,
+    flags: u16,
+}
+
+/// [`FieldOrigins`] in the space of three handles.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Origins {
+    /// Only the ISR and the leader have changed, as they do when brokers restart. [`LAST_SET_ISR`] tells which did last.
+    Compact {
+        created: RecordRef,
+        isr: RecordRef,
+        leader: RecordRef,
+    },
+    Full(Box<FieldOrigins>),
+}
+
+/// The first and the last record of a partition, and the record that set each field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct FieldOrigins {
+    created: RecordRef,
+    last: RecordRef,
+    replicas: RecordRef,
+    isr: RecordRef,
+    removing: RecordRef,
+    adding: RecordRef,
+    directories: RecordRef,
+    elr: RecordRef,
+    last_known_elr: RecordRef,
+    leader: RecordRef,
+}
+
+impl FieldOrigins {
+    fn all(record: RecordRef) -> Self {
+        Self {
+            created: record,
+            last: record,
+            replicas: record,
+            isr: record,
+            removing: record,
+            adding: record,
+            directories: record,
+            elr: record,
+            last_known_elr: record,
+            leader: record,
+        }
+    }
+}
+
+const RECOVERING: u16 = 1;
+const ADDING: u16 = 2;
+const REMOVING: u16 = 4;
+const PREFERRED: u16 = 8;
+const HAS_ELR: u16 = 16;
+const UNDER_REPLICATED: u16 = 32;
+const LAST_SET_ISR: u16 = 64;
+/// The flag bits from this one up store the high part of [`Named`].
+const FILTER_SHIFT: u32 = 8;
+const _: () = assert!(FILTER_SHIFT + BrokerFilter::BITS <= 2 * u16::BITS);
+
+impl Partition {
+    /// Its number in the topic.
+    pub fn id(&self) -> i32 {
+        self.id
+    }
+
+    /// The leader, -1 for none.
+    pub fn leader(&self) -> NodeId {
+        NodeId(self.leader)
+    }
+
+    /// `leaderEpoch`: incremented by every record that sets a leader, even the same one. From metadata.version 35 on,
+    /// records carry it explicitly, so it can increase without a leader change and by more than one.
+    pub fn leader_epoch(&self) -> Epoch {
+        Epoch(self.leader_epoch)
+    }
+
+    /// `partitionEpoch`: incremented by every change record.
+    pub fn partition_epoch(&self) -> Epoch {
+        Epoch(self.partition_epoch)
+    }
+
+    /// Whether it has no leader: Kafka's offline partition (`PartitionRegistration.hasLeader`).
+    pub fn is_offline(&self) -> bool {
+        self.leader == -1
+    }
+
+    /// Whether the leader of an unclean election has not finished recovering.
+    pub fn is_recovering(&self) -> bool {
+        self.flags & RECOVERING != 0
+    }
+
+    /// Whether replicas are being added or removed.
+    pub fn is_reassigning(&self) -> bool {
+        self.flags & (ADDING | REMOVING) != 0
+    }
+
+    /// Whether the first replica leads; leaderless partitions do not count as such.
+    pub fn has_preferred_leader(&self) -> bool {
+        self.flags & PREFERRED != 0
+    }
+
+    /// Whether the ELR or the last known ELR is non-empty.
+    pub fn has_elr(&self) -> bool {
+        self.flags & HAS_ELR != 0
+    }
+
+    /// Whether the ISR is smaller than the replica set, not counting replicas being added (`TopicCommand`).
+    pub fn is_under_replicated(&self) -> bool {
+        self.flags & UNDER_REPLICATED != 0
+    }
+
+    /// The number of replicas, capped at 65535.
+    pub fn replica_count(&self) -> usize {
+        usize::from(self.replicas)
+    }
+
+    /// The number of in-sync replicas, capped at 65535.
+    pub fn isr_count(&self) -> usize {
+        usize::from(self.isr)
+    }
+
+    /// The PartitionRecord that created it.
+    #[inline]
+    pub fn created(&self) -> RecordRef {
+        self.origins().created
+    }
+
+    /// The record that last changed it.
+    #[inline]
+    pub fn last(&self) -> RecordRef {
+        self.origins().last
+    }
+
+    /// The record that last changed or removed the leader. Records that repeat the same leader for a new epoch are
+    /// ignored.
+    pub fn leader_record(&self) -> RecordRef {
+        self.origins().leader
+    }
+
+    /// The record that set the current ISR.
+    pub fn isr_record(&self) -> RecordRef {
+        self.origins().isr
+    }
+
+    /// Whether it follows from `before` as in everyday operation: without an unclean election, and with epochs that rise
+    /// as they should.
+    #[inline]
+    pub(crate) fn is_routine_after(&self, before: &Self) -> bool {
+        let leads = (self.leader, self.leader_epoch);
+        (before.is_recovering() || !self.is_recovering())
+            && self.partition_epoch > before.partition_epoch
+            && (self.leader_epoch > before.leader_epoch || leads == (before.leader, before.leader_epoch))
+    }
+
+    /// The record that set the directories of its replicas.
+    pub(crate) fn directories_record(&self) -> RecordRef {
+        self.origins().directories
+    }
+
+    /// The filter over the broker ids in its lists.
+    #[inline]
+    pub(crate) fn broker_filter(&self) -> BrokerFilter {
+        BrokerFilter(u32::from(self.broker_filter) | u32::from(self.flags >> FILTER_SHIFT) << u16::BITS)
+    }
+
+    /// The record that set a list.
+    #[inline]
+    pub(crate) fn set_by(&self, list: BrokerList) -> RecordRef {
+        let origins = self.origins();
+        match list {
+            BrokerList::Replicas => origins.replicas,
+            BrokerList::Isr => origins.isr,
+            BrokerList::Removing => origins.removing,
+            BrokerList::Adding => origins.adding,
+            BrokerList::Elr => origins.elr,
+            BrokerList::LastKnownElr => origins.last_known_elr,
+        }
+    }
+
+    /// Builds a partition from a PartitionRecord.
+    #[inline(always)]
+    pub(crate) fn from_record(handle: RecordRef, record: &PartitionRecord<'_>) -> Result<Self, Conflict> {
+        let state = record.leader_recovery_state.value();
+        if !(0..=1).contains(&state) {
+            return Err(bad_recovery_state(handle, state));
+        }
+        let named = record.directories.value();
+        let count = record.replicas.len();
+        if let Directories::Listed(named) = directories(Some(named), count)
+            && named.len() != count
+        {
+            return Err(directory_count_mismatch(handle, count, named.len()));
+        }
+        let (elr, last_known_elr) = (
+            record.eligible_leader_replicas.value().unwrap_or_default(),
+            record.last_known_elr.value().unwrap_or_default(),
+        );
+        let mut partition = Self {
+            set_by: Origins::Compact { created: handle, isr: handle, leader: handle },
+            id: record.partition_id,
+            leader: record.leader,
+            leader_epoch: record.leader_epoch,
+            partition_epoch: record.partition_epoch,
+            replicas: 0,
+            isr: 0,
+            broker_filter: 0,
+            flags: 0,
+        };
+        partition.store_summary(&ListSummary {
+            replicas: count,
+            isr: record.isr.len(),
+            adding: record.adding_replicas.len(),
+            removing: record.removing_replicas.len(),
+            elr: elr.len().saturating_add(last_known_elr.len()),
+            preferred: is_preferred_leader(record.leader, record.replicas),
+            recovering: state == 1,
+            broker_filter: BrokerFilter::from_replicas(record.replicas).with_lists([
+                record.isr,
+                record.removing_replicas,
+                record.adding_replicas,
+                elr,
+                last_known_elr,
+            ]),
+        });
+        Ok(partition)
+    }
+
+    /// Applies a change record.
+    ///
+    /// # Errors
+    /// When the change is invalid. The partition is then unchanged.
+    // Kafka: PartitionRegistration.merge, field by field: null keeps, present (even empty) replaces.
+    #[inline(always)]
+    pub(crate) fn merge(
+        &mut self,
+        handle: RecordRef,
+        record: &PartitionChangeRecord<'_>,
+        records: Records<'_>,
+    ) -> Result<(), Conflict> {
+        let state = record.leader_recovery_state.value();
+        if !(-1..=1).contains(&state) {
+            return Err(bad_recovery_state(handle, state));
+        }
+        let mut origins = self.origins();
+        let change = (handle, record, records);
+        let leader = if record.leader.value() == -2 { self.leader } else { record.leader.value() };
+        // The record with the replicas is far away in memory, and most changes can do without it.
+        let is_known = self.replicas < u16::MAX && (leader == self.leader || self.has_preferred_leader());
+        let (replicas, preferred, named) = if is_known && record.replicas.value().is_none() {
+            (self.replica_count(), leader == self.leader && self.has_preferred_leader(), self.broker_filter())
+        } else {
+            let replicas = self.list_after(change, BrokerList::Replicas, &mut origins.replicas);
+            (replicas.len(), is_preferred_leader(leader, replicas), BrokerFilter::from_replicas(replicas))
+        };
+        let isr = self.list_after(change, BrokerList::Isr, &mut origins.isr);
+        let removing = self.list_after(change, BrokerList::Removing, &mut origins.removing);
+        let adding = self.list_after(change, BrokerList::Adding, &mut origins.adding);
+        let elr = self.list_after(change, BrokerList::Elr, &mut origins.elr);
+        let last_known_elr = self.list_after(change, BrokerList::LastKnownElr, &mut origins.last_known_elr);
+        if record.directories.value().is_some() {
+            origins.directories = handle;
+        }
+        if (origins.directories == handle || origins.replicas == handle)
+            && let new_value = record.directories.value().or_else(|| read_directories(origins.directories, records))
+            && let Directories::Listed(named) = directories(new_value, replicas)
+            && named.len() != replicas
+        {
+            return Err(directory_count_mismatch(handle, replicas, named.len())
+                .against(origins.directories, format!("{} directories", named.len())));
+        }
+        let summary = ListSummary {
+            replicas,
+            isr: isr.len(),
+            adding: adding.len(),
+            removing: removing.len(),
+            elr: elr.len().saturating_add(last_known_elr.len()),
+            preferred,
+            recovering: if state == -1 { self.is_recovering() } else { state == 1 },
+            broker_filter: named.with_lists([isr, removing, adding, elr, last_known_elr]),
+        };
+        if record.leader.value() != -2 {
+            if leader != self.leader {
+                origins.leader = handle;
+            }
+            self.leader = leader;
+            self.leader_epoch = self.leader_epoch.wrapping_add(1);
+        }
+        if let Field::Present(new_value) = record.leader_epoch {
+            self.leader_epoch = new_value;
+        }
+        self.store_summary(&summary);
+        self.record_change(handle, origins);
+        Ok(())
+    }
+
+    /// Returns a list after the change. If the change sets the list, points `from` at the change.
+    #[inline(always)]
+    fn list_after<'a>(
+        &self,
+        (handle, record, records): (RecordRef, &PartitionChangeRecord<'a>, Records<'a>),
+        list: BrokerList,
+        origins: &mut RecordRef,
+    ) -> Array<'a, i32> {
+        let Some(new_value) = broker_lists::changed_list(record, list) else {
+            return broker_lists::read(self, list, records);
+        };
+        *origins = handle;
+        new_value
+    }
+
+    /// Empties ELR and last known ELR, as a ClearElrRecord does.
+    pub(crate) fn clear_elr(&mut self, handle: RecordRef) {
+        let origins = FieldOrigins { elr: handle, last_known_elr: handle, ..self.origins() };
+        self.flags &= !HAS_ELR;
+        self.record_change(handle, origins);
+    }
+
+    /// Bumps the partition epoch, and stores the changing record and the new field origins.
+    #[inline(always)]
+    fn record_change(&mut self, handle: RecordRef, origins: FieldOrigins) {
+        self.partition_epoch = self.partition_epoch.wrapping_add(1);
+        let origins = FieldOrigins { last: handle, ..origins };
+        self.flags = self.flags & !LAST_SET_ISR | if origins.isr == handle { LAST_SET_ISR } else { 0 };
+        self.set_by = Origins::Compact { created: origins.created, isr: origins.isr, leader: origins.leader };
+        if self.origins() != origins {
+            self.set_by = Origins::Full(Box::new(origins));
+        }
+    }
+
+    #[inline(always)]
+    fn origins(&self) -> FieldOrigins {
+        match self.set_by {
+            Origins::Compact { created, isr, leader } => {
+                let last = if self.flags & LAST_SET_ISR == 0 { leader } else { isr };
+                FieldOrigins { last, isr, leader, ..FieldOrigins::all(created) }
+            }
+            Origins::Full(ref origins) => **origins,
+        }
+    }
+
+    #[inline]
+    fn store_summary(&mut self, summary: &ListSummary) {
+        let count = |n: usize| u16::try_from(n).unwrap_or(u16::MAX);
+        self.replicas = count(summary.replicas);
+        self.isr = count(summary.isr);
+        let BrokerFilter(named) = summary.broker_filter;
+        self.broker_filter = named as u16;
+        let high = (named >> u16::BITS) as u16;
+        let flag = |is_set: bool, flag: u16| if is_set { flag } else { 0 };
+        self.flags = high << FILTER_SHIFT
+            | flag(summary.recovering, RECOVERING)
+            | flag(summary.adding > 0, ADDING)
+            | flag(summary.removing > 0, REMOVING)
+            | flag(summary.preferred, PREFERRED)
+            | flag(summary.elr > 0, HAS_ELR)
+            | flag(summary.isr < summary.replicas.saturating_sub(summary.adding), UNDER_REPLICATED);
+    }
+}
+
+#[inline(always)]
+fn is_preferred_leader(leader: i32, replicas: Array<'_, i32>) -> bool {
+    leader == replicas.first().unwrap_or(-1)
+}
+
+struct ListSummary {
+    replicas: usize,
+    isr: usize,
+    adding: usize,
+    removing: usize,
+    elr: usize,
+    preferred: bool,
+    recovering: bool,
+    broker_filter: BrokerFilter,
+}
+
+/// The directories of a partition's replicas, by position.
+#[derive(Clone, Copy, Debug)]
+pub enum Directories<'a> {
+    /// No record named any: every replica counts as MIGRATING.
+    Migrating(usize),
+    /// The directories listed in a record.
+    Listed(Array<'a, Uuid>),
+}
+
+impl<'a> Directories<'a> {
+    /// One id for each replica.
+    pub fn iter(self) -> impl Iterator<Item = Uuid> + 'a {
+        let (count, named) = match self {
+            Self::Migrating(count) => (count, Array::EMPTY),
+            Self::Listed(named) => (named.len(), named),
+        };
+        (0..count).map(move |n| named.get(n).unwrap_or(Uuid::ZERO))
+    }
+}
+
+/// A partition with its lists, read from the records that set them.
+#[derive(Clone, Copy, Debug)]
+pub struct PartitionView<'a> {
+    /// Its scalar state.
+    pub partition: &'a Partition,
+    /// Replicas; the first is the preferred leader.
+    pub replicas: Array<'a, i32>,
+    /// In-sync replicas.
+    pub isr: Array<'a, i32>,
+    /// Replicas that a reassignment removes.
+    pub removing: Array<'a, i32>,
+    /// Replicas that a reassignment adds.
+    pub adding: Array<'a, i32>,
+    /// Eligible leader replicas (KIP-966).
+    pub elr: Array<'a, i32>,
+    /// Last known eligible leader replicas.
+    pub last_known_elr: Array<'a, i32>,
+    /// The directory of each replica.
+    pub directories: Directories<'a>,
+}
+
+impl<'a> PartitionView<'a> {
+    /// One of its lists of brokers.
+    pub fn list(&self, list: BrokerList) -> Array<'a, i32> {
+        match list {
+            BrokerList::Replicas => self.replicas,
+            BrokerList::Isr => self.isr,
+            BrokerList::Removing => self.removing,
+            BrokerList::Adding => self.adding,
+            BrokerList::Elr => self.elr,
+            BrokerList::LastKnownElr => self.last_known_elr,
+        }
+    }
+
+    #[inline(always)]
+    pub(crate) fn read(partition: &'a Partition, records: Records<'a>) -> Self {
+        // In most partitions only the ISR ever changes, so one record has all the other lists.
+        if let Origins::Compact { created, isr, .. } = partition.set_by
+            && let Some((_, record)) = record::read_partition(records.value(created).unwrap_or_default())
+        {
+            return Self {
+                partition,
+                replicas: record.replicas,
+                isr: if isr == created { record.isr } else { broker_lists::read(partition, BrokerList::Isr, records) },
+                removing: record.removing_replicas,
+                adding: record.adding_replicas,
+                elr: record.eligible_leader_replicas.value().unwrap_or_default(),
+                last_known_elr: record.last_known_elr.value().unwrap_or_default(),
+                directories: directories(Some(record.directories.value()), record.replicas.len()),
+            };
+        }
+        Self::read_each(partition, records)
+    }
+
+    fn read_each(partition: &'a Partition, records: Records<'a>) -> Self {
+        let list = |list| broker_lists::read(partition, list, records);
+        let replicas = list(BrokerList::Replicas);
+        Self {
+            partition,
+            replicas,
+            isr: list(BrokerList::Isr),
+            removing: list(BrokerList::Removing),
+            adding: list(BrokerList::Adding),
+            elr: list(BrokerList::Elr),
+            last_known_elr: list(BrokerList::LastKnownElr),
+            directories: directories(read_directories(partition.directories_record(), records), replicas.len()),
+        }
+    }
+}
+
+fn read_directories(handle: RecordRef, records: Records<'_>) -> Option<Array<'_, Uuid>> {
+    match &records.read(handle) {
+        Some(MetadataRecord::Partition(record)) => Some(record.directories.value()),
+        Some(MetadataRecord::PartitionChange(record)) => record.directories.value(),
+        _ => None,
+    }
+}
+
+// Kafka: PartitionRegistration and DirectoryId.createDirectoriesFrom treat a missing list, an empty list and an
+// all-MIGRATING list alike: every replica is MIGRATING.
+#[inline(always)]
+fn directories(named: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
+    match named {
+        Some(named) if named.iter().any(|id| id != Uuid::ZERO) => Directories::Listed(named),
+        _ => Directories::Migrating(replicas),
+    }
+}
+
+#[cold]
+fn bad_recovery_state(handle: RecordRef, state: i8) -> Conflict {
+    Conflict::new(Code::InvalidValue, handle, "unknown leader recovery state")
+        .values("0 (recovered) or 1 (recovering)", state.to_string())
+}
+
+#[cold]
+fn directory_count_mismatch(handle: RecordRef, replicas: usize, directories: usize) -> Conflict {
+    Conflict::new(Code::DirectoryCountMismatch, handle, format!("{replicas} replicas, but {directories} directories"))
+        .values(format!("{replicas} directories"), format!("{directories}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_partition_takes_48_bytes() {
+        assert_eq!(size_of::<Partition>(), 48);
+    }
+}

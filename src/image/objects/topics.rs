@@ -1,0 +1,561 @@
+//! Topics by id and by name: what `TopicsDelta` and `TopicDelta` do.
+
+use super::partition::Partition;
+use super::partition_counts::PartitionCounts;
+use crate::base::ids::Uuid;
+use crate::base::problem::Code;
+use crate::base::text::{Quoted, counted, java_cmp};
+use crate::image::change::Change;
+use crate::image::conflict::Conflict;
+use crate::image::records::Records;
+use crate::kafka::codes::MirrorState;
+use crate::record::{
+    self, ClearElrRecord, MirrorTopicStateChangeRecord, PartitionChangeRecord, RemoveTopicRecord, TopicRecord,
+};
+use crate::source::RecordRef;
+use rayon::prelude::*;
+use std::collections::BTreeSet;
+use std::sync::{Arc, OnceLock};
+
+/// A topic and its partitions.
+#[derive(Clone, Debug)]
+pub struct Topic {
+    name: Arc<str>,
+    id: Uuid,
+    record: RecordRef,
+    mirror: Option<RecordRef>,
+    partitions: Vec<Partition>,
+}
+
+impl Topic {
+    pub fn name(&self) -> &Arc<str> {
+        &self.name
+    }
+
+    pub fn id(&self) -> Uuid {
+        self.id
+    }
+
+    /// The TopicRecord that created it.
+    pub fn record(&self) -> RecordRef {
+        self.record
+    }
+
+    /// The MirrorTopicStateChangeRecord that put the topic in a cluster mirror; `None` if it is not mirrored.
+    pub fn mirror(&self) -> Option<RecordRef> {
+        self.mirror
+    }
+
+    /// Its partitions in ascending id order.
+    pub fn partitions(&self) -> &[Partition] {
+        &self.partitions
+    }
+
+    pub fn partition(&self, id: i32) -> Option<&Partition> {
+        self.index(id).ok().and_then(|index| self.partitions.get(index))
+    }
+
+    fn index(&self, id: i32) -> Result<usize, usize> {
+        // In a well-formed topic, a partition's id equals its index.
+        match self.partitions.get(id as usize) {
+            Some(partition) if partition.id() == id => Ok(id as usize),
+            _ => self.partitions.binary_search_by_key(&id, Partition::id),
+        }
+    }
+}
+
+/// A second TopicRecord for an id that no record removed.
+// Kafka: ReplicationControlManager rejects an existing name, and TopicDelta begins with no partitions.
+fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Conflict {
+    let (old, id) = (Quoted(&before.name), before.id);
+    let partitions = counted(before.partitions.len(), "partition", "partitions");
+    let same = *before.name == *name;
+    let name = Quoted(name);
+    let message = if same {
+        format!("topic {name} is created again under its id {id}, without the {partitions} it had")
+    } else {
+        format!("topic {name} takes the id {id} of {old}, without the {partitions} that one had")
+    };
+    let conflict = Conflict::new(Code::DuplicateTopicId, handle, message)
+        .against(before.record, format!("topic {old}, with {partitions}"))
+        .applied();
+    if same {
+        return conflict;
+    }
+    conflict.kafka("applies it silently, and the old name still points to the old topic").controller_continues()
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Topics {
+    topics: Slots,
+    // Shared by clones until a topic is created or removed. Partition changes do not touch them.
+    by_id: Arc<HashMap<Uuid, Slot>>,
+    by_name: Arc<HashMap<Arc<str>, Slot>>,
+    /// The ids of topics that had the same name at the same time. Empty for a valid log.
+    duplicate_names: Arc<HashMap<Arc<str>, BTreeSet<Uuid>>>,
+    /// All topics sorted by name, computed lazily.
+    sorted: Arc<OnceLock<Vec<Slot>>>,
+    partition_counts: PartitionCounts,
+    /// The topic that partitions were last added to: in a snapshot they follow their topic.
+    filling: Option<(Uuid, Slot)>,
+}
+
+// foldhash: ids and names are hashed millions of times, and SipHash takes a tenth of the time to open a log.
+type HashMap<K, V> = std::collections::HashMap<K, V, foldhash::fast::RandomState>;
+
+/// An index into [`Slots`].
+type Slot = u32;
+
+/// A deferred partition change.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DeferredChange {
+    topic: Slot,
+    partition: i32,
+    /// The position in the queue.
+    queue_index: u32,
+    handle: RecordRef,
+}
+
+/// The result of a deferred change that was refused, or is not routine.
+pub(crate) type NotableChange = Result<(RecordRef, Change), Conflict>;
+
+/// Topics by slot. The slots of removed topics are reused.
+#[derive(Clone, Debug, Default)]
+struct Slots {
+    slots: Vec<Option<Arc<Topic>>>,
+    free: Vec<Slot>,
+}
+
+impl Slots {
+    fn get(&self, slot: Slot) -> Option<&Arc<Topic>> {
+        self.slots.get(slot as usize)?.as_ref()
+    }
+
+    fn get_mut(&mut self, slot: Slot) -> Option<&mut Arc<Topic>> {
+        self.slots.get_mut(slot as usize)?.as_mut()
+    }
+
+    fn take(&mut self, slot: Slot) -> Option<Arc<Topic>> {
+        let taken = self.slots.get_mut(slot as usize)?.take();
+        if taken.is_some() {
+            self.free.push(slot);
+        }
+        taken
+    }
+
+    fn put(&mut self, topic: Arc<Topic>) -> Slot {
+        if let Some(slot) = self.free.pop()
+            && let Some(entry) = self.slots.get_mut(slot as usize)
+        {
+            *entry = Some(topic);
+            return slot;
+        }
+        // A topic takes dozens of bytes in the input, so no input that fits in memory has 2^32.
+        let slot = Slot::try_from(self.slots.len()).unwrap_or(Slot::MAX);
+        self.slots.push(Some(topic));
+        slot
+    }
+}
+
+impl Topics {
+    /// How many topics there are, by id.
+    pub fn len(&self) -> usize {
+        self.by_id.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.by_id.is_empty()
+    }
+
+    /// How many partitions all topics have together.
+    pub fn partition_count(&self) -> usize {
+        self.partition_counts.total
+    }
+
+    /// Partition counts by state. They are maintained incrementally, so this call is free.
+    pub fn partition_counts(&self) -> PartitionCounts {
+        self.partition_counts
+    }
+
+    pub fn by_id(&self, id: Uuid) -> Option<&Arc<Topic>> {
+        self.topics.get(self.slot(id)?)
+    }
+
+    /// Looks up a topic by name. If several share the name, returns the last one written.
+    pub fn by_name(&self, name: &str) -> Option<&Arc<Topic>> {
+        self.topics.get(*self.by_name.get(name)?)
+    }
+
+    /// Whether looking up the topic's name returns this topic.
+    pub fn is_reachable_by_name(&self, topic: &Topic) -> bool {
+        let named = self.by_name(&topic.name);
+        named.is_some_and(|named| named.id == topic.id)
+    }
+
+    /// All topics with this name, in arbitrary order. A valid log has at most one.
+    pub fn all_with_name(&self, name: &str) -> impl Iterator<Item = &Arc<Topic>> {
+        let duplicate = self.duplicate_names.get(name);
+        let one = duplicate.is_none().then(|| self.by_name(name)).flatten();
+        let all = duplicate.into_iter().flatten();
+        let all = all.filter_map(|id| self.by_id(*id));
+        one.into_iter().chain(all.filter(move |topic| *topic.name == *name))
+    }
+
+    /// All topics, in arbitrary order.
+    pub fn iter(&self) -> impl Iterator<Item = &Arc<Topic>> {
+        self.topics.slots.iter().flatten()
+    }
+
+    /// All topics sorted by name as in Kafka's shell, then by id. The order is computed on first use and shared by all
+    /// clones until a topic is created or removed.
+    pub fn sorted_by_name(&self) -> impl Iterator<Item = &Arc<Topic>> {
+        let sorted = self.sorted.get_or_init(|| {
+            let slots = (0..).zip(&self.topics.slots);
+            let named = slots.filter_map(|(slot, topic)| topic.as_ref().map(|topic| (&*topic.name, topic.id, slot)));
+            let mut all: Vec<_> = named.collect();
+            // Comparisons are faster on copies that lie side by side.
+            let names: String = all.iter().map(|(name, ..)| *name).collect();
+            let mut rest = names.as_str();
+            for (name, ..) in &mut all {
+                (*name, rest) = rest.split_at(name.len());
+            }
+            all.par_sort_unstable_by(|(a, x, _), (b, y, _)| java_cmp(a, b).then_with(|| x.java_cmp(y)));
+            all.into_iter().map(|(.., slot)| slot).collect()
+        });
+        sorted.iter().filter_map(|slot| self.topics.get(*slot))
+    }
+
+    /// Invalidates the cached order when a topic is created or removed.
+    fn invalidate_order(&mut self) {
+        match Arc::get_mut(&mut self.sorted) {
+            Some(sorted) => drop(sorted.take()),
+            None => self.sorted = Arc::default(),
+        }
+    }
+
+    /// The topics that are reachable by name, in arbitrary order.
+    pub fn reachable_by_name(&self) -> impl Iterator<Item = (&Arc<str>, &Arc<Topic>)> {
+        self.by_name.iter().filter_map(|(name, &slot)| Some((name, self.topics.get(slot)?)))
+    }
+
+    fn slot(&self, id: Uuid) -> Option<Slot> {
+        match self.filling {
+            Some((filling, slot)) if filling == id => Some(slot),
+            _ => self.by_id.get(&id).copied(),
+        }
+    }
+
+    /// Switches the growing topic and frees the previous one's spare capacity.
+    fn set_filling(&mut self, next: Option<(Uuid, Slot)>) {
+        if self.filling == next {
+            return;
+        }
+        if let Some((_, slot)) = self.filling
+            && let Some(topic) = self.topics.get_mut(slot).and_then(Arc::get_mut)
+        {
+            topic.partitions.shrink_to_fit();
+        }
+        self.filling = next;
+    }
+
+    /// Frees spare capacity. Call it after everything has been read.
+    pub(crate) fn shrink_to_fit(&mut self) {
+        self.set_filling(None);
+        self.topics.slots.shrink_to_fit();
+        shrink(&mut self.by_id);
+        shrink(&mut self.by_name);
+    }
+
+    // Kafka: TopicsDelta.replay(TopicRecord) starts an empty topic whatever was under the id, and does
+    // not look at the name; ReplicationControlManager stops at a name that is taken.
+    pub(crate) fn create(&mut self, handle: RecordRef, record: &TopicRecord<'_>) -> (Change, Option<Conflict>) {
+        let id = record.topic_id;
+        let name: Arc<str> = record.name.to_str().into();
+        let before = self.take(id);
+        self.invalidate_order();
+        let topic = Arc::new(Topic { name: name.clone(), id, record: handle, mirror: None, partitions: Vec::new() });
+        let slot = self.topics.put(topic.clone());
+        Arc::make_mut(&mut self.by_id).insert(id, slot);
+        self.set_filling(Some((id, slot)));
+        let holder = Arc::make_mut(&mut self.by_name).insert(name.clone(), slot);
+        let duplicate = holder
+            .filter(|&holder| holder != slot)
+            .and_then(|holder| self.topics.get(holder))
+            .inspect(|other| {
+                let ids = Arc::make_mut(&mut self.duplicate_names).entry(name.clone());
+                ids.or_default().extend([other.id, id]);
+            })
+            .map(|other| {
+                let name = Quoted(&name);
+                Conflict::new(
+                    Code::DuplicateTopicName,
+                    handle,
+                    format!("topic {name} is created with id {id}, but already exists with id {}", other.id),
+                )
+                .values(format!("id {}", other.id), format!("id {id}"))
+                .against(other.record, format!("topic {name} with id {}", other.id))
+                .applied()
+            });
+        let duplicate_id = before.as_ref().map(|before| duplicate_id_conflict(before, &name, handle));
+        let after = Some(topic);
+        (Change::Topic { id, before, after }, duplicate.or(duplicate_id))
+    }
+
+    /// Removes a topic from the indexes. Its name entry is removed too, even if another topic with that name remains
+    /// reachable by id.
+    fn take(&mut self, id: Uuid) -> Option<Arc<Topic>> {
+        if !self.by_id.contains_key(&id) {
+            return None;
+        }
+        let slot = Arc::make_mut(&mut self.by_id).remove(&id)?;
+        if self.filling.is_some_and(|(filling, _)| filling == id) {
+            self.filling = None;
+        }
+        let topic = self.topics.take(slot)?;
+        self.invalidate_order();
+        topic.partitions.iter().for_each(|p| self.partition_counts.remove(p));
+        if self.by_name.get(&topic.name) == Some(&slot) {
+            Arc::make_mut(&mut self.by_name).remove(&topic.name);
+        }
+        Some(topic)
+    }
+
+    pub(crate) fn remove(&mut self, handle: RecordRef, record: &RemoveTopicRecord<'_>) -> Result<Arc<Topic>, Conflict> {
+        self.take(record.topic_id).ok_or_else(|| unknown_topic(handle, "a removal", record.topic_id))
+    }
+
+    /// Sets all partitions (in ascending id order) of an empty topic and adds their counts. Returns the partitions if
+    /// the topic is missing, shared or not empty.
+    pub(crate) fn fill(
+        &mut self,
+        id: Uuid,
+        partitions: Vec<Partition>,
+        counts: PartitionCounts,
+        on_filled: impl FnOnce(&[Partition]),
+    ) -> Vec<Partition> {
+        let topic = self.slot(id).and_then(|slot| self.topics.get_mut(slot)).and_then(Arc::get_mut);
+        let Some(topic) = topic.filter(|topic| topic.partitions.is_empty()) else {
+            return partitions;
+        };
+        on_filled(&partitions);
+        topic.partitions = partitions;
+        self.partition_counts.merge(counts);
+        Vec::new()
+    }
+
+    // Kafka: TopicDelta.replay(PartitionRecord) replaces the whole partition, epochs included.
+    pub(crate) fn set_partition(&mut self, id: Uuid, partition: Partition) -> Result<Change, Conflict> {
+        // Kafka: TopicDelta.apply fails for a topic without a name, and all that was read with it is lost.
+        let unknown = || {
+            let what = format!("partition {}", partition.id());
+            unknown_topic(partition.last(), &what, id)
+                .kafka("the controller stops at this record; brokers lose its whole batch")
+        };
+        let slot = self.slot(id).ok_or_else(unknown)?;
+        self.set_filling(Some((id, slot)));
+        let topic = self.topics.get_mut(slot).ok_or_else(unknown)?;
+        let topic = Arc::make_mut(topic);
+        let before = match topic.index(partition.id()) {
+            Ok(found) => topic.partitions.get_mut(found).map(|old| std::mem::replace(old, partition.clone())),
+            Err(index) => {
+                topic.partitions.insert(index, partition.clone());
+                None
+            }
+        };
+        before.iter().for_each(|before| self.partition_counts.remove(before));
+        self.partition_counts.add(&partition);
+        Ok(Change::Partition { topic: id, before, after: partition })
+    }
+
+    pub(crate) fn change_partition(
+        &mut self,
+        handle: RecordRef,
+        record: &PartitionChangeRecord<'_>,
+        records: Records<'_>,
+    ) -> Result<Change, Conflict> {
+        let topic = self.slot(record.topic_id).and_then(|slot| self.topics.get_mut(slot)).map(Arc::make_mut);
+        let partition = partition_to_change(topic, handle, record)?;
+        let before = partition.clone();
+        partition.merge(handle, record, records)?;
+        self.partition_counts.remove(&before);
+        self.partition_counts.add(partition);
+        Ok(Change::Partition { topic: record.topic_id, before: Some(before), after: partition.clone() })
+    }
+
+    /// Creates the `n`th queue entry for [`Self::change_partitions`] from a decodable change. No topic may be created
+    /// or removed until it is applied.
+    #[inline]
+    pub(crate) fn defer_change(&self, n: usize, topic: Uuid, partition: i32, handle: RecordRef) -> DeferredChange {
+        DeferredChange {
+            topic: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX),
+            partition,
+            queue_index: n as u32,
+            handle,
+        }
+    }
+
+    /// Applies changes grouped by topic, preserving their order within each topic. Applying them one by one would be
+    /// several times slower, because topics, partitions and records are far apart in memory. Returns the notable ones
+    /// in log order.
+    pub(crate) fn change_partitions(
+        &mut self,
+        deferred: &mut [DeferredChange],
+        records: Records<'_>,
+    ) -> Vec<NotableChange> {
+        let (counts, mut notable) = apply_deferred(&mut self.topics.slots, 0, deferred, records);
+        self.partition_counts.merge(counts);
+        notable.sort_unstable_by_key(|(n, _)| *n);
+        notable.into_iter().map(|(_, notable)| notable).collect()
+    }
+
+    // Kafka: a draft of 4.5 (KIP-1279). The last record wins, and the controller repeats it to have brokers look at
+    // failed partitions once more.
+    pub(crate) fn set_mirror(
+        &mut self,
+        handle: RecordRef,
+        record: &MirrorTopicStateChangeRecord<'_>,
+    ) -> Result<Change, Conflict> {
+        let name = record.topic_name.to_str();
+        let state = MirrorState(record.desired_state);
+        if record.mirror_name.is_none() && state.0 != -1 {
+            let message = format!("topic {} leaves its mirror, but still has a desired mirror state", Quoted(&name));
+            return Err(Conflict::new(Code::InvalidValue, handle, message).values("-1", state.readable().to_string()));
+        }
+        let topic = self.by_name.get(&*name).and_then(|&slot| self.topics.get_mut(slot)).ok_or_else(|| {
+            let message = format!("the mirror of topic {} is set, but there is no such topic", Quoted(&name));
+            Conflict::new(Code::UnknownTopic, handle, message)
+        })?;
+        let after = record.mirror_name.is_some().then_some(handle);
+        if topic.mirror.is_none() && after.is_none() {
+            return Ok(Change::None);
+        }
+        let topic = Arc::make_mut(topic);
+        let before = std::mem::replace(&mut topic.mirror, after);
+        Ok(Change::Mirror { topic: topic.id, before, after })
+    }
+
+    // Kafka: TopicsDelta.replay(ClearElrRecord): only partitions that have an ELR change, and their partition epoch is
+    // incremented.
+    pub(crate) fn clear_elr(&mut self, handle: RecordRef, record: &ClearElrRecord<'_>) -> Result<Change, Conflict> {
+        let name = record.topic_name.to_str();
+        let slots: Vec<Slot> = if name.is_empty() {
+            self.by_id.values().copied().collect()
+        } else if let Some(slot) = self.by_name.get(&*name) {
+            vec![*slot]
+        } else {
+            return Err(Conflict::new(
+                Code::UnknownTopic,
+                handle,
+                format!("the ELR of topic {} is cleared, but there is no such topic", Quoted(&name)),
+            ));
+        };
+        let mut cleared = Vec::new();
+        for slot in slots {
+            let Some(topic) = self.topics.get_mut(slot) else {
+                continue;
+            };
+            let id = topic.id;
+            if !topic.partitions.iter().any(Partition::has_elr) {
+                continue;
+            }
+            for partition in Arc::make_mut(topic).partitions.iter_mut().filter(|p| p.has_elr()) {
+                let before = partition.clone();
+                partition.clear_elr(handle);
+                cleared.push((id, before, partition.clone()));
+            }
+        }
+        Ok(Change::ElrCleared { partitions: cleared })
+    }
+}
+
+/// Applies changes to the topics from slot `first` on, in parallel if there are many. Returns the delta of the sums,
+/// and the notable changes with their queue positions.
+fn apply_deferred(
+    slots: &mut [Option<Arc<Topic>>],
+    first: usize,
+    deferred: &mut [DeferredChange],
+    records: Records<'_>,
+) -> (PartitionCounts, Vec<(u32, NotableChange)>) {
+    /// This many records fit in one core's cache.
+    const MAX_SEQUENTIAL: usize = 1 << 10;
+    if deferred.len() > MAX_SEQUENTIAL && slots.len() > 1 {
+        let (low, high) = slots.split_at_mut(slots.len() / 2);
+        let middle = first.saturating_add(low.len());
+        let mut count = 0;
+        for n in 0..deferred.len() {
+            let is_low = deferred.get(n).is_some_and(|change| (change.topic as usize) < middle);
+            deferred.swap(count, n);
+            count = count.wrapping_add(is_low.into());
+        }
+        let (low_changes, high_changes) = deferred.split_at_mut(count);
+        let ((mut counts, mut notable), others) = rayon::join(
+            || apply_deferred(low, first, low_changes, records),
+            || apply_deferred(high, middle, high_changes, records),
+        );
+        counts.merge(others.0);
+        notable.extend(others.1);
+        return (counts, notable);
+    }
+    deferred.sort_unstable_by_key(|change| u64::from(change.topic) << u32::BITS | u64::from(change.queue_index));
+    // Follow each kind of pointer in a short loop of its own, so that the cache misses overlap.
+    let topic = |change: &DeferredChange| slots.get((change.topic as usize).checked_sub(first)?)?.as_ref();
+    let partitions: Vec<_> = deferred.iter().filter_map(|c| topic(c)?.partitions.get(c.partition as usize)).collect();
+    let created: Vec<_> = partitions.into_iter().map(|p| (p.created(), p.has_preferred_leader())).collect();
+    let needed = created.into_iter().filter_map(|(handle, is_preferred)| (!is_preferred).then_some(handle));
+    records.prefetch::<48>(needed.chain(deferred.iter().map(|change| change.handle)));
+    let (mut counts, mut notable) = (PartitionCounts::default(), Vec::new());
+    for changes in deferred.chunk_by(|one, next| one.topic == next.topic) {
+        let slot = changes.first().and_then(|change| (change.topic as usize).checked_sub(first));
+        let mut topic = slot.and_then(|slot| slots.get_mut(slot)?.as_mut()).map(Arc::make_mut);
+        for &DeferredChange { queue_index, handle, .. } in changes {
+            let Some((_, record)) = record::read_partition_change(records.value(handle).unwrap_or_default()) else {
+                continue;
+            };
+            let applied = partition_to_change(topic.as_deref_mut(), handle, &record).and_then(|partition| {
+                let before = partition.clone();
+                partition.merge(handle, &record, records)?;
+                counts.remove(&before);
+                counts.add(partition);
+                if !partition.is_routine_after(&before) {
+                    let (topic, before, after) = (record.topic_id, Some(before), partition.clone());
+                    notable.push((queue_index, Ok((handle, Change::Partition { topic, before, after }))));
+                }
+                Ok(())
+            });
+            if let Err(conflict) = applied {
+                notable.push((queue_index, Err(conflict)));
+            }
+        }
+    }
+    (counts, notable)
+}
+
+/// The partition that a change is for.
+#[inline(always)]
+fn partition_to_change<'t>(
+    topic: Option<&'t mut Topic>,
+    handle: RecordRef,
+    record: &PartitionChangeRecord<'_>,
+) -> Result<&'t mut Partition, Conflict> {
+    let id = record.partition_id;
+    let Some(topic) = topic else {
+        return Err(unknown_topic(handle, &format!("a change of partition {id}"), record.topic_id));
+    };
+    let count = topic.partitions.len();
+    topic.index(id).ok().and_then(|index| topic.partitions.get_mut(index)).ok_or_else(|| {
+        let message = format!("change of partition {id} of topic {}, which has no such partition", Quoted(&topic.name));
+        Conflict::new(Code::UnknownPartition, handle, message)
+            .against(topic.record, format!("the topic, with {}", counted(count, "partition", "partitions")))
+    })
+}
+
+/// Frees a map's spare capacity, unless the map is shared.
+fn shrink<K: Eq + std::hash::Hash, V>(map: &mut Arc<HashMap<K, V>>) {
+    if let Some(map) = Arc::get_mut(map) {
+        map.shrink_to_fit();
+    }
+}
+
+fn unknown_topic(handle: RecordRef, what: &str, id: Uuid) -> Conflict {
+    Conflict::new(Code::UnknownTopic, handle, format!("{what} of topic id {id}, which does not exist"))
+}

@@ -1,0 +1,238 @@
+//! Decodes records on all cores, as far as possible without the image, and delivers them in log order. A large snapshot
+//! is nearly all partitions, and most of the work on a partition needs only its bytes. A busy log is mostly partition
+//! changes.
+
+use super::tally::TypeTally;
+use crate::base::ids::{Offset, Uuid};
+use crate::image::objects::partition::Partition;
+use crate::image::objects::partition_counts::PartitionCounts;
+use crate::log::{Batch, Log, Record, RecordError, Records};
+use crate::record::{self, Frame, PartitionChangeRecord, PartitionRecord};
+use crate::source::RecordRef;
+use std::num::NonZeroUsize;
+use std::ops::Range;
+use std::sync::mpsc;
+
+/// One unit of input, delivered in log order.
+#[derive(Debug)]
+pub(crate) enum ReplayItem<'a> {
+    /// A batch begins.
+    Batch(Batch<'a>),
+    /// Records that are ready to apply without further checks.
+    RecordRun(RecordRun),
+    /// Any other record.
+    Record(Record<'a>),
+    /// Bytes that are not a valid record.
+    Fault(RecordError),
+}
+
+/// Consecutive records of one type and version, decoded and checked.
+#[derive(Debug)]
+pub(crate) struct RecordRun {
+    pub(crate) version: i16,
+    pub(crate) first: RecordRef,
+    /// The offset of the last one.
+    pub(crate) last: Offset,
+    pub(crate) tally: TypeTally,
+    pub(crate) records: RunRecords,
+}
+
+#[derive(Debug)]
+pub(crate) enum RunRecords {
+    /// PartitionRecords of one topic in ascending id order, with their counts by state.
+    Partitions(Uuid, Vec<Partition>, PartitionCounts),
+    /// PartitionChangeRecords, each with its topic and partition.
+    Changes(Vec<(Uuid, i32, RecordRef)>),
+}
+
+/// The target size of a unit of work in bytes, counting both input and decoded items. A piece consists of one or more
+/// whole batches. A single piece is read on the calling thread.
+const CHUNK_BYTES: u64 = 1 << 20;
+/// How many pieces a thread may decode ahead of the consumer.
+const MAX_CHUNKS_AHEAD: usize = 2;
+
+/// Passes every item in `batches` to `take`, in order. Groups partition changes into runs only if `changes` is set.
+pub(crate) fn read<'a>(log: &'a Log, batches: Range<usize>, changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
+    match split_chunks(log, batches.clone(), CHUNK_BYTES).as_slice() {
+        [] | [_] => read_sequential(log, batches, changes, consume),
+        chunks => read_chunks(log, chunks, changes, consume),
+    }
+}
+
+fn read_chunks<'a>(log: &'a Log, chunks: &[Range<usize>], changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
+    let threads = std::thread::available_parallelism().map_or(1, NonZeroUsize::get).min(chunks.len());
+    std::thread::scope(|scope| {
+        // Pieces are assigned to threads round-robin.
+        let begin = |first: usize| {
+            let (send, receive) = mpsc::sync_channel(MAX_CHUNKS_AHEAD);
+            let own = chunks.iter().skip(first).step_by(threads).cloned();
+            let work = move || {
+                for chunk in own {
+                    let mut items = Vec::new();
+                    read_sequential(log, chunk, changes, &mut |item| items.push(item));
+                    if send.send(items).is_err() {
+                        return;
+                    }
+                }
+            };
+            // If the spawn fails, the channel closes and the calling thread decodes these pieces.
+            let _ = std::thread::Builder::new().name("decode".to_owned()).spawn_scoped(scope, work);
+            receive
+        };
+        let received: Vec<_> = (0..threads).map(begin).collect();
+        for (chunk, from) in chunks.iter().zip(received.iter().cycle()) {
+            match from.recv() {
+                Ok(items) => items.into_iter().for_each(&mut *consume),
+                Err(_) => read_sequential(log, chunk.clone(), changes, consume),
+            }
+        }
+    });
+}
+
+/// Splits batches into pieces of at least `least` bytes. The last piece may be smaller.
+fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<usize>> {
+    let mut chunks = Vec::new();
+    let (mut start, mut size) = (batches.start, 0u64);
+    for batch in batches.clone().filter_map(|index| log.batch(index)) {
+        let header = batch.header();
+        // Tiny batches take many times their size once decoded.
+        let items = u64::try_from(header.count).unwrap_or(0).min(header.length.into()).saturating_add(1);
+        let decoded = items.saturating_mul(size_of::<ReplayItem<'_>>() as u64);
+        size = size.saturating_add(header.length.into()).saturating_add(decoded);
+        if size >= min_bytes {
+            let end = batch.index().saturating_add(1);
+            chunks.push(start..end);
+            (start, size) = (end, 0);
+        }
+    }
+    if start < batches.end {
+        chunks.push(start..batches.end);
+    }
+    chunks
+}
+
+/// Like `read`, but only on the calling thread.
+pub(crate) fn read_sequential<'a>(
+    log: &'a Log,
+    batches: Range<usize>,
+    changes: bool,
+    consume: &mut impl FnMut(ReplayItem<'a>),
+) {
+    for batch in batches.filter_map(|index| log.batch(index)) {
+        if batch.in_snapshot() || log.includes_offset(batch.header().base_offset) {
+            read_batch(log, batch, changes, consume);
+        }
+    }
+}
+
+/// Hands every item of one batch to `take`.
+fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
+    consume(ReplayItem::Batch(batch));
+    if !batch.is_applicable() {
+        return;
+    }
+    let mut records = batch.records();
+    // Topics in a cluster often have the same number of partitions.
+    let mut expected_partitions = 0;
+    loop {
+        if let Some(run) = RecordRun::read(&batch, &mut records, changes, &mut expected_partitions) {
+            consume(ReplayItem::RecordRun(run));
+            continue;
+        }
+        match records.next() {
+            None => return,
+            Some(Ok(record)) if !batch.in_snapshot() && !log.includes_offset(record.offset()) => {}
+            Some(Ok(record)) => consume(ReplayItem::Record(record)),
+            // The truncated batch has already been reported.
+            Some(Err(_)) if batch.is_truncated() => {}
+            Some(Err(fault)) => consume(ReplayItem::Fault(fault)),
+        }
+    }
+}
+
+impl RecordRun {
+    /// Reads consecutive records for as long as they form a run. `room` is the expected number of partitions.
+    fn read(
+        batch: &Batch<'_>,
+        records: &mut Records<'_>,
+        changes: bool,
+        expected_partitions: &mut usize,
+    ) -> Option<Self> {
+        let (log, in_snapshot) = (batch.log(), batch.in_snapshot());
+        let applies = |offset| in_snapshot || (offset >= log.apply_from() && log.includes_offset(offset));
+        let first = records.peek_typical().filter(|first| !batch.header().is_control() && applies(first.offset()))?;
+        let Frame { api_key, version, .. } = Frame::parse(first.value()?).ok()?;
+        if !log.has_only_built_in_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {
+            return None;
+        }
+        let (mut last, mut tally) = (first.offset(), TypeTally::default());
+        let run_records = match api_key {
+            PartitionRecord::API_KEY => {
+                let (mut topic, mut all, mut counts) = (None, Vec::new(), PartitionCounts::default());
+                all.reserve_exact(*expected_partitions);
+                while let Some(record) = records.peek_typical()
+                    && applies(record.offset())
+                    && let Some((record_version, read)) = record::read_partition(record.value().unwrap_or_default())
+                    && record_version == version
+                    && *topic.get_or_insert(read.topic_id) == read.topic_id
+                    && all.last().is_none_or(|before: &Partition| before.id() < read.partition_id)
+                    && let Ok(partition) = Partition::from_record(record.reference(), &read)
+                {
+                    counts.add(&partition);
+                    all.push(partition);
+                    last = record.offset();
+                    tally.add(record.length().into());
+                    records.skip_record(&record);
+                }
+                *expected_partitions = all.len();
+                all.shrink_to_fit();
+                RunRecords::Partitions(topic?, all, counts)
+            }
+            PartitionChangeRecord::API_KEY if changes && !in_snapshot => {
+                let mut all = Vec::new();
+                while let Some(record) = records.peek_typical()
+                    && applies(record.offset())
+                    && let Some((record_version, read)) =
+                        record::read_partition_change(record.value().unwrap_or_default())
+                    && record_version == version
+                {
+                    all.push((read.topic_id, read.partition_id, record.reference()));
+                    last = record.offset();
+                    tally.add(record.length().into());
+                    records.skip_record(&record);
+                }
+                RunRecords::Changes(all)
+            }
+            _ => return None,
+        };
+        (tally.records > 0).then_some(Self { version, first: first.reference(), last, tally, records: run_records })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::log::LogOptions;
+    use std::path::Path;
+
+    #[test]
+    fn parallel_read_matches_sequential_read() {
+        let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots");
+        let node = samples.join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+        let log = Log::open(&node, &LogOptions::default()).unwrap();
+        let items = |chunks: &[Range<usize>]| {
+            let mut items = Vec::new();
+            read_chunks(&log, chunks, true, &mut |item| {
+                items.push(match item {
+                    ReplayItem::Batch(batch) => format!("batch {}", batch.index()),
+                    item => format!("{item:?}"),
+                });
+            });
+            items
+        };
+        let all = 0..log.batch_count();
+        let single = split_chunks(&log, all.clone(), 1);
+        assert!(single.len() > 10, "{single:?}");
+        assert_eq!(items(&single), items(&[all]));
+    }
+}

@@ -1,0 +1,266 @@
+//! The result of one pass over a log: the image, record counts and defects.
+
+use super::observer::{ChangeCallback, EventFilter, NoObserver, Observer, OneByOne};
+use super::parallel;
+use super::reader::{Reader, ReplayResult};
+use super::tally::Tally;
+use super::transactions::{Replay, Transaction, TransactionEnd};
+use super::unapplied::UnappliedRecords;
+use crate::base::problem::{Code, Defects, Problem, Problems};
+use crate::image::checks::root_cause;
+use crate::image::{Change, Image, Progress, Provenance};
+use crate::log::Log;
+use crate::record::ParsedRecord;
+use crate::source::RecordRef;
+use std::ops::Range;
+use std::sync::Arc;
+
+/// An image, with everything collected while reading it.
+#[derive(Clone, Debug)]
+pub struct State {
+    image: Image,
+    transactions: Vec<Transaction>,
+    defects: Defects,
+    diagnosed: Vec<Problem>,
+    snapshot_tally: Tally,
+    log_tally: Tally,
+    unapplied: UnappliedRecords,
+}
+
+impl State {
+    /// Reads all of a log.
+    pub fn read(log: Arc<Log>) -> Self {
+        Self::read_with(log, NoObserver, |_| true)
+    }
+
+    /// Reads a log, applying only the records that `takes` accepts. Partitions bypass the filter. Defects are reported
+    /// as in [`State::read`].
+    pub fn read_filtered(log: Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+        Self::read_with(log, NoObserver, filter)
+    }
+
+    /// Reads all of a log and hands each change to `watch`, in the order in which they take effect.
+    pub fn read_with_changes(log: Arc<Log>, on_change: &mut dyn FnMut(RecordRef, &Change)) -> Self {
+        Self::read_with(log, ChangeCallback(on_change), |_| true)
+    }
+
+    fn read_with(log: Arc<Log>, observer: impl Observer, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+        let mut pass = Pass::with_filter(&log, observer, filter);
+        pass.read_all();
+        pass.finish()
+    }
+
+    pub fn image(&self) -> &Image {
+        &self.image
+    }
+
+    /// Transactions in the order they began; one that is open comes last.
+    pub fn transactions(&self) -> &[Transaction] {
+        &self.transactions
+    }
+
+    /// The transaction that is open at the end.
+    pub fn open_transaction(&self) -> Option<&Transaction> {
+        self.transactions.last().filter(|t| t.end == TransactionEnd::Open)
+    }
+
+    /// All defects: damage, and records that could not be decoded or applied.
+    pub fn defects(&self) -> &Defects {
+        &self.defects
+    }
+
+    /// Adds the defects from another pass over the same files.
+    pub fn add_defects(&mut self, defects: Defects) {
+        self.defects.extend(defects);
+    }
+
+    /// The same state with the problems of a diagnosis in place of its defects, for views that list them.
+    pub fn with_problems(&self, problems: &Problems) -> Self {
+        let defects = problems.stored().iter().map(|problem| problem.defect.clone()).collect();
+        Self { defects, diagnosed: problems.stored().into(), ..self.clone() }
+    }
+
+    /// What [`Self::with_problems`] supplied, in the order of [`Self::defects`]. Otherwise empty.
+    pub fn diagnosed(&self) -> &[Problem] {
+        &self.diagnosed
+    }
+
+    /// Records from a newer Kafka that could not be applied. If there are any, the state is incomplete.
+    pub fn unapplied(&self) -> &UnappliedRecords {
+        &self.unapplied
+    }
+
+    /// Record counts of the snapshot.
+    pub fn snapshot_tally(&self) -> &Tally {
+        &self.snapshot_tally
+    }
+
+    /// Record counts of the segments, including those older than the snapshot.
+    pub fn log_tally(&self) -> &Tally {
+        &self.log_tally
+    }
+}
+
+/// One pass over a log.
+pub struct Pass<'a, O> {
+    log: &'a Log,
+    reader: Reader<'a, O>,
+    replay: Replay,
+}
+
+/// A pass suspended between two records. It can resume when the log has grown.
+#[derive(Clone, Debug)]
+pub(crate) struct PausedPass {
+    result: ReplayResult,
+    replay: Replay,
+}
+
+impl PausedPass {
+    /// Creates a pass positioned before the first record.
+    pub(crate) fn new(log: &Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+        let mut replay = Replay::new(Image::empty(log.clone()));
+        if let Some(provenance) = snapshot_provenance(log) {
+            replay.set_provenance(provenance);
+        }
+        Self { result: ReplayResult::new(log, filter), replay }
+    }
+
+    /// Resumes on the same log, or on a longer version of it.
+    pub(crate) fn resume<O: Observer>(mut self, log: &Arc<Log>, observer: O) -> Pass<'_, O> {
+        self.replay.switch_log(Arc::clone(log));
+        Pass { log, reader: Reader::new(log, self.result, observer), replay: self.replay }
+    }
+
+    pub(crate) fn replay(&self) -> &Replay {
+        &self.replay
+    }
+}
+
+impl<'a, O: Observer> Pass<'a, O> {
+    /// Creates a pass positioned before the first record.
+    pub fn new(log: &'a Arc<Log>, observer: O) -> Self {
+        Self::with_filter(log, observer, |_| true)
+    }
+
+    fn with_filter(log: &'a Arc<Log>, observer: O, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+        PausedPass::new(log, filter).resume(log, observer)
+    }
+
+    /// Reads all of the log.
+    pub fn read_all(&mut self) {
+        self.read_batches(0..self.log.batch_count());
+    }
+
+    /// Reads the next batches and reports progress in bytes. Returns `false` if cancelled.
+    pub fn read_with_progress(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
+        let (log, end) = (self.log, batches.end);
+        if batches.start == 0 {
+            progress.set_total(total_bytes(log, 0..log.batch_count()));
+        }
+        let mut index = batches.start;
+        while index < end {
+            // Only bulk reading gains from large pieces.
+            let is_single = self.reader.observer.event_filter() == EventFilter::All;
+            let chunk = next_chunk(log, index, if is_single { index.saturating_add(1) } else { end });
+            index = chunk.end;
+            self.read_batches(chunk.clone());
+            if !progress.advance(total_bytes(log, chunk)) {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Reads batches that directly follow the last one read.
+    pub(crate) fn read_batches(&mut self, batches: Range<usize>) {
+        let (reader, replay) = (&mut self.reader, &mut self.replay);
+        let events = reader.observer.event_filter();
+        let mut consume = |item| reader.read_item(item, replay);
+        match events {
+            // Decoding ahead costs memory, while this observer itself may need very little.
+            EventFilter::All => parallel::read_sequential(self.log, batches, false, &mut consume),
+            EventFilter::Changes => parallel::read(self.log, batches, false, &mut consume),
+            EventFilter::Notable => parallel::read(self.log, batches, true, &mut consume),
+        }
+        replay.flush_deferred(reader);
+    }
+
+    pub fn observer(&mut self) -> &mut O {
+        &mut self.reader.observer
+    }
+
+    /// The image built so far, and the pending records of any open transaction.
+    pub fn replay(&self) -> &Replay {
+        &self.replay
+    }
+
+    /// Stops, to continue later.
+    pub(crate) fn pause(self) -> (PausedPass, O) {
+        let paused = PausedPass { result: self.reader.result, replay: self.replay };
+        (paused, self.reader.observer)
+    }
+
+    /// Returns the state after also reading the batches from index `rest` on, filtered by `takes`.
+    pub fn finish_filtered(&self, rest: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
+        let log = Arc::clone(self.replay.image().log());
+        let mut result = self.reader.result.clone();
+        result.filter = filter;
+        let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, OneByOne);
+        pass.read_batches(rest..log.batch_count());
+        pass.finish()
+    }
+
+    /// Returns the resulting state.
+    pub fn finish(self) -> State {
+        self.finish_with_observer().0
+    }
+
+    /// Returns the resulting state and the observer.
+    pub fn finish_with_observer(mut self) -> (State, O) {
+        let (image, transactions) = self.replay.finish();
+        self.reader.check_final_state(&image, &transactions);
+        let ReplayResult { defects: read, snapshot_tally, log_tally: tally, mut unapplied, .. } = self.reader.result;
+        let mut defects = self.log.defects().clone();
+        defects.extend(read);
+        root_cause::refine_defects(&mut defects, &image);
+        // Confluent Server writes records that Kafka does not know.
+        if image.features().confluent_feature().is_some() {
+            unapplied = UnappliedRecords::default();
+            defects.downgrade_to_info(&[Code::UnknownRecordType, Code::UnknownRecordVersion]);
+            // It keeps its level in confluent.metadata.version.
+            defects.retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
+        }
+        let state =
+            State { image, transactions, defects, diagnosed: Vec::new(), snapshot_tally, log_tally: tally, unapplied };
+        (state, self.reader.observer)
+    }
+}
+
+/// The batches to read from index `at` before the next cancellation check.
+pub(crate) fn next_chunk(log: &Log, index: usize, end: usize) -> Range<usize> {
+    /// Snapshot batches can be 8 MiB each.
+    const SNAPSHOT_CHUNK: usize = 16;
+    const LOG_CHUNK: usize = 1024;
+    let chunk = match log.batch(index).is_some_and(|batch| batch.in_snapshot()) {
+        true => SNAPSHOT_CHUNK,
+        false => LOG_CHUNK,
+    };
+    index..index.saturating_add(chunk).min(end)
+}
+
+/// The total size of the batches in bytes.
+pub(crate) fn total_bytes(log: &Log, batches: Range<usize>) -> usize {
+    let batches = batches.filter_map(|index| log.batch(index));
+    let lengths = batches.map(|batch| batch.header().length as usize);
+    lengths.fold(0, usize::saturating_add)
+}
+
+fn snapshot_provenance(log: &Log) -> Option<Provenance> {
+    let file = log.snapshot()?;
+    Some(Provenance {
+        // A renamed snapshot does not say where it ends, but its header still has the time.
+        offset: file.kind().end().map_or(Provenance::EMPTY.offset, |end| end.plus(-1)),
+        epoch: file.kind().epoch()?,
+        time: file.header_time().unwrap_or_default(),
+    })
+}

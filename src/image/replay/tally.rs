@@ -1,0 +1,101 @@
+//! Record and byte counts of a log.
+
+use std::collections::BTreeMap;
+
+/// How many records of each type, and how many bytes they take.
+#[derive(Clone, Debug, Default)]
+pub struct Tally {
+    metadata: BTreeMap<i16, TypeTally>,
+    control: BTreeMap<i16, TypeTally>,
+    frequent: [TypeTally; Self::FREQUENT],
+    pub(crate) unframed: TypeTally,
+    batches: u64,
+    header_bytes: u64,
+}
+
+/// Records of one type.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct TypeTally {
+    pub records: u64,
+    /// Bytes of the records in their batches, uncompressed, frames included.
+    pub bytes: u64,
+}
+
+impl TypeTally {
+    /// The total over all types.
+    pub fn sum_of<K>(types: &BTreeMap<K, Self>) -> Self {
+        types.values().fold(Self::default(), |sum, tally| Self {
+            records: sum.records.saturating_add(tally.records),
+            bytes: sum.bytes.saturating_add(tally.bytes),
+        })
+    }
+}
+
+impl TypeTally {
+    /// Counts a record.
+    #[inline]
+    pub(crate) fn add(&mut self, bytes: u64) {
+        self.merge(Self { records: 1, bytes });
+    }
+
+    fn merge(&mut self, other: Self) {
+        self.records = self.records.saturating_add(other.records);
+        self.bytes = self.bytes.saturating_add(other.bytes);
+    }
+}
+
+impl Tally {
+    // The header size of a batch with magic 2.
+    const HEADER_BYTES: u64 = 61;
+
+    pub(crate) fn add_batch(&mut self) {
+        self.batches = self.batches.saturating_add(1);
+        self.header_bytes = self.header_bytes.saturating_add(Self::HEADER_BYTES);
+    }
+
+    const FREQUENT: usize = 32;
+
+    /// Metadata records by apiKey.
+    pub fn metadata(&self) -> impl Iterator<Item = (i16, TypeTally)> {
+        let frequent = self.frequent.iter().zip(0i16..).map(|(&tally, key)| (key, tally));
+        frequent.filter(|(_, tally)| tally.records > 0).chain(self.metadata.iter().map(|(&key, &tally)| (key, tally)))
+    }
+
+    /// Control records by type.
+    pub fn control(&self) -> impl Iterator<Item = (i16, TypeTally)> {
+        self.control.iter().map(|(&key, &tally)| (key, tally))
+    }
+
+    /// Records whose type is unreadable.
+    pub fn unframed(&self) -> TypeTally {
+        self.unframed
+    }
+
+    pub fn batches(&self) -> u64 {
+        self.batches
+    }
+
+    /// Bytes of batch headers.
+    pub fn header_bytes(&self) -> u64 {
+        self.header_bytes
+    }
+
+    pub fn records(&self) -> u64 {
+        self.metadata()
+            .chain(self.control())
+            .map(|(_, tally)| tally.records)
+            .fold(self.unframed.records, u64::saturating_add)
+    }
+
+    /// Counts records of one type.
+    pub(crate) fn add(&mut self, control: bool, key: i16, records: TypeTally) {
+        if control {
+            return self.control.entry(key).or_default().merge(records);
+        }
+        match usize::try_from(key).ok().and_then(|key| self.frequent.get_mut(key)) {
+            Some(tally) => tally.merge(records),
+            None => self.metadata.entry(key).or_default().merge(records),
+        }
+    }
+}

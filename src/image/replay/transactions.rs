@@ -1,0 +1,377 @@
+//! Replays records in order, holding back those of metadata transactions (KIP-868) until they end.
+//!
+//! Follows the controller (`OffsetControlManager`): aborted records are never applied. The image loaders of brokers
+//! (`MetadataBatchLoader`) differ in one case, which is reported.
+
+use super::observer::Observer;
+use super::reader::Reader;
+use crate::base::ids::{Epoch, Uuid};
+use crate::base::problem::Code;
+use crate::image::conflict::Conflict;
+use crate::image::objects::partition::Partition;
+use crate::image::objects::partition_counts::PartitionCounts;
+use crate::image::objects::topics::DeferredChange;
+use crate::image::records::Records;
+use crate::image::{Image, Provenance};
+use crate::log::Log;
+use crate::record::{ControlRecord, MetadataRecord};
+use crate::source::RecordRef;
+use std::sync::Arc;
+
+/// Builds an image from records, one at a time.
+#[derive(Clone, Debug)]
+pub struct Replay {
+    image: Image,
+    /// Deferred partition changes. Always empty between reads.
+    deferred: Vec<DeferredChange>,
+    open: Option<OpenTransaction>,
+    closed: Vec<Transaction>,
+    aborted_in_batch: Option<usize>,
+}
+
+#[derive(Clone, Debug)]
+struct OpenTransaction {
+    begin: RecordRef,
+    name: Option<String>,
+    pending_records: Vec<RecordRef>,
+}
+
+/// A metadata transaction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Transaction {
+    /// The name from the BeginTransactionRecord.
+    pub name: Option<String>,
+    /// The BeginTransactionRecord.
+    pub begin: RecordRef,
+    /// The number of records, excluding the begin and end records.
+    pub records: usize,
+    pub end: TransactionEnd,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TransactionEnd {
+    /// Its records apply, all at once.
+    Committed(RecordRef),
+    /// Its records never apply.
+    Aborted {
+        /// The AbortTransactionRecord.
+        record: RecordRef,
+        /// The reason given by the controller.
+        reason: Option<String>,
+    },
+    /// It has no end in the log: its records are pending.
+    Open,
+}
+
+impl Replay {
+    /// Starts a replay on top of `image`.
+    pub fn new(image: Image) -> Self {
+        Self { image, deferred: Vec::new(), open: None, closed: Vec::new(), aborted_in_batch: None }
+    }
+
+    /// Switches the image to a log that contains all of the current one at the same positions.
+    pub(crate) fn switch_log(&mut self, log: Arc<Log>) {
+        self.image.log = log;
+    }
+
+    /// The image so far, excluding pending records.
+    pub fn image(&self) -> &Image {
+        &self.image
+    }
+
+    /// The image, and all transactions in the order they began, an open one last.
+    pub fn finish(mut self) -> (Image, Vec<Transaction>) {
+        self.image.topics.shrink_to_fit();
+        if let Some(open) = self.open.take() {
+            self.closed.push(open.to_transaction(TransactionEnd::Open));
+        }
+        (self.image, self.closed)
+    }
+
+    pub fn in_transaction(&self) -> bool {
+        self.open.is_some()
+    }
+
+    /// The records of the transaction that is open, in order.
+    pub fn pending(&self) -> &[RecordRef] {
+        self.open.as_ref().map_or(&[], |open| &open.pending_records)
+    }
+
+    /// Signals the start of a batch.
+    pub fn begin_batch(&mut self) {
+        self.aborted_in_batch = None;
+    }
+
+    /// Updates the image's provenance, unless a transaction is open.
+    pub fn set_provenance(&mut self, provenance: Provenance) {
+        if self.open.is_none() {
+            self.image.provenance = provenance;
+        }
+    }
+
+    /// Processes one metadata record of the log.
+    pub(crate) fn apply_log_record(
+        &mut self,
+        handle: RecordRef,
+        record: &MetadataRecord<'_>,
+        reader: &mut Reader<'_, impl Observer>,
+    ) {
+        use MetadataRecord as R;
+        if let R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) = record {
+            self.flush_deferred(reader);
+        }
+        match record {
+            MetadataRecord::BeginTransaction(begin) => {
+                if let Some(open) = &self.open {
+                    reader.report_conflict(
+                        Conflict::new(Code::BadTransaction, handle, "a transaction begins while another is still open")
+                            .against(open.begin, "start of the open transaction")
+                            .kafka("a controller stops here; brokers skip this record"),
+                    );
+                    return;
+                }
+                let name = begin.name.value().map(|name| name.to_str().into_owned());
+                self.open = Some(OpenTransaction { begin: handle, name, pending_records: Vec::new() });
+            }
+            MetadataRecord::EndTransaction(_) => match self.open.take() {
+                Some(open) => {
+                    for &pending_records in &open.pending_records {
+                        if let Some(record) = Records::new(&self.image.log.clone()).read(pending_records) {
+                            self.apply(pending_records, &record, reader);
+                        }
+                    }
+                    let end = TransactionEnd::Committed(handle);
+                    self.closed.push(open.to_transaction(end));
+                }
+                None => reader.report_conflict(no_open_transaction(handle, "ends")),
+            },
+            MetadataRecord::AbortTransaction(abort) => match self.open.take() {
+                Some(open) => {
+                    if !open.pending_records.is_empty() {
+                        self.aborted_in_batch = Some(self.closed.len());
+                    }
+                    let reason = abort.reason.value().map(|text| text.to_str().into_owned());
+                    let end = TransactionEnd::Aborted { record: handle, reason };
+                    let transaction = open.to_transaction(end);
+                    reader.observer.aborted(&transaction, &open.pending_records);
+                    self.closed.push(transaction);
+                }
+                None => reader.report_conflict(no_open_transaction(handle, "is aborted")),
+            },
+            _ => {
+                if let Some(aborted) = self.aborted_in_batch.take() {
+                    self.report_records_after_abort(handle, aborted, reader);
+                }
+                match &mut self.open {
+                    Some(open) => open.pending_records.push(handle),
+                    None => self.apply(handle, record, reader),
+                }
+            }
+        }
+    }
+
+    /// Queues partition changes so that [`Self::flush_deferred`] can apply them grouped by topic.
+    pub(crate) fn defer_changes(
+        &mut self,
+        changes: Vec<(Uuid, i32, RecordRef)>,
+        reader: &mut Reader<'_, impl Observer>,
+    ) {
+        /// The queue limit, in entries of 24 bytes.
+        const MAX_DEFERRED: usize = 1 << 17;
+        if let Some((.., first)) = changes.first()
+            && let Some(aborted) = self.aborted_in_batch.take()
+        {
+            self.report_records_after_abort(*first, aborted, reader);
+        }
+        if let Some(open) = &mut self.open {
+            return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
+        }
+        for (topic, partition, handle) in changes {
+            self.deferred.push(self.image.topics.defer_change(self.deferred.len(), topic, partition, handle));
+        }
+        if self.deferred.len() >= MAX_DEFERRED {
+            self.flush_deferred(reader);
+        }
+    }
+
+    /// Applies the deferred changes. Call this before accessing topics or reporting a defect, so that the deferral is
+    /// not observable.
+    pub(crate) fn flush_deferred(&mut self, reader: &mut Reader<'_, impl Observer>) {
+        if self.deferred.is_empty() {
+            return;
+        }
+        let Image { log, topics, .. } = &mut self.image;
+        for notable in topics.change_partitions(&mut self.deferred, Records::new(log)) {
+            match notable {
+                Ok((handle, change)) => reader.observer.change(handle, &change),
+                Err(conflict) => reader.report_conflict(conflict),
+            }
+        }
+        self.deferred.clear();
+    }
+
+    /// Adds partitions in bulk to a topic that has none yet. Returns those that must be applied one by one.
+    pub(crate) fn new_partitions(
+        &mut self,
+        topic: Uuid,
+        partitions: Vec<Partition>,
+        counts: PartitionCounts,
+        reader: &mut Reader<'_, impl Observer>,
+    ) -> Vec<Partition> {
+        self.flush_deferred(reader);
+        if self.open.is_some() || self.aborted_in_batch.is_some() {
+            return partitions;
+        }
+        self.image.topics.fill(topic, partitions, counts, |filled| reader.observer.new_partitions(topic, filled))
+    }
+
+    /// Processes one decoded and validated partition, from the log or from a snapshot (which has no transactions).
+    pub(crate) fn apply_partition(
+        &mut self,
+        in_snapshot: bool,
+        topic: Uuid,
+        partition: Partition,
+        reader: &mut Reader<'_, impl Observer>,
+    ) {
+        let handle = partition.created();
+        if !in_snapshot {
+            if let Some(aborted) = self.aborted_in_batch.take() {
+                self.report_records_after_abort(handle, aborted, reader);
+            }
+            if let Some(open) = &mut self.open {
+                return open.pending_records.push(handle);
+            }
+        }
+        self.flush_deferred(reader);
+        match self.image.apply_partition(topic, partition) {
+            Ok(change) => reader.observer.change(handle, &change),
+            Err(conflict) => reader.report_conflict(conflict),
+        }
+    }
+
+    /// Processes one metadata record of a snapshot, where transactions are not allowed.
+    pub(crate) fn apply_snapshot_record(
+        &mut self,
+        handle: RecordRef,
+        record: &MetadataRecord<'_>,
+        reader: &mut Reader<'_, impl Observer>,
+    ) {
+        match record {
+            MetadataRecord::BeginTransaction(_)
+            | MetadataRecord::EndTransaction(_)
+            | MetadataRecord::AbortTransaction(_) => reader.report_conflict(Conflict::new(
+                Code::BadTransaction,
+                handle,
+                "a transaction record in a snapshot, where it is not allowed",
+            )),
+            _ => self.apply(handle, record, reader),
+        }
+    }
+
+    /// Processes one control record. They take effect at once, also inside a transaction.
+    #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
+    pub(crate) fn apply_control_record(
+        &mut self,
+        handle: RecordRef,
+        epoch: Epoch,
+        record: &ControlRecord<'_>,
+        reader: &mut Reader<'_, impl Observer>,
+    ) {
+        self.flush_deferred(reader);
+        let quorum = &mut self.image.quorum;
+        let change = match record {
+            ControlRecord::LeaderChange(change) => quorum.set_leader(handle, epoch, change),
+            ControlRecord::KRaftVersion(version) => {
+                let level = version.kraft_version;
+                // Kafka: KRaftVersion.fromFeatureLevel.
+                if !(0..=1).contains(&level) {
+                    let message = format!("kraft.version {level}, which no release up to 4.4 supports");
+                    let conflict =
+                        Conflict::new(Code::UnsupportedLevel, handle, message).values("0 or 1", level.to_string());
+                    reader.report_conflict(conflict.kafka("refuses to start: unknown KRaft feature level").applied());
+                }
+                quorum.set_kraft_version(handle, level)
+            }
+            ControlRecord::Voters(voters) => {
+                let change = quorum.set_voters(handle, voters);
+                let retained = quorum.voters().map_or(0, |set| set.voters.len());
+                if retained < voters.voters.len() {
+                    let message =
+                        format!("a set of {} voters, of which the first {retained} are kept here", voters.voters.len());
+                    let conflict = Conflict::new(Code::InvalidValue, handle, message).applied();
+                    reader.report_conflict(conflict.kafka("has no such limit").controller_continues());
+                }
+                change
+            }
+            ControlRecord::Abort { .. }
+            | ControlRecord::Commit { .. }
+            | ControlRecord::SnapshotHeader(_)
+            | ControlRecord::SnapshotFooter(_)
+            | ControlRecord::Unknown { .. } => return,
+        };
+        reader.observer.change(handle, &change);
+    }
+
+    fn apply(&mut self, handle: RecordRef, record: &MetadataRecord<'_>, reader: &mut Reader<'_, impl Observer>) {
+        use MetadataRecord as R;
+        // Controllers interleave these records with partition changes, but they do not touch topics.
+        let is_independent_of_topics = matches!(
+            record,
+            R::NoOp(_)
+                | R::RegisterBroker(_)
+                | R::BrokerRegistrationChange(_)
+                | R::FenceBroker(_)
+                | R::UnfenceBroker(_)
+                | R::ProducerIds(_)
+                | R::Config(_)
+        );
+        if !is_independent_of_topics {
+            self.flush_deferred(reader);
+        }
+        match self.image.apply(handle, record) {
+            Ok((change, conflict)) => {
+                reader.observer.change(handle, &change);
+                if let Some(conflict) = conflict {
+                    self.flush_deferred(reader);
+                    reader.report_conflict(conflict);
+                }
+            }
+            Err(conflict) => {
+                self.flush_deferred(reader);
+                reader.report_conflict(conflict);
+            }
+        }
+    }
+
+    // Kafka: MetadataBatchLoader forgets that it must drop the aborted records when another record
+    // follows before its next flush.
+    fn report_records_after_abort(&self, handle: RecordRef, aborted: usize, reader: &mut Reader<'_, impl Observer>) {
+        let Some(transaction) = self.closed.get(aborted) else {
+            return;
+        };
+        reader.report_conflict(
+            Conflict::new(
+                Code::AbortedTransactionReturns,
+                handle,
+                format!(
+                    "records follow an abort in one batch; its {} aborted records are not applied here",
+                    transaction.records
+                ),
+            )
+            .against(transaction.begin, "start of the aborted transaction")
+            .kafka("controllers revert the aborted records; brokers apply them")
+            .applied()
+            .controller_continues(),
+        );
+    }
+}
+
+impl OpenTransaction {
+    fn to_transaction(&self, end: TransactionEnd) -> Transaction {
+        Transaction { name: self.name.clone(), begin: self.begin, records: self.pending_records.len(), end }
+    }
+}
+
+fn no_open_transaction(handle: RecordRef, verb: &str) -> Conflict {
+    Conflict::new(Code::BadTransaction, handle, format!("a transaction {verb}, but none is open"))
+}

@@ -1,0 +1,185 @@
+//! A log from one snapshot on, with cached intermediate images.
+
+use super::{ChangeList, Progress};
+use crate::base::ids::Offset;
+use crate::image::Change;
+use crate::image::replay::observer::{NoObserver, Observer};
+use crate::image::replay::state::{PausedPass, State, next_chunk, total_bytes};
+use crate::log::Log;
+use crate::source::RecordRef;
+use std::sync::Arc;
+
+/// Images are cached this many batches before the last requested moment.
+const CACHE_DISTANCES: [usize; 4] = [65_536, 4096, 256, 16];
+/// The maximum number of cached images.
+const MAX_CACHED: usize = 8;
+
+/// A log from one snapshot on.
+#[derive(Debug)]
+pub(super) struct ReplayCache {
+    log: Arc<Log>,
+    /// The starting point: the snapshot's last offset, or the offset before the log's first record.
+    base: Offset,
+    /// The first available offset; `None` if unknown.
+    first: Option<Offset>,
+    /// The last offset before any missing records; `None` for the end of the log.
+    last: Option<Offset>,
+    cached: Vec<CachedPass>,
+}
+
+#[derive(Debug)]
+struct CachedPass {
+    /// The batch that comes next.
+    next_batch: usize,
+    paused: PausedPass,
+}
+
+impl ReplayCache {
+    /// The stretch of a log that was opened for a moment, or for the end.
+    pub(super) fn new(log: Arc<Log>, requested: Option<Offset>) -> Self {
+        let (base, first) = match log.snapshot() {
+            Some(file) => {
+                let base = file.kind().end().map(|end| end.plus(-1));
+                (base.unwrap_or(Offset(-1)), base)
+            }
+            None => {
+                let first = log.batch(0).map(|batch| batch.header().base_offset);
+                (first.map_or(Offset(-1), |first| first.plus(-1)), first)
+            }
+        };
+        let last = requested.map(|requested| {
+            let reach = log.available_offsets();
+            let mut around = reach.iter().filter(|r| r.first <= requested && requested <= r.last);
+            around.next().map_or(requested, |reach| reach.last)
+        });
+        Self { log, base, first, last, cached: Vec::new() }
+    }
+
+    pub(super) fn log(&self) -> &Arc<Log> {
+        &self.log
+    }
+
+    /// Switches to a longer version of the log.
+    pub(super) fn grow(&mut self, log: Arc<Log>) {
+        self.log = log;
+    }
+
+    /// Whether the state at `offset` is available in this stretch.
+    pub(super) fn contains(&self, offset: Offset) -> bool {
+        self.first.is_none_or(|first| first <= offset) && self.last.is_none_or(|last| offset <= last)
+    }
+
+    /// Returns the state at `until` or at the end, with the changes after `since`; `None` if `progress` cancels.
+    pub(super) fn state_at(
+        &mut self,
+        until: Option<Offset>,
+        since: Offset,
+        progress: &dyn Progress,
+    ) -> Option<(State, ChangeList)> {
+        let log = Arc::clone(&self.log);
+        let since = since.max(self.base);
+        let (first_batch, straddling) = log.split_batches_at(since);
+        let paused = self.replay(first_batch, progress)?;
+        // If `since` is inside a batch, the records up to it are not part of the step.
+        let before = straddling.iter().filter_map(|index| log.batch(*index));
+        let before = before.filter(|batch| batch.is_applicable() && !batch.in_snapshot());
+        let before = before.flat_map(|batch| batch.records().filter_map(Result::ok));
+        let collector = ChangeCollector {
+            skip: before.filter(|record| record.offset() <= since).count(),
+            seen: 0,
+            effects: ChangeList::default(),
+        };
+        let cut = match until {
+            Some(_) => Arc::new(log.up_to(until)),
+            None => log,
+        };
+        let mut end = cut.batch_count();
+        if let Some(until) = until {
+            let (beyond, straddling) = cut.split_batches_at(until);
+            end = straddling.last().map_or(beyond, |last| last.saturating_add(1));
+        }
+        let mut pass = paused.resume(&cut, collector);
+        pass.read_batches(first_batch..end.max(first_batch));
+        let (state, collector) = pass.finish_with_observer();
+        Some((state, collector.effects))
+    }
+
+    /// Replays up to batch `to` from the nearest cached image, caching more images along the way.
+    fn replay(&mut self, to: usize, progress: &dyn Progress) -> Option<PausedPass> {
+        let nearest = self.cached.iter().rfind(|cached| cached.next_batch <= to);
+        let (mut position, mut paused) = match nearest {
+            Some(cached) => (cached.next_batch, cached.paused.clone()),
+            None => (0, PausedPass::new(&self.log, |_| true)),
+        };
+        // Always cache the base image, to avoid reading the snapshot again.
+        let (base, _) = self.log.split_batches_at(self.base);
+        let before = CACHE_DISTANCES.map(|distance| to.saturating_sub(distance));
+        let stops = [base].into_iter().chain(before).chain([to]);
+        let mut stops: Vec<usize> = stops.filter(|stop| position < *stop && *stop <= to).collect();
+        stops.sort_unstable();
+        progress.set_total(total_bytes(&self.log, position..to));
+        for stop in stops {
+            while position < stop {
+                let chunk = next_chunk(&self.log, position, stop);
+                position = chunk.end;
+                let bytes = total_bytes(&self.log, chunk.clone());
+                let mut pass = paused.resume(&self.log, NoObserver);
+                pass.read_batches(chunk);
+                paused = pass.pause().0;
+                if !progress.advance(bytes) {
+                    return None;
+                }
+            }
+            self.cache(position, &paused, to);
+        }
+        Some(paused)
+    }
+
+    /// Caches an image and, if the cache is full, evicts the least useful one. Images stay dense near the last
+    /// requested moment and get sparser with distance.
+    fn cache(&mut self, next: usize, paused: &PausedPass, requested: usize) {
+        let index = self.cached.partition_point(|cached| cached.next_batch < next);
+        if self.cached.get(index).is_some_and(|cached| cached.next_batch == next) {
+            return;
+        }
+        let paused = paused.clone();
+        self.cached.insert(index, CachedPass { next_batch: next, paused });
+        if self.cached.len() <= MAX_CACHED {
+            return;
+        }
+        let usefulness = |index: &usize| {
+            let next = |index: usize| self.cached.get(index).map(|cached| cached.next_batch);
+            let own = next(*index).unwrap_or(0);
+            let before = index.checked_sub(1).and_then(next).unwrap_or(0);
+            let after = next(index.saturating_add(1)).unwrap_or(self.log.batch_count());
+            let gap = after.saturating_sub(before).saturating_mul(16);
+            gap.checked_div(own.abs_diff(requested).saturating_add(1))
+        };
+        if let Some(least) = (1..self.cached.len()).min_by_key(usefulness) {
+            self.cached.remove(least);
+        }
+    }
+}
+
+/// Collects changes, ignoring the first `skip` records.
+struct ChangeCollector {
+    skip: usize,
+    seen: usize,
+    effects: ChangeList,
+}
+
+impl Observer for ChangeCollector {
+    fn record(&mut self) {
+        self.seen = self.seen.saturating_add(1);
+    }
+
+    fn change(&mut self, handle: RecordRef, change: &Change) {
+        if self.seen <= self.skip || matches!(change, Change::None) {
+            return;
+        }
+        self.effects.total = self.effects.total.saturating_add(1);
+        if self.effects.first.len() < ChangeList::MAX_CHANGES {
+            self.effects.first.push((handle, change.clone()));
+        }
+    }
+}

@@ -1,0 +1,357 @@
+//! Every config definition of Kafka 3.3 to 4.4, from the releases 3.3.2, 3.6.2, 3.9.2, 4.0.0, 4.1.1,
+//! 4.2.1, 4.3.1 and 4.4.0.
+//!
+//! Kafka: the `ConfigDef` of `AbstractKafkaConfig` (broker), `LogConfig` (topic), `GroupConfig` and
+//! `ClientMetricsConfigs`.
+
+mod dynamic;
+mod valid_values;
+
+pub use dynamic::ignore_reason;
+pub use valid_values::{static_value_error, topic_value_error};
+
+use super::codes::ConfigResourceType;
+use super::releases::Release;
+use crate::base::text::{JavaDouble, named};
+use serde::Deserialize;
+use std::sync::LazyLock;
+
+/// Where a config may be set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Scope {
+    /// Brokers and controllers, also their `server.properties`.
+    Broker,
+    Topic,
+    /// Subscriptions of client metrics.
+    ClientMetrics,
+    /// Consumer, share and streams groups.
+    Group,
+}
+
+impl Scope {
+    /// The scope for a config resource type; `None` for broker loggers and unknown types.
+    pub fn from_resource_type(resource: ConfigResourceType) -> Option<Self> {
+        match resource {
+            ConfigResourceType::BROKER => Some(Self::Broker),
+            ConfigResourceType::TOPIC => Some(Self::Topic),
+            ConfigResourceType::CLIENT_METRICS => Some(Self::ClientMetrics),
+            ConfigResourceType::GROUP => Some(Self::Group),
+            _ => None,
+        }
+    }
+}
+
+named! {
+    /// The type of a config's value.
+    // Kafka: ConfigDef.Type.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize)]
+    #[serde(rename_all = "lowercase")]
+    #[expect(missing_docs, reason = "the names say it")]
+    pub enum Type {
+        Boolean = "BOOLEAN",
+        String = "STRING",
+        Int = "INT",
+        Short = "SHORT",
+        Long = "LONG",
+        Double = "DOUBLE",
+        List = "LIST",
+        Class = "CLASS",
+        /// Never to be shown.
+        Password = "PASSWORD",
+    }
+}
+
+/// The definition of a config.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Config {
+    /// Where it may be set.
+    pub scope: Scope,
+    /// Its key.
+    pub name: &'static str,
+    /// The value type in the latest release that has this config.
+    #[serde(rename = "type")]
+    pub kind: Type,
+    /// Whether Kafka checks its values, beyond the type. Brokers report such configs and no others.
+    pub validator: bool,
+    /// The default as Kafka prints it; `None` if it is null or the config is required.
+    pub default: Option<&'static str>,
+    /// Whether a value must be given.
+    #[serde(default)]
+    pub required: bool,
+    /// The first sampled release that has it, such as `3.3.2`.
+    pub first: &'static str,
+    /// The last sampled release that has it, such as `3.9.2`.
+    pub last: &'static str,
+    /// For a topic config, the broker configs that give its default, highest precedence first.
+    #[serde(default)]
+    pub broker_synonyms: Vec<&'static str>,
+}
+
+/// The newest sampled release. For 4.5, only the new draft definitions (KIP-1279) are included.
+const LATEST_RELEASE: &str = "4.4.0";
+
+/// The releases from which the definitions were taken.
+const SAMPLED_RELEASES: [Release; 8] = [
+    Release::new(3, 3),
+    Release::new(3, 6),
+    Release::new(3, 9),
+    Release::new(4, 0),
+    Release::new(4, 1),
+    Release::new(4, 2),
+    Release::new(4, 3),
+    Release::new(4, 4),
+];
+
+impl Config {
+    /// Whether a release has this config. Releases between sampled ones are inferred from their neighbors, and later
+    /// ones are treated like the newest.
+    pub fn in_release(&self, release: Release) -> bool {
+        let within = |first: Release, last: Release| first <= release && (release <= last || self.is_current());
+        matches!((self.first.parse(), self.last.parse()), (Ok(a), Ok(b)) if within(a, b))
+    }
+
+    /// Whether a release is known to have dropped this config.
+    pub fn is_removed_in(&self, release: Release) -> bool {
+        // Between two sampled releases, it is unknown which one dropped it.
+        let sampled = SAMPLED_RELEASES.iter().rfind(|sampled| **sampled <= release);
+        !self.is_current()
+            && sampled.is_some_and(|sampled| self.last.parse().is_ok_and(|last: Release| last < *sampled))
+    }
+
+    /// The default as a user would set it: [`Self::default`] without the brackets around lists.
+    pub fn default_value(&self) -> Option<&'static str> {
+        let default = self.default?;
+        let bare = |text: &'static str| text.strip_prefix('[')?.strip_suffix(']');
+        match self.kind {
+            Type::List => Some(bare(default).unwrap_or(default)),
+            _ => Some(default),
+        }
+    }
+
+    /// Whether a value means the same as the default.
+    pub fn is_default(&self, value: &str) -> bool {
+        self.default_value().is_some_and(|default| self.normalize(default) == self.normalize(value))
+    }
+
+    /// One spelling for all values that mean the same.
+    // Kafka: ConfigDef.parseType trims every value and reads booleans in any case.
+    pub fn normalize(&self, value: &str) -> String {
+        let value = value.trim();
+        let parsed = match self.kind {
+            Type::Boolean => Some(value.to_ascii_lowercase()),
+            Type::Int | Type::Short | Type::Long => value.parse::<i64>().ok().map(|number| number.to_string()),
+            Type::Double => value.parse::<f64>().ok().map(|number| JavaDouble(number).to_string()),
+            Type::List => {
+                let items: Vec<_> = value.split(',').map(str::trim).filter(|item| !item.is_empty()).collect();
+                Some(items.join(","))
+            }
+            Type::String | Type::Class | Type::Password => None,
+        };
+        parsed.unwrap_or_else(|| value.to_owned())
+    }
+
+    /// Whether the newest sampled release has this config.
+    pub fn is_current(&self) -> bool {
+        self.last >= LATEST_RELEASE
+    }
+}
+
+static CONFIGS: LazyLock<Vec<Config>> = LazyLock::new(|| {
+    let mut configs: Vec<Config> = serde_json::from_str(include_str!("configs.json"))
+        .expect("the definitions are part of the program, and a test reads them");
+    configs.sort_by_key(|c| (c.scope, c.name));
+    configs
+});
+
+/// Every definition, by scope and name.
+pub fn all() -> &'static [Config] {
+    &CONFIGS
+}
+
+/// The definition of a key in a scope.
+pub fn config(scope: Scope, name: &str) -> Option<&'static Config> {
+    let found = all().binary_search_by(|c| (c.scope, c.name).cmp(&(scope, name)));
+    found.ok().and_then(|index| all().get(index))
+}
+
+/// Looks up the definition of a resource's key. A broker key prefixed with `listener.name.LISTENER.`, and optionally a
+/// SASL mechanism, uses the definition of the bare key.
+pub fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static Config> {
+    let scope = Scope::from_resource_type(resource)?;
+    if let Some(found) = config(scope, key) {
+        return Some(found);
+    }
+    if scope != Scope::Broker {
+        return None;
+    }
+    let rest = key.strip_prefix("listener.name.")?;
+    rest.match_indices('.').take(2).find_map(|(index, _)| config(scope, rest.get(index.saturating_add(1)..)?))
+}
+
+/// Whether a broker config is inherently per-node, so that differences between nodes are expected.
+pub fn is_node_specific(name: &str) -> bool {
+    matches!(
+        name,
+        "node.id"
+            | "broker.id"
+            | "broker.rack"
+            | "process.roles"
+            | "listeners"
+            | "advertised.listeners"
+            | "log.dir"
+            | "log.dirs"
+            | "metadata.log.dir"
+            | "cordoned.log.dirs"
+            | "ssl.keystore.location"
+    )
+}
+
+/// Whether a key is a known non-secret cluster mirror config: either the mirror's own, or a client config that brokers
+/// also define.
+// Kafka: a draft of 4.5 (KIP-1279).
+pub fn is_public_mirror_key(name: &str) -> bool {
+    const MIRROR_KEYS: [&str; 23] = [
+        "acls.exclude",
+        "acls.include",
+        "bootstrap.servers",
+        "connections.max.idle.ms",
+        "fetch.backoff.ms",
+        "fetch.max.bytes",
+        "fetch.min.bytes",
+        "fetch.response.max.bytes",
+        "fetch.wait.max.ms",
+        "groups.exclude",
+        "groups.include",
+        "request.timeout.ms",
+        "sasl.mechanism",
+        "security.protocol",
+        "security.providers",
+        "socket.connection.setup.timeout.max.ms",
+        "socket.connection.setup.timeout.ms",
+        "socket.receive.buffer.bytes",
+        "socket.timeout.ms",
+        "source.cluster.id",
+        "topic.properties.exclude",
+        "topics.exclude",
+        "topics.include",
+    ];
+    let is_client_key = name.starts_with("ssl.") || name.starts_with("sasl.");
+    let is_public = |config: &Config| config.kind != Type::Password;
+    MIRROR_KEYS.contains(&name) || (is_client_key && config(Scope::Broker, name).is_some_and(is_public))
+}
+
+/// The topic configs that take their default from a broker config.
+pub fn topic_synonyms(broker_name: &str) -> impl Iterator<Item = &'static Config> {
+    all().iter().filter(move |c| c.broker_synonyms.contains(&broker_name))
+}
+
+/// Whether Kafka 4.2 and later keep a key of a resource when they replay its record. Other keys stay in the log but
+/// never reach an image, and are lost with the next snapshot.
+// Kafka: DefaultSupportedConfigChecker of 4.4.0.
+pub fn survives_replay(resource: ConfigResourceType, name: &str) -> bool {
+    match Scope::from_resource_type(resource) {
+        Some(Scope::Broker) => true,
+        Some(scope) => config(scope, name).is_some_and(Config::is_current),
+        // Only releases that know the type write it, and their checker is not out yet.
+        None => resource == ConfigResourceType::CLUSTER_MIRROR,
+    }
+}
+
+/// Like `kept_on_replay`, for a specific older release (4.2 or later).
+pub fn survives_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
+    match Scope::from_resource_type(resource) {
+        Some(Scope::Broker) => true,
+        Some(scope) => config(scope, name).is_some_and(|config| config.in_release(release)),
+        None => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn definitions_are_read_and_found() {
+        assert_eq!(all().len(), 509);
+        let password = config(Scope::Broker, "ssl.key.password").unwrap();
+        assert_eq!(password.kind, Type::Password);
+        let retention = config(Scope::Topic, "retention.ms").unwrap();
+        assert_eq!((retention.kind, retention.default), (Type::Long, Some("604800000")));
+        assert_eq!(retention.broker_synonyms, ["log.retention.ms", "log.retention.minutes", "log.retention.hours"]);
+        assert_eq!(config(Scope::Broker, "retention.ms"), None);
+        assert_eq!(config(Scope::Topic, ""), None);
+        assert!(config(Scope::Broker, "node.id").unwrap().required);
+        let names: Vec<_> = topic_synonyms("log.roll.hours").map(|c| c.name).collect();
+        assert_eq!(names, ["segment.ms"]);
+    }
+
+    #[test]
+    fn values_are_compared_with_defaults_by_their_type() {
+        let is = |scope, name, value| config(scope, name).unwrap().is_default(value);
+        assert!(is(Scope::Topic, "retention.ms", " 604800000"));
+        assert!(!is(Scope::Topic, "retention.ms", "604800001"));
+        assert!(!is(Scope::Topic, "retention.ms", "a week"));
+        assert!(is(Scope::Topic, "unclean.leader.election.enable", "False"));
+        assert!(is(Scope::Topic, "min.cleanable.dirty.ratio", "0.50"));
+        assert!(!is(Scope::Broker, "advertised.listeners", ""));
+        assert!(is(Scope::Topic, "cleanup.policy", "delete"));
+        assert!(!is(Scope::Topic, "cleanup.policy", "compact, delete"));
+        assert!(is(Scope::Broker, "config.providers", ""));
+    }
+
+    #[test]
+    fn listener_key_uses_definition_of_bare_key() {
+        let lookup = |key| definition(ConfigResourceType::BROKER, key).map(|c| c.name);
+        let location = "ssl.keystore.location";
+        assert_eq!(lookup(location), Some(location));
+        assert_eq!(lookup("listener.name.ext.ssl.keystore.location"), Some(location));
+        let jaas = "listener.name.ext.scram-sha-512.sasl.jaas.config";
+        assert_eq!(lookup(jaas), Some("sasl.jaas.config"));
+        assert_eq!(lookup("listener.name.a.b.c.ssl.keystore.location"), None);
+        assert_eq!(lookup("listener.name.ext"), None);
+        let topic = definition(ConfigResourceType::TOPIC, "listener.name.ext.retention.ms");
+        assert_eq!(topic, None);
+        assert_eq!(definition(ConfigResourceType(99), "retention.ms"), None);
+    }
+
+    #[test]
+    fn releases_parse_and_keys_are_unique() {
+        for pair in all().windows(2) {
+            assert_ne!((pair[0].scope, pair[0].name), (pair[1].scope, pair[1].name));
+        }
+        assert!(all().iter().all(|c| c.in_release(c.first.parse().unwrap())));
+        let removed = config(Scope::Topic, "message.format.version").unwrap();
+        assert!(removed.in_release(Release::new(3, 9)) && !removed.in_release(Release::new(4, 0)));
+        let new = config(Scope::Broker, "mirror.num.replica.fetchers").unwrap();
+        assert!(!new.in_release(Release::new(4, 4)) && new.in_release(Release::new(4, 5)));
+        assert!(config(Scope::Broker, "log.dirs").unwrap().in_release(Release::new(4, 5)));
+    }
+
+    // Brokers of 4.4.0 report 229 keys: those that have a validator.
+    #[test]
+    fn broker_configs_with_a_validator() {
+        let broker = all().iter().filter(|c| c.scope == Scope::Broker && c.in_release(Release::new(4, 4)));
+        assert_eq!(broker.filter(|c| c.validator).count(), 229);
+    }
+
+    // Verified against the real checker for every name here and all resource types.
+    #[test]
+    fn keys_that_kafka_drops_on_replay() {
+        use ConfigResourceType as Resource;
+        for (resource, name, survives) in [
+            (Resource::TOPIC, "retention.ms", true),
+            (Resource::TOPIC, "message.format.version", false),
+            (Resource::TOPIC, "nope", false),
+            (Resource::BROKER, "nope", true),
+            (Resource::GROUP, "share.session.timeout.ms", true),
+            (Resource::GROUP, "retention.ms", false),
+            (Resource::CLIENT_METRICS, "metrics", true),
+            (Resource::BROKER_LOGGER, "kafka", false),
+            (Resource(0), "retention.ms", false),
+        ] {
+            assert_eq!(survives_replay(resource, name), survives, "{resource} {name}");
+        }
+    }
+}

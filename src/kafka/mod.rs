@@ -1,0 +1,16 @@
+//! Facts about Kafka releases: metadata.version levels, features, config definitions and code names. Also has two rules
+//! shared by all higher layers: what is secret, and when a controller is decommissioned.
+//!
+//! Facts only. None of these tables reads a log, and none is needed to read one: records are decoded
+//! by the version that each carries.
+
+#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
+
+pub mod codes;
+pub mod configs;
+pub mod decommission;
+pub mod features;
+pub mod levels;
+pub mod releases;
+pub mod secrets;
+pub mod tools;

@@ -1,0 +1,277 @@
+//! The only place that decides what is secret. Code that shows, writes or hex-dumps a value must check here, and show
+//! [`REDACTED`] instead unless the user asked to reveal secrets.
+//!
+//! When in doubt, it hides the value: a leak cannot be undone, but a wrongly hidden value only takes a flag to reveal.
+
+mod names;
+mod values;
+
+use super::codes::ConfigResourceType;
+use super::configs::{self, Scope, Type};
+use crate::record::schema::{self, Schemas, Struct};
+use std::collections::HashSet;
+use std::sync::OnceLock;
+
+/// The placeholder for a hidden value.
+// Kafka: RecordRedactor, MetadataNode.
+pub const REDACTED: &str = "[redacted]";
+
+/// Whether a config value is secret, because of its key or its content.
+///
+/// Keys of type PASSWORD are secret on any resource, whether bare or prefixed with `listener.name.LISTENER.`,
+/// `listener.name.LISTENER.MECHANISM.` or `config.providers.PROVIDER.param.`. So are keys not defined for the resource
+/// whose name contains a sensitive word (password, pwd, token, private, ...) or ends in the word "key". Other defined
+/// keys are not secret, whatever their names. A cluster mirror holds another cluster's credentials, so its keys are
+/// secret unless known to be harmless.
+///
+/// Under any key, a value is secret if it contains a password in a URL or option, an Authorization header, or something
+/// that looks like a key or token.
+pub fn is_secret_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
+    is_secret_key(resource, key) || values::has_secret(value)
+}
+
+/// Whether the value of a static config of a broker (RegisterBrokerRecord, StaticConfigs) is secret.
+pub fn is_secret_static_config(key: &str, value: &str) -> bool {
+    is_secret_config(ConfigResourceType::BROKER, key, value)
+}
+
+fn is_secret_key(resource: ConfigResourceType, key: &str) -> bool {
+    is_password(key)
+        || is_prefixed_password(key)
+        || match resource {
+            ConfigResourceType::CLUSTER_MIRROR => !configs::is_public_mirror_key(key),
+            _ => configs::definition(resource, key).is_none() && (names::is_sensitive(key) || names::ends_in_key(key)),
+        }
+}
+
+/// Whether a field is secret wherever it appears, by the names of the record schema and of the field.
+/// Values of configs depend on their key: see [`is_secret_config`].
+// Kafka: RecordRedactor.
+pub fn is_secret_field(record: &str, field: &str) -> bool {
+    record == "UserScramCredentialRecord" && matches!(field, "Salt" | "StoredKey" | "ServerKey")
+}
+
+/// Whether a record value must be hidden as a whole when its fields cannot be distinguished or trusted: it does not
+/// decode, has bytes left over or unknown tags, or is in a damaged batch. `None` means that even the type is
+/// unreadable.
+///
+/// ConfigRecord (4) and UserScramCredentialRecord (11) carry secrets. RegisterBrokerRecord (0) carries static configs
+/// from version 5 on, and a third-party broker may report any key. All its versions are hidden, because the version
+/// number may be damaged and an older version could carry the configs in an unknown tag. Values of unknown types are
+/// shown, since their bytes are the only evidence of what they are.
+pub fn redacts_entire_value(api_key: Option<i16>) -> bool {
+    api_key.is_none_or(carries_secrets)
+}
+
+/// Whether Kafka stores secrets in records of this type.
+pub fn carries_secrets(api_key: i16) -> bool {
+    matches!(api_key, 0 | 4 | 11)
+}
+
+/// Whether a value must be hidden entirely even though a user-supplied schema decodes it. This is the case if the
+/// schema reuses a secret-carrying apiKey for a different record, whose fields no rule covers.
+pub fn redacts_supplied_record(api_key: i16, name: &str) -> bool {
+    let built_in = Schemas::builtin().metadata(api_key);
+    carries_secrets(api_key) && built_in.is_none_or(|record| record.name() != name)
+}
+
+/// Whether a field known only to a user-supplied schema is secret. Checks the struct and field names, the key of a
+/// key-value pair, and the text content. Numbers, booleans and ids are not secret.
+pub fn is_secret_supplied_field(record: &str, field: &str, key: Option<&str>, text: Option<&str>) -> bool {
+    let is_secret_record = matches!(record, "ConfigRecord" | "UserScramCredentialRecord" | "BrokerStaticConfig");
+    let lower = field.to_lowercase();
+    is_secret_record
+        || names::is_sensitive(field)
+        || (lower.ends_with("key") && lower != "key")
+        || (lower.contains("value") && key.is_some_and(|key| is_secret_key(ConfigResourceType::BROKER, key)))
+        || text.is_some_and(values::has_secret)
+}
+
+/// Whether the built-in schemas have a field, in a record or nested struct of this name.
+pub fn is_builtin_field(record: &str, field: &str) -> bool {
+    /// Every field as (struct name, field name).
+    type Fields = HashSet<(&'static str, &'static str), foldhash::fast::FixedState>;
+    static FIELDS: OnceLock<Fields> = OnceLock::new();
+    fn collect(layout: &'static Struct, all: &mut Fields) {
+        for field in &layout.fields {
+            all.insert((&layout.name, &field.name));
+            let mut kind = &field.kind;
+            while let schema::Type::Array(item) = kind {
+                kind = item;
+            }
+            if let schema::Type::Struct(inner) = kind {
+                collect(inner, all);
+            }
+        }
+    }
+    let fields = FIELDS.get_or_init(|| {
+        let (mut all, schemas) = (Fields::default(), Schemas::builtin());
+        for record in schemas.all_metadata().iter().chain(schemas.all_control()) {
+            collect(&record.layout, &mut all);
+        }
+        all
+    });
+    fields.contains(&(record, field))
+}
+
+fn is_password(key: &str) -> bool {
+    configs::config(Scope::Broker, key).is_some_and(|c| c.kind == Type::Password)
+}
+
+/// Returns the suffix after each dot. Listener and provider names can contain dots, so the prefix may end at any of
+/// them.
+fn suffixes_after_dots(rest: &str) -> impl Iterator<Item = &str> {
+    rest.match_indices('.').filter_map(|(index, dot)| rest.get(index.saturating_add(dot.len())..))
+}
+
+fn is_prefixed_password(key: &str) -> bool {
+    if let Some(rest) = key.strip_prefix("listener.name.") {
+        return suffixes_after_dots(rest).any(is_password);
+    }
+    match key.strip_prefix("config.providers.") {
+        Some(rest) => suffixes_after_dots(rest).filter_map(|tail| tail.strip_prefix("param.")).any(is_password),
+        None => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const BROKER: ConfigResourceType = ConfigResourceType::BROKER;
+    const TOPIC: ConfigResourceType = ConfigResourceType::TOPIC;
+
+    #[test]
+    fn key_with_invalid_utf8_is_secret() {
+        assert!(is_secret_key(BROKER, "my.store.passw\u{fffd}rd"));
+        assert!(!is_secret_key(BROKER, "my.store.kind"));
+    }
+
+    #[test]
+    fn password_configs_are_secret_with_any_prefix() {
+        let mut seen = 0;
+        for config in configs::all().iter().filter(|c| c.kind == Type::Password) {
+            for prefix in [
+                "",
+                "listener.name.external.",
+                "listener.name.external.scram-sha-512.",
+                "listener.name.my.listener.plain.",
+                "config.providers.vault.param.",
+                "config.providers.my.vault.param.",
+            ] {
+                let key = format!("{prefix}{}", config.name);
+                assert!(is_secret_key(BROKER, &key), "{key}");
+                assert!(is_secret_static_config(&key, "x"), "{key}");
+                assert!(is_secret_key(TOPIC, &key), "{key}");
+            }
+            seen += 1;
+        }
+        assert_eq!(seen, 15);
+        // These names have no sensitive word, so only the type makes them secret.
+        assert!(is_secret_key(BROKER, "listener.name.ext.ssl.truststore.certificates"));
+        assert!(is_secret_key(BROKER, "ssl.keystore.certificate.chain"));
+    }
+
+    #[test]
+    fn other_defined_keys_are_shown_whatever_their_names() {
+        for key in [
+            "delegation.token.max.lifetime.ms",
+            "password.encoder.iterations",
+            "sasl.oauthbearer.token.endpoint.url",
+            "listener.name.ext.sasl.oauthbearer.token.endpoint.url",
+            "listener.name.ext.oauthbearer.sasl.oauthbearer.token.endpoint.url",
+            "num.io.threads",
+            "listener.name.ext.ssl.keystore.location",
+        ] {
+            assert!(!is_secret_key(BROKER, key), "{key}");
+        }
+        assert!(!is_secret_key(TOPIC, "retention.ms"));
+    }
+
+    #[test]
+    fn unknown_keys_are_judged_by_name() {
+        for key in [
+            "my.PassWord.x",
+            "x.secret",
+            "Auth.Token",
+            "cloud.credentials",
+            "x.jaas",
+            "db.pwd",
+            "passwd",
+            "privateThing",
+            "encryption.KEY",
+            "config.providers.vault.param.token",
+            // defined elsewhere, but not as a parameter of a provider
+            "config.providers.p.param.password.encoder.iterations",
+            "listener.name.a.b.c.delegation.token.max.lifetime.ms",
+        ] {
+            assert!(is_secret_key(BROKER, key), "{key}");
+        }
+        for key in ["key.x", "monkey", "num.foo", "config.providers.file.param.paths", ""] {
+            assert!(!is_secret_key(BROKER, key), "{key}");
+        }
+        // Defined for brokers, so unknown for topics and loggers.
+        assert!(is_secret_key(TOPIC, "delegation.token.max.lifetime.ms"));
+        assert!(is_secret_key(ConfigResourceType(99), "delegation.token.max.lifetime.ms"));
+        assert!(!is_secret_key(ConfigResourceType::GROUP, "retention.ms"));
+    }
+
+    // The PASSWORD configs come from the 4.4.0 clients, the other keys from a draft.
+    #[test]
+    fn unknown_mirror_keys_are_secret() {
+        let mirror = ConfigResourceType::CLUSTER_MIRROR;
+        for key in [
+            "sasl.jaas.config",
+            "sasl.oauthbearer.client.credentials.client.secret",
+            "sasl.oauthbearer.assertion.private.key.passphrase",
+            "ssl.key.password",
+            "ssl.keystore.password",
+            "ssl.keystore.key",
+            "ssl.keystore.certificate.chain",
+            "ssl.truststore.password",
+            "ssl.truststore.certificates",
+            "num.io.threads",
+            "anything.new",
+            "",
+        ] {
+            assert!(is_secret_key(mirror, key), "{key}");
+        }
+        for key in ["bootstrap.servers", "topics.include", "ssl.truststore.location", "sasl.mechanism"] {
+            assert!(!is_secret_key(mirror, key), "{key}");
+        }
+        assert!(is_secret_config(mirror, "bootstrap.servers", "https://user:hunter2@host"));
+    }
+
+    #[test]
+    fn supplied_fields_are_judged_by_name() {
+        for (record, field, key) in [
+            ("VaultRecord", "ClientSecret", None),
+            ("VaultRecord", "SigningKey", None),
+            ("ConfigRecord", "OldValue", None),
+            ("Setting", "Value", Some("sasl.jaas.config")),
+        ] {
+            assert!(is_secret_supplied_field(record, field, key, None), "{record}.{field}");
+        }
+        for (record, field, key) in [
+            ("RegisterBrokerRecord", "Zone", None),
+            ("VaultRecord", "Key", None),
+            ("Setting", "Value", Some("num.io.threads")),
+        ] {
+            assert!(!is_secret_supplied_field(record, field, key, None), "{record}.{field}");
+        }
+        assert!(is_builtin_field("BrokerEndpoint", "Host"));
+        assert!(!is_builtin_field("BrokerEndpoint", "Zone"));
+        assert!(redacts_supplied_record(4, "SettingRecord") && !redacts_supplied_record(4, "ConfigRecord"));
+        assert!(!redacts_supplied_record(1000, "VaultRecord"));
+    }
+
+    #[test]
+    fn secret_fields_and_record_types_are_redacted() {
+        assert!(is_secret_field("UserScramCredentialRecord", "StoredKey"));
+        assert!(!is_secret_field("UserScramCredentialRecord", "Iterations"));
+        assert!(!is_secret_field("DelegationTokenRecord", "TokenId"));
+        assert!(redacts_entire_value(None) && redacts_entire_value(Some(0)));
+        assert!(redacts_entire_value(Some(4)) && redacts_entire_value(Some(11)));
+        assert!(!redacts_entire_value(Some(2)) && !redacts_entire_value(Some(2000)));
+    }
+}

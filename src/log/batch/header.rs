@@ -1,0 +1,199 @@
+//! The header of a record batch (magic 2).
+
+use crate::base::bytes::{Cursor, CursorError};
+use crate::base::ids::{Epoch, Offset, Timestamp};
+use crate::base::text::named;
+use std::fmt;
+
+/// Bytes not counted by the size field: the base offset and the size itself.
+pub(crate) const LOG_OVERHEAD: u64 = 12;
+/// Position of the magic byte, in every format version.
+pub(crate) const MAGIC_POSITION: usize = 16;
+/// Bytes of a header of magic 2; the records follow.
+pub(crate) const HEADER_SIZE: u64 = 61;
+/// The first byte that the CRC of magic 2 covers.
+pub(crate) const CRC_START: u64 = 21;
+/// The minimum value of the size field for any magic.
+pub(crate) const MIN_SIZE: i32 = 14;
+/// The minimum value of the size field for magic 2.
+pub(crate) const MIN_SIZE_V2: i32 = 49;
+
+/// How the records of a batch are compressed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Codec {
+    /// Uncompressed, as written by Raft leaders and snapshot writers.
+    None,
+    /// RFC 1952.
+    Gzip,
+    /// Snappy blocks in xerial's stream framing.
+    Snappy,
+    /// LZ4 frames.
+    Lz4,
+    /// Zstandard frames.
+    Zstd,
+    /// A number that Kafka does not know: 5 to 7.
+    Unknown(u8),
+}
+
+impl Codec {
+    /// The codec in the low three bits of the attributes.
+    pub fn from_attributes(attributes: i16) -> Self {
+        match attributes & 7 {
+            0 => Self::None,
+            1 => Self::Gzip,
+            2 => Self::Snappy,
+            3 => Self::Lz4,
+            4 => Self::Zstd,
+            other => Self::Unknown(other as u8),
+        }
+    }
+}
+
+/// Kafka's lower-case name.
+impl fmt::Display for Codec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::None => f.pad("none"),
+            Self::Gzip => f.pad("gzip"),
+            Self::Snappy => f.pad("snappy"),
+            Self::Lz4 => f.pad("lz4"),
+            Self::Zstd => f.pad("zstd"),
+            Self::Unknown(id) => write!(f, "unknown({id})"),
+        }
+    }
+}
+
+named! {
+    /// What the timestamps of a batch mean.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+    pub enum TimestampType {
+        /// Each record has its own.
+        CreateTime = "CreateTime",
+        /// Every record has the batch's max timestamp.
+        LogAppendTime = "LogAppendTime",
+    }
+}
+
+/// The on-disk batch header. Magic 0 and 1 provide only some of the fields; see [`super::legacy`].
+// Kafka: DefaultRecordBatch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BatchHeader {
+    /// Offset of the first record. Not covered by the CRC.
+    pub base_offset: Offset,
+    /// Bytes on disk, offset and size field included. Not covered by the CRC.
+    pub length: u32,
+    /// `partitionLeaderEpoch`. Not covered by the CRC.
+    pub epoch: Epoch,
+    /// Layout of the batch; 2 is the one that metadata logs have. Not covered by the CRC.
+    pub magic: i8,
+    /// The stored CRC: CRC-32C for magic 2, CRC-32 for older ones.
+    pub crc: u32,
+    /// Codec, timestamp type, and the flags.
+    pub attributes: i16,
+    /// Offset of the last record, less the base offset.
+    pub last_offset_delta: i32,
+    /// The base for the records' timestamp deltas, or the delete horizon.
+    pub base_timestamp: Timestamp,
+    /// The latest record timestamp; in metadata logs, the append time.
+    pub max_timestamp: Timestamp,
+    /// -1 in metadata logs.
+    pub producer_id: i64,
+    /// -1 in metadata logs.
+    pub producer_epoch: i16,
+    /// -1 in metadata logs.
+    pub base_sequence: i32,
+    /// The record count declared in the header.
+    pub count: i32,
+}
+
+impl BatchHeader {
+    /// Parses the first 61 bytes, regardless of magic. `length` is the size field plus 12, and is not checked against
+    /// the slice.
+    ///
+    /// # Errors
+    /// When there are fewer than 61 bytes.
+    pub fn parse(bytes: &[u8]) -> Result<Self, CursorError> {
+        let mut cursor = Cursor::new(bytes);
+        let base_offset = Offset(cursor.i64()?);
+        let size = cursor.i32()?;
+        Ok(Self {
+            base_offset,
+            length: total_length(size),
+            epoch: Epoch(cursor.i32()?),
+            magic: cursor.i8()?,
+            crc: cursor.u32()?,
+            attributes: cursor.i16()?,
+            last_offset_delta: cursor.i32()?,
+            base_timestamp: Timestamp(cursor.i64()?),
+            max_timestamp: Timestamp(cursor.i64()?),
+            producer_id: cursor.i64()?,
+            producer_epoch: cursor.i16()?,
+            base_sequence: cursor.i32()?,
+            count: cursor.i32()?,
+        })
+    }
+
+    /// Offset of the last record.
+    pub fn last_offset(&self) -> Offset {
+        self.base_offset.plus(i64::from(self.last_offset_delta))
+    }
+
+    /// Offset that the next batch should begin with.
+    pub fn next_offset(&self) -> Offset {
+        self.last_offset().plus(1)
+    }
+
+    /// How the records are compressed.
+    pub fn codec(&self) -> Codec {
+        Codec::from_attributes(self.attributes)
+    }
+
+    /// Whether all records of the batch are control records.
+    pub fn is_control(&self) -> bool {
+        self.magic >= 2 && self.attributes & 0x20 != 0
+    }
+
+    /// Whether it belongs to a producer's transaction; never in metadata logs.
+    pub fn is_transactional(&self) -> bool {
+        self.magic >= 2 && self.attributes & 0x10 != 0
+    }
+
+    /// What its timestamps mean.
+    pub fn timestamp_type(&self) -> TimestampType {
+        if self.attributes & 8 == 0 { TimestampType::CreateTime } else { TimestampType::LogAppendTime }
+    }
+
+    /// The time from which a compaction may drop its tombstones; never set in metadata logs.
+    pub fn delete_horizon(&self) -> Option<Timestamp> {
+        (self.magic >= 2 && self.attributes & 0x40 != 0).then_some(self.base_timestamp)
+    }
+
+    /// Sequence of the last record, -1 without one. Wraps to 0 after 2^31-1.
+    pub fn last_sequence(&self) -> i32 {
+        if self.base_sequence == -1 {
+            return -1;
+        }
+        self.sequence_after(self.last_offset_delta)
+    }
+
+    /// Sequence of the record with this offset delta, -1 in a batch without sequences.
+    // Kafka: DefaultRecord.readFrom treats any negative base sequence as no sequence.
+    pub fn sequence(&self, offset_delta: i32) -> i32 {
+        if self.base_sequence < 0 {
+            return -1;
+        }
+        self.sequence_after(offset_delta)
+    }
+
+    // Kafka: DefaultRecordBatch.incrementSequence.
+    fn sequence_after(&self, delta: i32) -> i32 {
+        self.base_sequence
+            .checked_add(delta)
+            .unwrap_or_else(|| delta.wrapping_sub(i32::MAX.wrapping_sub(self.base_sequence)).wrapping_sub(1))
+    }
+}
+
+/// Bytes on disk of a batch with this size field; 12 when the field is negative.
+pub(crate) fn total_length(size: i32) -> u32 {
+    u32::try_from(size).unwrap_or(0).saturating_add(LOG_OVERHEAD as u32)
+}

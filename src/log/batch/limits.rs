@@ -1,0 +1,178 @@
+//! Decompression limits, per batch and in total. The total scales with the size on disk, so a small file cannot exhaust
+//! memory.
+
+use super::codec::{DecompressError, decompress};
+use super::header::{CRC_START, Codec, HEADER_SIZE};
+use super::table::BatchEntry;
+use crate::base::bytes::Cursor;
+use crate::base::error::Location;
+use crate::base::problem::{Code, DataLoss, Defect, Defects};
+use crate::log::LogOptions;
+use crate::source::{BudgetLease, Files, MemoryBudget, Source};
+use std::path::Path;
+use std::sync::Arc;
+
+/// How much may still be decompressed.
+#[derive(Clone, Debug)]
+pub(crate) struct DecompressionLimits {
+    /// Maximum decompressed bytes per batch.
+    max_batch_bytes: u64,
+    /// The memory budget and the share of it in use.
+    lease: Arc<BudgetLease>,
+    /// Whether the budget was derived from an archive's size and must not grow.
+    is_budget_fixed: bool,
+    /// Whether the file itself was decompressed, so that all its contents are charged to the budget.
+    is_file_compressed: bool,
+    /// On-disk bytes of the compressed batches seen so far.
+    compressed_bytes_seen: u64,
+    /// The number of batches rejected after a decompression attempt.
+    rejected_count: u32,
+}
+
+/// The compressed bytes that [`LogOptions::max_expanded`] covers: 1 MiB.
+const BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
+/// Budget added per further compressed byte. Metadata compresses about tenfold, and a 100-byte record costs about 700.
+const BUDGET_PER_BYTE: u64 = 128;
+/// Minimum cost of a record beyond its bytes: the most image memory that the smallest record can need. Longer records
+/// cost more because their names are copied into the image and again into listings.
+const RECORD_COST: u64 = 1000;
+/// What a batch costs in the table of all batches.
+const BATCH_COST: u64 = size_of::<BatchEntry>() as u64 * 2;
+/// Fixed cost of a file: its tables and defects.
+const FILE_COST: u64 = 4 << 10;
+/// Minimum size of a record frame, in bytes.
+const MIN_RECORD_SIZE: u64 = 7;
+/// After this many rejected batches, further ones are limited by [`MAX_RATIO_AFTER_REJECTIONS`].
+const MAX_FULL_SIZE_ATTEMPTS: u32 = 8;
+/// Maximum expansion ratio after [`MAX_FULL_SIZE_ATTEMPTS`] rejections.
+const MAX_RATIO_AFTER_REJECTIONS: u64 = 64;
+
+impl DecompressionLimits {
+    pub(crate) fn new(storage: &Files, options: &LogOptions) -> Self {
+        Self {
+            max_batch_bytes: options.max_batch,
+            lease: Arc::new(storage.lease(options.max_expanded)),
+            is_budget_fixed: storage.archive().is_some(),
+            is_file_compressed: false,
+            compressed_bytes_seen: 0,
+            rejected_count: 0,
+        }
+    }
+
+    /// Limits for probing a file: no batch may expand beyond `bytes`.
+    pub(crate) fn for_probe(bytes: u64) -> Self {
+        let options = LogOptions::default();
+        Self {
+            max_batch_bytes: bytes,
+            lease: Arc::new(BudgetLease::new(MemoryBudget::new(options.max_expanded))),
+            is_budget_fixed: false,
+            is_file_compressed: false,
+            compressed_bytes_seen: 0,
+            rejected_count: 0,
+        }
+    }
+
+    /// Sets whether the next file is larger in memory than on disk.
+    pub(crate) fn set_file_compressed(&mut self, set_file_compressed: bool) {
+        self.is_file_compressed = set_file_compressed;
+    }
+
+    /// Returns the lease, which must be held while the memory is in use.
+    pub(crate) fn into_lease(self) -> Arc<BudgetLease> {
+        self.lease
+    }
+
+    /// Charges the fixed cost of the next file if it was decompressed. Returns false if over budget.
+    pub(crate) fn charge_file(&self) -> bool {
+        !self.is_file_compressed || self.lease.try_take(FILE_COST)
+    }
+
+    /// Charges for an uncompressed batch in a decompressed file. Returns false if over budget. `records` gives the
+    /// count and bytes of the records that add to the image.
+    pub(crate) fn charge_uncompressed_batch(&self, records: impl FnOnce() -> (u64, u64)) -> bool {
+        if !self.is_file_compressed {
+            return true;
+        }
+        let (count, bytes) = records();
+        self.lease.try_take(BATCH_COST.saturating_add(image_cost(count, bytes)))
+    }
+
+    /// Returns the decompression limit for a batch with `bytes` of compressed records.
+    fn next_batch_limit(&mut self, bytes: u64) -> u64 {
+        let before = self.compressed_bytes_seen.max(BYTES_IN_INITIAL_BUDGET);
+        self.compressed_bytes_seen = self.compressed_bytes_seen.saturating_add(bytes);
+        let more = self.compressed_bytes_seen.max(BYTES_IN_INITIAL_BUDGET).saturating_sub(before);
+        if !self.is_budget_fixed {
+            self.lease.budget().add(more.saturating_mul(BUDGET_PER_BYTE));
+        }
+        let limit = self.max_batch_bytes.min(self.lease.budget().remaining());
+        if self.rejected_count < MAX_FULL_SIZE_ATTEMPTS {
+            return limit;
+        }
+        limit.min(bytes.saturating_mul(MAX_RATIO_AFTER_REJECTIONS))
+    }
+
+    /// Charges for decompressed records. Returns false if over budget.
+    fn charge_decompressed(&mut self, bytes: u64, declared_count: i32) -> bool {
+        let records = u64::try_from(declared_count).unwrap_or(0);
+        let records = records.min(bytes.checked_div(MIN_RECORD_SIZE).unwrap_or(0));
+        self.lease.try_take(bytes.saturating_add(image_cost(records, bytes)))
+    }
+}
+
+/// Estimates the image memory that these records may need.
+fn image_cost(records: u64, bytes: u64) -> u64 {
+    let copied = bytes.saturating_mul(2);
+    records.saturating_mul(RECORD_COST).max(copied)
+}
+
+/// Decompresses the records of a batch, if they are compressed, into a buffer of their own.
+pub(crate) fn decompress_batch(
+    source: &Source,
+    entry: &mut BatchEntry,
+    batch: &[u8],
+    path: &Arc<Path>,
+    location: &impl Fn() -> Location,
+    limits: &mut DecompressionLimits,
+    defects: &mut Defects,
+) {
+    let codec = Cursor::at(batch, CRC_START as usize).i16().map_or(Codec::None, Codec::from_attributes);
+    if codec == Codec::None || entry.has_flag(BatchEntry::OTHER_MAGIC) {
+        return;
+    }
+    let records = batch.get(HEADER_SIZE as usize..).unwrap_or_default();
+    let declared_count = Cursor::at(batch, 57).i32().unwrap_or(0);
+    let limit = limits.next_batch_limit(records.len() as u64);
+    let (code, reason) = match decompress(codec, records, limit) {
+        Ok(bytes) if limits.charge_decompressed(bytes.len() as u64, declared_count) => {
+            entry.record_buffer = source.add(bytes, Some(Arc::clone(path)));
+            entry.flags |= BatchEntry::DECOMPRESSED;
+            return;
+        }
+        Ok(_) => (Code::BatchTooLarge, OVER_TOTAL_LIMIT.to_owned()),
+        Err(DecompressError::TooLarge(limit)) if limit == limits.max_batch_bytes => {
+            (Code::BatchTooLarge, format!("more than {limit} bytes when decompressed; --max-batch SIZE allows more"))
+        }
+        Err(DecompressError::TooLarge(_)) => (Code::BatchTooLarge, OVER_TOTAL_LIMIT.to_owned()),
+        Err(error) => (Code::BadCompression, error.to_string()),
+    };
+    limits.rejected_count = limits.rejected_count.saturating_add(1);
+    entry.flags |= BatchEntry::UNDECODABLE;
+    // A bad CRC is already reported.
+    if entry.is_trusted() {
+        let lost = DataLoss {
+            records: u64::try_from(declared_count).ok(),
+            offsets: Some((entry.base_offset, entry.next_offset().plus(-1))),
+            bytes: Some(records.len() as u64),
+        };
+        let summary = format!("the records of the batch ({codec}): {reason}");
+        let kafka_behavior =
+            if code == Code::BatchTooLarge { "has no such limit" } else { "its Raft reader stops at this batch" };
+        defects.push(
+            Defect::new(code, location().with_offset(entry.base_offset), summary).lost(lost).kafka(kafka_behavior),
+        );
+    }
+}
+
+const OVER_TOTAL_LIMIT: &str =
+    "together with earlier batches they exceed the decompression limit; raise it with --max-batch SIZE";

@@ -1,0 +1,295 @@
+//! Checks that offsets are contiguous and epochs never decrease across the files of a log.
+//!
+//! The CRC does not cover a batch's base offset, epoch, length or magic, and a bad CRC makes the other fields
+//! unreliable. Neighboring batches are therefore used to infer what a batch contained and which one is wrong.
+
+use super::files::ScannedFile;
+use crate::base::ids::{Epoch, Offset, Position};
+use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
+use crate::log::FileKind;
+use crate::log::batch::scan::{Tail, tail_defect};
+use crate::log::batch::table::BatchEntry;
+use std::cmp::Ordering;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+/// A segment of more zeros than this, one disk block, is taken to have held records.
+const DISK_BLOCK_SIZE: u64 = 4096;
+
+/// A batch of a file.
+type FileBatch<'a> = (&'a ScannedFile, &'a BatchEntry);
+
+/// State carried from one batch to the next.
+#[derive(Default)]
+struct ContinuityChecker<'a> {
+    /// The offset that should come next, when that is known.
+    next_offset: Option<Offset>,
+    /// The previous batch's epoch.
+    epoch: Option<Epoch>,
+    /// The batch at which the epoch last increased, and the epoch before it.
+    epoch_increase: Option<(FileBatch<'a>, Epoch)>,
+    /// A pending defect that explains missing offsets. The next batch determines their range.
+    pending_gap: Option<Defect>,
+    /// A batch at an unexpected offset. The next batch shows whether only its base offset is wrong.
+    misplaced: Option<MisplacedBatch<'a>>,
+    /// An untrusted batch at the expected offset. The next batch shows which offsets it contained.
+    untrusted: Option<FileBatch<'a>>,
+    /// The inferred offset ranges of untrusted batches, by file and position.
+    inferred_ranges: BTreeMap<(&'a Path, Position), (Offset, Offset)>,
+    /// Files whose first batch has a wrong base offset.
+    misnumbered: BTreeSet<&'a Path>,
+}
+
+/// A batch at an unexpected offset.
+struct MisplacedBatch<'a> {
+    batch: FileBatch<'a>,
+    expected_offset: Offset,
+    /// The defect to report, unless its neighbors show that only its base offset is wrong.
+    defect: Option<Defect>,
+}
+
+/// Reports continuity defects. Returns the files whose first batch has a wrong base offset.
+pub(crate) fn check_continuity<'a>(files: &'a [ScannedFile], defects: &mut Defects) -> BTreeSet<&'a Path> {
+    check_continuity_after(None, files, defects)
+}
+
+/// Like [`check_continuity()`], for files that continue from the batch `after`.
+pub(crate) fn check_continuity_after<'a>(
+    after: Option<&BatchEntry>,
+    files: &'a [ScannedFile],
+    defects: &mut Defects,
+) -> BTreeSet<&'a Path> {
+    let after = after.filter(|entry| entry.is_trusted());
+    let mut checker = ContinuityChecker {
+        next_offset: after.map(BatchEntry::next_offset),
+        epoch: after.map(|entry| entry.epoch),
+        ..ContinuityChecker::default()
+    };
+    for (index, file) in files.iter().enumerate() {
+        defects.extend(file.scan.defects.clone());
+        // Batches found after damage are covered by the defect for that damage.
+        let reached = file.scan.entries.iter();
+        for entry in reached.take_while(|e| !e.has_flag(BatchEntry::SALVAGED)) {
+            checker.check_batch((file, entry), defects);
+        }
+        let is_contiguous = matches!(file.kind, FileKind::Segment { base } if checker.next_offset == Some(base) && checker.pending_gap.is_none());
+        if let FileKind::Segment { base } = file.kind
+            && file.scan.entries.is_empty()
+            && checker.next_offset.is_none()
+            && checker.pending_gap.is_none()
+        {
+            checker.next_offset = Some(base);
+        }
+        let last = index.saturating_add(1) == files.len();
+        let may_grow = last && !file.kind.is_snapshot();
+        let tail = tail_defect(&file.scan, &file.path, file.size, (last, may_grow), checker.next_offset);
+        match tail {
+            // The first write after a roll never reached the disk, so the node never acknowledged it.
+            Some(mut defect)
+                if file.scan.tail == Tail::Zeros && may_grow && is_contiguous && file.size <= DISK_BLOCK_SIZE =>
+            {
+                defect.summary =
+                    format!("the newest segment has only {} zero bytes, from one unfinished write", file.size);
+                defects.push(defect.severity(Severity::Info));
+            }
+            // Zero bytes represent no offsets.
+            Some(defect) if file.scan.tail == Tail::Zeros => defects.push(defect),
+            Some(defect) => checker.pending_gap = Some(defect),
+            None => {}
+        }
+    }
+    let misplaced = checker.misplaced.take().and_then(|misplaced| misplaced.defect);
+    for defect in misplaced.into_iter().chain(checker.pending_gap.take()) {
+        defects.push(defect);
+    }
+    if !checker.inferred_ranges.is_empty() {
+        defects.edit(|defect| checker.correct_lost_range(defect));
+    }
+    checker.misnumbered
+}
+
+/// The loss of offsets `first..end`.
+fn lost(first: Offset, end: Offset) -> DataLoss {
+    DataLoss {
+        records: u64::try_from(end.0.saturating_sub(first.0)).ok(),
+        offsets: Some((first, end.plus(-1))),
+        bytes: None,
+    }
+}
+
+/// What Kafka does with a batch that is before its segment's base offset or too far past it.
+// Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset is too great.
+pub(crate) const REFUSES_DISTANT_OFFSET: &str = "refuses to start: the offset is too far from those of its segment";
+
+impl<'a> ContinuityChecker<'a> {
+    /// Maximum number of entries in `held`.
+    const MAX_INFERRED_RANGES: usize = Defects::MAX_STORED as usize;
+
+    fn check_batch(&mut self, (file, entry): FileBatch<'a>, defects: &mut Defects) {
+        self.resolve_misplaced(entry, defects);
+        self.infer_untrusted_range(entry);
+        let misplaced = self.detect_misplaced((file, entry));
+        if let Some(gap) = self.pending_gap.take() {
+            defects.push(gap);
+        }
+        if !entry.is_trusted() {
+            self.untrusted = (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
+            if let Some(defect) = misplaced.and_then(|misplaced| misplaced.defect) {
+                defects.push(defect);
+            }
+            // Its own last offset is as doubtful as the rest of it.
+            self.next_offset = None;
+            return;
+        }
+        self.misplaced = misplaced;
+        self.next_offset = Some(entry.next_offset());
+        self.check_epoch((file, entry), defects);
+    }
+
+    /// Resolves a pending `astray` batch: only its base offset is wrong if `entry` starts where it should have ended.
+    fn resolve_misplaced(&mut self, entry: &BatchEntry, defects: &mut Defects) {
+        let Some(MisplacedBatch { batch, expected_offset, defect }) = self.misplaced.take() else {
+            return;
+        };
+        let (file, before) = batch;
+        let span = before.next_offset().0.saturating_sub(before.base_offset.0);
+        if entry.base_offset != expected_offset.plus(span) {
+            if let Some(defect) = defect {
+                defects.push(defect);
+            }
+            return;
+        }
+        self.next_offset = Some(entry.base_offset);
+        let first = file.scan.entries.first();
+        if first.is_some_and(|first| std::ptr::eq(first, before)) {
+            self.misnumbered.insert(&file.path);
+        }
+        let found = before.base_offset;
+        let summary = format!("the batch has base offset {found}, but its neighbors imply {expected_offset}");
+        let defect = Defect::new(Code::MisnumberedBatch, file.location(before), summary)
+            .values(expected_offset.0.to_string(), found.0.to_string());
+        defects.push(if file.kind.can_hold_offset(before.next_offset().plus(-1)) {
+            defect.kafka("opens the log without an error, and reads these records at the wrong offsets")
+        } else {
+            defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
+        });
+    }
+
+    /// Records the offset range of the preceding untrusted batch.
+    fn infer_untrusted_range(&mut self, entry: &BatchEntry) {
+        let Some((file, untrusted)) = self.untrusted.take() else {
+            return;
+        };
+        let (first, end) = (untrusted.base_offset, entry.base_offset);
+        if entry.is_trusted() && end > first && self.inferred_ranges.len() < Self::MAX_INFERRED_RANGES {
+            let key = (&*file.path, untrusted.position);
+            self.inferred_ranges.insert(key, (first, end));
+        }
+    }
+
+    /// Sets the loss reported for an untrusted batch to the range inferred from its neighbors.
+    fn correct_lost_range(&self, defect: &mut Defect) {
+        if !matches!(defect.code, Code::CrcMismatch | Code::UnsupportedMagic) {
+            return;
+        }
+        let key = defect.location.file.as_deref().zip(defect.location.position);
+        if let Some(&(first, end)) = key.and_then(|key| self.inferred_ranges.get(&key)) {
+            let bytes = defect.lost.take().and_then(|lost| lost.bytes);
+            defect.lost = Some(DataLoss { bytes, ..lost(first, end) });
+        }
+    }
+
+    /// Detects a batch at an unexpected offset. Missing offsets are attributed to preceding damage, if any.
+    fn detect_misplaced(&mut self, batch: FileBatch<'a>) -> Option<MisplacedBatch<'a>> {
+        let (file, entry) = batch;
+        let base = entry.base_offset;
+        let Some(next) = self.next_offset else {
+            // Only the file name gives an expected offset, and a name mismatch is reported separately.
+            let first = file.scan.entries.first();
+            let first = first.is_some_and(|first| std::ptr::eq(first, entry));
+            return match file.kind {
+                FileKind::Segment { base: expected_offset }
+                    if first && expected_offset != base && self.pending_gap.is_none() =>
+                {
+                    Some(MisplacedBatch { batch, expected_offset, defect: None })
+                }
+                _ => None,
+            };
+        };
+        if let Some(gap) = &mut self.pending_gap {
+            if base > next {
+                let bytes = gap.lost.take().and_then(|l| l.bytes);
+                gap.lost = Some(DataLoss { bytes, ..lost(next, base) });
+            }
+            return None;
+        }
+        let fits_segment = file.kind.can_hold_offset(entry.next_offset().plus(-1));
+        let defect = match base.cmp(&next) {
+            Ordering::Equal => return None,
+            Ordering::Greater => {
+                let last = base.plus(-1);
+                let missing = if last == next {
+                    format!("offset {next} is missing")
+                } else {
+                    format!("offsets {next} to {last} are missing")
+                };
+                Defect::new(Code::OffsetGap, file.location(entry), missing).lost(lost(next, base)).kafka(
+                    if fits_segment {
+                        "opens the log without an error and continues after the missing records"
+                    } else {
+                        "begins a new segment here and continues after the missing records"
+                    },
+                )
+            }
+            Ordering::Less => {
+                let message = format!("the batch begins at offset {base}, but {next} was expected");
+                let defect = Defect::new(Code::OffsetOverlap, file.location(entry), message);
+                if fits_segment {
+                    defect.kafka("opens the log without an error and reads these offsets again")
+                } else {
+                    defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
+                }
+            }
+        };
+        Some(MisplacedBatch {
+            batch,
+            expected_offset: next,
+            defect: Some(defect.values(next.0.to_string(), base.0.to_string())),
+        })
+    }
+
+    /// Reports a decreasing epoch. If it rose for just one batch, that batch is blamed.
+    fn check_epoch(&mut self, batch: FileBatch<'a>, defects: &mut Defects) {
+        let (file, entry) = batch;
+        let epoch = entry.epoch;
+        let Some(last) = self.epoch.replace(epoch) else {
+            return;
+        };
+        if epoch > last {
+            self.epoch_increase = Some((batch, last));
+        }
+        if epoch >= last {
+            return;
+        }
+        // An epoch begins with its leader's control batch.
+        let outlier = self.epoch_increase.take().filter(|((_, risen), before)| {
+            *before == epoch && !risen.has_flag(BatchEntry::CONTROL) && risen.next_offset() == entry.base_offset
+        });
+        let defect = match outlier {
+            Some(((file, outlier), _)) => {
+                let message = format!("a batch of epoch {last} between others of epoch {epoch}");
+                let kafka_behavior = format!("opens the log without an error, and treats {last} as its last epoch");
+                Defect::new(Code::EpochDecreases, file.location(outlier), message)
+                    .values(epoch.0.to_string(), last.0.to_string())
+                    .kafka(kafka_behavior)
+            }
+            None => {
+                let message = format!("epoch {epoch} after epoch {last}");
+                Defect::new(Code::EpochDecreases, file.location(entry), message)
+                    .values(format!("at least {last}"), epoch.0.to_string())
+                    .kafka("opens the log without an error")
+            }
+        };
+        defects.push(defect);
+    }
+}

@@ -1,0 +1,108 @@
+//! Older history from the files that Kafka has renamed to `*.deleted`, and removes a minute later or at its next start.
+//!
+//! Kafka also renames segments that it truncates, so these files are used only where they provably lead up to the log:
+//! intact, without a missing offset, and with epochs that never fall.
+
+use super::content::FileContent;
+use super::listing::DirListing;
+use super::open::LogLoader;
+use super::snapshot_selection::{is_intact, log_reaches_snapshot};
+use crate::base::ids::Offset;
+use crate::base::text::counted;
+use crate::log::batch::table::BatchEntry;
+use crate::log::checks::files::ScannedFile;
+use crate::log::salvage::trust::mark_segments;
+use crate::log::{BaseSnapshot, FileKind, IgnoredFile, Log, Trust};
+use std::cmp::Reverse;
+use std::path::Path;
+use std::sync::Arc;
+
+fn is_deleted(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension == "deleted")
+}
+
+fn base_offset(segment: &ScannedFile) -> Option<Offset> {
+    match segment.kind {
+        FileKind::Segment { base } => Some(base),
+        _ => None,
+    }
+}
+
+/// Whether `older` is intact, and `next` continues it.
+fn precedes(older: &ScannedFile, next: &ScannedFile) -> bool {
+    let (entries, first_of_next) = (&older.scan.entries, next.scan.entries.first());
+    let continues = |(a, b): (&BatchEntry, &BatchEntry)| a.next_offset() == b.base_offset && a.epoch <= b.epoch;
+    is_intact(older)
+        && entries.first().map(|first| first.base_offset) == base_offset(older)
+        && entries.last().is_some_and(|last| Some(last.next_offset()) == base_offset(next))
+        && entries.iter().zip(entries.iter().skip(1).chain(first_of_next)).all(continues)
+}
+
+/// Adds the `*.deleted` segments and the snapshot that let replay begin earlier, if the options ask for that time.
+pub(crate) fn add_older_files(reader: &mut LogLoader<'_>, listing: &mut DirListing, segments: &mut Vec<ScannedFile>) {
+    let options = reader.options;
+    let Some(log_start) = segments.first().and_then(base_offset).filter(|start| start.0 > 0) else { return };
+    let live_ends = listing.snapshots.iter().map(|(_, end, _)| *end);
+    let live_start = live_ends.filter(|end| *end >= log_start).min().unwrap_or(Offset(i64::MAX));
+    let is_earlier = |last: Option<Offset>| last.is_none_or(|last| last.plus(1) < live_start);
+    let is_wanted = options.base == BaseSnapshot::History
+        || options.at.is_some_and(|at| is_earlier(at.last_offset(segments, &reader.source)));
+    if !is_wanted || options.follow || options.trust != Trust::Checked {
+        return;
+    }
+    let with_kind = |file: &IgnoredFile| {
+        let name = file.path.file_name().filter(|_| is_deleted(&file.path))?.to_str()?;
+        Some((FileKind::from_name(name)?, Arc::clone(&file.path)))
+    };
+    let mut deleted: Vec<_> = reader.ignored_files.iter().filter_map(with_kind).collect();
+    deleted.retain(|(_, path)| !reader.storage.is_irregular(path));
+    deleted.sort_by_key(|(_, path)| Reverse(Arc::clone(path)));
+
+    let live_count = segments.len();
+    for (_, path) in deleted.iter().filter(|(kind, _)| matches!(kind, FileKind::Segment { base } if *base < log_start))
+    {
+        match reader.read(path) {
+            Ok((FileContent::Segment, older)) if segments.first().is_some_and(|next| precedes(&older, next)) => {
+                segments.insert(0, older);
+            }
+            _ => break,
+        }
+    }
+    let added = segments.len().saturating_sub(live_count);
+    mark_segments(segments.get_mut(..added).unwrap_or_default(), None, Trust::Checked);
+    let start = segments.first().and_then(base_offset).unwrap_or(log_start);
+    let oldest_snapshot = deleted.iter().rev().filter(|_| start.0 > 0).find_map(|(kind, path)| {
+        let FileKind::Snapshot { end, epoch } = *kind else { return None };
+        let (content, file) = (start..live_start).contains(&end).then(|| reader.read(path).ok())??;
+        let is_usable = content == FileContent::Snapshot && file.is_complete() && is_intact(&file);
+        (is_usable && log_reaches_snapshot(segments, start, &file)).then(|| (epoch, end, path.to_path_buf()))
+    });
+    if start.0 > 0 && oldest_snapshot.is_none() {
+        segments.drain(..added);
+        return;
+    }
+    let snapshot = oldest_snapshot.as_ref().map(|(.., path)| &**path);
+    let used: Vec<&Path> = segments.iter().map(|segment| &*segment.path).chain(snapshot).collect();
+    reader.ignored_files.retain(|file| !used.contains(&&*file.path));
+    listing.snapshots.extend(oldest_snapshot);
+}
+
+impl Log {
+    /// Whether the directory has `*.deleted` files that were not read.
+    pub fn has_unread_deleted_files(&self) -> bool {
+        self.ignored_files.iter().any(|file| is_deleted(&file.path))
+    }
+
+    /// Whether [`BaseSnapshot::History`] may begin earlier than this log does.
+    pub fn has_older_history(&self) -> bool {
+        !self.has_earliest_base() || (self.apply_from.0 > 0 && self.has_unread_deleted_files())
+    }
+
+    /// Says that `*.deleted` files were read, if any were.
+    pub fn deleted_files_note(&self) -> Option<String> {
+        let count = self.files.iter().filter(|file| is_deleted(file.path())).count();
+        let files = counted(count, "*.deleted file that leads", "*.deleted files that lead");
+        (count > 0 && self.dir.is_some())
+            .then(|| format!("also read {files} up to the log; a running node removes such files"))
+    }
+}

@@ -1,0 +1,183 @@
+//! Finds metadata directories, log directories and what belongs to them, on disk and in archives alike.
+
+use super::content::FileContent;
+use super::listing::DirListing;
+use super::open::sniff_content;
+use super::side_files::{METADATA_TOPIC_ID, read_topic_id};
+use crate::base::error::{Error, Result};
+use crate::log::FileKind;
+use crate::source::{DirEntry, EntryKind, Files};
+use std::collections::{BTreeSet, VecDeque};
+use std::ffi::OsStr;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+/// The name that Kafka gives the directory.
+pub(crate) const METADATA_DIR: &str = "__cluster_metadata-0";
+
+/// Files that only a log directory has.
+// Kafka: MetaPropertiesEnsemble, LogManager, ReplicaManager, CleanShutdownFileHandler.
+const LOG_DIR_FILES: [&str; 7] = [
+    "meta.properties",
+    "bootstrap.checkpoint",
+    "recovery-point-offset-checkpoint",
+    "log-start-offset-checkpoint",
+    "replication-offset-checkpoint",
+    "cleaner-offset-checkpoint",
+    ".kafka_cleanshutdown",
+];
+
+const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zip"];
+
+/// Support bundles are deep, but a search that was started at `/` has to end.
+const MAX_DIRECTORIES: usize = 50_000;
+const MAX_DEPTH: u32 = 32;
+
+pub(crate) fn is_metadata_name(name: &OsStr) -> bool {
+    name.as_encoded_bytes().starts_with(b"__cluster_metadata-")
+}
+
+/// Whether a directory belongs to a data topic, judging by its name and the id in `partition.metadata`.
+pub(crate) fn is_data_partition(storage: &Files, dir: &Path) -> bool {
+    !dir.file_name().is_some_and(is_metadata_name)
+        && read_topic_id(storage, dir).is_some_and(|id| id != METADATA_TOPIC_ID)
+}
+
+/// Whether a directory directly contains metadata segments or snapshots, by its name or by the content of one of them.
+/// A file that the user may not read counts, so that opening the directory reports it.
+pub(crate) fn contains_metadata(storage: &Files, dir: &Path) -> bool {
+    let Ok(listing) = DirListing::load(storage, dir) else { return false };
+    if !listing.has_log_files() || is_data_partition(storage, dir) {
+        return false;
+    }
+    let mut first = listing.snapshots.iter().map(|c| &c.2).take(1).chain(listing.segments.iter().map(|s| &s.1).take(1));
+    dir.file_name().is_some_and(is_metadata_name)
+        || first.any(|path| match sniff_content(storage, path) {
+            Ok(content) => matches!(content, FileContent::Segment | FileContent::Snapshot),
+            Err(error) => error.denied().is_some(),
+        })
+}
+
+/// What a search found. Each list is sorted, and has no two paths that lead to the same place.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DiscoveredDirs {
+    /// Directories with metadata segments or snapshots.
+    pub metadata_dirs: Vec<PathBuf>,
+    /// Metadata directories, by their name or their small files, that have neither.
+    pub emptied_dirs: Vec<PathBuf>,
+    /// Directories as `log.dirs` names them.
+    pub log_dirs: Vec<PathBuf>,
+    /// Snapshots outside all of these.
+    pub files: Vec<PathBuf>,
+    /// Files that are named like archives. They were not searched.
+    pub archives: Vec<PathBuf>,
+    /// Files named `server.properties`.
+    pub configs: Vec<PathBuf>,
+    /// Directories that the current user cannot list, which may contain more.
+    pub unreadable_dirs: Vec<PathBuf>,
+}
+
+impl DiscoveredDirs {
+    fn lists(&mut self) -> [&mut Vec<PathBuf>; 7] {
+        let Self { metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, unreadable_dirs } = self;
+        [metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, unreadable_dirs]
+    }
+
+    pub fn append(&mut self, mut other: Self) {
+        self.lists().into_iter().zip(other.lists()).for_each(|(own, more)| own.append(more));
+    }
+
+    /// Whether it has metadata or a log directory.
+    pub fn has_nodes(&self) -> bool {
+        [&self.metadata_dirs, &self.emptied_dirs, &self.log_dirs, &self.files].iter().any(|list| !list.is_empty())
+    }
+
+    /// Records what a directory is, and returns those of its subdirectories that may hold more.
+    fn classify(&mut self, storage: &Files, dir: &Path, entries: Vec<DirEntry>) -> Vec<DirEntry> {
+        let name = |entry: &DirEntry| entry.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let has = |wanted: &str| entries.iter().any(|entry| entry.path.ends_with(wanted));
+        if entries.iter().any(|entry| FileKind::from_name(&name(entry)).is_some()) && contains_metadata(storage, dir) {
+            self.metadata_dirs.push(dir.into());
+            return Vec::new();
+        }
+        // Kafka: KafkaRaftLog.createLog makes a segment before quorum-state is written.
+        if dir.ends_with(METADATA_DIR) || has("quorum-state") {
+            self.emptied_dirs.push(dir.into());
+            return Vec::new();
+        }
+        let is_new_disk = entries.len() == 1 && has("lost+found");
+        let has_own_files = LOG_DIR_FILES.iter().any(|name| has(name));
+        let is_dir = |entry: &DirEntry| {
+            entry.kind == EntryKind::Dir || entry.kind == EntryKind::Link && storage.is_dir(&entry.path)
+        };
+        let (mut dirs, files): (Vec<DirEntry>, Vec<DirEntry>) = entries.into_iter().partition(is_dir);
+        dirs.retain(|entry| !entry.path.ends_with("lost+found"));
+        let count = dirs.len();
+        dirs.retain(|entry| {
+            // A broker has thousands of partitions, so the name and one lookup have to do.
+            let name = name(entry);
+            let is_named = name.rsplit_once('-').is_some_and(|(_, number)| number.parse::<u32>().is_ok());
+            let is_partition = is_named && !is_metadata_name(name.as_ref()) && {
+                let has = |file| storage.is_file(&entry.path.join(file));
+                if has_own_files {
+                    !has("quorum-state") && !has("meta.properties") && !storage.is_dir(&entry.path.join(METADATA_DIR))
+                } else {
+                    is_data_partition(storage, &entry.path)
+                }
+            };
+            !is_partition
+        });
+        let is_log_dir = has_own_files || is_new_disk || dirs.len() < count;
+        self.log_dirs.extend(is_log_dir.then(|| dir.to_owned()));
+        for entry in files {
+            let name = name(&entry);
+            if name == "server.properties" {
+                self.configs.push(entry.path);
+            } else if !is_log_dir
+                && name.ends_with(".checkpoint")
+                && matches!(sniff_content(storage, &entry.path), Ok(FileContent::Snapshot))
+            {
+                self.files.push(entry.path);
+            } else if !is_log_dir
+                && storage.archive().is_none()
+                && ARCHIVE_SUFFIXES.iter().any(|end| name.ends_with(end))
+            {
+                self.archives.push(entry.path);
+            }
+        }
+        dirs
+    }
+}
+
+/// Searches a directory and everything below it. Links are followed, but a path without one is preferred.
+///
+/// # Errors
+/// When `path` itself cannot be listed.
+pub fn discover(storage: &Files, path: &Path) -> Result<DiscoveredDirs> {
+    let mut found = DiscoveredDirs::default();
+    let (mut direct, mut links) = (VecDeque::from([(path.to_owned(), 0u32)]), VecDeque::new());
+    let mut seen = BTreeSet::new();
+    while let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front()) {
+        if depth > MAX_DEPTH || seen.len() >= MAX_DIRECTORIES || !seen.insert(storage.canonical(&dir)) {
+            continue;
+        }
+        match storage.entries(&dir) {
+            Ok(entries) => {
+                let mut subdirs = found.classify(storage, &dir, entries);
+                subdirs.sort_by(|a, b| a.path.cmp(&b.path));
+                for entry in subdirs {
+                    let queue = if entry.kind == EntryKind::Link { &mut links } else { &mut direct };
+                    queue.push_back((entry.path, depth.saturating_add(1)));
+                }
+            }
+            Err(error) if depth == 0 => return Err(Error::io(error, path)),
+            // Opening it will report the error.
+            Err(_) if dir.file_name().is_some_and(is_metadata_name) => found.metadata_dirs.push(dir),
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => found.unreadable_dirs.push(dir),
+            // It was deleted in the meantime.
+            Err(_) => {}
+        }
+    }
+    found.lists().into_iter().for_each(|list| list.sort());
+    Ok(found)
+}

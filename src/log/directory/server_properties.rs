@@ -1,0 +1,137 @@
+//! A node's `server.properties`, for settings that are not in the log.
+
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::text::parse_properties;
+use crate::source::Files;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The key of the static voters.
+pub const STATIC_VOTERS: &str = "controller.quorum.voters";
+
+/// Far larger than any real file.
+const MAX_FILE_SIZE: u64 = 16 << 20;
+
+/// A `server.properties`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServerProperties {
+    pub path: Arc<Path>,
+    properties: BTreeMap<String, String>,
+}
+
+impl ServerProperties {
+    /// Reads and parses the file.
+    ///
+    /// # Errors
+    /// When it cannot be read, or is not a properties file.
+    pub fn read(path: &Path) -> Result<Self> {
+        Self::load(&Files::Disk, path)
+    }
+
+    /// Like [`Self::read`], also from an archive.
+    ///
+    /// # Errors
+    /// When it cannot be read, or is not a properties file.
+    pub fn load(files: &Files, path: &Path) -> Result<Self> {
+        let io = |error| Error::new(ErrorKind::Io(error), Location::file(path));
+        let (bytes, _) = files.head(path, MAX_FILE_SIZE.saturating_add(1)).map_err(io)?;
+        let parsed = if bytes.len() as u64 > MAX_FILE_SIZE {
+            Err(format!("more than {MAX_FILE_SIZE} bytes"))
+        } else {
+            // Java: Properties.load reads one character per byte, but comments are often UTF-8.
+            match std::str::from_utf8(&bytes) {
+                Ok(text) => parse_properties(text),
+                Err(_) => parse_properties(&bytes.iter().copied().map(char::from).collect::<String>()),
+            }
+        };
+        let invalid_data = |message| io(std::io::Error::new(std::io::ErrorKind::InvalidData, message));
+        Ok(Self { path: path.into(), properties: parsed.map_err(invalid_data)? })
+    }
+
+    /// `metadata.log.dir` if it is set, then `log.dirs`.
+    pub fn log_dirs(&self) -> Vec<&Path> {
+        let lists = [self.get("metadata.log.dir"), self.get("log.dirs").or_else(|| self.get("log.dir"))];
+        lists.into_iter().flatten().flat_map(|list| list.split(',')).map(|dir| Path::new(dir.trim())).collect()
+    }
+
+    /// Its keys, in order.
+    pub fn keys(&self) -> impl Iterator<Item = &str> {
+        self.properties.keys().map(String::as_str)
+    }
+
+    pub fn get(&self, key: &str) -> Option<&str> {
+        self.properties.get(key).map(String::as_str)
+    }
+
+    /// `node.id`, or its older name `broker.id`.
+    pub fn node_id(&self) -> Option<i32> {
+        self.get("node.id").or_else(|| self.get("broker.id"))?.trim().parse().ok()
+    }
+
+    /// The ids in `controller.quorum.voters`; empty if it is not set.
+    ///
+    /// # Errors
+    /// When the value is not a valid voter list.
+    pub fn static_voters(&self) -> Result<Vec<i32>> {
+        let Some(text) = self.get(STATIC_VOTERS) else {
+            return Ok(Vec::new());
+        };
+        parse_voter_ids(text).map_err(|message| {
+            let message = format!("{STATIC_VOTERS}: {message}");
+            let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
+            Error::new(ErrorKind::Io(error), Location::file(&*self.path))
+        })
+    }
+}
+
+/// Parses the ids in a possibly empty voter list: `1@host:9093,2@host:9093`, or just `1,2`.
+///
+/// # Errors
+/// When an entry does not start with an id, or an id is repeated.
+// Kafka: QuorumConfig.parseVoterConnections.
+pub fn parse_voter_ids(text: &str) -> std::result::Result<Vec<i32>, String> {
+    let mut ids = Vec::new();
+    for entry in text.split(',').map(str::trim).filter(|e| !e.is_empty()) {
+        let id = entry.split_once('@').map_or(entry, |(id, _)| id);
+        let id: i32 =
+            id.parse().ok().filter(|id| *id >= 0).ok_or_else(|| format!("{entry:?} is neither ID nor ID@HOST:PORT"))?;
+        if ids.contains(&id) {
+            return Err(format!("{id} comes twice"));
+        }
+        ids.push(id);
+    }
+    Ok(ids)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn voter_ids_parse_with_or_without_endpoints() {
+        assert_eq!(parse_voter_ids("1@a:9093, 2@[::1]:9093"), Ok(vec![1, 2]));
+        assert_eq!(parse_voter_ids("3,1,2"), Ok(vec![3, 1, 2]));
+        assert_eq!(parse_voter_ids(""), Ok(vec![]));
+        for bad in ["a@b:1", "1,1", "-1", "1;2", "@h:1"] {
+            assert!(parse_voter_ids(bad).is_err(), "{bad}");
+        }
+    }
+
+    #[test]
+    fn static_voters_are_read_from_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("server.properties");
+        std::fs::write(&path, "node.id=1\ncontroller.quorum.voters = 1@a:1,\\\n  2@b:1\n").unwrap();
+        let read = ServerProperties::read(&path).unwrap();
+        assert_eq!(read.get("node.id"), Some("1"));
+        assert_eq!(read.static_voters().unwrap(), [1, 2]);
+        std::fs::write(&path, "node.id=1\n").unwrap();
+        let read = ServerProperties::read(&path).unwrap();
+        assert!(read.static_voters().unwrap().is_empty());
+        std::fs::write(&path, "controller.quorum.voters=one\n").unwrap();
+        let voters = ServerProperties::read(&path).unwrap().static_voters();
+        assert!(voters.unwrap_err().to_string().contains("\"one\""));
+        assert!(ServerProperties::read(dir.path()).is_err());
+    }
+}

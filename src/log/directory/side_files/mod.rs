@@ -1,0 +1,518 @@
+//! The small files next to a metadata log. Errors in them are reported as defects and are never fatal.
+
+use crate::base::error::{Location, PermissionDenied};
+use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
+use crate::base::problem::{Code, Defect, Defects, Severity};
+use crate::base::text::parse_properties;
+use crate::log::BatchHeader;
+use crate::source::Files;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The side files that were found.
+#[derive(Clone, Debug, Default)]
+pub struct SideFiles {
+    /// The node's identity, from the directory or the one above it.
+    pub meta_properties: Option<MetaProperties>,
+    /// The last election that the node took part in.
+    pub quorum_state: Option<QuorumState>,
+    /// Where each epoch begins.
+    pub leader_epochs: Option<LeaderEpochs>,
+    /// The topic id of the directory.
+    pub partition_metadata: Option<PartitionMetadata>,
+}
+
+/// `meta.properties`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MetaProperties {
+    pub path: Arc<Path>,
+    /// 0 (from ZooKeeper times) or 1.
+    pub version: i32,
+    /// `node.id`, in version 0 `broker.id`.
+    pub node_id: Option<NodeId>,
+    /// `cluster.id`.
+    pub cluster_id: Option<String>,
+    /// `directory.id`, since 3.7.
+    pub directory_id: Option<Uuid>,
+    /// All properties, uninterpreted.
+    pub properties: BTreeMap<String, String>,
+}
+
+/// `quorum-state`, version 0 or 1.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct QuorumState {
+    pub path: Arc<Path>,
+    /// 0 while kraft.version is 0, else 1.
+    pub data_version: i64,
+    /// -1 when unknown.
+    pub leader_id: NodeId,
+    /// May exceed the last epoch of the log.
+    pub leader_epoch: Epoch,
+    /// -1 when the node has not voted.
+    pub voted_id: NodeId,
+    /// Version 1: the candidate's directory id; `None` if it is zero.
+    pub voted_directory_id: Option<Uuid>,
+    /// Version 0: the static voters.
+    pub current_voters: Option<Vec<NodeId>>,
+}
+
+/// `leader-epoch-checkpoint`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LeaderEpochs {
+    pub path: Arc<Path>,
+    /// Each epoch and its first offset, without those that a later entry contradicts.
+    pub entries: Vec<(Epoch, Offset)>,
+}
+
+/// `partition.metadata`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PartitionMetadata {
+    pub path: Arc<Path>,
+    /// 0; Kafka reads a later one in the same way.
+    pub version: i32,
+    /// The metadata topic's id has the same bytes as [`Uuid::UNASSIGNED`].
+    pub topic_id: Uuid,
+}
+
+/// Why a side file could not be loaded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SideFileError {
+    /// The current user lacks permission, which does not affect Kafka.
+    Denied(PermissionDenied),
+    /// It is unreadable or invalid, for Kafka too. Contains the reason.
+    Invalid(String),
+}
+
+impl MetaProperties {
+    /// Returns `None` if the file is absent or cannot be loaded, and reports a defect in the latter case.
+    pub fn read(path: &Path, defects: &mut Defects) -> Option<Self> {
+        load_or_report(&Files::Disk, path, defects, parse_meta_properties)
+    }
+
+    /// Reads the file from disk or an archive. Returns `None` if it is absent.
+    ///
+    /// # Errors
+    /// When it cannot be read or parsed.
+    pub fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
+        load_file(storage, path, parse_meta_properties).transpose()
+    }
+}
+
+impl PartitionMetadata {
+    /// Returns `None` if the file is absent or cannot be loaded, and reports a defect in the latter case.
+    pub fn read(path: &Path, defects: &mut Defects) -> Option<Self> {
+        load_or_report(&Files::Disk, path, defects, parse_partition_metadata)
+    }
+
+    /// Reads the file from disk or an archive. Returns `None` if it is absent.
+    ///
+    /// # Errors
+    /// When it cannot be read or parsed.
+    pub fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
+        load_file(storage, path, parse_partition_metadata).transpose()
+    }
+}
+
+impl LeaderEpochs {
+    /// Reads the file in the directory of a partition. Returns `None` if it is absent.
+    pub(crate) fn load(storage: &Files, dir: &Path) -> Result<Option<Self>, SideFileError> {
+        load_file(storage, &dir.join("leader-epoch-checkpoint"), parse_leader_epochs).transpose()
+    }
+}
+
+impl SideFiles {
+    /// The cluster id from `meta.properties`, if available.
+    pub fn cluster_id(&self) -> Option<&str> {
+        self.meta_properties.as_ref()?.cluster_id.as_deref()
+    }
+
+    /// Reads the side files of a metadata directory.
+    pub(crate) fn for_metadata_dir(storage: &Files, dir: &Path, defects: &mut Defects) -> Self {
+        let meta = "meta.properties";
+        let own = load_or_report(storage, &dir.join(meta), defects, parse_meta_properties);
+        let parent = storage.parent(dir).map(|parent| parent.join(meta));
+        let meta_properties = own.or_else(|| load_or_report(storage, &parent?, defects, parse_meta_properties));
+        match &meta_properties {
+            Some(file) => defects.extend(check_meta_properties(file)),
+            None => defects.extend(check_missing_meta_properties(storage, dir)),
+        }
+        if let Some(parent) = storage.parent(dir) {
+            load_or_report(storage, &parent.join("bootstrap.checkpoint"), defects, validate_bootstrap);
+        }
+        Self {
+            meta_properties,
+            quorum_state: load_or_report(storage, &dir.join("quorum-state"), defects, parse_quorum_state),
+            leader_epochs: load_or_report(storage, &dir.join("leader-epoch-checkpoint"), defects, parse_leader_epochs),
+            partition_metadata: read_checked_partition_metadata(storage, dir, defects),
+        }
+    }
+
+    /// Reads the side files of a log directory that has no metadata directory.
+    pub(crate) fn for_log_dir(storage: &Files, log_dir: &Path, defects: &mut Defects) -> Self {
+        load_or_report(storage, &log_dir.join("bootstrap.checkpoint"), defects, validate_bootstrap);
+        Self {
+            meta_properties: load_or_report(storage, &log_dir.join("meta.properties"), defects, parse_meta_properties),
+            ..Self::default()
+        }
+    }
+
+    /// Reads the side files for a single opened file, if it is in a metadata directory: files next to a stray copy may
+    /// be unrelated. For `bootstrap.checkpoint`, reads only `meta.properties`.
+    pub(crate) fn for_file(storage: &Files, path: &Path, defects: &mut Defects) -> Self {
+        let Some(dir) = path.parent() else {
+            return Self::default();
+        };
+        if storage.is_file(&dir.join("quorum-state")) {
+            return Self::for_metadata_dir(storage, dir, defects);
+        }
+        if path.file_name().is_some_and(|n| n == "bootstrap.checkpoint") {
+            let path = dir.join("meta.properties");
+            let meta = load_or_report(storage, &path, defects, parse_meta_properties);
+            return Self { meta_properties: meta, ..Self::default() };
+        }
+        Self::default()
+    }
+}
+
+/// Reads `partition.metadata` and checks that it has the metadata topic's id.
+// Kafka: UnifiedLog throws InconsistentTopicIdException.
+fn read_checked_partition_metadata(storage: &Files, dir: &Path, defects: &mut Defects) -> Option<PartitionMetadata> {
+    let path = dir.join("partition.metadata");
+    let file = load_or_report(storage, &path, defects, parse_partition_metadata)?;
+    if file.topic_id != METADATA_TOPIC_ID {
+        let message =
+            format!("partition.metadata has the topic id {}, which is not the metadata topic's id", file.topic_id);
+        defects.push(
+            Defect::new(Code::SideFileMismatch, Location::file(path.as_path()), message)
+                .severity(Severity::Error)
+                .values(METADATA_TOPIC_ID.to_string(), file.topic_id.to_string())
+                .kafka("refuses to start: the topic id is not the one it expects"),
+        );
+    }
+    Some(file)
+}
+
+/// Far larger than any real file.
+const MAX_FILE_SIZE: u64 = 16 << 20;
+
+type ParseResult<T> = Result<T, String>;
+
+/// Reads and parses a file. Returns `None` if it is absent.
+fn load_file<T>(
+    storage: &Files,
+    path: &Path,
+    parse: impl FnOnce(Arc<Path>, &[u8]) -> ParseResult<T>,
+) -> Option<Result<T, SideFileError>> {
+    let parsed = match storage.head(path, MAX_FILE_SIZE.saturating_add(1)) {
+        Err(e) if e.kind() == std::io::ErrorKind::NotFound => return None,
+        Err(e) => match PermissionDenied::from_io_error(&e, path) {
+            Some(denied) => return Some(Err(SideFileError::Denied(denied))),
+            None => Err(e.to_string()),
+        },
+        Ok((_, size)) if size > MAX_FILE_SIZE => Err(format!("more than {MAX_FILE_SIZE} bytes")),
+        Ok((bytes, _)) => parse(path.into(), &bytes),
+    };
+    Some(parsed.map_err(SideFileError::Invalid))
+}
+
+fn load_or_report<T>(
+    storage: &Files,
+    path: &Path,
+    defects: &mut Defects,
+    parse: impl FnOnce(Arc<Path>, &[u8]) -> ParseResult<T>,
+) -> Option<T> {
+    match load_file(storage, path, parse)? {
+        Ok(parsed) => Some(parsed),
+        Err(error) => {
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            defects.push(match error {
+                SideFileError::Denied(denied) => Defect::denied(path, &denied),
+                SideFileError::Invalid(what) => bad_side_file_defect(path, format!("{name} cannot be parsed: {what}")),
+            });
+            None
+        }
+    }
+}
+
+/// The defect for a side file that prevents the node from starting.
+// Kafka: FileQuorumStateStore, CheckpointFile, PartitionMetadataFile and MetaPropertiesEnsemble all throw.
+fn bad_side_file_defect(path: &Path, message: String) -> Defect {
+    Defect::new(Code::BadSideFile, Location::file(path), message).kafka("refuses to start")
+}
+
+/// Reports a missing `meta.properties` if other files show that this is a complete log directory.
+// Kafka: KafkaRaftServer.initializeLogDirs: "No readable meta.properties files found".
+fn check_missing_meta_properties(storage: &Files, dir: &Path) -> Defects {
+    let mut defects = Defects::default();
+    let Some(parent) = storage.parent(dir) else {
+        return defects;
+    };
+    let path = parent.join("meta.properties");
+    let exists = storage.is_file(&path) || storage.is_file(&dir.join("meta.properties"));
+    if exists {
+        return defects;
+    }
+    let log_dir_file = LOG_DIR_MARKERS.iter().find(|name| storage.is_file(&parent.join(name)));
+    let has_partitions = || {
+        let mut siblings = storage.list(&parent).unwrap_or_default().into_iter().filter(|path| path != dir);
+        // Another copy of the metadata is not a topic partition.
+        siblings.any(|dir| {
+            let name = dir.file_name().unwrap_or_default().to_string_lossy();
+            let is_named = name.rsplit_once('-').is_some_and(|(_, parse_number)| parse_number.parse::<u32>().is_ok());
+            let has_data = || {
+                is_named
+                    && storage.is_file(&dir.join("00000000000000000000.log"))
+                    && !super::discovery::contains_metadata(storage, &dir)
+            };
+            (storage.is_file(&dir.join("partition.metadata")) || has_data())
+                && !storage.is_file(&dir.join("quorum-state"))
+        })
+    };
+    let siblings = log_dir_file.copied().or_else(|| has_partitions().then_some("partitions of topics"));
+    if let Some(siblings) = siblings {
+        let message = format!("the log directory has no meta.properties, but it has {siblings}");
+        defects.push(Defect::new(Code::NoIdentity, Location::file(path), message).kafka("refuses to start"));
+    }
+    defects
+}
+
+/// Files that a log directory has but a metadata-only copy would not.
+const LOG_DIR_MARKERS: [&str; 4] =
+    [".lock", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "bootstrap.checkpoint"];
+
+/// Validates `bootstrap.checkpoint`, which a node reads at every start regardless of its role and log.
+// Kafka: BootstrapDirectory.read; BatchFileReader checks no CRC, and treats a truncated last batch as EOF.
+fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
+    if !bytes.is_empty() && bytes.iter().all(|byte| *byte == 0) {
+        return Err("it has nothing but zeros".into());
+    }
+    let (mut rest, mut has_metadata_version) = (bytes, false);
+    while let Ok(header) = BatchHeader::parse(rest) {
+        let Some((batch, after)) = rest.split_at_checked(header.length as usize) else { break };
+        if batch.is_empty() || header.count <= 0 {
+            return Err("a batch has no records".into());
+        }
+        // A compressed batch cannot be searched, and gets the benefit of the doubt.
+        has_metadata_version |= header.codec() != crate::log::Codec::None
+            || batch.windows(METADATA_VERSION.len()).any(|text| text == METADATA_VERSION);
+        rest = after;
+    }
+    if has_metadata_version { Ok(()) } else { Err("it has no metadata.version".into()) }
+}
+
+const METADATA_VERSION: &[u8] = b"metadata.version";
+
+/// Reports a `meta.properties` that parses but would still prevent the node from starting.
+// Kafka: KafkaRaftServer.initializeLogDirs: "node ID not found"; MetaPropertiesEnsemble.verify: "cluster ID not
+// found", "Invalid reserved directory ID".
+fn check_meta_properties(file: &MetaProperties) -> Defects {
+    let mut defects = Defects::default();
+    // Version 1 already fails to parse without it.
+    if file.node_id.is_none() {
+        let message = "meta.properties (version 0) has no broker.id";
+        defects.push(bad_side_file_defect(&file.path, message.to_owned()));
+    }
+    if file.cluster_id.is_none() {
+        let message = "meta.properties has no cluster.id";
+        defects.push(bad_side_file_defect(&file.path, message.to_owned()));
+    }
+    if let Some(id) = file.directory_id.filter(Uuid::is_reserved) {
+        let message = format!("meta.properties has the directory.id {id}, which is reserved");
+        defects.push(bad_side_file_defect(&file.path, message));
+    }
+    defects
+}
+
+/// The message for an empty side file.
+pub(crate) const EMPTY_FILE_MESSAGE: &str = "it is empty (0 bytes)";
+
+/// Rejects empty and all-zero files, as left by a full disk or a power loss.
+fn reject_blank(bytes: &[u8]) -> ParseResult<()> {
+    match bytes {
+        [] => Err(EMPTY_FILE_MESSAGE.into()),
+        _ if bytes.iter().all(|byte| *byte == 0) => Err("it holds only zero bytes".into()),
+        _ => Ok(()),
+    }
+}
+
+// Kafka: MetaProperties.
+fn parse_meta_properties(path: Arc<Path>, bytes: &[u8]) -> ParseResult<MetaProperties> {
+    reject_blank(bytes)?;
+    let text = std::str::from_utf8(bytes).map_err(|e| e.to_string())?;
+    let properties = parse_properties(text)?;
+    // Kafka: KafkaRaftServer.initializeLogDirs, "node ID not found".
+    if properties.is_empty() {
+        return Err("it has no keys".into());
+    }
+    let version = match properties.get("version") {
+        None => 0,
+        Some(text) => parse_number(text.trim(), "version")?,
+    };
+    if !(0..=1).contains(&version) {
+        return Err(format!("version {version} is unknown"));
+    }
+    let id = if version == 0 { "broker.id" } else { "node.id" };
+    let node_id = properties.get(id).map(|text| parse_number(text, id)).transpose()?.map(NodeId);
+    let cluster_id = properties.get("cluster.id").cloned();
+    if version == 1 && node_id.is_none() {
+        return Err("node.id is missing".into());
+    }
+    if version == 1 && cluster_id.is_none() {
+        return Err("cluster.id is missing".into());
+    }
+    let directory_id = match properties.get("directory.id") {
+        None => None,
+        Some(text) => Some(text.parse().map_err(|e| format!("directory.id {text:?}: {e}"))?),
+    };
+    Ok(MetaProperties { path, version, node_id, cluster_id, directory_id, properties })
+}
+
+/// Whitespace as defined by Java regexes.
+fn is_space(c: char) -> bool {
+    matches!(c, ' ' | '\t' | '\n' | '\x0b' | '\x0c' | '\r')
+}
+
+fn parse_number<T: std::str::FromStr>(text: &str, what: &str) -> ParseResult<T> {
+    text.parse().map_err(|_| format!("{what} is {text:?}, not a number"))
+}
+
+// Kafka: FileQuorumStateStore reads the first JSON value of the first line; QuorumStateDataJsonConverter requires every
+// field of the version.
+fn parse_quorum_state(path: Arc<Path>, bytes: &[u8]) -> ParseResult<QuorumState> {
+    reject_blank(bytes)?;
+    let line = bytes.split(|b| *b == b'\n').next().unwrap_or_default();
+    let mut values = serde_json::Deserializer::from_slice(line).into_iter::<Value>();
+    let json = values.next().ok_or("its first line is empty")?;
+    let json = json.map_err(|e| e.to_string())?;
+    let missing = |name: &str| format!("{name} is missing or has the wrong type");
+    let integer = |name: &str| {
+        let value = json.get(name).and_then(Value::as_i64);
+        value.ok_or_else(|| missing(name))
+    };
+    let text = |name: &str| {
+        let value = json.get(name).and_then(Value::as_str);
+        value.ok_or_else(|| missing(name))
+    };
+    let int32 = |name: &str| {
+        let value = integer(name)?;
+        i32::try_from(value).map_err(|_| format!("{name} {value} is out of range"))
+    };
+    let data_version = integer("data_version")?;
+    let (mut voted_directory_id, mut current_voters) = (None, None);
+    match data_version {
+        0 => {
+            text("clusterId")?;
+            integer("appliedOffset")?;
+            let voters = json.get("currentVoters").and_then(Value::as_array);
+            let id = |v: &Value| i32::try_from(v.get("voterId")?.as_i64()?).ok().map(NodeId);
+            let voters: Option<_> = voters.and_then(|voters| voters.iter().map(id).collect());
+            current_voters = Some(voters.ok_or_else(|| missing("currentVoters"))?);
+        }
+        1 => {
+            let text = text("votedDirectoryId")?;
+            let id = text.parse::<Uuid>();
+            voted_directory_id = Some(id.map_err(|e| format!("votedDirectoryId {text:?}: {e}"))?);
+        }
+        _ => return Err(format!("data_version {data_version} is unknown")),
+    }
+    let leader_id = NodeId(int32("leaderId")?);
+    // Kafka: ElectionState.withElectedLeader.
+    if leader_id.0 < -1 {
+        return Err(format!("leaderId {leader_id} is invalid"));
+    }
+    Ok(QuorumState {
+        path,
+        data_version,
+        leader_id,
+        leader_epoch: Epoch(int32("leaderEpoch")?),
+        voted_id: NodeId(int32("votedId")?),
+        voted_directory_id: voted_directory_id.filter(|id| *id != Uuid::ZERO),
+        current_voters,
+    })
+}
+
+// Kafka: CheckpointFile.
+fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpochs> {
+    let text = std::str::from_utf8(bytes).map_err(|e| e.to_string())?;
+    let mut lines = text.lines();
+    let Some(version) = lines.next() else {
+        return Ok(LeaderEpochs { path, entries: Vec::new() });
+    };
+    reject_blank(bytes)?;
+    if parse_number::<i64>(version, "version")? != 0 {
+        return Err(format!("version {version} is unknown"));
+    }
+    let Some(count) = lines.next() else {
+        return Ok(LeaderEpochs { path, entries: Vec::new() });
+    };
+    let count: u64 = parse_number(count, "entry count")?;
+    let (mut entries, mut found): (Vec<(Epoch, Offset)>, u64) = (Vec::new(), 0);
+    for line in lines {
+        // Like Java's split: leading whitespace yields an empty first field.
+        let mut fields = line
+            .trim_end_matches(is_space)
+            .split(is_space)
+            .enumerate()
+            .filter(|(n, field)| *n == 0 || !field.is_empty())
+            .map(|(_, field)| field);
+        let (Some(epoch), Some(offset), None) = (fields.next(), fields.next(), fields.next()) else {
+            return Err(format!("{line:?} is not an epoch and an offset"));
+        };
+        let entry = (Epoch(parse_number(epoch, "epoch")?), Offset(parse_number(offset, "offset")?));
+        found = found.saturating_add(1);
+        // Kafka: EpochEntry.
+        if entry.0.0 < 0 || entry.1.0 < 0 {
+            return Err(format!("{line:?} has a negative number"));
+        }
+        // Kafka: LeaderEpochFileCache.assign keeps the first start of an epoch, and drops what the next entry
+        // contradicts.
+        if entries.last().is_some_and(|(epoch, start)| *epoch == entry.0 && *start <= entry.1) {
+            continue;
+        }
+        while entries.pop_if(|(epoch, start)| *epoch >= entry.0 || *start >= entry.1).is_some() {}
+        entries.push(entry);
+    }
+    if found != count {
+        return Err(format!("{count} entries declared, {found} found"));
+    }
+    Ok(LeaderEpochs { path, entries })
+}
+
+/// The fixed id of the metadata topic.
+// Kafka: Uuid.METADATA_TOPIC_ID.
+pub(crate) const METADATA_TOPIC_ID: Uuid = Uuid::UNASSIGNED;
+
+/// The topic id in a directory's `partition.metadata`, if readable.
+pub(crate) fn read_topic_id(storage: &Files, dir: &Path) -> Option<Uuid> {
+    let path = dir.join("partition.metadata");
+    load_or_report(storage, &path, &mut Defects::default(), parse_partition_metadata).map(|p| p.topic_id)
+}
+
+// Kafka: PartitionMetadataFile relies on line order and ignores the key names.
+fn parse_partition_metadata(path: Arc<Path>, bytes: &[u8]) -> ParseResult<PartitionMetadata> {
+    reject_blank(bytes)?;
+    let text = std::str::from_utf8(bytes).map_err(|e| e.to_string())?;
+    let mut lines = text.lines();
+    let mut field = |name: &str| {
+        let line = lines.next().and_then(|line| line.split_once(':'));
+        let value = line.and_then(|(_, rest)| rest.strip_prefix(is_space));
+        let value = value.map(|rest| rest.trim_start_matches(is_space));
+        value.ok_or_else(|| format!("the {name} line is missing or malformed"))
+    };
+    let version = parse_number(field("version")?, "version")?;
+    if version < 0 {
+        return Err(format!("version {version} is unknown"));
+    }
+    let id = field("topic_id")?.trim_end_matches('\r');
+    let topic_id = id.parse().map_err(|e| format!("topic_id {id:?}: {e}"))?;
+    // Kafka: PartitionMetadataFile.read throws for it.
+    if topic_id == Uuid::ZERO {
+        return Err(format!("topic_id {id} is reserved, and no topic has it"));
+    }
+    Ok(PartitionMetadata { path, version, topic_id })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,73 @@
+//! Resolves a defect's location to a batch and a record.
+
+use super::Log;
+use super::batch::records::{Record, Records};
+use super::batch::table::Batch;
+use crate::base::error::Location;
+use crate::base::ids::Offset;
+use crate::source::RecordRef;
+use std::sync::{Mutex, PoisonError};
+
+/// Caches the last lookup in a compressed batch. Defects are in log order, so one pass over a batch serves them all.
+#[derive(Debug)]
+pub(super) struct RecordLookupCache(Mutex<LastLookup>);
+
+#[derive(Clone, Copy, Debug)]
+struct LastLookup {
+    /// Index in the batch table.
+    batch: usize,
+    offset: Offset,
+    position: usize,
+    index: u32,
+    /// How many more records may be scanned. Bounds the work when decreasing offsets force repeated scans.
+    remaining_steps: u32,
+}
+
+impl Default for RecordLookupCache {
+    fn default() -> Self {
+        Self(Mutex::new(LastLookup {
+            batch: usize::MAX,
+            offset: Offset(0),
+            position: 0,
+            index: 0,
+            remaining_steps: 20_000_000,
+        }))
+    }
+}
+
+impl Log {
+    /// Returns the batch at a defect's location, and the record if the location points to one.
+    pub fn locate(&self, location: &Location) -> Option<(Batch<'_>, Option<Record<'_>>)> {
+        let (path, position) = (location.file.as_ref()?, location.position?);
+        let file = self.files.iter().find(|f| f.path == *path)?;
+        let batch = self.batch(self.batch_index_at(file, position)?)?;
+        let is_batch_start = position == batch.position();
+        let record = match (batch.is_decompressed(), is_batch_start) {
+            (true, true) => location.offset.and_then(|offset| self.find_decompressed_record(&batch, offset)),
+            (false, false) => {
+                let record = RecordRef::new(file.buffer, position);
+                record.and_then(|record| self.record(record))
+            }
+            _ => None,
+        };
+        Some((batch, record))
+    }
+
+    /// Finds a record by offset in a compressed batch.
+    fn find_decompressed_record<'a>(&'a self, batch: &Batch<'a>, offset: Offset) -> Option<Record<'a>> {
+        let mut last = self.record_cache.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut records: Records<'a> = batch.records();
+        if last.batch == batch.index() && last.offset <= offset {
+            records = records.resume_at(last.position, last.index);
+        }
+        loop {
+            last.remaining_steps = last.remaining_steps.checked_sub(1)?;
+            let (position, index) = records.resume_point();
+            let record = records.next()?.ok()?;
+            if record.offset() == offset {
+                *last = LastLookup { batch: batch.index(), offset, position, index, ..*last };
+                return Some(record);
+            }
+        }
+    }
+}

@@ -1,0 +1,32 @@
+//! The addresses at which Kafka's admin tools can reach a cluster.
+
+use crate::base::ids::NodeId;
+use crate::image::Image;
+use crate::kafka::tools::Endpoints;
+
+/// The first listener of a broker, preferably one that is up, and of each voter.
+pub fn admin_endpoints(image: &Image) -> Endpoints {
+    let brokers = image.cluster().brokers().values();
+    let active = brokers.clone().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
+    let broker = active.chain(brokers).find_map(|broker| {
+        let endpoint = image.records().broker(broker.registration)?.end_points.iter().next()?;
+        address(&endpoint.host.to_str(), endpoint.port)
+    });
+    let controllers = image.quorum().voter_ids().into_iter().filter_map(|id| voter_address(image, id)).collect();
+    Endpoints { broker, controllers }
+}
+
+fn voter_address(image: &Image, id: NodeId) -> Option<String> {
+    let voter = image.quorum().voters().and_then(|set| set.voters.iter().find(|voter| voter.id == id));
+    if let Some(endpoint) = voter.and_then(|voter| voter.endpoints.first()) {
+        return address(&endpoint.host, endpoint.port);
+    }
+    let record = image.records().controller(image.cluster().controllers().get(&id.0)?.registration)?;
+    let endpoint = record.end_points.iter().next()?;
+    address(&endpoint.host.to_str(), endpoint.port)
+}
+
+/// `None` if the host has characters that no host name has.
+fn address(host: &str, port: u16) -> Option<String> {
+    host.chars().all(|c| c.is_alphanumeric() || ".-_:%[]".contains(c)).then(|| format!("{host}:{port}"))
+}

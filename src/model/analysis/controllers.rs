@@ -1,0 +1,167 @@
+//! Each controller's role, its life so far, and the upgrades that its registration blocks.
+
+use super::{ControllerEvent, EventTime, NodeHistory};
+use crate::base::ids::NodeId;
+use crate::base::text::named;
+use crate::image::Image;
+use crate::kafka::decommission::DECOMMISSIONED;
+use crate::kafka::levels::{self, CONTROLLERS_UNREGISTER, METADATA_VERSION};
+use crate::kafka::releases::Release;
+use crate::record::RegisterControllerRecord;
+use std::collections::BTreeSet;
+
+named! {
+    /// What a controller is to the quorum, in display order.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum ControllerState {
+        /// The last leader that the log names.
+        Leader = "leader",
+        Voter = "voter",
+        /// The files do not name the voters.
+        Registered = "registered",
+        NotAVoter = "not a voter",
+        /// Decommissioned, and yet a voter: it is ignored in decisions about levels that it must be able to read.
+        DecommissionedVoter = "decommissioned voter",
+        Decommissioned = "decommissioned",
+        /// A former voter or controller without a registration.
+        Removed = "removed",
+    }
+}
+
+named! {
+    /// The feature ranges with which patched Kafka rewrote a registration (KAFKA-20295).
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum RangeForm {
+        /// The ranges that the controller registered.
+        Kept = "kept",
+        /// Ranges up to 32767, which block nothing, not even on stock Kafka.
+        Permissive = "permissive",
+        /// No ranges, which Kafka reads as 0 to 0.
+        Missing = "none",
+    }
+}
+
+impl RangeForm {
+    pub fn from_registration(registration: &RegisterControllerRecord<'_>) -> Self {
+        let features = registration.features.iter().filter(|feature| feature.name != *DECOMMISSIONED);
+        match features.map(|feature| feature.max_supported_version).max() {
+            None => Self::Missing,
+            Some(i16::MAX) => Self::Permissive,
+            Some(_) => Self::Kept,
+        }
+    }
+}
+
+/// A present or former controller.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ControllerLifecycle {
+    pub id: i32,
+    pub state: ControllerState,
+    /// When it entered that state, if the files show it.
+    pub since: Option<EventTime>,
+    /// Its life in log order; at most the last 64 steps.
+    pub events: Vec<(ControllerEvent, EventTime)>,
+    /// `None` if it has no registration.
+    pub ranges: Option<RangeForm>,
+    /// The highest metadata.version that its software supports, if a registration of its own shows that.
+    pub max_level: Option<i16>,
+    /// Whether the cluster's metadata.version lets Kafka delete a registration (KIP-1312).
+    can_unregister: bool,
+}
+
+impl ControllerLifecycle {
+    /// All controllers that are or were registered or voters, by state and then by id.
+    pub fn all(image: &Image, history: &NodeHistory) -> Vec<Self> {
+        let voters: BTreeSet<i32> = image.quorum().voter_ids().iter().map(|id| id.0).collect();
+        let registered = image.cluster().controllers();
+        let ids: BTreeSet<i32> = registered.keys().chain(&voters).chain(history.controllers.keys()).copied().collect();
+        let level = image.features().metadata_version().map(|(level, _)| level);
+        let lifecycle = |id: i32| {
+            let controller = registered.get(&id);
+            let leadership = history.leaders.last().copied().filter(|(leader, _)| *leader == NodeId(id));
+            let state = match (controller.map(|controller| controller.decommission.is_some()), voters.contains(&id)) {
+                (Some(true), true) => ControllerState::DecommissionedVoter,
+                (Some(true), false) => ControllerState::Decommissioned,
+                (_, true) if leadership.is_some() => ControllerState::Leader,
+                (_, true) => ControllerState::Voter,
+                (Some(false), false) if voters.is_empty() => ControllerState::Registered,
+                (Some(false), false) => ControllerState::NotAVoter,
+                (None, false) => ControllerState::Removed,
+            };
+            let mut events: Vec<_> = history.controllers.get(&id).into_iter().flatten().copied().collect();
+            // A snapshot has the voters before the registrations, which is not the order in which they happened.
+            events
+                .sort_by_key(|(event, since)| (since.offset, !since.is_exact && *event != ControllerEvent::Registered));
+            let entered = events.iter().rfind(|(event, _)| state.is_entered_by(*event)).map(|(_, since)| *since);
+            let since = if state == ControllerState::Leader { leadership.map(|(_, since)| since) } else { entered };
+            let registration = controller.and_then(|controller| image.records().controller(controller.registration));
+            Self {
+                id,
+                state,
+                since,
+                events,
+                ranges: registration.as_ref().map(RangeForm::from_registration),
+                max_level: registration.as_ref().and_then(max_level).or_else(|| history.own_max_level(id)),
+                can_unregister: level >= Some(CONTROLLERS_UNREGISTER),
+            }
+        };
+        let mut all: Vec<Self> = ids.into_iter().map(lifecycle).collect();
+        all.sort_by_key(|lifecycle| lifecycle.state);
+        all
+    }
+
+    /// The oldest release that supports [`Self::max_level`].
+    pub fn release(&self) -> Option<Release> {
+        levels::first_release(self.max_level?)
+    }
+
+    /// What its registration means for upgrades. `None` for voters, which are upgraded with the cluster.
+    pub fn describe_upgrades(&self) -> Option<String> {
+        let next = self.max_level.and_then(|max| levels::level(max.checked_add(1)?));
+        let levels = next.map(|level| format!("{} and later", level.name));
+        let blocked = levels.as_deref().unwrap_or("levels that it does not know");
+        Some(match (self.state, self.ranges?) {
+            (ControllerState::Leader | ControllerState::Voter | ControllerState::Removed, _) => return None,
+            (ControllerState::Registered | ControllerState::NotAVoter, form) => match form {
+                RangeForm::Kept => format!("blocks {blocked}"),
+                RangeForm::Permissive => "blocks nothing: it claims every level".to_owned(),
+                RangeForm::Missing => "blocks every upgrade".to_owned(),
+            },
+            (ControllerState::Decommissioned | ControllerState::DecommissionedVoter, form) => match (form, &levels) {
+                (RangeForm::Kept, _) => format!("blocked {blocked}; on stock Kafka it still does"),
+                (RangeForm::Permissive, Some(levels)) => format!("blocked {levels}; now blocks nothing"),
+                (RangeForm::Permissive, None) => "blocks nothing, not even on stock Kafka".to_owned(),
+                (RangeForm::Missing, _) => "ignored by patched Kafka; blocks every upgrade on stock Kafka".to_owned(),
+            },
+        })
+    }
+
+    /// What can be done about a registration that is no longer needed, as a sentence.
+    pub fn next_step(&self) -> Option<&'static str> {
+        Some(match self.state {
+            ControllerState::DecommissionedVoter => "Restart it so that it counts again, or remove it from the voters.",
+            ControllerState::Decommissioned if self.can_unregister => "It can be unregistered now.",
+            ControllerState::Decommissioned => "From metadata.version 4.4-IV2 on it can be unregistered.",
+            ControllerState::NotAVoter if self.can_unregister => "If it will not come back, unregister it.",
+            ControllerState::NotAVoter => "If it will not come back, patched Kafka can decommission it.",
+            _ => return None,
+        })
+    }
+}
+
+impl ControllerState {
+    fn is_entered_by(self, event: ControllerEvent) -> bool {
+        match self {
+            Self::Leader | Self::Voter => event == ControllerEvent::AddedAsVoter,
+            Self::Decommissioned | Self::DecommissionedVoter => event == ControllerEvent::Decommissioned,
+            Self::Registered | Self::NotAVoter | Self::Removed => true,
+        }
+    }
+}
+
+/// The highest metadata.version of a registration, unless its ranges were opened or dropped.
+pub(super) fn max_level(registration: &RegisterControllerRecord<'_>) -> Option<i16> {
+    // Kafka: ControllerRegistration turns the list into a map, so the last entry wins.
+    let feature = registration.features.iter().filter(|feature| feature.name == *METADATA_VERSION).last()?;
+    Some(feature.max_supported_version).filter(|max| *max != i16::MAX)
+}

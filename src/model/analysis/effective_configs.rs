@@ -1,0 +1,226 @@
+//! Effective configs: resolves a key through all its sources, highest precedence first.
+
+use crate::base::text::named;
+use crate::image::{Image, Resource};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{self, Scope};
+use crate::log::ServerProperties;
+use crate::record::Text;
+use crate::source::RecordRef;
+use serde::Serialize;
+
+named! {
+    /// Where a config is set, highest precedence first.
+    // Kafka: ConfigEntry.ConfigSource.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum ConfigSource {
+        /// A dynamic config of the topic.
+        Topic = "topic",
+        /// A dynamic config of the broker.
+        Broker = "broker",
+        /// The dynamic default of all brokers.
+        ClusterDefault = "cluster-default",
+        /// A static config that the broker reported from its configuration file.
+        BrokerStatic = "broker-static",
+        /// A configuration file supplied along with the log.
+        File = "file",
+        /// Not set anywhere, so Kafka's default applies.
+        Default = "default",
+    }
+}
+
+impl ConfigSource {
+    /// A description for messages, such as "the topic".
+    pub fn describe(self) -> &'static str {
+        match self {
+            Self::Topic => "the topic",
+            Self::Broker => "the leading broker's dynamic config",
+            Self::ClusterDefault => "the cluster default",
+            Self::BrokerStatic => "the leading broker's static config",
+            Self::File => "the given configuration file",
+            Self::Default => "Kafka's default",
+        }
+    }
+}
+
+impl Serialize for ConfigSource {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}
+
+/// A config value from one source.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Setting {
+    pub source: ConfigSource,
+    /// The key used at that source. For a topic config, this may be the broker-level synonym.
+    pub key: String,
+    /// The value, in the unit of the requested key; `None` for null.
+    pub value: Option<String>,
+    /// The record that set the value, if any.
+    pub record: Option<RecordRef>,
+}
+
+impl Setting {
+    /// A static config from a broker's registration.
+    pub(super) fn reported(key: &str, value: Option<Text<'_>>, record: Option<RecordRef>) -> Self {
+        let value = value.map(|value| value.to_str().into_owned());
+        Self { source: ConfigSource::BrokerStatic, key: key.to_owned(), value, record }
+    }
+
+    /// Kafka's default for a key; `None` if no release defines the key.
+    pub(super) fn kafka_default(resource: ConfigResourceType, key: &str) -> Option<Self> {
+        let value = configs::definition(resource, key)?.default_value().map(str::to_owned);
+        Some(Self { source: ConfigSource::Default, key: key.to_owned(), value, record: None })
+    }
+
+    /// Whether brokers ignore this dynamic config and fall back to the next source.
+    pub fn is_ignored(&self) -> bool {
+        let is_cluster_default = match self.source {
+            ConfigSource::Broker => false,
+            ConfigSource::ClusterDefault => true,
+            ConfigSource::Topic | ConfigSource::BrokerStatic | ConfigSource::File | ConfigSource::Default => {
+                return false;
+            }
+        };
+        self.value.as_ref().is_some_and(|value| configs::ignore_reason(&self.key, value, is_cluster_default).is_some())
+    }
+}
+
+/// Resolves an image's configs as its nodes do. In each returned list, the first setting is the effective one.
+#[derive(Clone, Copy, Debug)]
+pub struct EffectiveConfigs<'a> {
+    image: &'a Image,
+    file: Option<&'a ServerProperties>,
+}
+
+impl<'a> EffectiveConfigs<'a> {
+    /// `file` substitutes for the configuration file of brokers that report none.
+    pub fn new(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
+        Self { image, file }
+    }
+
+    pub fn image(&self) -> &'a Image {
+        self.image
+    }
+
+    /// Whether a node's static configs are known, because it reported them or a file was supplied.
+    pub fn knows_static_configs(&self, node: i32) -> bool {
+        let registration = self.image.cluster().brokers().get(&node);
+        let record = registration.and_then(|broker| self.image.records().broker(broker.registration));
+        self.file.is_some() || record.is_some_and(|read| read.static_configs.present().is_some())
+    }
+
+    /// Returns all settings of a broker config, ending with Kafka's default if there is one. Omits settings that the
+    /// broker ignores.
+    pub fn broker_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
+        let mut settings = self.node_settings(broker, &[(key, 1)]);
+        settings.retain(|setting| !setting.is_ignored());
+        settings.extend(Setting::kafka_default(ConfigResourceType::BROKER, key));
+        settings
+    }
+
+    /// Returns all settings of a topic config, as seen by this broker.
+    // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig.
+    pub fn topic_settings(&self, topic: &str, broker: i32, key: &str) -> Vec<Setting> {
+        let own = self.dynamic(ConfigSource::Topic, topic, key, 1);
+        let mut settings: Vec<Setting> = own.into_iter().collect();
+        settings.extend(self.inherited_topic_settings(broker, key));
+        settings
+    }
+
+    /// Like `of_topic`, for a topic without an override.
+    pub fn inherited_topic_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
+        let definition = configs::config(Scope::Topic, key);
+        let synonyms: Vec<(&str, i64)> = definition
+            .into_iter()
+            .flat_map(|config| &config.broker_synonyms)
+            .map(|&synonym| (synonym, unit_factor(synonym, key)))
+            .collect();
+        let mut settings = self.node_settings(broker, &synonyms);
+        // Topics do not inherit a null broker value.
+        settings.retain(|setting| setting.value.is_some() && (broker < 0 || !setting.is_ignored()));
+        settings.extend(Setting::kafka_default(ConfigResourceType::TOPIC, key));
+        settings
+    }
+
+    /// Returns a node's settings for any of `keys`, each value multiplied by its key's factor.
+    fn node_settings(&self, broker: i32, keys: &[(&str, i64)]) -> Vec<Setting> {
+        let name = broker.to_string();
+        let dynamic = |source, name: &str| {
+            let mut settings = keys.iter();
+            settings.find_map(|&(key, factor)| self.dynamic(source, name, key, factor))
+        };
+        let layers = [
+            dynamic(ConfigSource::Broker, &name),
+            dynamic(ConfigSource::ClusterDefault, ""),
+            self.static_setting(broker, keys),
+        ];
+        layers.into_iter().flatten().collect()
+    }
+
+    pub(super) fn dynamic(&self, source: ConfigSource, name: &str, key: &str, factor: i64) -> Option<Setting> {
+        let kind = match source {
+            ConfigSource::Topic => ConfigResourceType::TOPIC,
+            _ => ConfigResourceType::BROKER,
+        };
+        let resource = Resource { kind: kind.0, name: name.into() };
+        let record = *self.image.configs().get(&resource)?.get(key)?;
+        let value = self.image.config_value(record)?;
+        Some(Setting { source, key: key.to_owned(), value: Some(scale(&value, factor)), record: Some(record) })
+    }
+
+    /// Looks in the static configs that the broker reported, or in the supplied file if it reported none.
+    fn static_setting(&self, broker: i32, keys: &[(&str, i64)]) -> Option<Setting> {
+        let registration = self.image.cluster().brokers().get(&broker);
+        let record = registration.map(|broker| broker.registration);
+        let read = record.and_then(|record| self.image.records().broker(record));
+        let reported = read.and_then(|registration| registration.static_configs.present());
+        if let Some(reported) = reported {
+            let mut settings = keys.iter().filter_map(|&(key, factor)| {
+                let config = reported.iter().find(|c| c.name == *key)?;
+                Some(Setting {
+                    source: ConfigSource::BrokerStatic,
+                    key: key.to_owned(),
+                    value: config.value.map(|value| scale(&value.to_str(), factor)),
+                    record,
+                })
+            });
+            // A node whose log.retention.ms is null uses log.retention.minutes.
+            let first = settings.next()?;
+            let is_set = |setting: &Setting| setting.value.is_some();
+            return match is_set(&first) {
+                true => Some(first),
+                false => Some(settings.find(is_set).unwrap_or(first)),
+            };
+        }
+        keys.iter().find_map(|&(key, factor)| {
+            Some(Setting {
+                source: ConfigSource::File,
+                key: key.to_owned(),
+                value: Some(scale(self.file?.get(key)?, factor)),
+                record: None,
+            })
+        })
+    }
+}
+
+/// The factor that converts the unit of the broker key to that of the topic key.
+// Kafka: ServerTopicConfigSynonyms and ConfigSynonym.
+fn unit_factor(broker_key: &str, topic_key: &str) -> i64 {
+    match broker_key.rsplit('.').next() {
+        Some("hours") if topic_key.ends_with(".ms") => 3_600_000,
+        Some("minutes") if topic_key.ends_with(".ms") => 60_000,
+        _ => 1,
+    }
+}
+
+/// Multiplies a numeric value. Non-numeric values and negative ones (no limit) are not scaled.
+// Kafka: AbstractKafkaConfig.logRetentionTimeMillis.
+fn scale(value: &str, factor: i64) -> String {
+    let number = value.trim().parse::<i64>().ok().filter(|_| factor != 1);
+    match number.map(|n| if n < 0 { Some(n) } else { n.checked_mul(factor) }) {
+        Some(Some(product)) => product.to_string(),
+        _ => value.to_owned(),
+    }
+}

@@ -1,0 +1,454 @@
+//! The object query syntax shared by all commands: `broker:3`, `topic:orders`, `configs`,
+//! `/image/topics/byName/orders/3`.
+
+use super::{Id, Kind, Object, Subject, TopicNames, entity_name, find_data_in_image, ids_in_image};
+use crate::base::ids::Uuid;
+use crate::base::text::path::{Component, split};
+use crate::base::text::{Pattern, edit_distance};
+use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
+use crate::kafka::codes::{AclResourceType, ConfigResourceType};
+use crate::record::Text;
+use std::str::FromStr;
+
+/// Help text for the query syntax.
+pub const SELECTOR_HELP: &str = "\
+Objects:
+  orders, topic:orders            a topic with its partitions and configs
+  topic:ID                        one of several topics that had this name
+  partition:orders-3              one partition
+  broker:3, controller:3          a node with its configs
+  config:TOPIC:orders             the configs of a topic, broker, group, ...
+  config:retention.ms             one key of any resource
+  user:alice                      credentials, quotas, ACLs and tokens
+  static-config:3/log.dirs        a key of the configuration file of broker 3
+  acl:topic:payments              the ACLs that apply to a topic, group, ...
+  feature:metadata.version, acl:ID, token:ID, voter:3, quota:user=alice, ...
+  topics, brokers, acls           all of a kind, with what belongs to them
+  /image/topics/byName/orders/3   an entry of the tree, and all below it
+
+Names take the wildcards * ? and {a,b}: 'topic:pay*', 'config:TOPIC:*'.";
+
+/// A selection of objects.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Selector {
+    All,
+    /// All objects of a kind, and everything that belongs to them.
+    Kind(Kind),
+    /// A named object and everything that belongs to it. The name is that of [`Id::name`], or its part before or after
+    /// a slash.
+    Named(Kind, NamePattern),
+    /// A partition of a topic by name or id.
+    Partition(NamePattern, i32),
+    /// The ACLs that match a resource by name, prefix or `*`.
+    Acls(AclResourceType, NamePattern),
+    /// Everything related to a user.
+    User(NamePattern),
+    /// The quotas of a client id.
+    Client(NamePattern),
+    /// The nodes that match a path, and their descendants.
+    Path(Vec<NamePattern>),
+}
+
+/// A name in a query, possibly with wildcards. It dereferences to the text as typed; `From` takes a text literally.
+#[derive(Clone, Debug, PartialEq)]
+pub struct NamePattern {
+    text: String,
+    pub(super) pattern: Option<Pattern>,
+}
+
+impl NamePattern {
+    fn parse(text: &str) -> Self {
+        Self { text: text.to_owned(), pattern: Pattern::new(text) }
+    }
+
+    pub(super) fn matches(&self, name: &str) -> bool {
+        self.text == name || self.pattern.as_ref().is_some_and(|pattern| pattern.matches(name))
+    }
+
+    /// Whether it matches an [`Id::name`], or its part before or after a slash.
+    fn matches_part(&self, name: &str) -> bool {
+        let mut splits = name.match_indices('/').map(|(index, _)| name.split_at(index));
+        // A wildcard for a resource must not run on into the key.
+        ((self.contains('/') || !name.contains('/')) && self.matches(name))
+            || splits.any(|(owner, key)| self.matches(owner) || self.matches(key.get(1..).unwrap_or_default()))
+    }
+}
+
+impl<T: Into<String>> From<T> for NamePattern {
+    fn from(text: T) -> Self {
+        Self { text: text.into(), pattern: None }
+    }
+}
+
+impl std::ops::Deref for NamePattern {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.text
+    }
+}
+
+/// The places in the tree that hold objects of a state, whether or not there are any.
+const OBJECT_DIRS: &[(&[&str], Kind)] = &[
+    (&["image", "provenance"], Kind::Provenance),
+    (&["image", "features"], Kind::Feature),
+    (&["image", "cluster", "brokers"], Kind::Broker),
+    (&["image", "cluster", "controllers"], Kind::Controller),
+    (&["image", "topics", "byName"], Kind::Topic),
+    (&["image", "topics", "byId"], Kind::Topic),
+    (&["image", "topics", "byName"], Kind::Partition),
+    (&["image", "topics", "byId"], Kind::Partition),
+    (&["image", "configs"], Kind::Config),
+    (&["image", "clientQuotas"], Kind::Quota),
+    (&["image", "producerIds"], Kind::ProducerIds),
+    (&["image", "acls", "byId"], Kind::Acl),
+    (&["image", "scram"], Kind::Scram),
+    (&["image", "delegationToken"], Kind::Token),
+    (&["quorum", KRAFT_VERSION], Kind::Feature),
+    (&["quorum", "voters"], Kind::Voter),
+    (&["quorum", "epoch-leaders"], Kind::EpochLeader),
+    (&["quorum", "zk-migration"], Kind::ZkMigration),
+    (&["static-configs"], Kind::StaticConfig),
+];
+
+/// The places that are above or below a path.
+fn object_dirs(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
+    OBJECT_DIRS.iter().filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
+}
+
+impl Selector {
+    /// Parses a tree path.
+    pub fn from_path(text: &str) -> Self {
+        let part = |component| match component {
+            Component::Quoted(name) => NamePattern::from(name),
+            Component::Unquoted(name) => NamePattern::parse(&name),
+        };
+        let mut path: Vec<_> = split(text.strip_suffix("...").unwrap_or(text)).into_iter().map(part).collect();
+        // Some objects have several nodes.
+        match path.as_slice() {
+            [first, ..] if &**first == "decommissioned" => {
+                path.splice(..1, ["image", "cluster", "controllers"].map(NamePattern::from));
+            }
+            [_, topics, _, _, field] if &**topics == "topics" && !is_number(field) => {
+                path.pop();
+            }
+            _ => {}
+        }
+        Self::Path(path)
+    }
+}
+
+fn is_number(name: &NamePattern) -> bool {
+    name.pattern.is_some() || name.parse::<i32>().is_ok()
+}
+
+/// The error for an invalid query.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SelectorError(String);
+
+impl std::fmt::Display for SelectorError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for SelectorError {}
+
+/// A bare word that is not a kind is parsed as a topic name or id.
+impl FromStr for Selector {
+    type Err = SelectorError;
+
+    fn from_str(text: &str) -> Result<Self, SelectorError> {
+        if text.starts_with('/') {
+            return Ok(Self::from_path(text));
+        }
+        let Some((kind, name)) = text.split_once([':', ' ']).map(|(kind, name)| (kind, name.trim())) else {
+            return Ok(match Kind::from_name(text) {
+                Some(kind) => Self::Kind(kind),
+                None if matches!(text, METADATA_VERSION | KRAFT_VERSION) => Self::Named(Kind::Feature, text.into()),
+                None => Self::Named(Kind::Topic, NamePattern::parse(text)),
+            });
+        };
+        match kind {
+            "user" => return Ok(Self::User(NamePattern::parse(name))),
+            "client" => return Ok(Self::Client(NamePattern::parse(name))),
+            _ => {}
+        }
+        let Some(kind) = Kind::from_name(&kind.to_ascii_lowercase()) else {
+            let known = Kind::ALL.iter().filter(|kind| kind.is_compared()).map(|kind| kind.name());
+            let all = known.clone().chain(["user", "client"]);
+            let near = all.filter_map(|known| Some((edit_distance(kind, known)?, known))).min();
+            return Err(SelectorError(match near {
+                Some((_, near)) => format!("there is no kind {kind}; did you mean {near}:{name}?"),
+                None => format!("there is no kind {kind}; use one of {}", known.collect::<Vec<_>>().join(", ")),
+            }));
+        };
+        let syntax_error =
+            |example: &str| Err(SelectorError(format!("there is no {kind} {name}; write it as in {example}")));
+        let parsed = NamePattern::parse(name);
+        match kind {
+            _ if name.is_empty() => Ok(Self::Kind(kind)),
+            Kind::Partition => match name.rsplit_once(['-', '/']).and_then(|(topic, n)| Some((topic, n.parse().ok()?)))
+            {
+                Some((topic, number)) => Ok(Self::Partition(NamePattern::parse(topic), number)),
+                None if parsed.pattern.is_some() => Ok(Self::Named(kind, parsed)),
+                None => syntax_error("partition:orders-3"),
+            },
+            Kind::Broker | Kind::Controller | Kind::Voter | Kind::EpochLeader if !is_number(&parsed) => {
+                syntax_error(&format!("{kind}:3"))
+            }
+            Kind::StaticConfig if !name.split('/').next().is_some_and(|id| is_number(&NamePattern::parse(id))) => {
+                syntax_error("static-config:3/log.dirs")
+            }
+            Kind::Acl if name != "*" && name.parse::<Uuid>().is_err() => {
+                let resource = name.split_once(':').and_then(|(resource, name)| {
+                    Some(Self::Acls(AclResourceType::named(&type_name(resource))?, NamePattern::parse(name)))
+                });
+                resource.map_or_else(|| syntax_error("acl:topic:payments"), Ok)
+            }
+            Kind::Config => {
+                let (resource, rest) =
+                    name.split_once(':').map_or((name, None), |(resource_type, rest)| (resource_type, Some(rest)));
+                let resource = NamePattern::parse(&type_name(resource));
+                let types = ConfigResourceType::ALL.iter().filter_map(|known| known.name());
+                let is_type = types.chain(["UNKNOWN"]).any(|known| resource.matches(known));
+                match rest {
+                    Some(rest) if is_type => {
+                        Ok(Self::Named(kind, NamePattern::parse(&format!("{}:{rest}", &*resource))))
+                    }
+                    Some(_) => syntax_error("config:TOPIC:orders"),
+                    None if is_type && parsed.pattern.is_none() => syntax_error(&format!("'config:{}:*'", &*resource)),
+                    None => Ok(Self::Named(kind, parsed)),
+                }
+            }
+            _ => Ok(Self::Named(kind, parsed)),
+        }
+    }
+}
+
+/// Resource types are uppercase, but accepted in any case.
+fn type_name(typed: &str) -> String {
+    typed.to_ascii_uppercase().replace('-', "_")
+}
+
+/// The kind of the object that `about` belongs to, if any.
+fn owner_kind(subject: &Subject<'_>) -> Option<Kind> {
+    match (subject.kind?, &subject.id) {
+        (_, Some(Id::Config(resource, _))) => match ConfigResourceType(resource.kind) {
+            ConfigResourceType::TOPIC => Some(Kind::Topic),
+            ConfigResourceType::BROKER | ConfigResourceType::BROKER_LOGGER => Some(Kind::Broker),
+            _ => None,
+        },
+        (Kind::Partition, _) => Some(Kind::Topic),
+        (Kind::StaticConfig, _) => Some(Kind::Broker),
+        (Kind::Voter | Kind::EpochLeader, _) => Some(Kind::Controller),
+        _ => None,
+    }
+}
+
+impl Selector {
+    /// Whether the query matches `about`.
+    pub fn matches(&self, subject: &Subject<'_>) -> bool {
+        let Some(kind) = subject.kind else {
+            return matches!(self, Self::All);
+        };
+        let topic = || subject.topic.map(Text::to_str);
+        let is_topic = |name: &NamePattern| {
+            topic().is_some_and(|topic| name.matches(&topic))
+                || subject.id.as_ref().and_then(Id::topic).is_some_and(|id| name.parse() == Ok(id))
+                // An empty name clears the ELR of all topics.
+                || (subject.id.is_none() && subject.topic.is_some_and(Text::is_empty))
+        };
+        let part_matches =
+            |part: Option<Option<&str>>, name: &NamePattern| part.flatten().is_some_and(|part| name.matches(part));
+        match self {
+            Self::All => true,
+            Self::Kind(wanted) => kind == *wanted || owner_kind(subject) == Some(*wanted),
+            Self::Partition(name, number) => {
+                matches!(&subject.id, Some(Id::Partition(_, n)) if n == number) && is_topic(name)
+            }
+            Self::Named(wanted, _) if kind != *wanted && owner_kind(subject) != Some(*wanted) => false,
+            Self::Named(wanted, name) => match (wanted, &subject.id) {
+                (Kind::Topic | Kind::Broker, Some(Id::Config(resource, _))) => name.matches(&resource.name),
+                (Kind::Topic, _) => is_topic(name),
+                (Kind::Broker, Some(Id::StaticConfig(id, _))) => name.matches(&id.to_string()),
+                (Kind::Controller, Some(Id::EpochLeader(_))) => part_matches(Some(subject.owner.as_deref()), name),
+                (_, id) => id.as_ref().is_some_and(|id| name.matches_part(&id.name(topic().as_deref()))),
+            },
+            Self::Acls(kind, name) => subject.acl_pattern.is_some_and(|pattern| pattern.matches(*kind, name)),
+            Self::User(name) => match &subject.id {
+                Some(Id::Scram(_, user)) => name.matches(user),
+                Some(Id::Quota(entity, _)) => part_matches(entity.part("user"), name),
+                _ => part_matches(subject.owner.as_deref().map(|whose| whose.strip_prefix("User:")), name),
+            },
+            Self::Client(name) => {
+                matches!(&subject.id, Some(Id::Quota(entity, _)) if part_matches(entity.part("client-id"), name))
+            }
+            Self::Path(path) => subject.id.as_ref().is_some_and(|id| {
+                let is_below = |topic: Option<&str>| {
+                    let mut path = path.iter();
+                    id.visit_path(topic, &mut |name| path.next().is_none_or(|part| part.matches(name)))
+                        && path.next().is_none()
+                };
+                is_below(None) || topic().is_some_and(|topic| is_below(Some(&topic)))
+            }),
+        }
+    }
+
+    /// Whether the query targets `kind` directly, as opposed to including it as part of another object.
+    pub fn targets(&self, kind: Kind) -> bool {
+        match self {
+            Self::Kind(own) | Self::Named(own, _) => *own == kind,
+            Self::Partition(..) => kind == Kind::Partition,
+            Self::Acls(..) => kind == Kind::Acl,
+            _ => false,
+        }
+    }
+
+    /// Whether the query can match any object of this kind.
+    pub fn can_match(&self, kind: Kind) -> bool {
+        match self {
+            Self::All => true,
+            Self::Kind(own) | Self::Named(own, _) if *own != kind => matches!(
+                (own, kind),
+                (Kind::Topic, Kind::Partition | Kind::Config)
+                    | (Kind::Broker, Kind::Config | Kind::StaticConfig)
+                    | (Kind::Controller, Kind::Voter | Kind::EpochLeader)
+            ),
+            Self::User(_) => matches!(kind, Kind::Scram | Kind::Quota | Kind::Acl | Kind::Token),
+            Self::Client(_) => kind == Kind::Quota,
+            Self::Path(path) => object_dirs(path).any(|(_, own)| *own == kind),
+            _ => self.targets(kind),
+        }
+    }
+
+    /// Whether it names particular objects without a wildcard, so that matching none of them suggests a mistake.
+    pub fn is_exact(&self) -> bool {
+        match self {
+            Self::All | Self::Kind(_) => false,
+            Self::Named(_, name) | Self::Partition(name, _) | Self::Acls(_, name) => name.pattern.is_none(),
+            Self::User(name) | Self::Client(name) => name.pattern.is_none(),
+            Self::Path(path) => {
+                path.iter().all(|part| part.pattern.is_none())
+                    && object_dirs(path).all(|(dir, _)| dir.len() < path.len())
+            }
+        }
+    }
+
+    /// The objects of `image` that match, by kind.
+    pub fn find<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Id> + 'a {
+        let kinds = Kind::ALL.iter().filter(|kind| self.can_match(**kind));
+        kinds.flat_map(|kind| ids_in_image(image, *kind)).filter(|id| {
+            let object = find_data_in_image(image, id).map(|part| Object::new(image.log(), id.clone(), part));
+            object.is_some_and(|object| self.matches(&object.subject_as(id.clone())))
+        })
+    }
+}
+
+/// The tree paths of the objects that a query such as `topic:orders` names. Empty for kind and path queries.
+pub fn selected_paths(selector: &Selector, state: &State) -> Vec<String> {
+    let image = state.image();
+    let topic = |name: &str| image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?));
+    let kinds: &[Kind] = match selector {
+        Selector::Named(Kind::Topic, name) if selector.is_exact() => {
+            return topic(name).map(|topic| Id::Topic(topic.id()).path(Some(topic.name()))).into_iter().collect();
+        }
+        Selector::Partition(name, number) if selector.is_exact() => {
+            let topic = topic(name).filter(|topic| topic.partition(*number).is_some());
+            let path = topic.map(|topic| Id::Partition(topic.id(), *number).path(Some(topic.name())));
+            return path.into_iter().collect();
+        }
+        Selector::Named(kind, _) => &[*kind],
+        Selector::Partition(..) => &[Kind::Partition],
+        Selector::Acls(..) => &[Kind::Acl],
+        Selector::User(_) | Selector::Client(_) => &[Kind::Scram, Kind::Quota, Kind::Acl, Kind::Token],
+        Selector::All | Selector::Kind(_) | Selector::Path(_) => &[],
+    };
+    let objects = kinds.iter().flat_map(|kind| super::ids(state, *kind)).filter_map(|id| Object::find(state, id));
+    let found = objects.filter(|object| selector.matches(&object.subject_as(object.id().clone())));
+    found.map(|object| object.id().path(object.id().topic_name(image))).collect()
+}
+
+/// Suggests up to three similar objects for a query with no match, in unescaped query syntax.
+pub fn suggestions(selector: &Selector, image: &Image, names: &TopicNames<'_>) -> Vec<String> {
+    const MAX_SUGGESTIONS: usize = 3;
+    let topics = || names.iter().map(|(_, name)| name.to_str().into_owned());
+    let (kind, wanted, known): (_, _, Vec<String>) = match selector {
+        Selector::Partition(NamePattern { text: topic, .. }, _) => match image.topics().by_name(topic) {
+            Some(found) => {
+                let numbers = found.partitions().iter().take(MAX_SUGGESTIONS);
+                return numbers.map(|p| format!("partition:{topic}-{}", p.id())).collect();
+            }
+            None => (Kind::Topic, topic.clone(), topics().collect()),
+        },
+        Selector::Named(Kind::Topic, NamePattern { text: name, .. }) => {
+            // Prefer objects of other kinds with this exact name.
+            let partition = name.rsplit_once('-').and_then(|(topic, n)| {
+                image.topics().by_name(topic)?.partition(n.parse().ok()?).map(|_| Kind::Partition)
+            });
+            let id = name.parse::<i32>().ok();
+            let broker = id.filter(|id| image.cluster().brokers().contains_key(id)).map(|_| Kind::Broker);
+            let controller = id.filter(|id| image.cluster().controllers().contains_key(id)).map(|_| Kind::Controller);
+            let others = [partition, broker, controller].into_iter().flatten();
+            let others: Vec<String> = others.map(|kind| format!("{kind}:{name}")).collect();
+            if !others.is_empty() {
+                return others;
+            }
+            (Kind::Topic, name.clone(), topics().collect())
+        }
+        Selector::Named(kind, NamePattern { text: name, .. }) => {
+            let ids = ids_in_image(image, *kind);
+            let by_key = |id: &Id| match id {
+                Id::Config(_, key) if !name.contains(':') => key.to_string(),
+                Id::Config(resource, _) => format!("{}:{}", ConfigResourceType(resource.kind), resource.name),
+                Id::Quota(entity, _) => entity_name(entity),
+                Id::Scram(_, user) => user.to_string(),
+                id => id.name(None),
+            };
+            (*kind, name.clone(), ids.iter().map(by_key).collect())
+        }
+        _ => return Vec::new(),
+    };
+    let mut near: Vec<_> =
+        known.into_iter().filter_map(|known| Some((edit_distance(&wanted, &known)?, known))).collect();
+    near.sort();
+    near.dedup();
+    near.into_iter().take(MAX_SUGGESTIONS).map(|(_, name)| format!("{kind}:{name}")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn selectors_parse_and_invalid_ones_fail() {
+        let named = |kind, name: &str| Ok(Selector::Named(kind, name.into()));
+        for (text, selector) in [
+            ("orders", named(Kind::Topic, "orders")),
+            ("topic:voters", named(Kind::Topic, "voters")),
+            ("partition:my-topic-3", Ok(Selector::Partition("my-topic".into(), 3))),
+            ("partition orders/0", Ok(Selector::Partition("orders".into(), 0))),
+            ("broker:3", named(Kind::Broker, "3")),
+            ("brokers", Ok(Selector::Kind(Kind::Broker))),
+            ("producer-ids", Ok(Selector::Kind(Kind::ProducerIds))),
+            ("config:topic:a:b", named(Kind::Config, "TOPIC:a:b")),
+            ("config:retention.ms", named(Kind::Config, "retention.ms")),
+            ("user:alice", Ok(Selector::User("alice".into()))),
+            ("acl:topic:pay:ments", Ok(Selector::Acls(AclResourceType::TOPIC, "pay:ments".into()))),
+            ("/quorum/voters", Ok(Selector::from_path("/quorum/voters"))),
+        ] {
+            assert_eq!(text.parse(), selector, "{text}");
+        }
+        for text in [
+            "partition:orders",
+            "broker:x",
+            "acl:x",
+            "what:x",
+            "static-config:x/log.dirs",
+            "config:TOPIC",
+            "config:topcs:a",
+        ] {
+            assert!(text.parse::<Selector>().is_err(), "{text}");
+        }
+    }
+}

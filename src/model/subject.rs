@@ -1,0 +1,287 @@
+//! Identifies the object that a record refers to.
+
+use super::{Id, Kind, NamePattern, Object, ObjectData, entity_name, mechanism_name};
+use crate::base::ids::{Epoch, Uuid};
+use crate::base::text::Append as _;
+use crate::image::{Entity, Image, KRAFT_VERSION, Resource};
+use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
+use crate::record::{AccessControlEntryRecord, ControlRecord, MetadataRecord, Text};
+use serde::Serialize;
+use std::borrow::Cow;
+use std::collections::HashMap;
+
+/// The subject of a record.
+#[derive(Clone, Debug, Default)]
+pub struct Subject<'l> {
+    /// `None` if the record has no subject.
+    pub kind: Option<Kind>,
+    /// The object, where the record names one.
+    pub id: Option<Id>,
+    /// The topic name, if known. Empty means all topics.
+    pub topic: Option<Text<'l>>,
+    /// The principal of an ACL or token, or the leader of an epoch.
+    pub owner: Option<Cow<'l, str>>,
+    /// The resources that an ACL applies to.
+    pub acl_pattern: Option<AclPattern<'l>>,
+}
+
+/// The resources that an ACL applies to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AclPattern<'l> {
+    kind: AclResourceType,
+    pattern: AclPatternType,
+    name: Text<'l>,
+}
+
+impl<'l> AclPattern<'l> {
+    fn from_record(record: &AccessControlEntryRecord<'l>) -> Self {
+        Self {
+            kind: AclResourceType(record.resource_type),
+            pattern: AclPatternType(record.pattern_type),
+            name: record.resource_name,
+        }
+    }
+
+    // Kafka: StandardAuthorizerData.checkSection.
+    pub(super) fn matches(&self, kind: AclResourceType, name: &NamePattern) -> bool {
+        let pattern_name = self.name.to_str();
+        self.kind == kind
+            && match (self.pattern, &name.pattern) {
+                (AclPatternType::PREFIXED, Some(pattern)) => pattern.matches_prefix(&pattern_name),
+                (AclPatternType::PREFIXED, None) => name.starts_with(&*pattern_name),
+                _ => pattern_name == "*" || name.matches(&pattern_name),
+            }
+    }
+}
+
+/// How every JSON and CSV row names an object. The keys that its kind does not have are left out.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ObjectKey {
+    /// A kind of tables.json.
+    pub kind: &'static str,
+    /// In the form that commands accept: `partition:orders-3`, `broker:2`, `config:TOPIC:orders/retention.ms`.
+    pub object: String,
+    /// Of a topic, its partitions and its configs. The topic id if the name is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub topic: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub partition: Option<i32>,
+    /// The id of a broker, controller or voter, or of the broker that reported a static config.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node: Option<i32>,
+    /// Of a config: TOPIC, BROKER, GROUP, ...
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resource_type: Option<String>,
+    /// What a config belongs to (empty for the default), the entity of a quota, or the user of a credential.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
+    /// The key of a config or quota, a SCRAM mechanism, a feature's name, or the id of an ACL or token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+}
+
+impl ObjectKey {
+    /// `topic` is the name of the topic, for a topic or a partition. Nothing is escaped.
+    pub fn new(id: &Id, topic: Option<&str>) -> Self {
+        let mut key = Self { kind: id.kind().name(), object: id.notation(topic), ..Self::default() };
+        key.topic = id.topic().map(|id| topic.map_or_else(|| id.to_string(), str::to_owned));
+        match id {
+            Id::Partition(_, number) => key.partition = Some(*number),
+            Id::Broker(node) | Id::Controller(node) | Id::Voter(node) => key.node = Some(*node),
+            Id::StaticConfig(node, name) | Id::EffectiveConfig(node, name) => {
+                (key.node, key.name) = (Some(*node), Some(name.to_string()));
+            }
+            Id::Config(resource, name) => {
+                let kind = ConfigResourceType(resource.kind);
+                key.topic = (kind == ConfigResourceType::TOPIC).then(|| resource.name.to_string());
+                key.resource_type = Some(kind.readable().to_string());
+                (key.resource, key.name) = (Some(resource.name.to_string()), Some(name.to_string()));
+            }
+            Id::Quota(entity, name) => (key.resource, key.name) = (Some(entity_name(entity)), Some(name.to_string())),
+            Id::Scram(mechanism, user) => {
+                (key.resource, key.name) = (Some(user.to_string()), Some(mechanism_name(*mechanism)));
+            }
+            Id::Feature(_) | Id::Acl(_) | Id::Token(_) => key.name = Some(id.name(None)),
+            _ => {}
+        }
+        key
+    }
+}
+
+impl Id {
+    /// The object as commands accept it, unescaped: `partition:orders-3`, `producer-ids`. `topic` is the topic name, if
+    /// known.
+    pub fn notation(&self, topic: Option<&str>) -> String {
+        let topic = topic.map(|name| Text::new(name.as_bytes()));
+        Subject { kind: Some(self.kind()), id: Some(self.clone()), topic, ..Subject::default() }.notation()
+    }
+}
+
+impl Subject<'_> {
+    /// The subject in query syntax, unescaped: `partition:orders-3`. Empty if there is no subject.
+    pub fn notation(&self) -> String {
+        let Some(kind) = self.kind else {
+            return String::new();
+        };
+        let mut notation = String::with_capacity(64);
+        let prefix_len = notation.add(kind.name()).add(":").len();
+        self.append_name(&mut notation);
+        if notation.len() == prefix_len {
+            notation.pop();
+        }
+        notation
+    }
+
+    /// An unescaped description: `partition orders-3`. Empty if there is no subject.
+    pub fn describe(&self) -> String {
+        match (&self.id, self.kind) {
+            (Some(id), _) => id.describe(self.topic.map(Text::to_str).as_deref()),
+            (None, Some(kind)) => format!("{kind} {}", self.name()).trim_end().to_owned(),
+            (None, None) => String::new(),
+        }
+    }
+
+    /// The unescaped name without the kind, or an empty string.
+    pub fn name(&self) -> String {
+        let mut name = String::new();
+        self.append_name(&mut name);
+        name
+    }
+
+    fn append_name(&self, out: &mut String) {
+        let topic = self.topic.map(Text::to_str);
+        match &self.id {
+            Some(id) => id.append_name(topic.as_deref(), out),
+            None => out.push_str(&topic.unwrap_or_default()),
+        }
+    }
+}
+
+impl Object<'_> {
+    /// Describes the object for query matching under `id`, which is its current or former id.
+    pub fn subject_as(&self, id: Id) -> Subject<'_> {
+        let Subject { owner, acl_pattern, .. } = match (self.data(), &id) {
+            (ObjectData::EpochLeader(leader), _) => {
+                Subject { owner: Some(leader.leader.to_string().into()), ..Subject::default() }
+            }
+            (_, Id::Acl(_) | Id::Token(_)) => {
+                self.record().map(|record| TopicNames::default().record_subject(record)).unwrap_or_default()
+            }
+            _ => Subject::default(),
+        };
+        let topic = self.topic().map(|topic| Text::new(topic.name().as_bytes()));
+        Subject { kind: Some(id.kind()), topic, id: Some(id), owner, acl_pattern }
+    }
+}
+
+/// Topic names by id, from the records seen so far.
+#[derive(Debug, Default)]
+pub struct TopicNames<'l> {
+    seen: HashMap<Uuid, Text<'l>, foldhash::fast::RandomState>,
+    /// The image before the first record seen.
+    before: Option<&'l Image>,
+}
+
+impl<'l> TopicNames<'l> {
+    /// Starts with the topic names in `before`.
+    pub fn from_image(before: &'l Image) -> Self {
+        Self { seen: HashMap::default(), before: Some(before) }
+    }
+
+    pub fn insert(&mut self, record: &MetadataRecord<'l>) {
+        if let MetadataRecord::Topic(topic) = record {
+            self.seen.insert(topic.topic_id, topic.name);
+        }
+    }
+
+    /// Records a name only if none is known yet, such as for a topic whose creation was never applied.
+    pub fn insert_if_absent(&mut self, record: &MetadataRecord<'l>) {
+        if let MetadataRecord::Topic(topic) = record
+            && self.name(topic.topic_id).is_none()
+        {
+            self.seen.insert(topic.topic_id, topic.name);
+        }
+    }
+
+    pub fn name(&self, id: Uuid) -> Option<Text<'l>> {
+        let seen = self.seen.get(&id).copied();
+        seen.or_else(|| {
+            let before = self.before?;
+            match before.records().read(before.topics().by_id(id)?.record())? {
+                MetadataRecord::Topic(topic) => Some(topic.name),
+                _ => None,
+            }
+        })
+    }
+
+    /// All topics seen, in no order.
+    pub fn iter(&self) -> impl Iterator<Item = (Uuid, Text<'l>)> {
+        self.seen.iter().map(|(&id, &name)| (id, name))
+    }
+
+    /// Builds the subject for `id`, resolving its topic name.
+    pub fn subject(&self, id: Id) -> Subject<'l> {
+        let topic = id.topic().and_then(|topic| self.name(topic));
+        Subject { kind: Some(id.kind()), topic, id: Some(id), ..Subject::default() }
+    }
+
+    /// The subject of a control record written in `epoch`.
+    #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
+    pub fn control_subject(&self, record: &ControlRecord<'l>, epoch: Epoch) -> Subject<'l> {
+        match record {
+            ControlRecord::LeaderChange(change) => {
+                Subject { owner: Some(change.leader_id.to_string().into()), ..self.subject(Id::EpochLeader(epoch)) }
+            }
+            ControlRecord::KRaftVersion(_) => self.subject(Id::Feature(KRAFT_VERSION.into())),
+            ControlRecord::Voters(_) => Subject { kind: Some(Kind::Voter), ..Subject::default() },
+            ControlRecord::Abort { .. }
+            | ControlRecord::Commit { .. }
+            | ControlRecord::SnapshotHeader(_)
+            | ControlRecord::SnapshotFooter(_)
+            | ControlRecord::Unknown { .. } => Subject::default(),
+        }
+    }
+
+    /// The subject of a metadata record.
+    #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
+    pub fn record_subject(&self, record: &MetadataRecord<'l>) -> Subject<'l> {
+        use MetadataRecord as R;
+        let with_owner = |id: Id, owner: Text<'l>| Subject { owner: Some(owner.to_str()), ..self.subject(id) };
+        let kind = |kind| Subject { kind: Some(kind), ..Subject::default() };
+        match record {
+            R::RegisterBroker(r) => self.subject(Id::Broker(r.broker_id)),
+            R::UnregisterBroker(r) => self.subject(Id::Broker(r.broker_id)),
+            R::FenceBroker(r) => self.subject(Id::Broker(r.id)),
+            R::UnfenceBroker(r) => self.subject(Id::Broker(r.id)),
+            R::BrokerRegistrationChange(r) => self.subject(Id::Broker(r.broker_id)),
+            R::RegisterController(r) => self.subject(Id::Controller(r.controller_id)),
+            R::UnregisterController(r) => self.subject(Id::Controller(r.controller_id)),
+            R::Topic(r) => Subject { topic: Some(r.name), ..self.subject(Id::Topic(r.topic_id)) },
+            R::RemoveTopic(r) => self.subject(Id::Topic(r.topic_id)),
+            R::ClearElr(r) => Subject { topic: Some(r.topic_name), ..kind(Kind::Topic) },
+            R::MirrorTopicStateChange(r) => Subject { topic: Some(r.topic_name), ..kind(Kind::Topic) },
+            R::Partition(r) => self.subject(Id::Partition(r.topic_id, r.partition_id)),
+            R::PartitionChange(r) => self.subject(Id::Partition(r.topic_id, r.partition_id)),
+            R::Config(r) => {
+                let resource = Resource { kind: r.resource_type, name: r.resource_name.to_str().into() };
+                self.subject(Id::Config(resource, r.name.to_str().into()))
+            }
+            R::ClientQuota(r) => self.subject(Id::Quota(Entity::from_record(r), r.key.to_str().into())),
+            R::UserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
+            R::RemoveUserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
+            R::AccessControlEntry(r) => {
+                Subject { acl_pattern: Some(AclPattern::from_record(r)), ..with_owner(Id::Acl(r.id), r.principal) }
+            }
+            R::RemoveAccessControlEntry(r) => self.subject(Id::Acl(r.id)),
+            R::DelegationToken(r) => with_owner(Id::Token(r.token_id.to_str().into()), r.owner),
+            R::RemoveDelegationToken(r) => self.subject(Id::Token(r.token_id.to_str().into())),
+            R::FeatureLevel(r) => self.subject(Id::Feature(r.name.to_str().into())),
+            R::ProducerIds(_) => self.subject(Id::ProducerIds),
+            R::ZkMigrationState(_) => self.subject(Id::ZkMigration),
+            R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) => kind(Kind::Transaction),
+            R::AccessControl(_) | R::NoOp(_) => Subject::default(),
+        }
+    }
+}

@@ -1,0 +1,242 @@
+//! Single-line formatting of values.
+
+use super::value::{Value, ValueSink, directory_name, version_range};
+use crate::base::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain};
+use crate::kafka::{codes, secrets};
+use crate::record::Array;
+
+/// The style in which a value is formatted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ValueFormat {
+    /// Beside its name: `none`, `12,345`, `1, 2`.
+    Inline,
+    /// In a column of a table: `-`, `12,345`, `1,2`.
+    Cell,
+    /// Machine-readable: an empty string, `12345`, `1,2`.
+    Plain,
+    /// `null`, `12345`, `[1,2]`: the same as [`Value`] serializes to.
+    Json,
+}
+
+/// Writes values on one line of text, escaped for a terminal.
+#[derive(Debug)]
+pub struct ValueWriter<'t> {
+    out: &'t mut String,
+    format: ValueFormat,
+    reveal: bool,
+    raw: bool,
+    // Bit stacks with one bit per open collection, innermost in the lowest bit. Nesting never reaches 64.
+    /// Whether the collection has any elements yet.
+    has_elements: u64,
+    /// Whether a name was just written.
+    after_name: u64,
+    /// Whether the collection holds named values.
+    is_map: u64,
+}
+
+impl<'t> ValueWriter<'t> {
+    /// Creates a writer that appends to `out`.
+    pub fn new(out: &'t mut String, format: ValueFormat, reveal: bool) -> Self {
+        Self { out, format, reveal, raw: false, has_elements: 0, after_name: 0, is_map: 0 }
+    }
+
+    /// Disables escaping.
+    pub(super) fn raw(self) -> Self {
+        Self { raw: true, ..self }
+    }
+
+    #[inline(always)]
+    fn write_separator(&mut self) {
+        // No comma between a name and its value.
+        if self.after_name & 1 == 0 && self.has_elements & 1 == 1 {
+            self.out.push(',');
+            if self.format == ValueFormat::Inline {
+                self.out.push(' ');
+            }
+        }
+        self.after_name &= !1;
+        self.has_elements |= 1;
+    }
+
+    fn push_text(&mut self, text: &str) {
+        if self.format == ValueFormat::Json {
+            let plain = |byte: u8| byte >= b' ' && byte != b'"' && byte != b'\\';
+            if text.bytes().all(plain) {
+                self.out.push('"');
+                self.out.push_str(text);
+                self.out.push('"');
+            } else {
+                self.push_json(text);
+            }
+        } else if self.raw || is_plain(text) {
+            self.out.push_str(text);
+        } else {
+            self.out.push_str(&escape(text));
+        }
+    }
+
+    fn push_json(&mut self, value: impl serde::Serialize) {
+        // Serializing a value or string cannot fail.
+        self.out.push_str(&serde_json::to_string(&value).unwrap_or_default());
+    }
+
+    fn open_collection(&mut self, fields: bool) {
+        self.write_separator();
+        self.has_elements <<= 1;
+        self.after_name <<= 1;
+        self.is_map = self.is_map << 1 | u64::from(fields);
+        if self.format == ValueFormat::Json {
+            self.out.push(if fields { '{' } else { '[' });
+        }
+    }
+}
+
+impl ValueSink for ValueWriter<'_> {
+    fn scalar(&mut self, value: &Value) {
+        self.write_separator();
+        let format = self.format;
+        let is_machine_readable = matches!(format, ValueFormat::Plain | ValueFormat::Json);
+        let out = &mut *self.out;
+        match value {
+            Value::Int(number) => out.number(*number),
+            Value::Bool(flag) => write_bool(*flag, is_machine_readable, out),
+            Value::Count(number) | Value::Size(number) if is_machine_readable => out.number(*number),
+            Value::Time(time) if time.0 >= 0 => quoted(format, out, |out| out.time(*time)),
+            Value::Uuid(id) => quoted(format, out, |out| out.id(*id)),
+            Value::Directory(id) => match directory_name(*id) {
+                Some(name) if !is_machine_readable => out.add(name),
+                _ => quoted(format, out, |out| out.id(*id)),
+            },
+            Value::Before(time) if time.0 >= 0 && !is_machine_readable => out.add("before ").time(*time),
+            Value::Null | Value::Time(_) | Value::Before(_) => write_null(format, out),
+            _ if format == ValueFormat::Json => {
+                self.push_json(value);
+                &mut *self.out
+            }
+            Value::Count(number) => out.add(&Thousands(*number).to_string()),
+            Value::Size(bytes) if format == ValueFormat::Cell => out.add(&format!("{:#}", ByteSize(*bytes))),
+            Value::Size(bytes) => out.add(&ByteSize(*bytes).to_string()),
+            // Quotas are doubles, but people set whole numbers.
+            Value::Real(number) if number.fract() == 0.0 && number.abs() < 1e15 && !is_machine_readable => {
+                out.add(&number.to_string())
+            }
+            Value::Real(number) => out.add(&JavaDouble(*number).to_string()),
+            Value::Range(min, max) => out.add(&version_range(*min, *max)),
+            Value::Endpoint(host, port, protocol) => {
+                let (open, close) = if host.contains(':') { ("[", "]:") } else { ("", ":") };
+                out.push_str(open);
+                self.push_text(host);
+                let out = self.out.add(close).number(*port);
+                match protocol {
+                    Some(code) => out.add(&format!(" {}", codes::SecurityProtocol(*code).readable())),
+                    None => out,
+                }
+            }
+            Value::Text(_) | Value::Secret(_) | Value::List(_) | Value::Fields(_) => write_null(format, out),
+        };
+    }
+
+    fn null(&mut self) {
+        self.write_separator();
+        write_null(self.format, self.out);
+    }
+
+    fn bool(&mut self, flag: bool) {
+        self.write_separator();
+        write_bool(flag, matches!(self.format, ValueFormat::Plain | ValueFormat::Json), self.out);
+    }
+
+    fn int(&mut self, number: i64) {
+        self.write_separator();
+        self.out.number(number);
+    }
+
+    fn ints(&mut self, numbers: Array<'_, i32>) {
+        self.write_separator();
+        let is_json = self.format == ValueFormat::Json;
+        if numbers.is_empty() && !is_json {
+            write_null(self.format, self.out);
+            return;
+        }
+        if is_json {
+            self.out.push('[');
+        }
+        for (n, number) in numbers.iter().enumerate() {
+            if n > 0 {
+                self.out.push(',');
+            }
+            if n > 0 && self.format == ValueFormat::Inline {
+                self.out.push(' ');
+            }
+            self.out.number(number);
+        }
+        if is_json {
+            self.out.push(']');
+        }
+    }
+
+    fn text(&mut self, text: &str) {
+        self.write_separator();
+        self.push_text(text);
+    }
+
+    fn secret(&mut self, text: &str) {
+        self.text(if self.reveal { text } else { secrets::REDACTED });
+    }
+
+    fn list(&mut self) {
+        self.open_collection(false);
+    }
+
+    fn fields(&mut self) {
+        self.open_collection(true);
+    }
+
+    fn name(&mut self, name: &str) {
+        self.write_separator();
+        self.push_text(name);
+        self.out.push(if self.format == ValueFormat::Json { ':' } else { ' ' });
+        self.after_name |= 1;
+    }
+
+    fn end(&mut self) {
+        if self.format == ValueFormat::Json {
+            self.out.push(if self.is_map & 1 == 1 { '}' } else { ']' });
+        } else if self.has_elements & 1 == 0 {
+            write_null(self.format, self.out);
+        }
+        self.has_elements >>= 1;
+        self.after_name >>= 1;
+        self.is_map >>= 1;
+    }
+}
+
+/// Calls `write`, and quotes its output if the form is JSON.
+fn quoted(format: ValueFormat, out: &mut String, write: impl FnOnce(&mut String) -> &mut String) -> &mut String {
+    if format != ValueFormat::Json {
+        return write(out);
+    }
+    out.push('"');
+    write(out).push('"');
+    out
+}
+
+#[inline]
+fn write_bool(flag: bool, is_machine_readable: bool, out: &mut String) -> &mut String {
+    match (is_machine_readable, flag) {
+        (true, true) => out.add("true"),
+        (true, false) => out.add("false"),
+        (false, true) => out.add("yes"),
+        (false, false) => out.add("no"),
+    }
+}
+
+#[inline]
+fn write_null(format: ValueFormat, out: &mut String) -> &mut String {
+    match format {
+        ValueFormat::Inline => out.add("none"),
+        ValueFormat::Cell => out.add("-"),
+        ValueFormat::Plain => out,
+        ValueFormat::Json => out.add("null"),
+    }
+}

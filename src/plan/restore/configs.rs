@@ -1,0 +1,181 @@
+//! Dynamic configs and quotas.
+
+use super::{Difference, FILE_PLACEHOLDER, RestoreCommand, RestorePhase, RestorePlanner, RestoreStep};
+use crate::base::text::JavaDouble;
+use crate::image::{Entity, Resource};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{Scope, config as defined};
+use crate::kafka::tools::{AdminCommand, ConfigChange};
+use crate::model::Value;
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::sync::Arc;
+
+/// An entity as Kafka's tools address it: (type, name) pairs, with `None` for the default.
+pub(super) type ConfigTarget = Vec<(&'static str, Option<String>)>;
+
+/// Settings of one target.
+#[derive(Debug, Default)]
+pub(super) struct ConfigEdits {
+    set: BTreeMap<Arc<str>, String>,
+    delete: Vec<Arc<str>>,
+    /// Whether a value that is set may make Kafka delete records.
+    expires_data: bool,
+}
+
+impl RestorePlanner<'_> {
+    pub(super) fn restore_config(&mut self, difference: &Difference, resource: &Resource, key: &Arc<str>) {
+        let kind = ConfigResourceType(resource.kind);
+        if kind == ConfigResourceType::TOPIC && self.before.topics().by_name(&resource.name).is_none() {
+            // The topic is new, and deleting it also deletes its configs.
+            return;
+        }
+        let Some(target) = config_target(resource) else {
+            return self.add_note(RestorePhase::Configs, difference, "Kafka's tools do not support this resource type");
+        };
+        // Kafka: ConfigCommand.validatePropsKey, and commas separate the keys to delete.
+        let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'$' | b'.' | b'_' | b'-');
+        if key.is_empty() || !key.bytes().all(plain) {
+            return self.add_note(RestorePhase::Configs, difference, "Kafka's tools do not accept this key");
+        }
+        let known = match Scope::from_resource_type(kind) {
+            Some(Scope::Broker) | None => true,
+            Some(scope) => defined(scope, key).is_some_and(|config| config.is_current()),
+        };
+        let reason = match difference.field("value").map(|field| &field.before) {
+            Some(None) => return self.add_edit(RestorePhase::Configs, target, key, None),
+            Some(Some(Value::Secret(_))) if !self.reveal => "the value is a secret; add --reveal to restore it",
+            Some(Some(_)) if !known => "Kafka 4.4 rejects this config as unknown",
+            Some(Some(Value::Text(value) | Value::Secret(value))) => {
+                let has_data =
+                    kind != ConfigResourceType::TOPIC || self.after.topics().by_name(&resource.name).is_some();
+                if has_data && (key.contains("retention.") || key.ends_with("cleanup.policy")) {
+                    self.settings.entry((RestorePhase::Configs, target.clone())).or_default().expires_data = true;
+                }
+                return self.add_edit(RestorePhase::Configs, target, key, Some(value.clone()));
+            }
+            _ => return,
+        };
+        self.add_note(RestorePhase::Configs, difference, reason);
+    }
+
+    pub(super) fn restore_quota(&mut self, difference: &Difference, entity: &Entity, key: &Arc<str>) {
+        let Some(target) = quota_target(entity) else {
+            return self.add_note(RestorePhase::Quotas, difference, "Kafka's tools do not support this entity type");
+        };
+        // Kafka: QuotaConfig of 4.4.0.
+        let known: &[&str] = if target.iter().any(|(kind, _)| *kind == "ips") {
+            &["connection_creation_rate"]
+        } else {
+            &["consumer_byte_rate", "controller_mutation_rate", "producer_byte_rate", "request_percentage"]
+        };
+        if !known.contains(&&**key) {
+            return self.add_note(RestorePhase::Quotas, difference, "Kafka 4.4 has no such quota");
+        }
+        match difference.field("value").map(|field| &field.before) {
+            Some(None) => self.add_edit(RestorePhase::Quotas, target, key, None),
+            Some(Some(Value::Real(value))) if value.is_finite() => {
+                self.add_edit(RestorePhase::Quotas, target, key, Some(JavaDouble(*value).to_string()));
+            }
+            Some(Some(_)) => {
+                self.add_note(RestorePhase::Quotas, difference, "Kafka's tools accept only finite numbers")
+            }
+            None => {}
+        }
+    }
+
+    fn add_edit(&mut self, phase: RestorePhase, target: ConfigTarget, key: &Arc<str>, value: Option<String>) {
+        let edits = self.settings.entry((phase, target)).or_default();
+        match value {
+            Some(value) => drop(edits.set.insert(key.clone(), value)),
+            None => edits.delete.push(key.clone()),
+        }
+    }
+}
+
+fn config_target(resource: &Resource) -> Option<ConfigTarget> {
+    let kind = match ConfigResourceType(resource.kind) {
+        ConfigResourceType::TOPIC => "topics",
+        ConfigResourceType::BROKER => "brokers",
+        ConfigResourceType::CLIENT_METRICS => "client-metrics",
+        ConfigResourceType::GROUP => "groups",
+        _ => return None,
+    };
+    let name = match (kind, &*resource.name) {
+        ("brokers", "") => None,
+        // Kafka: ConfigCommand.validateBrokerId.
+        ("brokers", id) if id.parse::<u32>().is_err() => return None,
+        (_, "") => return None,
+        (_, name) => Some(name.to_owned()),
+    };
+    Some(vec![(kind, name)])
+}
+
+pub(super) fn alter_step(
+    target: &[(&'static str, Option<String>)],
+    ConfigEdits { set, delete, expires_data }: &ConfigEdits,
+) -> RestoreStep {
+    let file = (!set.values().all(|value| fits_add_config(value))).then(|| properties(set));
+    let change = ConfigChange {
+        entity: target.to_vec(),
+        set: set.iter().filter(|_| file.is_none()).map(|(key, value)| (key.to_string(), value.clone())).collect(),
+        set_file: file.as_ref().map(|_| FILE_PLACEHOLDER.to_owned()),
+        delete: delete.iter().map(ToString::to_string).collect(),
+        to_controllers: false,
+    };
+    RestoreStep::Run(RestoreCommand {
+        admin: AdminCommand::AlterConfigs(change),
+        file,
+        is_destructive: *expires_data || !delete.is_empty(),
+    })
+}
+
+/// Whether `--add-config` preserves a value. It splits at commas and equals signs, strips brackets and trims
+/// whitespace.
+// Kafka: ConfigCommand.parseConfigsToBeAdded.
+fn fits_add_config(value: &str) -> bool {
+    let plain = |b: u8| b.is_ascii_alphanumeric() || b",.-_:;/*+@".contains(&b);
+    value.bytes().all(plain) && !value.starts_with(',') && !value.ends_with(',')
+}
+
+/// Builds a properties file. `Properties.load` reads Latin-1, so everything but printable ASCII is escaped.
+fn properties(set: &BTreeMap<Arc<str>, String>) -> String {
+    let mut text = String::new();
+    for (key, value) in set {
+        let _ = write!(text, "{key}=");
+        for (index, unit) in value.encode_utf16().enumerate() {
+            // Writing into a String cannot fail.
+            let _ = match unit {
+                0x5c => write!(text, "\\\\"),
+                0x20 if index == 0 => write!(text, "\\ "),
+                0x20..=0x7e => write!(text, "{}", char::from_u32(unit.into()).unwrap_or(' ')),
+                unit => write!(text, "\\u{unit:04x}"),
+            };
+        }
+        text.push('\n');
+    }
+    text
+}
+
+// Kafka: ClientQuotaControlManager.validateEntity.
+fn quota_target(entity: &Entity) -> Option<ConfigTarget> {
+    let mut parts = Vec::new();
+    for (kind, name) in entity.parts() {
+        let kind = match kind {
+            "user" => "users",
+            "client-id" => "clients",
+            "ip" => "ips",
+            _ => return None,
+        };
+        if name == Some("") {
+            return None;
+        }
+        parts.push((kind, name.map(str::to_owned)));
+    }
+    // Users before clients, by convention.
+    parts.sort_by(|a, b| b.0.cmp(a.0));
+    let ip = parts.iter().any(|(kind, _)| *kind == "ips");
+    // Kafka: an IP entity cannot be combined with other entity types.
+    let valid = if ip { parts.len() == 1 } else { !parts.is_empty() };
+    valid.then_some(parts)
+}

@@ -1,0 +1,196 @@
+//! Generates the admin commands that revert a cluster from the second state to the first, and lists what cannot be
+//! restored.
+//!
+//! Commands target Kafka 4.4's tools. Anything a tool cannot accept, such as a name it would misparse, becomes a note
+//! rather than a guess.
+
+mod configs;
+mod nodes;
+mod security;
+mod topics;
+
+use crate::base::text::{escape, named, shell_quote};
+use crate::diff::{Action, Difference};
+use crate::image::{Image, State};
+use crate::kafka::tools::{AdminCommand, Endpoints};
+use crate::model::{Id, Value};
+use configs::{ConfigEdits, ConfigTarget};
+use std::collections::BTreeMap;
+use topics::TopicChanges;
+
+/// The shell word by which a command names its file. The script must set the variable.
+pub const FILE_PLACEHOLDER: &str = "\"$file\"";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RestoreCommand {
+    pub admin: AdminCommand,
+    /// What the [`FILE_PLACEHOLDER`] must contain, if the command reads one.
+    pub file: Option<String>,
+    /// Whether it deletes data or an identity that cannot be recovered.
+    pub is_destructive: bool,
+}
+
+impl RestoreCommand {
+    /// The command for bash, with `"$@"` in place of the connection options.
+    pub fn to_shell(&self) -> String {
+        const CONNECTION: &str = "\"$@\"";
+        let argv = self.admin.argv(&[CONNECTION]);
+        // A name may look like a placeholder, but it follows the connection and precedes the file.
+        let connection = argv.iter().position(|word| word == CONNECTION);
+        let file = self.file.as_ref().and_then(|_| argv.iter().rposition(|word| word == FILE_PLACEHOLDER));
+        let is_placeholder = |index| [connection, file].contains(&Some(index));
+        let quoted = argv
+            .iter()
+            .enumerate()
+            .map(|(index, word)| if is_placeholder(index) { word.into() } else { shell_quote(word) });
+        quoted.collect::<Vec<_>>().join(" ")
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RestoreStep {
+    Run(RestoreCommand),
+    /// A note for the operator: the object's path and a message.
+    Note(String, String),
+}
+
+impl RestoreStep {
+    fn run(admin: AdminCommand) -> Self {
+        Self::Run(RestoreCommand { admin, file: None, is_destructive: false })
+    }
+
+    fn run_with_file(admin: AdminCommand, content: String) -> Self {
+        Self::Run(RestoreCommand { admin, file: Some(content), is_destructive: false })
+    }
+
+    fn destructive(admin: AdminCommand) -> Self {
+        Self::Run(RestoreCommand { admin, file: None, is_destructive: true })
+    }
+}
+
+named! {
+    /// The phases of a restore, in execution order.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum RestorePhase {
+        ManualNodes = "nodes to restore by hand",
+        RaiseFeatures = "feature levels to raise",
+        DeleteTopics = "topics to delete",
+        CreateTopics = "topics and partitions to create",
+        Configs = "configs",
+        Quotas = "quotas",
+        AddAcls = "ACLs to add",
+        RemoveAcls = "ACLs to remove",
+        Credentials = "credentials",
+        MoveReplicas = "replicas to move back",
+        ElectLeaders = "leaders to elect",
+        Voters = "voters",
+        UnregisterNodes = "nodes that were not there",
+        LowerFeatures = "feature levels to lower",
+        Unrestorable = "what cannot be restored",
+    }
+}
+
+/// The steps of each phase, in execution order.
+pub type RestoreSteps = BTreeMap<RestorePhase, Vec<RestoreStep>>;
+
+/// Collects differences and builds the steps that undo them.
+#[derive(Debug)]
+pub struct RestorePlanner<'a> {
+    before: &'a Image,
+    after: &'a Image,
+    reveal: bool,
+    topics: TopicChanges,
+    settings: BTreeMap<(RestorePhase, ConfigTarget), ConfigEdits>,
+    steps: RestoreSteps,
+}
+
+impl<'a> RestorePlanner<'a> {
+    /// Starts an empty plan. Commands include the log's plaintext secrets only if `reveal` is set.
+    pub fn new(before: &'a State, after: &'a State, reveal: bool) -> Self {
+        Self {
+            before: before.image(),
+            after: after.image(),
+            reveal,
+            topics: TopicChanges::default(),
+            settings: BTreeMap::new(),
+            steps: RestoreSteps::default(),
+        }
+    }
+
+    fn add_step(&mut self, phase: RestorePhase, step: RestoreStep) {
+        self.steps.entry(phase).or_default().push(step);
+    }
+
+    fn add_note(&mut self, phase: RestorePhase, difference: &Difference, message: impl Into<String>) {
+        self.add_step(phase, RestoreStep::Note(difference.path(), message.into()));
+    }
+
+    pub fn add(&mut self, difference: &Difference) {
+        match &difference.id {
+            Id::Topic(id) => {
+                if difference.action == Action::Changed && difference.field("mirrorName").is_some() {
+                    self.add_note(
+                        RestorePhase::Unrestorable,
+                        difference,
+                        "its cluster mirror, which no tool of Kafka 4.4 sets",
+                    );
+                }
+                self.topics.add_topic(difference, *id);
+            }
+            Id::Partition(topic, number) => self.topics.add_partition(difference, *topic, *number),
+            Id::Config(resource, key) => self.restore_config(difference, resource, key),
+            Id::Quota(entity, key) => self.restore_quota(difference, entity, key),
+            Id::Acl(_) => self.restore_acl(difference),
+            Id::Scram(mechanism, user) => self.restore_credential(difference, *mechanism, user),
+            Id::Token(_) => self.restore_token(difference),
+            Id::Feature(name) => self.restore_feature(difference, name),
+            Id::Broker(id) => self.restore_broker(difference, *id),
+            Id::Controller(id) => self.restore_controller(difference, *id),
+            Id::Voter(id) => self.restore_voter(difference, *id),
+            Id::StaticConfig(id, key) => self.restore_static_config(difference, *id, key),
+            Id::ProducerIds => self.add_note(RestorePhase::Unrestorable, difference, "producer ids are never reused"),
+            Id::ZkMigration => {
+                self.add_note(RestorePhase::Unrestorable, difference, "a migration from ZooKeeper cannot be reversed")
+            }
+            Id::Provenance | Id::EpochLeader(_) => {}
+            _ => self.add_note(RestorePhase::Unrestorable, difference, "there is no known command to restore it"),
+        }
+    }
+
+    pub fn finish(mut self) -> RestoreSteps {
+        std::mem::take(&mut self.topics).add_steps(&mut self);
+        for ((phase, target), keys) in std::mem::take(&mut self.settings) {
+            self.add_step(phase, configs::alter_step(&target, &keys));
+        }
+        for step in self.steps.values_mut().flatten() {
+            replace_if_nul(step);
+        }
+        self.steps
+    }
+}
+
+/// Replaces a command with a note if it contains NUL, which program arguments cannot.
+fn replace_if_nul(step: &mut RestoreStep) {
+    let RestoreStep::Run(command) = step else { return };
+    let argv = command.admin.argv(&[]);
+    if argv.iter().any(|word| word.contains('\0')) {
+        // Someone may paste it all the same. The NUL stays escaped, or bash would cut the name short.
+        let quoted: Vec<_> = argv.iter().map(|word| shell_quote(&escape(word)).into_owned()).collect();
+        *step = RestoreStep::Note(quoted.join(" "), "a command argument cannot contain NUL".to_owned());
+    }
+}
+
+/// A command for a note, which the operator runs by hand.
+fn manual_command(admin: &AdminCommand) -> String {
+    admin.command(&Endpoints::default()).to_string()
+}
+
+/// Describes the previous field values: `rack was a; features.x was 0-2`.
+fn describe_former_values(difference: &Difference, is_wanted: impl Fn(&str) -> bool) -> String {
+    let fields = difference.fields.iter().filter(|field| is_wanted(&field.name));
+    let parts = fields.map(|field| {
+        let value = field.before.as_ref().map_or_else(|| "none".to_owned(), Value::inline);
+        format!("{} was {value}", field.name)
+    });
+    parts.collect::<Vec<_>>().join("; ")
+}

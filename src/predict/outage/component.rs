@@ -1,0 +1,285 @@
+//! Parses the parts whose failure is simulated, and resolves them to nodes and directories.
+
+use crate::base::ids::Uuid;
+use crate::image::Image;
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::str::FromStr;
+
+/// A part of a cluster that can fail.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Component {
+    /// A node with all its roles.
+    Node(i32),
+    Broker(i32),
+    Controller(i32),
+    /// All brokers of a rack.
+    Rack(String),
+    /// A log directory of a broker, by its id.
+    Directory(Uuid),
+}
+
+/// The error for an invalid or unknown part.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InvalidComponent(String);
+
+impl fmt::Display for InvalidComponent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for InvalidComponent {}
+
+impl FromStr for Component {
+    type Err = InvalidComponent;
+
+    /// Parses `3` (a node), `broker:3`, `controller:3001`, `rack:a`, `rack:"a"` or `directory:ID`.
+    fn from_str(text: &str) -> Result<Self, InvalidComponent> {
+        let invalid =
+            || InvalidComponent("expected ID, broker:ID, controller:ID, rack:NAME or directory:ID".to_owned());
+        let id = |text: &str| text.parse().ok().filter(|id| *id >= 0).ok_or_else(invalid);
+        match text.split_once(':') {
+            None => id(text).map(Self::Node),
+            Some(("broker", text)) => id(text).map(Self::Broker),
+            Some(("controller", text)) => id(text).map(Self::Controller),
+            Some(("rack", name)) => match unquoted(name) {
+                Some(name) => Ok(Self::Rack(name)),
+                None => Err(InvalidComponent(
+                    "a quoted name needs a closing quote, and quotes inside it must be doubled".to_owned(),
+                )),
+            },
+            Some(("directory", text)) => text.parse().map(Self::Directory).map_err(|_| invalid()),
+            Some(_) => Err(invalid()),
+        }
+    }
+}
+
+impl Component {
+    /// Parses a comma-separated list. Commas inside double quotes are part of a name.
+    ///
+    /// # Errors
+    /// If any entry is invalid.
+    pub fn parse_list(text: &str) -> Result<Vec<Self>, InvalidComponent> {
+        let mut quoted = false;
+        let components = text.split(|c| {
+            quoted ^= c == '"';
+            c == ',' && !quoted
+        });
+        components.map(str::parse).collect()
+    }
+}
+
+/// Removes optional double quotes around a name. Quotes inside them must be doubled.
+fn unquoted(text: &str) -> Option<String> {
+    let Some(rest) = text.strip_prefix('"') else {
+        return Some(text.to_owned());
+    };
+    let inner = rest.strip_suffix('"')?;
+    let name = inner.replace("\"\"", "\"");
+    let quotes = |text: &str| text.matches('"').count();
+    (quotes(inner) == quotes(&name).saturating_mul(2)).then_some(name)
+}
+
+/// Quotes a rack name if [`Component::parse_list`] requires it.
+fn quoted(name: &str) -> Cow<'_, str> {
+    match name.contains(['"', ',']) {
+        true => format!("\"{}\"", name.replace('"', "\"\"")).into(),
+        false => name.into(),
+    }
+}
+
+impl fmt::Display for Component {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Node(id) => write!(f, "node {id}"),
+            Self::Broker(id) => write!(f, "broker {id}"),
+            Self::Controller(id) => write!(f, "controller {id}"),
+            Self::Rack(name) => write!(f, "rack {}", quoted(name)),
+            Self::Directory(id) => write!(f, "directory {id}"),
+        }
+    }
+}
+
+/// The nodes and directories that are assumed to fail.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FailedNodes {
+    pub brokers: BTreeSet<i32>,
+    /// Log directories that fail individually.
+    pub directories: BTreeSet<Uuid>,
+    /// Members of the quorum.
+    pub controllers: BTreeSet<i32>,
+    /// Voters that may or may not be in a failed rack: the metadata has racks only for brokers.
+    pub unknown_rack: BTreeSet<i32>,
+}
+
+impl FailedNodes {
+    /// Resolves the parts in a cluster.
+    ///
+    /// # Errors
+    /// If a part does not exist. The message lists those that do.
+    pub fn resolve(image: &Image, components: &[Component]) -> Result<Self, InvalidComponent> {
+        let mut failed = Self::default();
+        let voters: BTreeSet<i32> = voters(image).into_iter().collect();
+        let cluster = image.cluster();
+        let is_broker = |id: &i32| cluster.brokers().contains_key(id);
+        let is_controller = |id: &i32| cluster.controllers().contains_key(id) || voters.contains(id);
+        for component in components {
+            let found = match component {
+                Component::Node(id) => {
+                    let (broker, controller) = (is_broker(id), is_controller(id));
+                    failed.brokers.extend(broker.then_some(*id));
+                    failed.controllers.extend(controller.then_some(*id));
+                    broker || controller
+                }
+                Component::Broker(id) => {
+                    failed.brokers.extend(is_broker(id).then_some(*id));
+                    is_broker(id)
+                }
+                Component::Controller(id) => {
+                    failed.controllers.extend(is_controller(id).then_some(*id));
+                    is_controller(id)
+                }
+                Component::Rack(name) => {
+                    let in_rack = racks(image).filter(|(_, rack)| rack.as_ref() == Some(name));
+                    let ids: Vec<i32> = in_rack.map(|(id, _)| id).collect();
+                    failed.brokers.extend(&ids);
+                    // A combined node is in the rack of its broker.
+                    failed.controllers.extend(ids.iter().filter(|id| is_controller(id)));
+                    !ids.is_empty()
+                }
+                Component::Directory(id) => {
+                    let is_log_dir = directories(image).any(|(_, all)| all.contains(id));
+                    failed.directories.extend(is_log_dir.then_some(*id));
+                    let voter = find_voter(image, *id);
+                    failed.controllers.extend(voter);
+                    // Kafka: ReplicaManager.handleLogDirFailure halts the process that has its metadata there.
+                    failed.brokers.extend(voter.filter(is_broker));
+                    is_log_dir || voter.is_some()
+                }
+            };
+            if !found {
+                return Err(InvalidComponent(format!("there is no {component}{}", describe_known(image, component))));
+            }
+        }
+        // Kafka: LogManager.handleLogDirFailure halts a broker without any log directory.
+        for (id, all) in directories(image) {
+            if !all.is_empty() && all.iter().all(|dir| failed.directories.contains(dir)) {
+                failed.brokers.insert(id);
+                failed.controllers.extend(Some(id).filter(is_controller));
+            }
+        }
+        // Controllers given along with a rack are assumed to be the only ones in it.
+        let names_controllers = |component: &Component| match component {
+            Component::Controller(_) => true,
+            Component::Node(id) => !is_broker(id),
+            _ => false,
+        };
+        let is_rack = |component: &Component| matches!(component, Component::Rack(_));
+        if components.iter().any(is_rack) && !components.iter().any(names_controllers) {
+            let has_known_rack = |id: &i32| is_broker(id) || failed.controllers.contains(id);
+            failed.unknown_rack = voters.into_iter().filter(|id| !has_known_rack(id)).collect();
+        }
+        Ok(failed)
+    }
+}
+
+fn racks(image: &Image) -> impl Iterator<Item = (i32, Option<String>)> {
+    image.cluster().brokers().values().map(|broker| {
+        let record = image.records().broker(broker.registration);
+        let rack = record.and_then(|record| Some(record.rack?.to_str().into_owned()));
+        (broker.id, rack)
+    })
+}
+
+fn directories(image: &Image) -> impl Iterator<Item = (i32, Vec<Uuid>)> {
+    image.cluster().brokers().values().map(|broker| {
+        let view = image.broker(broker);
+        (broker.id, view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect()))
+    })
+}
+
+/// The voter that has its metadata log in a directory.
+fn find_voter(image: &Image, directory: Uuid) -> Option<i32> {
+    let voters = &image.quorum().voters()?.voters;
+    let voter = voters.iter().find(|voter| voter.directory == directory)?;
+    (!directory.is_reserved()).then_some(voter.id.0)
+}
+
+/// The voters from the log. In a static quorum, those of the last leader change, or else of quorum-state.
+pub(super) fn voters(image: &Image) -> Vec<i32> {
+    image.quorum().voter_ids().iter().map(|id| id.0).collect()
+}
+
+/// Lists the existing parts of this kind, for the error message.
+fn describe_known(image: &Image, component: &Component) -> String {
+    const MAX_LISTED: usize = 12;
+    let list = |what: &str, mut all: Vec<String>| {
+        let more = if all.len() > MAX_LISTED { ", ..." } else { "" };
+        all.truncate(MAX_LISTED);
+        match all.as_slice() {
+            [] => format!("; no {what} are known"),
+            all => format!("; {what} are {}{more}", all.join(", ")),
+        }
+    };
+    let brokers = || {
+        let ids = image.cluster().brokers().keys();
+        list("brokers", ids.map(i32::to_string).collect())
+    };
+    let voters = || list("voters", voters(image).iter().map(i32::to_string).collect());
+    match component {
+        Component::Node(_) => brokers() + &voters(),
+        Component::Broker(_) => brokers(),
+        Component::Controller(_) => voters(),
+        Component::Rack(_) => {
+            let names: BTreeSet<String> = racks(image).filter_map(|(_, rack)| rack).collect();
+            list("racks", names.iter().map(|name| quoted(name).into()).collect())
+        }
+        Component::Directory(_) => {
+            let all = directories(image).flat_map(|(_, all)| all);
+            list("directories", all.map(|id| id.to_string()).collect())
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_each_kind_of_component() {
+        for (text, component) in [
+            ("3", Component::Node(3)),
+            ("broker:3", Component::Broker(3)),
+            ("controller:3001", Component::Controller(3001)),
+            ("rack:eu:1 a", Component::Rack("eu:1 a".to_owned())),
+            ("directory:AAAAAAAAAAAAAAAAAAAAAg", Component::Directory(Uuid::LOST)),
+        ] {
+            assert_eq!(text.parse(), Ok(component), "{text}");
+        }
+        for text in ["", "-1", "broker", "broker:x", "disk:1", "directory:d1"] {
+            assert!(text.parse::<Component>().is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn quoted_rack_names_may_contain_commas() {
+        let rack = |name: &str| Component::Rack(name.to_owned());
+        for (text, components) in [
+            (r#"rack:"a,b",3"#, vec![rack("a,b"), Component::Node(3)]),
+            ("rack:a,rack:b", vec![rack("a"), rack("b")]),
+            (r#"rack:"a ""1"", b""#, vec![rack("a \"1\", b")]),
+            (r#"rack:"""#, vec![rack("")]),
+            (r#"rack:5" pipe"#, vec![rack("5\" pipe")]),
+        ] {
+            assert_eq!(Component::parse_list(text), Ok(components), "{text}");
+        }
+        for text in [r#"rack:"a,b"#, r#"rack:"a"b""#, r#"rack:"""", r#"rack:""#, "3,,4"] {
+            assert!(Component::parse_list(text).is_err(), "{text}");
+        }
+        let odd = rack("a \"1\", b");
+        let shown = odd.to_string().replacen("rack ", "rack:", 1);
+        assert_eq!(Component::parse_list(&shown), Ok(vec![odd]));
+    }
+}

@@ -1,0 +1,237 @@
+//! Turns refusals and remedies into sentences and commands. Nothing is escaped here.
+
+use super::cluster::FeatureState;
+use super::decide::{BlockingNode, FeatureVerdict, Refusal};
+use super::loss::DowngradeLoss;
+use super::remedy::{Remedy, RemedyAction};
+use super::request::{FIRST_RELEASE_VERSION_TOOLS, FeatureChange, Request, UpgradeType};
+use crate::base::ids::NodeId;
+use crate::base::problem::{Command, Fix};
+use crate::base::text::{Thousands, counted, join_and};
+use crate::image::{BrokerList, Image};
+use crate::kafka::features::{self, KRAFT_VERSION};
+use crate::kafka::levels::{LevelText, METADATA_VERSION};
+use crate::kafka::tools::{AdminCommand, Endpoints, FeatureUpdate};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Actions that are the same for several nodes, in the order in which they are advised.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Task {
+    Upgrade,
+    RegisterOnce,
+    Register,
+    RemoveBroker,
+    RemoveController,
+    Decommission,
+    LeaveStaticVoters,
+}
+
+/// `broker 1 and controllers 3, 4 and 5`, or `1,000 brokers`.
+pub fn name_nodes(nodes: &[BlockingNode]) -> String {
+    let (mut brokers, mut controllers) = (Vec::new(), Vec::new());
+    for node in nodes.iter().collect::<BTreeSet<_>>() {
+        match node {
+            BlockingNode::Broker(id) => brokers.push(*id),
+            BlockingNode::Controller(id) => controllers.push(*id),
+            BlockingNode::ActiveController => {}
+        }
+    }
+    let name = |role: &str, ids: Vec<i32>| match ids.len() {
+        0 => None,
+        1 => Some(format!("{role} {}", join_and(&ids))),
+        2..=7 => Some(format!("{role}s {}", join_and(&ids))),
+        many => Some(format!("{} {role}s", Thousands(many as u64))),
+    };
+    let active = nodes.contains(&BlockingNode::ActiveController).then(|| "the active controller".to_owned());
+    let all = [active, name("broker", brokers), name("controller", controllers)];
+    all.into_iter().flatten().collect::<Vec<_>>().join(" and ")
+}
+
+fn level_text(feature: &str, level: i16) -> String {
+    if feature == METADATA_VERSION { LevelText(level).to_string() } else { level.to_string() }
+}
+
+impl FeatureVerdict {
+    /// Why the change is refused whatever the nodes run, as a clause; `None` if only nodes block it.
+    pub fn describe_refusal(&self) -> Option<String> {
+        let feature = self.change.feature.as_str();
+        let (from, to) = (level_text(feature, self.from), level_text(feature, self.change.level));
+        let draft = features::feature(feature).is_some_and(|known| !known.is_released());
+        if draft && self.refusals.iter().any(Refusal::is_about_node) {
+            return Some(format!("no release of Kafka supports {feature} {to} yet"));
+        }
+        // The direction can be corrected, so any other reason comes first.
+        let reasons = self.refusals.iter().filter(|refusal| !refusal.is_about_node());
+        Some(match reasons.min_by_key(|refusal| matches!(refusal, Refusal::Lowers | Refusal::Raises))? {
+            Refusal::NoMetadataVersion => "the files have no metadata.version".to_owned(),
+            Refusal::Negative => format!("{feature} cannot be below 0"),
+            Refusal::Lowers => format!("{feature} is at {from}, so {to} is a downgrade"),
+            Refusal::Raises => format!("{feature} is at {from}, so {to} is an upgrade"),
+            Refusal::NotALevel => format!("{feature} has no level {}", self.change.level),
+            Refusal::CrossesChange { .. } => format!(
+                "{feature} cannot be downgraded from {from} to {to}. Metadata records changed at {}, and no release \
+                 can downgrade past that",
+                DowngradeLoss::lowest_reachable(self.from)?
+            ),
+            Refusal::NoWayBack => format!("{KRAFT_VERSION} cannot be downgraded"),
+            Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
+            Refusal::Requires { feature: other, level, has } => format!(
+                "{feature} {to} needs {other} {} or later, which is at {}",
+                level_text(other, *level),
+                level_text(other, *has)
+            ),
+            Refusal::Unsupported { .. } | Refusal::NotRegistered { .. } | Refusal::VoterTooOld { .. } => return None,
+        })
+    }
+}
+
+/// Builds the advice for one request.
+pub(super) struct Adviser<'a> {
+    pub(super) image: &'a Image,
+    pub(super) cluster: &'a FeatureState,
+    pub(super) request: &'a Request,
+    pub(super) endpoints: &'a Endpoints,
+}
+
+impl Adviser<'_> {
+    /// The commands that send the request, as the remedy has edited it; none if they would fail or change nothing.
+    pub(super) fn commands(&self, remedy: Option<&Remedy>, verdicts: &[FeatureVerdict]) -> Vec<Command> {
+        let changes = match remedy {
+            None if verdicts.iter().all(FeatureVerdict::changes_nothing) => return Vec::new(),
+            None => self.request.changes.clone(),
+            // The operator has not seen yet what a downgrade loses.
+            Some(remedy) if !remedy.unresolved.is_empty() || remedy.turns_into_downgrade() => return Vec::new(),
+            Some(remedy) => remedy.request(self.request),
+        };
+        let command = |kind: UpgradeType| {
+            let levels = changes.iter().filter(|change| change.kind == kind);
+            let levels: Vec<_> = levels.map(|FeatureChange { feature, level, .. }| (feature.clone(), *level)).collect();
+            let update = match kind {
+                UpgradeType::Upgrade => FeatureUpdate::Upgrade,
+                UpgradeType::SafeDowngrade => FeatureUpdate::SafeDowngrade,
+                UpgradeType::UnsafeDowngrade => FeatureUpdate::UnsafeDowngrade,
+            };
+            let is_old_tool = self
+                .request
+                .tools_release(self.cluster.active_controller.release)
+                .is_some_and(|r| r < FIRST_RELEASE_VERSION_TOOLS);
+            Some(match self.request.version.clone().filter(|_| changes == self.request.changes) {
+                _ if levels.is_empty() => return None,
+                Some(version) => AdminCommand::UpdateRelease { update, version, metadata_only: is_old_tool },
+                None => AdminCommand::UpdateFeatures(update, levels),
+            })
+        };
+        let commands = [UpgradeType::SafeDowngrade, UpgradeType::UnsafeDowngrade, UpgradeType::Upgrade]
+            .into_iter()
+            .filter_map(command);
+        commands.map(|command| command.command(self.endpoints)).collect()
+    }
+
+    /// The remedy's actions in order, with one fix for those that differ only in the node.
+    pub(super) fn fixes(&self, remedy: &Remedy, verdicts: &[FeatureVerdict]) -> Vec<Fix> {
+        if remedy.turns_into_downgrade() {
+            return vec![Fix::new("add --downgrade to see whether that is possible, and what would be lost")];
+        }
+        let cluster = self.cluster;
+        let mut fixes = Vec::new();
+        let mut tasks: BTreeMap<Task, Vec<BlockingNode>> = BTreeMap::new();
+        let mut add = |task, node_ref| tasks.entry(task).or_default().push(cluster.resolve(node_ref));
+        let mut needed = String::new();
+        let voters = cluster.voters();
+        for action in &remedy.actions {
+            match action {
+                RemedyAction::RunRelease { node: node_ref, release } => {
+                    needed = format!("Kafka {release} or later");
+                    match *node_ref {
+                        BlockingNode::ActiveController if cluster.is_active_controller_listed() => {}
+                        BlockingNode::Controller(_) if cluster.member(*node_ref).is_none() => {
+                            add(Task::Register, *node_ref)
+                        }
+                        BlockingNode::Controller(id) if !voters.is_empty() && !voters.contains(&id) => {
+                            add(Task::RegisterOnce, *node_ref);
+                        }
+                        _ => add(Task::Upgrade, *node_ref),
+                    }
+                }
+                RemedyAction::UnregisterBroker { id } => add(Task::RemoveBroker, BlockingNode::Broker(*id)),
+                RemedyAction::UnregisterController { id } => add(Task::RemoveController, BlockingNode::Controller(*id)),
+                RemedyAction::Decommission { id } => add(Task::Decommission, BlockingNode::Controller(*id)),
+                RemedyAction::LeaveStaticVoters { id } => add(Task::LeaveStaticVoters, BlockingNode::Controller(*id)),
+                RemedyAction::FinishMigration if cluster.left_behind.is_empty() => fixes.push(Fix::new(
+                    "finish the migration from ZooKeeper on the current release: `kraftlens audit` shows what is \
+                     missing",
+                )),
+                RemedyAction::FinishMigration => {
+                    fixes.extend(cluster.left_behind.iter().map(|id| {
+                        Fix::new(format!("restart broker {id} in KRaft mode, or unregister it if it is gone"))
+                    }))
+                }
+                RemedyAction::RaiseFirst { release, is_newer } => {
+                    if *is_newer {
+                        fixes.push(Fix::new(format!("upgrade all nodes to Kafka {release}, and no further")));
+                    }
+                    let command = AdminCommand::UpgradeMetadata(release.to_string()).command(self.endpoints);
+                    fixes.push(
+                        Fix::new(format!("raise {METADATA_VERSION} to that of Kafka {release}")).command(command),
+                    );
+                }
+                RemedyAction::AskAs { .. } => {}
+                RemedyAction::AskAlso { feature, level } => {
+                    fixes.push(Fix::new(format!("raise {feature} to {} as well", level_text(feature, *level))));
+                }
+                RemedyAction::LeaveOut { feature } => {
+                    let verdict = verdicts.iter().find(|verdict| verdict.change.feature == *feature);
+                    let reason = verdict.and_then(FeatureVerdict::describe_refusal).map(|reason| format!(": {reason}"));
+                    fixes.push(Fix::new(format!("leave out {feature}{}", reason.unwrap_or_default())));
+                }
+            }
+        }
+        fixes.extend(tasks.iter().flat_map(|(task, nodes)| self.task_fixes(*task, nodes, &needed)));
+        fixes
+    }
+
+    fn task_fixes(&self, task: Task, nodes: &[BlockingNode], release: &str) -> Vec<Fix> {
+        let names = name_nodes(nodes);
+        let registers = if nodes.len() == 1 { "it registers" } else { "they register" };
+        let action = match task {
+            Task::Upgrade => format!("upgrade {names} to {release}"),
+            Task::RegisterOnce => format!("start {names} once on {release}, on any machine, so that {registers} again"),
+            Task::Register => format!("start {names} on {release}, so that {registers}"),
+            Task::LeaveStaticVoters => format!("take {names} out of controller.quorum.voters on every node"),
+            Task::RemoveBroker | Task::RemoveController | Task::Decommission => return self.removals(task, nodes),
+        };
+        vec![Fix::new(action)]
+    }
+
+    /// A command for each of the first few nodes.
+    fn removals(&self, task: Task, nodes: &[BlockingNode]) -> Vec<Fix> {
+        const MAX_COMMANDS: usize = 3;
+        let (first, others) = nodes.split_at(nodes.len().min(MAX_COMMANDS));
+        let fix = |id: i32| match task {
+            Task::RemoveBroker => {
+                let remove = match self.count_replicas(id) {
+                    0 => "remove it (no replica is there)".to_owned(),
+                    replicas => format!("move {} away and remove it", counted(replicas, "replica", "replicas")),
+                };
+                let action = format!("start broker {id} on the new release; if it is gone, {remove}");
+                (action, AdminCommand::UnregisterBroker(NodeId(id)))
+            }
+            Task::Decommission => {
+                (format!("decommission controller {id}"), AdminCommand::DecommissionController(NodeId(id)))
+            }
+            _ => (format!("unregister controller {id}"), AdminCommand::UnregisterController(NodeId(id))),
+        };
+        let fixes = first.iter().filter_map(|node| node.id()).map(fix);
+        let fixes = fixes.map(|(action, command)| Fix::new(action).command(command.command(self.endpoints)));
+        let more = (!others.is_empty()).then(|| {
+            let replicas = if task == Task::RemoveBroker { ", after moving any replicas away" } else { "" };
+            Fix::new(format!("do the same for {}{replicas}", name_nodes(others)))
+        });
+        fixes.chain(more).collect()
+    }
+
+    fn count_replicas(&self, broker: i32) -> usize {
+        let (records, partitions) = (self.image.records(), self.image.topics().iter().flat_map(|t| t.partitions()));
+        partitions.filter(|partition| records.has_broker(partition, BrokerList::Replicas, broker)).count()
+    }
+}

@@ -1,0 +1,126 @@
+//! The nodes that block a request, with what identifies them to an operator.
+
+use super::cluster::{FeatureState, RangeSource};
+use super::decide::{BlockingNode, FeatureVerdict, Refusal};
+use crate::image::Image;
+use crate::kafka::releases::Release;
+use crate::model::analysis::EventTime;
+use crate::source::RecordRef;
+use serde::Serialize;
+use std::collections::BTreeSet;
+
+/// A node that blocks a request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Blocker {
+    /// The active controller is named by its id where that is known.
+    pub node: BlockingNode,
+    pub cause: BlockerCause,
+    /// The first feature that it blocks.
+    pub feature: String,
+    /// The levels of that feature that it supports; null if it lists none, which Kafka reads as 0 to 0.
+    #[cfg_attr(test, schemars(with = "Option<[i16; 2]>"))]
+    pub range: Option<(i16, i16)>,
+    /// The oldest release with its ranges.
+    pub release: Option<Release>,
+    pub status: Option<NodeStatus>,
+    /// `host:port` of each listener.
+    pub endpoints: Vec<String>,
+    /// Its last registration.
+    pub registered: Option<EventTime>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum BlockerCause {
+    /// Its registration does not support the level.
+    Registration,
+    /// The release that the active controller is said or assumed to run does not support the level.
+    Software,
+    /// It is a voter on a release before 4.1, and kraft.version is to be raised.
+    TooOld,
+    /// It is a voter without a registration.
+    NotRegistered,
+    /// It is a voter whose registration patched Kafka ignores.
+    DecommissionedVoter,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeStatus {
+    /// A broker that is fenced while others are not.
+    Down,
+    Decommissioned,
+    NotAVoter,
+}
+
+/// The blocking nodes of all verdicts, each once, in the order in which Kafka checks them.
+pub(super) fn find_blockers(image: &Image, cluster: &FeatureState, verdicts: &[FeatureVerdict]) -> Vec<Blocker> {
+    let is_stopped = cluster.brokers.values().all(|broker| broker.fenced);
+    let voters = cluster.voters();
+    let mut seen = BTreeSet::new();
+    let mut blockers = Vec::new();
+    for (verdict, refusal) in verdicts.iter().flat_map(|v| v.refusals.iter().map(move |refusal| (v, refusal))) {
+        let (refused_by, cause) = match *refusal {
+            Refusal::Unsupported { node: BlockingNode::ActiveController, .. }
+                if cluster.is_active_controller_listed() =>
+            {
+                continue;
+            }
+            Refusal::Unsupported { node: BlockingNode::ActiveController, .. }
+                if cluster.active_controller.source != RangeSource::Registration =>
+            {
+                (BlockingNode::ActiveController, BlockerCause::Software)
+            }
+            Refusal::Unsupported { node: refused_by, .. } => (refused_by, BlockerCause::Registration),
+            Refusal::NotRegistered { id, decommissioned: false } => {
+                (BlockingNode::Controller(id), BlockerCause::NotRegistered)
+            }
+            Refusal::NotRegistered { id, .. } => (BlockingNode::Controller(id), BlockerCause::DecommissionedVoter),
+            Refusal::VoterTooOld { id } => (BlockingNode::Controller(id), BlockerCause::TooOld),
+            _ => continue,
+        };
+        let node = cluster.resolve(refused_by);
+        if !seen.insert(node) {
+            continue;
+        }
+        let member = cluster.member(node).filter(|_| cause != BlockerCause::Software);
+        let (ranges, release) = match (refused_by, member) {
+            (BlockingNode::ActiveController, _) => {
+                (Some(&cluster.active_controller.ranges), cluster.active_controller.release)
+            }
+            (_, member) => (member.map(|member| &member.ranges), member.and_then(|member| member.release())),
+        };
+        let status = match (node, member) {
+            (BlockingNode::Broker(_), Some(broker)) if broker.fenced && !is_stopped => Some(NodeStatus::Down),
+            (BlockingNode::Controller(_), Some(controller)) if controller.decommissioned => {
+                Some(NodeStatus::Decommissioned)
+            }
+            (BlockingNode::Controller(id), _) if !voters.is_empty() && !voters.contains(&id) => {
+                Some(NodeStatus::NotAVoter)
+            }
+            _ => None,
+        };
+        let registration = member.and_then(|member| member.registration);
+        blockers.push(Blocker {
+            node,
+            cause,
+            feature: verdict.change.feature.clone(),
+            range: ranges.and_then(|ranges| ranges.get(verdict.change.feature.as_str())).copied(),
+            release,
+            status,
+            endpoints: registration.map(|record| endpoints(image, record)).unwrap_or_default(),
+            registered: registration.and_then(|record| image.log().origin(record)).map(EventTime::from),
+        });
+    }
+    blockers
+}
+
+fn endpoints(image: &Image, registration: RecordRef) -> Vec<String> {
+    let (broker, controller) = (image.records().broker(registration), image.records().controller(registration));
+    let brokers = broker.iter().flat_map(|record| record.end_points.iter()).map(|end| (end.host, end.port));
+    let controllers = controller.iter().flat_map(|record| record.end_points.iter()).map(|end| (end.host, end.port));
+    brokers.chain(controllers).map(|(host, port)| format!("{}:{port}", host.to_str())).collect()
+}

@@ -1,0 +1,110 @@
+//! Checks each node's static configs against the release that it is going to run.
+
+use super::cluster::{FeatureState, RegisteredNode};
+use super::decide::BlockingNode;
+use super::request::{FeatureChange, Request, UpgradeType};
+use crate::image::Image;
+use crate::kafka::configs::{self, Scope};
+use crate::kafka::levels;
+use crate::kafka::releases::Release;
+use crate::kafka::secrets::{REDACTED, is_secret_static_config};
+use crate::log::ServerProperties;
+use crate::model::analysis::BrokerConfigs;
+use serde::Serialize;
+
+/// The result of checking static configs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ConfigCheck {
+    /// Values with which a node does not start.
+    pub refused: Vec<ConfigProblem>,
+    /// Keys that the release no longer has and silently ignores, unless they had their default.
+    pub removed: Vec<ConfigProblem>,
+    /// Brokers that have to change their release, and whose static configs are neither reported nor given.
+    pub unchecked_brokers: Vec<i32>,
+    /// The given files that were checked.
+    pub files: Vec<String>,
+}
+
+/// One static config of one node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct ConfigProblem {
+    /// Null for a file whose `node.id` is not registered.
+    pub node: Option<BlockingNode>,
+    /// Null if the broker reported the value in its registration.
+    pub file: Option<String>,
+    /// The release that it was checked against.
+    pub release: Release,
+    pub key: String,
+    /// Secrets are always redacted.
+    pub value: String,
+    /// What the release accepts, as a clause; null for a removed key.
+    pub reason: Option<String>,
+}
+
+impl ConfigCheck {
+    pub(super) fn new(image: &Image, cluster: &FeatureState, request: &Request, files: &[ServerProperties]) -> Self {
+        let mut check = Self::default();
+        let is_upgrade = request.changes.iter().all(|change| change.kind == UpgradeType::Upgrade);
+        let target = match request.release {
+            Some(level) => levels::first_release(level.level),
+            None => request.changes.iter().filter_map(FeatureChange::first_release).max().filter(|_| is_upgrade),
+        };
+        let Some(target) = target else { return check };
+        // A node that already runs a newer release stays on it.
+        let release_for = |member: Option<&RegisteredNode>| {
+            member
+                .and_then(RegisteredNode::release)
+                .filter(|_| is_upgrade)
+                .map_or(target, |running| running.max(target))
+        };
+
+        for file in files {
+            let mut roles =
+                file.node_id().into_iter().flat_map(|id| [BlockingNode::Broker(id), BlockingNode::Controller(id)]);
+            let node = roles.find(|node| cluster.member(*node).is_some());
+            let release = release_for(node.and_then(|node| cluster.member(node)));
+            let path = file.path.display().to_string();
+            for (key, value) in file.keys().filter_map(|key| Some((key, file.get(key)?))) {
+                check.add(node, Some(&path), release, key, value);
+            }
+            check.files.push(path);
+        }
+        let configs = BrokerConfigs::new(image, files);
+        for broker in cluster.brokers.values() {
+            let release = release_for(Some(broker));
+            if !configs.knows_static_configs(broker.id) && broker.release().is_some_and(|running| running != release) {
+                check.unchecked_brokers.push(broker.id);
+            }
+            // A given file is what the broker starts with next, whatever it reported at its last start.
+            let reported = configs.reported(broker.id).filter(|_| configs.file(broker.id).is_none());
+            for setting in reported.into_iter().flat_map(|reported| reported.values()) {
+                let Some(value) = &setting.value else { continue };
+                // Brokers report their defaults too, and another release brings its own.
+                if !configs::config(Scope::Broker, &setting.key).is_some_and(|known| known.is_default(value)) {
+                    check.add(Some(BlockingNode::Broker(broker.id)), None, release, &setting.key, value);
+                }
+            }
+        }
+        check
+    }
+
+    fn add(&mut self, node: Option<BlockingNode>, file: Option<&str>, release: Release, key: &str, value: &str) {
+        let Some(definition) = configs::config(Scope::Broker, key) else { return };
+        let problem = |reason| ConfigProblem {
+            node,
+            file: file.map(str::to_owned),
+            release,
+            key: key.to_owned(),
+            value: if is_secret_static_config(key, value) { REDACTED } else { value.trim() }.to_owned(),
+            reason,
+        };
+        if definition.is_removed_in(release) && !definition.is_default(value) {
+            self.removed.push(problem(None));
+        } else if let Some(reason) = configs::static_value_error(definition, value, release) {
+            self.refused.push(problem(Some(reason)));
+        }
+    }
+}

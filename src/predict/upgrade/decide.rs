@@ -1,0 +1,299 @@
+//! Decides whether Kafka accepts a feature update.
+
+use super::cluster::{FeatureState, range};
+use super::request::{FeatureChange, UpgradeType};
+use crate::base::text::named;
+use crate::kafka::features::{self, KRAFT_VERSION};
+use crate::kafka::levels::{self, METADATA_VERSION, MINIMUM_4X};
+use crate::kafka::releases::Release;
+use serde::Serialize;
+
+named! {
+    /// Which build of Kafka interprets the registrations.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "kebab-case")]
+    pub enum KafkaVariant {
+        /// Released Kafka, which does not know about decommissioning.
+        Stock = "stock",
+        /// Patched Kafka ignores a decommissioned controller's registration: it neither blocks a level nor counts as a
+        /// voter's required registration.
+        Patched = "patched",
+    }
+}
+
+/// The node that does not support a level.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "role", content = "id", rename_all = "kebab-case")]
+pub enum BlockingNode {
+    /// The active controller, judged by its software rather than its registration.
+    #[serde(rename = "active-controller")]
+    ActiveController,
+    /// A registered broker, fenced or not.
+    Broker(i32),
+    /// A registered controller.
+    Controller(i32),
+}
+
+/// Why a change is refused.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "reason", rename_all = "kebab-case")]
+pub enum Refusal {
+    /// No metadata.version is finalized.
+    NoMetadataVersion,
+    /// The level is below 0.
+    Negative,
+    /// The level is outside a node's supported range.
+    Unsupported {
+        #[serde(rename = "node")]
+        node: BlockingNode,
+        /// The range; 0 to 0 when the feature is not listed.
+        #[cfg_attr(test, schemars(with = "[i16; 2]"))]
+        range: (i16, i16),
+    },
+    /// A voter has no registration that counts.
+    NotRegistered {
+        id: i32,
+        /// Whether it is registered but decommissioned.
+        decommissioned: bool,
+    },
+    /// A voter runs a release before 4.1, which does not tell the leader what an upgrade of kraft.version needs.
+    VoterTooOld { id: i32 },
+    /// An upgrade to a level below the finalized one.
+    Lowers,
+    /// A downgrade to a level above the finalized one.
+    Raises,
+    /// The feature has no such level.
+    NotALevel,
+    /// Metadata records changed at this level, which the downgrade would cross.
+    CrossesChange {
+        /// The lowest such level.
+        level: i16,
+    },
+    /// kraft.version cannot go down.
+    NoWayBack,
+    /// No feature has this name.
+    NotAFeature,
+    /// Another feature must reach a minimum level first.
+    Requires {
+        feature: &'static str,
+        /// The level that it must have.
+        level: i16,
+        /// The level that it would have.
+        has: i16,
+    },
+}
+
+named! {
+    /// A caveat on an accepted change that cannot be checked in the log.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "kebab-case")]
+    pub enum Condition {
+        /// In the current epoch, every static voter must have sent the leader its directory id and its support for
+        /// kraft.version 1.
+        EveryVoterUp = "every-voter-up",
+        /// The active controller accepts the level but writes a record that has no effect. Only 4.1 and later can
+        /// upgrade kraft.version.
+        NoEffect = "no-effect",
+    }
+}
+
+/// The outcome of one change.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct FeatureVerdict {
+    #[serde(flatten)]
+    pub change: FeatureChange,
+    /// The finalized level.
+    pub from: i16,
+    /// All reasons for refusal, in the order Kafka checks them. Kafka stops at the first, and visits brokers and
+    /// controllers in hash map order.
+    pub refusals: Vec<Refusal>,
+    /// Caveats, if the change is accepted.
+    pub conditions: Vec<Condition>,
+}
+
+/// The first release that can upgrade kraft.version on a running cluster.
+pub const FIRST_KRAFT_UPGRADE_RELEASE: Release = Release::new(4, 1);
+
+/// Decides each change, treating all as one request.
+// Kafka: FeatureControlManager.updateFeatures and updateFeature.
+pub fn decide(cluster: &FeatureState, changes: &[FeatureChange], variant: KafkaVariant) -> Vec<FeatureVerdict> {
+    let decide_one = |change: &FeatureChange| {
+        let mut refusals = Vec::new();
+        let mut conditions = Vec::new();
+        if cluster.metadata_version.is_none() {
+            refusals.push(Refusal::NoMetadataVersion);
+        }
+        if change.level < 0 {
+            refusals.push(Refusal::Negative);
+        } else {
+            check_support(cluster, change, variant, &mut refusals);
+        }
+        check_direction(cluster, change, &mut refusals);
+        match &*change.feature {
+            METADATA_VERSION => check_metadata_version(cluster, change, &mut refusals),
+            KRAFT_VERSION => check_kraft_version(cluster, change, &mut refusals, &mut conditions),
+            _ => check_other_feature(cluster, change, changes, &mut refusals),
+        }
+        if !refusals.is_empty() {
+            conditions.clear();
+        }
+        FeatureVerdict { change: change.clone(), from: cluster.level(&change.feature), refusals, conditions }
+    };
+    changes.iter().map(decide_one).collect()
+}
+
+// Kafka: FeatureControlManager.reasonNotSupported.
+fn check_support(cluster: &FeatureState, change: &FeatureChange, variant: KafkaVariant, refusals: &mut Vec<Refusal>) {
+    let FeatureChange { feature, level, .. } = change;
+    let mut check_range = |node, range: (i16, i16)| {
+        let is_supported = (range.0..=range.1).contains(level);
+        if !is_supported {
+            refusals.push(Refusal::Unsupported { node, range });
+        }
+    };
+    check_range(BlockingNode::ActiveController, range(&cluster.active_controller.ranges, feature));
+    for (id, broker) in &cluster.brokers {
+        check_range(BlockingNode::Broker(*id), broker.range(feature));
+    }
+    if !cluster.checks_controllers() {
+        return;
+    }
+    let is_checked = |decommissioned: bool| variant == KafkaVariant::Stock || !decommissioned;
+    for (id, controller) in &cluster.controllers {
+        if Some(*id) != cluster.active_controller.id() && is_checked(controller.decommissioned) {
+            check_range(BlockingNode::Controller(*id), controller.range(feature));
+        }
+    }
+    for id in cluster.required_voters() {
+        let registered = cluster.controllers.get(id);
+        let found = registered.is_some_and(|c| is_checked(c.decommissioned));
+        if Some(*id) != cluster.active_controller.id() && !found {
+            refusals.push(Refusal::NotRegistered { id: *id, decommissioned: registered.is_some() });
+        }
+    }
+}
+
+fn check_direction(cluster: &FeatureState, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
+    let from = cluster.level(&change.feature);
+    if change.level < from && change.level >= 0 && change.kind == UpgradeType::Upgrade {
+        refusals.push(Refusal::Lowers);
+    }
+    if change.level > from && change.kind != UpgradeType::Upgrade {
+        refusals.push(Refusal::Raises);
+    }
+}
+
+// Kafka: FeatureControlManager.updateMetadataVersion. An unsafe downgrade is refused like a safe one.
+fn check_metadata_version(cluster: &FeatureState, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
+    let lowest = cluster.active_controller.release.map_or(MINIMUM_4X, levels::lowest_supported);
+    if change.level < 0 {
+        return;
+    }
+    if change.level < lowest || levels::level(change.level).is_none() {
+        refusals.push(Refusal::NotALevel);
+    } else if let Some(crossed) =
+        cluster.metadata_version.and_then(|from| levels::downgrade_blocker(from, change.level))
+    {
+        refusals.push(Refusal::CrossesChange { level: crossed.level });
+    }
+}
+
+// Kafka: LeaderState.maybeAppendUpgradedKRaftVersion; a downgrade to the same level is accepted.
+fn check_kraft_version(
+    cluster: &FeatureState,
+    change: &FeatureChange,
+    refusals: &mut Vec<Refusal>,
+    conditions: &mut Vec<Condition>,
+) {
+    let from = cluster.kraft_version;
+    if change.level > 1 && change.kind == UpgradeType::Upgrade {
+        refusals.push(Refusal::NotALevel);
+    } else if change.level < from && change.level >= 0 {
+        refusals.push(Refusal::NoWayBack);
+    } else if change.level > from && change.kind == UpgradeType::Upgrade {
+        if cluster.active_controller.release.is_some_and(|r| r < FIRST_KRAFT_UPGRADE_RELEASE) {
+            // Kafka: KAFKA-18979, and later releases skip the record.
+            conditions.push(Condition::NoEffect);
+        } else {
+            // Kafka: LeaderState needs an UpdateVoter request from every voter, which a static one sends from 4.1 on.
+            let is_too_old = |id: &&i32| {
+                let release = cluster.controllers.get(id).and_then(|voter| voter.release());
+                Some(**id) != cluster.active_controller.id()
+                    && release.is_some_and(|release| release < FIRST_KRAFT_UPGRADE_RELEASE)
+            };
+            refusals.extend(cluster.static_voters.ids.iter().filter(is_too_old).map(|&id| Refusal::VoterTooOld { id }));
+            conditions.push(Condition::EveryVoterUp);
+        }
+    }
+}
+
+// Kafka: Feature.featureFromName, fromFeatureLevel and validateVersion.
+fn check_other_feature(
+    cluster: &FeatureState,
+    change: &FeatureChange,
+    all: &[FeatureChange],
+    refusals: &mut Vec<Refusal>,
+) {
+    let Some(feature) = features::feature(&change.feature) else {
+        refusals.push(Refusal::NotAFeature);
+        return;
+    };
+    if change.level <= 0 {
+        return;
+    }
+    let Some(level) = feature.levels.iter().find(|l| l.level == change.level) else {
+        refusals.push(Refusal::NotALevel);
+        return;
+    };
+    let proposed = |name: &str| {
+        let asked = all.iter().find(|c| *c.feature == *name);
+        asked.map_or_else(|| cluster.level(name), |c| c.level)
+    };
+    // Kafka: any level above 0 requires at least the lowest metadata.version that 4.x supports.
+    let requires = std::iter::once(&(METADATA_VERSION, MINIMUM_4X)).chain(level.requires);
+    for &(feature, needed) in requires {
+        let has = proposed(feature);
+        if has < needed {
+            refusals.push(Refusal::Requires { feature, level: needed, has });
+        }
+    }
+}
+
+impl BlockingNode {
+    /// Its `node.id`; `None` for the active controller.
+    pub fn id(self) -> Option<i32> {
+        match self {
+            Self::ActiveController => None,
+            Self::Broker(id) | Self::Controller(id) => Some(id),
+        }
+    }
+}
+
+impl Refusal {
+    /// Whether a node is the reason, rather than the request itself.
+    pub fn is_about_node(&self) -> bool {
+        matches!(self, Self::Unsupported { .. } | Self::NotRegistered { .. } | Self::VoterTooOld { .. })
+    }
+}
+
+impl FeatureVerdict {
+    /// Whether the level stays as it is, even if Kafka accepts the change.
+    pub fn changes_nothing(&self) -> bool {
+        self.from == self.change.level || self.conditions.contains(&Condition::NoEffect)
+    }
+}
+
+impl FeatureChange {
+    /// The first known release that supports the level, if any.
+    pub fn first_release(&self) -> Option<Release> {
+        if self.feature == METADATA_VERSION {
+            return levels::first_release(self.level);
+        }
+        features::feature(&self.feature)?.levels.iter().find(|level| level.level == self.level)?.since
+    }
+}

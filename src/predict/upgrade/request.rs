@@ -1,0 +1,211 @@
+//! A feature update request: target levels and upgrade types.
+
+use super::retire::RetireKind;
+use crate::base::text::named;
+use crate::kafka::features::FEATURES;
+use crate::kafka::levels::{self, Level, METADATA_VERSION};
+use crate::kafka::releases::Release;
+use serde::Serialize;
+use std::fmt;
+
+named! {
+    /// The permitted direction of a change (`FeatureUpdate.UpgradeType`).
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "kebab-case")]
+    pub enum UpgradeType {
+        /// Up only.
+        Upgrade = "upgrade",
+        /// Down, when no metadata is lost.
+        SafeDowngrade = "safe-downgrade",
+        /// Down, even if metadata is lost. No release supports this for metadata.version.
+        UnsafeDowngrade = "unsafe-downgrade",
+    }
+}
+
+/// A feature and its target level.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct FeatureChange {
+    pub feature: String,
+    pub level: i16,
+    pub kind: UpgradeType,
+}
+
+/// The first release whose `kafka-features.sh` sets all features from a release version.
+pub const FIRST_RELEASE_VERSION_TOOLS: Release = Release::new(4, 0);
+
+/// Changes that are requested together.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Request {
+    /// Controllers to retire, in this order and before the changes.
+    pub retire: Vec<(RetireKind, i32)>,
+    /// At most one per feature.
+    pub changes: Vec<FeatureChange>,
+    /// The release that they represent, when one was named.
+    pub release: Option<&'static Level>,
+    /// That release as it was spelled: `4.4` or `4.4-IV2`.
+    pub version: Option<String>,
+    /// The candidate levels of an upcoming release whose level is not final.
+    pub open_levels: &'static [i16],
+}
+
+/// The error for an invalid request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InvalidRequest(String);
+
+impl fmt::Display for InvalidRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for InvalidRequest {}
+
+impl Request {
+    /// Parses one release (`4.4`, `4.3.1`) or level of metadata.version (`4.4-IV2`), or any number of `FEATURE=LEVEL`.
+    /// The level of metadata.version may be a number, a name or a release.
+    ///
+    /// # Errors
+    /// If an argument is invalid, a feature is repeated, or a release is combined with other arguments.
+    // Kafka: FeatureCommand.handleUpgradeOrDowngrade.
+    pub fn parse(args: &[String], kind: UpgradeType) -> Result<Self, InvalidRequest> {
+        let plain = args.iter().find(|arg| !arg.contains('='));
+        if let Some(arg) = plain {
+            if args.len() > 1 {
+                return Err(InvalidRequest(format!(
+                    "the release {arg} sets all features and cannot be combined with other arguments"
+                )));
+            }
+            let mut request = parse_release(arg).map(|level| Self::for_release(level, kind))?;
+            request.version = Some(arg.clone());
+            let (next, levels) = levels::NEXT_RELEASE;
+            if arg.parse() == Ok(next) && levels::level_by_name(arg).is_none() {
+                request.open_levels = levels;
+            }
+            return Ok(request);
+        }
+        let mut changes: Vec<FeatureChange> = Vec::new();
+        for arg in args {
+            let change = parse_change(arg, kind)?;
+            if changes.iter().any(|c| c.feature == change.feature) {
+                let message = format!("{} is given two levels", change.feature);
+                return Err(InvalidRequest(message));
+            }
+            changes.push(change);
+        }
+        Ok(Self { changes, ..Self::default() })
+    }
+
+    /// The request as the tools of the given release would send it: before 4.0, `upgrade --metadata` sets only
+    /// metadata.version.
+    // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
+    pub(super) fn for_tools(&self, tools: Option<Release>) -> Self {
+        let mut request = self.clone();
+        if request.release.is_some() && tools.is_some_and(|tools| tools < FIRST_RELEASE_VERSION_TOOLS) {
+            request.changes.retain(|c| *c.feature == *METADATA_VERSION);
+        }
+        request
+    }
+
+    /// The assumed release of the admin tools: the running or the requested one, whichever is newer.
+    pub fn tools_release(&self, running: Option<Release>) -> Option<Release> {
+        let asked = self.release.and_then(|level| levels::first_release(level.level));
+        running.map(|running| asked.map_or(running, |asked| running.max(asked)))
+    }
+
+    /// The request that `kafka-features.sh` sends for a release.
+    // Kafka: FeatureCommand.handleUpgradeOrDowngrade leaves out level 0 unless it downgrades.
+    pub fn for_release(level: &'static Level, kind: UpgradeType) -> Self {
+        let change = |name: &str, level| FeatureChange { feature: name.into(), level, kind };
+        // Kafka: a release whose tools ask for a feature supports it.
+        let others = FEATURES
+            .iter()
+            .filter(|feature| feature.is_released())
+            .map(|f| change(f.name, f.default_level(level.level)))
+            .filter(|c| c.level > 0 || kind != UpgradeType::Upgrade);
+        Self {
+            changes: std::iter::once(change(METADATA_VERSION, level.level)).chain(others).collect(),
+            release: Some(level),
+            version: Some(level.name.to_owned()),
+            ..Self::default()
+        }
+    }
+}
+
+fn parse_release(arg: &str) -> Result<&'static Level, InvalidRequest> {
+    let level = levels::level_by_name(arg).or_else(|| levels::level_of_release(arg).and_then(levels::level));
+    level.ok_or_else(|| {
+        InvalidRequest(format!("{arg}: expected FEATURE=LEVEL or a known release, such as 4.4 or 4.4-IV2"))
+    })
+}
+
+fn parse_change(arg: &str, kind: UpgradeType) -> Result<FeatureChange, InvalidRequest> {
+    let (feature, value) = arg.split_once('=').unwrap_or((arg, ""));
+    let level = match value.parse() {
+        Ok(level) => level,
+        Err(_) if feature == METADATA_VERSION => parse_release(value)?.level,
+        Err(_) => {
+            let message = format!("{arg}: a level is a number, as in group.version=1");
+            return Err(InvalidRequest(message));
+        }
+    };
+    if feature.is_empty() {
+        return Err(InvalidRequest(format!("{arg}: no feature is named")));
+    }
+    Ok(FeatureChange { feature: feature.into(), level, kind })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse_to_text(args: &[&str], kind: UpgradeType) -> Result<String, String> {
+        let args: Vec<String> = args.iter().map(|&w| w.to_owned()).collect();
+        let request = Request::parse(&args, kind).map_err(|e| e.to_string())?;
+        let changes = request.changes.iter().map(|c| format!("{}={}", c.feature, c.level));
+        Ok(changes.collect::<Vec<_>>().join(" "))
+    }
+
+    // Expected values come from running MetadataVersion.fromVersionString and Feature.defaultLevel of 4.4.0.
+    #[test]
+    fn release_expands_to_kafka_default_levels() {
+        let up = |arg| parse_to_text(&[arg], UpgradeType::Upgrade);
+        assert_eq!(
+            up("4.0").as_deref(),
+            Ok("metadata.version=25 group.version=1 kraft.version=1 transaction.version=2")
+        );
+        assert_eq!(
+            up("4.4-IV2").as_deref(),
+            Ok("metadata.version=33 eligible.leader.replicas.version=1 group.version=1 kraft.version=1 \
+                 share.version=2 streams.version=1 transaction.version=2")
+        );
+        assert_eq!(up("4.4"), up("4.4-IV2"));
+        assert_eq!(up("4.5"), up("4.5-IV1"));
+        assert_eq!(up("3.8.1").as_deref(), Ok("metadata.version=20"));
+        assert_eq!(
+            parse_to_text(&["3.9"], UpgradeType::SafeDowngrade).as_deref(),
+            Ok("metadata.version=21 eligible.leader.replicas.version=0 group.version=0 kraft.version=1 \
+                 share.version=0 streams.version=0 transaction.version=0")
+        );
+    }
+
+    #[test]
+    fn parses_feature_levels_and_rejects_invalid_args() {
+        let up = |args: &[&str]| parse_to_text(args, UpgradeType::Upgrade);
+        assert_eq!(up(&["metadata.version=4.1", "any.thing=-3"]).as_deref(), Ok("metadata.version=27 any.thing=-3"));
+        assert_eq!(up(&["metadata.version=99"]).as_deref(), Ok("metadata.version=99"));
+        for bad in [
+            &["4.6"][..],
+            &["9"],
+            &["4.4", "group.version=1"],
+            &["group.version=one"],
+            &["group.version=4.0"],
+            &["group.version=40000"],
+            &["=1"],
+            &["a=1", "a=1"],
+        ] {
+            assert!(up(bad).is_err(), "{bad:?}");
+        }
+    }
+}

@@ -1,0 +1,368 @@
+//! The filter language of `--where` and the browser.
+//!
+//! ```text
+//! expression = expression "or" expression | expression "and" expression | "not" expression
+//!            | "(" expression ")" | test
+//! test       = FIELD                                        a boolean field
+//!            | operand ("=" "!=" "<" "<=" ">" ">=") operand
+//!            | FIELD ("~" "!~") GLOB | FIELD "=~" REGEX
+//!            | FIELD "is" ["not"] "null"
+//!            | operand ["not"] "in" ("(" value, ... ")" | LIST)
+//!            | FIELD ["not"] "contains" operand
+//! operand    = FIELD | "len" "(" LIST ")" | value
+//! ```
+//!
+//! Null equals only null and the empty list, and is neither less nor greater than any value, so a test is always true
+//! or false. Null can also be written as it is displayed: `none`, `-`, or Kafka's -1 for broker ids.
+
+mod error;
+mod lexer;
+mod parser;
+#[cfg(test)]
+mod tests;
+
+pub use error::FilterError;
+
+use super::order::value_order;
+use super::rows::Table;
+use crate::base::text::Pattern;
+use crate::model::{Field, Kind, Object, Value, ValueFormat};
+use std::cmp::Ordering;
+
+/// A parsed filter, type-checked against the fields of one kind.
+#[derive(Debug)]
+pub struct Filter(Expression);
+
+impl Filter {
+    /// Parses a filter for rows of `kind`.
+    ///
+    /// # Errors
+    /// Fails on a syntax error or an invalid field, operator or value. The error includes the position.
+    pub fn parse(text: &str, kind: Kind) -> Result<Self, FilterError> {
+        parser::parse(text, kind).map(Self)
+    }
+
+    /// A substring search: in the topic name for topics and partitions, otherwise in all default columns. It ignores
+    /// case unless `text` contains an uppercase letter. `topic-3` also finds a partition. A glob must match the whole
+    /// value.
+    pub fn containing(text: &str, kind: Kind) -> Self {
+        let fields = searched_fields(kind);
+        if let Some(glob) = Pattern::new(text) {
+            let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Glob(glob.clone())));
+            return Self(Expression::Any(fields.into_iter().map(matches).collect()));
+        }
+        let one_partition = text.rsplit_once('-').filter(|_| kind == Kind::Partition).and_then(|(topic, number)| {
+            let number = Operand::Literal(number.parse::<i32>().ok()?.into());
+            let partition = Operand::Field(kind.field("partition").ok()?);
+            Some(Expression::All(vec![
+                Expression::Predicate(Predicate::Search(fields.clone(), Substring::suffix(topic))),
+                Expression::Predicate(Predicate::Compare(partition, Comparison::Equal, number)),
+            ]))
+        });
+        let anywhere = Expression::Predicate(Predicate::Search(fields, Substring::new(text)));
+        Self(Expression::Any([anywhere].into_iter().chain(one_partition).collect()))
+    }
+
+    /// A search for a regular expression, in the same columns as [`Filter::containing`].
+    pub fn matching(regex: &regex::Regex, kind: Kind) -> Self {
+        let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Regex(regex.clone())));
+        Self(Expression::Any(searched_fields(kind).into_iter().map(matches).collect()))
+    }
+
+    /// The result of the filters for all partitions of `object`'s topic, or `None` if it depends on the partition.
+    pub(super) fn matches_topic<'a>(filters: &[Self], table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
+        and_all(filters.iter().map(|filter| filter.0.eval_for_topic(table, object)))
+    }
+
+    /// Whether a row is kept.
+    pub fn matches<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
+        self.0.eval(table, object)
+    }
+}
+
+impl std::ops::Not for Filter {
+    type Output = Self;
+
+    fn not(self) -> Self {
+        Self(Expression::Not(Box::new(self.0)))
+    }
+}
+
+/// The fields that a search without a field name looks at.
+fn searched_fields(kind: Kind) -> Vec<&'static Field> {
+    match kind {
+        // The first field is the topic name.
+        Kind::Topic | Kind::Partition => kind.fields().take(1).collect(),
+        _ => kind.fields().filter(|field| field.usual).collect(),
+    }
+}
+
+/// Nesting is bounded by the parser.
+#[derive(Debug)]
+enum Expression {
+    All(Vec<Self>),
+    Any(Vec<Self>),
+    Not(Box<Self>),
+    Predicate(Predicate),
+}
+
+#[derive(Debug)]
+enum Predicate {
+    IsTrue(&'static Field),
+    Compare(Operand, Comparison, Operand),
+    OneOf(Operand, Vec<Value>),
+    Contains(&'static Field, Operand),
+    Matches(&'static Field, Matcher),
+    /// A substring search in any of these fields.
+    Search(Vec<&'static Field>, Substring),
+}
+
+/// A substring to search for.
+#[derive(Debug)]
+struct Substring {
+    text: String,
+    ignore_case: bool,
+    at_end: bool,
+}
+
+impl Substring {
+    fn new(text: &str) -> Self {
+        Self { text: text.to_owned(), ignore_case: !text.contains(char::is_uppercase), at_end: false }
+    }
+
+    fn suffix(text: &str) -> Self {
+        Self { at_end: true, ..Self::new(text) }
+    }
+
+    fn is_in(&self, text: &str) -> bool {
+        let (text, wanted) = (text.as_bytes(), self.text.as_bytes());
+        if wanted.is_empty() {
+            return true;
+        }
+        let same = |part: &[u8]| match self.ignore_case {
+            true => part.eq_ignore_ascii_case(wanted),
+            false => part == wanted,
+        };
+        if self.at_end {
+            let from = text.len().checked_sub(wanted.len());
+            return from.and_then(|from| text.get(from..)).is_some_and(same);
+        }
+        text.windows(wanted.len()).any(same)
+    }
+}
+
+#[derive(Debug)]
+enum Operand {
+    Field(&'static Field),
+    Length(&'static Field),
+    Literal(Value),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Comparison {
+    Equal,
+    NotEqual,
+    Less,
+    LessOrEqual,
+    Greater,
+    GreaterOrEqual,
+}
+
+#[derive(Debug)]
+enum Matcher {
+    Glob(Pattern),
+    Exact(String),
+    Regex(regex::Regex),
+}
+
+/// Three-valued AND, where `None` means unknown.
+fn and_all(parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
+    let mut all = Some(true);
+    for part in parts {
+        match part {
+            Some(false) => return Some(false),
+            Some(true) => {}
+            None => all = None,
+        }
+    }
+    all
+}
+
+impl Expression {
+    /// The result for all partitions of `object`'s topic, or `None` if it depends on the partition.
+    fn eval_for_topic<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
+        match self {
+            Self::All(parts) => and_all(parts.iter().map(|part| part.eval_for_topic(table, object))),
+            Self::Any(parts) => {
+                let not = |part: &Self| part.eval_for_topic(table, object).map(|eval| !eval);
+                and_all(parts.iter().map(not)).map(|none| !none)
+            }
+            Self::Not(part) => part.eval_for_topic(table, object).map(|eval| !eval),
+            Self::Predicate(predicate) => predicate.is_same_per_topic().then(|| predicate.eval(table, object)),
+        }
+    }
+
+    fn eval<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
+        match self {
+            Self::All(parts) => parts.iter().all(|part| part.eval(table, object)),
+            Self::Any(parts) => parts.iter().any(|part| part.eval(table, object)),
+            Self::Not(part) => !part.eval(table, object),
+            Self::Predicate(predicate) => predicate.eval(table, object),
+        }
+    }
+}
+
+impl Predicate {
+    fn is_same_per_topic(&self) -> bool {
+        match self {
+            Self::IsTrue(field) | Self::Matches(field, _) => field.same_per_topic,
+            Self::Compare(left, _, right) => left.is_same_per_topic() && right.is_same_per_topic(),
+            Self::OneOf(operand, _) => operand.is_same_per_topic(),
+            Self::Contains(field, operand) => field.same_per_topic && operand.is_same_per_topic(),
+            Self::Search(fields, _) => fields.iter().all(|field| field.same_per_topic),
+        }
+    }
+
+    fn eval<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
+        match self {
+            Self::IsTrue(field) => table.value(field, object) == Value::Bool(true),
+            Self::Compare(left, comparison, right) => match (left.packed_int(object), right.packed_int(object)) {
+                // Fast path: most filters on large tables compare integers.
+                (Some(left), Some(right)) => comparison.eval_ints(left, right),
+                _ => comparison.eval(&left.value(table, object), &right.value(table, object)),
+            },
+            Self::OneOf(operand, values) => {
+                let value = operand.value(table, object);
+                values.iter().any(|v| equal(v, &value))
+            }
+            Self::Contains(field, operand) => {
+                if let Some(Some(number)) = operand.packed_int(object)
+                    && let Some(has) = field.has_broker(object, number)
+                {
+                    return has;
+                }
+                let value = operand.value(table, object);
+                match (table.value(field, object), &value) {
+                    (Value::List(list), value) => list.iter().any(|v| equal(v, value)),
+                    (Value::Text(text), Value::Text(part)) => text.contains(part.as_str()),
+                    _ => false,
+                }
+            }
+            Self::Matches(field, matcher) => match table.value(field, object) {
+                Value::List(list) => list.iter().any(|value| matcher.matches(value)),
+                Value::Null => false,
+                value => matcher.matches(&value),
+            },
+            Self::Search(fields, part) => fields.iter().any(|field| match table.value(field, object) {
+                Value::Text(text) => part.is_in(&text),
+                value => part.is_in(&value.format(ValueFormat::Cell)),
+            }),
+        }
+    }
+}
+
+impl Operand {
+    fn is_same_per_topic(&self) -> bool {
+        match self {
+            Self::Field(field) | Self::Length(field) => field.same_per_topic,
+            Self::Literal(_) => true,
+        }
+    }
+
+    /// Fast path for integers. Returns `Some(None)` for null, and `None` if there is no fast path.
+    fn packed_int(&self, object: &Object<'_>) -> Option<Option<i64>> {
+        match self {
+            Self::Field(field) => field.packed_int(object),
+            Self::Literal(Value::Int(number)) => Some(Some(*number)),
+            Self::Literal(Value::Null) => Some(None),
+            Self::Length(_) | Self::Literal(_) => None,
+        }
+    }
+
+    fn value<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Value {
+        match self {
+            Self::Field(field) => table.value(field, object),
+            Self::Length(field) => match table.value(field, object) {
+                Value::List(list) => list.len().into(),
+                _ => Value::Null,
+            },
+            Self::Literal(value) => value.clone(),
+        }
+    }
+}
+
+impl Comparison {
+    fn eval(self, left: &Value, right: &Value) -> bool {
+        match self {
+            Self::Equal => return equal(left, right),
+            Self::NotEqual => return !equal(left, right),
+            _ => {}
+        }
+        match (left, right) {
+            (Value::Null, _) | (_, Value::Null) => false,
+            (Value::Text(left), Value::Text(right)) => text_order(left, right).is_some_and(|order| self.accepts(order)),
+            _ => self.accepts(value_order(left, right)),
+        }
+    }
+
+    /// Like `holds`, but for integers. `None` means null.
+    fn eval_ints(self, left: Option<i64>, right: Option<i64>) -> bool {
+        match (self, left, right) {
+            (Self::Equal, ..) => left == right,
+            (Self::NotEqual, ..) => left != right,
+            (_, Some(left), Some(right)) => self.accepts(left.cmp(&right)),
+            _ => false,
+        }
+    }
+
+    fn accepts(self, order: Ordering) -> bool {
+        match self {
+            Self::Equal => order == Ordering::Equal,
+            Self::NotEqual => order != Ordering::Equal,
+            Self::Less => order == Ordering::Less,
+            Self::LessOrEqual => order != Ordering::Greater,
+            Self::Greater => order == Ordering::Greater,
+            Self::GreaterOrEqual => order != Ordering::Less,
+        }
+    }
+}
+
+/// Compares text such as config values: numerically if both are numbers, and `None` if only one is.
+fn text_order(left: &str, right: &str) -> Option<Ordering> {
+    if let (Ok(left), Ok(right)) = (left.parse::<i64>(), right.parse::<i64>()) {
+        return Some(left.cmp(&right));
+    }
+    let number = |text: &str| text.parse::<f64>().ok().filter(|number| number.is_finite());
+    match (number(left), number(right)) {
+        (Some(left), Some(right)) => left.partial_cmp(&right),
+        (None, None) => Some(left.cmp(right)),
+        _ => None,
+    }
+}
+
+fn equal(left: &Value, right: &Value) -> bool {
+    // Null and an empty list look the same in a table.
+    if let (Value::List(list), Value::Null) | (Value::Null, Value::List(list)) = (left, right) {
+        return list.is_empty();
+    }
+    value_order(left, right) == Ordering::Equal
+}
+
+impl Matcher {
+    fn matches(&self, value: &Value) -> bool {
+        let text = match value {
+            Value::Text(text) => text.as_str(),
+            Value::Uuid(id) | Value::Directory(id) => return self.matches_text(&id.to_string()),
+            _ => return false,
+        };
+        self.matches_text(text)
+    }
+
+    fn matches_text(&self, text: &str) -> bool {
+        match self {
+            Self::Glob(pattern) => pattern.matches(text),
+            Self::Exact(name) => name == text,
+            Self::Regex(regex) => regex.is_match(text),
+        }
+    }
+}

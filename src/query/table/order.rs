@@ -1,0 +1,123 @@
+//! Ordering of values.
+
+use crate::base::text::java_cmp;
+use crate::kafka::secrets::REDACTED;
+use crate::model::{NamedValue, Value, ValueFormat};
+use std::cmp::Ordering;
+
+/// A value with a total order: numbers by value regardless of unit, text in Java string order, lists lexicographically,
+/// and null last. The order between types is arbitrary but fixed.
+#[derive(Clone, Debug)]
+pub(super) struct OrderedValue(pub(super) Value);
+
+impl Ord for OrderedValue {
+    fn cmp(&self, other: &Self) -> Ordering {
+        value_order(&self.0, &other.0)
+    }
+}
+
+impl PartialOrd for OrderedValue {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for OrderedValue {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Eq for OrderedValue {}
+
+/// Reduces secrets, named fields, ranges and endpoints to text so that they can be compared.
+pub(super) fn comparable(value: Value, reveal: bool) -> Value {
+    match value {
+        Value::Secret(text) => Value::Text(if reveal { text } else { REDACTED.to_owned() }),
+        // Text and JSON output also treat negative times as null.
+        Value::Time(time) | Value::Before(time) if time.0 < 0 => Value::Null,
+        Value::Before(time) => Value::Time(time),
+        Value::List(all) => Value::List(all.into_iter().map(|value| comparable(value, reveal)).collect()),
+        Value::Fields(all) => {
+            let part = |NamedValue { name, value }| Value::Text(format!("{name} {}", value.format(ValueFormat::Cell)));
+            Value::List(all.into_iter().map(part).collect())
+        }
+        Value::Range(..) | Value::Endpoint(..) => Value::Text(value.inline()),
+        value => value,
+    }
+}
+
+pub(super) fn value_order(a: &Value, b: &Value) -> Ordering {
+    if let (Some(a), Some(b)) = (as_integer(a), as_integer(b)) {
+        return a.cmp(&b);
+    }
+    if let (Some(a), Some(b)) = (as_float(a), as_float(b)) {
+        // At least one side is a float, so integers beyond 2^53 lose precision. Adding 0.0 makes -0.0 equal to 0.0.
+        return (a + 0.0).total_cmp(&(b + 0.0));
+    }
+    match (a, b) {
+        (Value::Bool(a), Value::Bool(b)) => a.cmp(b),
+        (Value::Text(a), Value::Text(b)) => java_cmp(a, b),
+        (Value::Uuid(a) | Value::Directory(a), Value::Uuid(b) | Value::Directory(b)) => a.cmp(b),
+        (Value::Time(a), Value::Time(b)) => a.cmp(b),
+        (Value::List(a), Value::List(b)) => {
+            let differing = a.iter().zip(b).map(|(a, b)| value_order(a, b)).find(|order| order.is_ne());
+            differing.unwrap_or_else(|| a.len().cmp(&b.len()))
+        }
+        _ => type_rank(a).cmp(&type_rank(b)),
+    }
+}
+
+fn as_integer(value: &Value) -> Option<i128> {
+    match value {
+        Value::Int(n) => Some(i128::from(*n)),
+        Value::Count(n) | Value::Size(n) => Some(i128::from(*n)),
+        _ => None,
+    }
+}
+
+fn as_float(value: &Value) -> Option<f64> {
+    match value {
+        Value::Real(n) => Some(*n),
+        value => as_integer(value).map(|n| n as f64),
+    }
+}
+
+fn type_rank(value: &Value) -> u8 {
+    match value {
+        Value::Bool(_) => 0,
+        Value::Int(_) | Value::Count(_) | Value::Size(_) | Value::Real(_) => 1,
+        Value::Time(_) | Value::Before(_) => 2,
+        Value::Uuid(_) | Value::Directory(_) => 3,
+        Value::Text(_) | Value::Secret(_) | Value::Range(..) | Value::Endpoint(..) => 4,
+        Value::List(_) | Value::Fields(_) => 5,
+        Value::Null => 6,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::ids::Timestamp;
+
+    #[test]
+    fn values_of_one_type_are_totally_ordered() {
+        let list = |ids: &[i32]| Value::List(ids.iter().map(|&id| id.into()).collect());
+        let ascending: [&[Value]; 6] = [
+            &[Value::Real(f64::NEG_INFINITY), (-1).into(), Value::Real(0.5), Value::Count(1), Value::Size(2)],
+            &[(i64::MAX - 1).into(), i64::MAX.into(), Value::Count(u64::MAX)],
+            &["".into(), "a".into(), "ab".into(), "\u{10000}".into(), "\u{ffff}".into()],
+            &[list(&[]), list(&[1]), list(&[1, 2]), list(&[1, 10]), list(&[2])],
+            &[false.into(), true.into()],
+            &[Timestamp(0).into(), Timestamp(1).into(), Value::Null],
+        ];
+        for values in ascending {
+            for (i, a) in values.iter().enumerate() {
+                for (j, b) in values.iter().enumerate() {
+                    assert_eq!(value_order(a, b), i.cmp(&j), "{a:?} {b:?}");
+                }
+            }
+        }
+        assert_eq!(value_order(&Value::Real(-0.0), &Value::Real(0.0)), Ordering::Equal);
+    }
+}

@@ -1,0 +1,382 @@
+//! A tree view of a state. `/image` mirrors Kafka's names and nesting; the other top-level directories are ours.
+//!
+//! This module defines the directories, and [`model`](crate::model) the objects in them. Children are created on
+//! demand, so two million partitions cost nothing until they are listed.
+
+mod annotation;
+mod changed_nodes;
+mod completion;
+mod kafka_lines;
+mod kafka_shell;
+mod kafka_text;
+mod node;
+mod offline_reason;
+
+pub use crate::base::text::Pattern;
+pub use crate::base::text::path::{Component, push as push_component, quote, split};
+pub use annotation::{Annotation, StatusMark, level_name};
+pub use completion::Completions;
+pub use kafka_lines::KafkaLine;
+pub use kafka_shell::{ShellEntry, ShellNode, ShellTree, read_as_shell};
+pub use node::{Node, TopicsBy};
+
+use crate::base::ids::Uuid;
+use crate::base::text::{decimal_sort_key, java_cmp};
+use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, names};
+use crate::kafka::codes::ScramMechanism;
+use crate::model::{DerivedState, Fields, Id, Kind, Object, find_data, ids, mechanism_name, static_config_ids};
+use crate::source::RecordRef;
+use std::path::Path;
+
+/// Whether secrets are shown.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Secrets {
+    /// As `[redacted]`.
+    #[default]
+    Masked,
+    Revealed,
+}
+
+/// A tree view of a state.
+#[derive(Clone, Copy, Debug)]
+pub struct Tree<'a> {
+    state: &'a State,
+    secrets: Secrets,
+}
+
+/// A child node and its unescaped name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Child {
+    pub name: String,
+    pub node: Node,
+}
+
+/// The nodes that always exist, as (parent, name, node).
+static FIXED_NODES: &[(Node, &str, Node)] = {
+    use Node as N;
+    &[
+        (N::Root, "image", N::Image),
+        (N::Root, "quorum", N::Quorum),
+        (N::Root, "static-configs", N::StaticConfigs),
+        (N::Root, "decommissioned", N::Decommissioned),
+        (N::Root, "transactions", N::Objects(Kind::Transaction)),
+        (N::Root, "files", N::Objects(Kind::File)),
+        (N::Root, "problems", N::Objects(Kind::Problem)),
+        (N::Root, "local", N::Local),
+        (N::Image, "provenance", N::Object(Id::Provenance)),
+        (N::Image, "features", N::Objects(Kind::Feature)),
+        (N::Image, "cluster", N::Cluster),
+        (N::Image, "topics", N::Topics),
+        (N::Image, "configs", N::Configs),
+        (N::Image, "clientQuotas", N::Quotas),
+        (N::Image, "producerIds", N::ProducerIds),
+        (N::Image, "acls", N::Acls),
+        (N::Image, "scram", N::Scram),
+        (N::Image, "delegationToken", N::Objects(Kind::Token)),
+        (N::Cluster, "brokers", N::Objects(Kind::Broker)),
+        (N::Cluster, "controllers", N::Objects(Kind::Controller)),
+        (N::Topics, "byId", N::TopicsBy(TopicsBy::Id)),
+        (N::Topics, "byName", N::TopicsBy(TopicsBy::Name)),
+        (N::ProducerIds, "nextProducerId", N::Object(Id::ProducerIds)),
+        (N::Acls, "byId", N::Objects(Kind::Acl)),
+        (N::Local, "version", N::Version),
+        (N::Quorum, "voters", N::Objects(Kind::Voter)),
+        (N::Quorum, "epoch-leaders", N::Objects(Kind::EpochLeader)),
+        (N::Quorum, "zk-migration", N::Object(Id::ZkMigration)),
+    ]
+};
+
+impl<'a> Tree<'a> {
+    pub fn new(state: &'a State, secrets: Secrets) -> Self {
+        Self { state, secrets }
+    }
+
+    pub fn state(&self) -> &'a State {
+        self.state
+    }
+
+    pub fn reveals_secrets(&self) -> bool {
+        self.secrets == Secrets::Revealed
+    }
+
+    /// The children of a directory, sorted by name in Java string order as in MetadataShell. The root lists `image`
+    /// first, and problems, transactions and epoch leaders stay in numeric order.
+    pub fn children(&self, node: &Node) -> Vec<Child> {
+        let mut children: Vec<Child> = self.child_nodes(node).into_iter().map(|node| self.to_child(node)).collect();
+        if !matches!(node, Node::Root | Node::Objects(Kind::Problem | Kind::Transaction | Kind::EpochLeader)) {
+            children.sort_by(|a, b| java_cmp(&a.name, &b.name));
+        }
+        children
+    }
+
+    fn to_child(&self, node: Node) -> Child {
+        Child { name: self.name(&node), node }
+    }
+
+    fn child_nodes(&self, node: &Node) -> Vec<Node> {
+        use Node as N;
+        let image = self.state.image();
+        let objects = |kind| ids(self.state, kind).into_iter().map(N::Object);
+        match node {
+            N::Quorum => {
+                let fixed =
+                    FIXED_NODES.iter().filter(|(ancestor, ..)| ancestor == node).map(|(.., child)| child.clone());
+                fixed.chain([N::Object(Id::Feature(KRAFT_VERSION.into()))]).collect()
+            }
+            // The filter drops kraft.version, which is listed under /quorum.
+            N::Objects(kind) => objects(*kind).filter(|child| self.parent(child) == *node).collect(),
+            N::TopicsBy(by @ TopicsBy::Id) => image.topics().iter().map(|topic| N::Topic(*by, topic.id())).collect(),
+            // Already in order, which makes the later sort cheap.
+            N::TopicsBy(by @ TopicsBy::Name) => {
+                let named = image.topics().sorted_by_name().filter(|topic| image.topics().is_reachable_by_name(topic));
+                named.map(|topic| N::Topic(*by, topic.id())).collect()
+            }
+            N::Topic(by, id) => {
+                let Some(topic) = image.topics().by_id(*id) else {
+                    return Vec::new();
+                };
+                let fields = topic_fields(topic).iter().map(|field| N::TopicField(*by, *id, field));
+                fields.chain(topic.partitions().iter().map(|p| N::Partition(*by, *id, p.id()))).collect()
+            }
+            N::Configs => image.configs().iter().map(|(resource, _)| N::Resource(resource.clone())).collect(),
+            N::Resource(resource) => {
+                let keys = image.configs().get(resource).into_iter().flat_map(|configs| configs.keys());
+                keys.map(|key| N::Object(Id::Config(resource.clone(), key.clone()))).collect()
+            }
+            N::Quotas => image.quotas().iter().map(|(entity, _)| N::Entity(entity.clone())).collect(),
+            N::Entity(entity) => {
+                let keys = image.quotas().get(entity).into_iter().flat_map(|quotas| quotas.keys());
+                keys.map(|key| N::Object(Id::Quota(entity.clone(), key.clone()))).collect()
+            }
+            N::Scram => {
+                let mut codes: Vec<i8> = [1, 2].into_iter().chain(image.scram().iter().map(|(key, _)| key.0)).collect();
+                codes.sort_unstable();
+                codes.dedup();
+                codes.into_iter().map(N::Mechanism).collect()
+            }
+            N::Mechanism(mechanism) => {
+                let users = image.scram().iter().map(|(key, _)| key).filter(|key| key.0 == *mechanism);
+                users.map(|(code, user)| N::Object(Id::Scram(*code, user.clone()))).collect()
+            }
+            N::StaticConfigs => {
+                let brokers = image.cluster().brokers().values();
+                let reporting = brokers.filter(|broker| {
+                    let record = image.records().broker(broker.registration);
+                    record.is_some_and(|r| r.static_configs.is_present())
+                });
+                reporting.map(|broker| N::BrokerStaticConfigs(broker.id)).collect()
+            }
+            N::BrokerStaticConfigs(id) => static_config_ids(image, *id).into_iter().map(N::Object).collect(),
+            N::Decommissioned => {
+                image.decommissioned_controllers().map(|(c, _)| N::DecommissionedController(c.id)).collect()
+            }
+            _ => {
+                FIXED_NODES.iter().filter(|(ancestor, ..)| ancestor == node).map(|(.., child)| child.clone()).collect()
+            }
+        }
+    }
+
+    /// Looks up a child by name. Also resolves unlisted names: `finalized_X` for any feature, and numbers that Java's
+    /// `Integer.valueOf` accepts (`+1`, `01`).
+    pub fn child(&self, node: &Node, name: &str) -> Option<Node> {
+        use Node as N;
+        let topics = self.state.image().topics();
+        let number = || name.parse::<i32>().ok();
+        let object = match node {
+            N::Objects(Kind::Feature) => match name.strip_prefix("finalized_") {
+                Some(feature) => Id::Feature(feature.into()),
+                // Accept both Kafka's node name and the plain feature name.
+                None if name == "metadataVersion" => Id::Feature(METADATA_VERSION.into()),
+                None => {
+                    return self
+                        .child_nodes(node)
+                        .into_iter()
+                        .find(|child| *child == N::Object(Id::Feature(name.into())));
+                }
+            },
+            N::Objects(Kind::Broker) => Id::Broker(number()?),
+            N::Objects(Kind::Controller) => Id::Controller(number()?),
+            N::Objects(Kind::Acl) => Id::Acl(name.parse().ok()?),
+            N::Resource(resource) => Id::Config(resource.clone(), name.into()),
+            N::Entity(entity) => Id::Quota(entity.clone(), name.into()),
+            N::Mechanism(mechanism) => Id::Scram(*mechanism, name.into()),
+            N::Objects(Kind::Token) => Id::Token(name.into()),
+            N::TopicsBy(by) => {
+                let topic = match by {
+                    TopicsBy::Id => topics.by_id(name.parse().ok()?),
+                    TopicsBy::Name => topics.by_name(name),
+                };
+                return topic.map(|topic| N::Topic(*by, topic.id()));
+            }
+            N::Topic(by, id) => {
+                let topic = topics.by_id(*id)?;
+                return match topic_fields(topic).iter().find(|field| **field == name) {
+                    Some(field) => Some(N::TopicField(*by, *id, field)),
+                    None => topic.partition(number()?).map(|p| N::Partition(*by, *id, p.id())),
+                };
+            }
+            _ => return self.child_nodes(node).into_iter().find(|child| self.name(child) == name),
+        };
+        find_data(self.state, &object).is_some().then_some(N::Object(object))
+    }
+
+    /// The last component of a node's path, unescaped.
+    pub fn name(&self, node: &Node) -> String {
+        let log = self.state.image().log();
+        let file_name = |path: &Path| path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
+        match node {
+            Node::Root => "/".to_owned(),
+            Node::Topic(TopicsBy::Name, id) => {
+                let topic = self.state.image().topics().by_id(*id);
+                topic.map_or_else(|| id.to_string(), |topic| topic.name().to_string())
+            }
+            Node::Topic(TopicsBy::Id, id) => id.to_string(),
+            Node::TopicField(_, _, field) => (*field).to_owned(),
+            Node::Partition(_, _, id) | Node::BrokerStaticConfigs(id) | Node::DecommissionedController(id) => {
+                id.to_string()
+            }
+            Node::Resource(resource) => names::resource(resource),
+            Node::Entity(entity) => names::entity(entity),
+            Node::Mechanism(mechanism) => mechanism_name(*mechanism),
+            Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(file.path())),
+            Node::Object(Id::IgnoredFile(n)) => {
+                log.ignored_files().get(*n).map_or_else(String::new, |file| file_name(&file.path))
+            }
+            Node::Object(id) => id.leaf(),
+            _ => FIXED_NODES.iter().find(|(.., child)| child == node).map_or("", |(_, name, _)| name).to_owned(),
+        }
+    }
+
+    /// The parent directory. The root is its own parent.
+    pub fn parent(&self, node: &Node) -> Node {
+        use Node as N;
+        match node {
+            N::Topic(by, _) => N::TopicsBy(*by),
+            N::TopicField(by, id, _) | N::Partition(by, id, _) => N::Topic(*by, *id),
+            N::Resource(_) => N::Configs,
+            N::Entity(_) => N::Quotas,
+            N::Mechanism(_) => N::Scram,
+            N::BrokerStaticConfigs(_) => N::StaticConfigs,
+            N::DecommissionedController(_) => N::Decommissioned,
+            N::Object(id) => match id {
+                Id::Provenance => N::Image,
+                Id::Feature(name) if **name == *KRAFT_VERSION => N::Quorum,
+                Id::ZkMigration => N::Quorum,
+                Id::Topic(_) => N::TopicsBy(TopicsBy::Id),
+                Id::Partition(id, _) => N::Topic(TopicsBy::Id, *id),
+                Id::Config(resource, _) => N::Resource(resource.clone()),
+                Id::StaticConfig(id, _) | Id::EffectiveConfig(id, _) => N::BrokerStaticConfigs(*id),
+                Id::Quota(entity, _) => N::Entity(entity.clone()),
+                Id::ProducerIds => N::ProducerIds,
+                Id::Scram(mechanism, _) => N::Mechanism(*mechanism),
+                id => N::Objects(id.kind()),
+            },
+            _ => {
+                FIXED_NODES.iter().find(|(.., child)| child == node).map_or(N::Root, |(ancestor, ..)| ancestor.clone())
+            }
+        }
+    }
+
+    /// The node of an object. Topics are addressed by name if the name resolves to them.
+    pub fn node(&self, id: Id) -> Node {
+        let by = |id: Uuid| {
+            let topics = self.state.image().topics();
+            let is_named = topics.by_id(id).is_some_and(|topic| topics.is_reachable_by_name(topic));
+            if is_named { TopicsBy::Name } else { TopicsBy::Id }
+        };
+        match id {
+            Id::Topic(id) => Node::Topic(by(id), id),
+            Id::Partition(id, number) => Node::Partition(by(id), id, number),
+            id => Node::Object(id),
+        }
+    }
+
+    /// The path of a node, quoted where needed so that [`Tree::find`] resolves it.
+    pub fn path(&self, node: &Node) -> String {
+        let mut names = Vec::new();
+        let mut ancestor = node.clone();
+        while ancestor != Node::Root {
+            names.push(self.name(&ancestor));
+            ancestor = self.parent(&ancestor);
+        }
+        let mut path = String::from("/");
+        for name in names.iter().rev() {
+            push_component(&mut path, name);
+        }
+        path
+    }
+
+    /// The nodes that match a path, in listing order. Only wildcards can match more than one.
+    pub fn find(&self, path: &str) -> Vec<Node> {
+        let mut found = vec![Node::Root];
+        for component in split(path) {
+            let matching_children = |node: &Node| -> Vec<Node> {
+                let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
+                let pattern = match &component {
+                    Component::Unquoted(name) => Pattern::new(name),
+                    Component::Quoted(_) => None,
+                };
+                match (self.child(node, name), pattern) {
+                    (Some(child), _) => vec![child],
+                    (None, Some(pattern)) => {
+                        let children = self.children(node).into_iter();
+                        children.filter(|child| pattern.matches(&child.name)).map(|child| child.node).collect()
+                    }
+                    (None, None) => Vec::new(),
+                }
+            };
+            found = found.iter().flat_map(matching_children).collect();
+        }
+        found
+    }
+
+    /// The object that the node represents or belongs to.
+    pub fn object(&self, node: &Node) -> Option<Object<'a>> {
+        Object::find(self.state, node.object()?)
+    }
+
+    /// The record that last set a node.
+    pub fn record(&self, node: &Node) -> Option<RecordRef> {
+        self.object(node)?.set_by()
+    }
+
+    /// The fields of an object, or the settings of a resource, entity or broker. Empty for other directories. Secrets
+    /// are included, and masked on output unless the tree reveals them.
+    pub fn fields(&self, node: &Node, derived: &DerivedState<'a>) -> Fields {
+        let fields = match node {
+            Node::Version => Fields::new().with("version", env!("CARGO_PKG_VERSION")),
+            Node::Object(Id::SideFile(file)) => file.content(self.state.image().log().side_files()).unwrap_or_default(),
+            Node::Resource(_) | Node::Entity(_) | Node::BrokerStaticConfigs(_) => {
+                let mut all = Fields::new();
+                for child in self.children(node) {
+                    if let Some(value) = self.object(&child.node).and_then(|object| object.get("value")) {
+                        all.add(child.name, value);
+                    }
+                }
+                all
+            }
+            _ => self.object(node).map(|object| object.fields(Some(derived))).unwrap_or_default(),
+        };
+        if self.reveals_secrets() { fields.revealed() } else { fields }
+    }
+}
+
+/// The topic fields that appear as child nodes, named as in Kafka's tree.
+// Kafka: TopicImageNode; the mirror fields exist from 4.5 on.
+pub fn topic_fields(topic: &Topic) -> &'static [&'static str] {
+    let all = &["id", "mirrorDesiredState", "mirrorName", "name"];
+    if topic.mirror().is_some() { all } else { &["id", "name"] }
+}
+
+/// The partitions of a topic in the order of their names: 10 comes before 2.
+pub fn partitions_by_name(topic: &Topic) -> Vec<&Partition> {
+    let mut all: Vec<&Partition> = topic.partitions().iter().collect();
+    all.sort_by_cached_key(|partition| decimal_sort_key(partition.id()));
+    all
+}
+
+/// Whether Kafka's tree has a mechanism.
+// Kafka: ScramImageNode.
+fn is_known_mechanism(code: i8) -> bool {
+    ScramMechanism(code).name().is_some()
+}

@@ -1,0 +1,95 @@
+//! The node types of the tree.
+
+use crate::base::ids::Uuid;
+use crate::image::{Entity, Resource};
+use crate::model::{Id, Kind};
+
+/// The two ways to address a topic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum TopicsBy {
+    /// `/image/topics/byId`: every topic.
+    Id,
+    /// `/image/topics/byName`: the topics reachable by name.
+    Name,
+}
+
+/// A tree node: a small key, valid only for the state it came from.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum Node {
+    Root,
+    /// `/image`: what Kafka's metadata shell shows.
+    Image,
+    /// The directory of all objects of a kind.
+    Objects(Kind),
+    Cluster,
+    Topics,
+    TopicsBy(TopicsBy),
+    Topic(TopicsBy, Uuid),
+    /// A topic field that is a separate node in Kafka's tree.
+    TopicField(TopicsBy, Uuid, &'static str),
+    Partition(TopicsBy, Uuid, i32),
+    Configs,
+    /// The dynamic configs of one resource.
+    Resource(Resource),
+    Quotas,
+    /// The quotas of one entity.
+    Entity(Entity),
+    ProducerIds,
+    Acls,
+    Scram,
+    /// The users of one mechanism, by its code.
+    Mechanism(i8),
+    /// `/local`: this program.
+    Local,
+    Version,
+    /// `/quorum`: the state from control records.
+    Quorum,
+    StaticConfigs,
+    BrokerStaticConfigs(i32),
+    /// `/decommissioned`: decommissioned controllers.
+    Decommissioned,
+    DecommissionedController(i32),
+    /// An object that has one place in the tree.
+    Object(Id),
+}
+
+impl Node {
+    /// The object that the node represents or belongs to.
+    pub fn object(&self) -> Option<Id> {
+        match self {
+            Self::Topic(_, id) | Self::TopicField(_, id, _) => Some(Id::Topic(*id)),
+            Self::Partition(_, id, number) => Some(Id::Partition(*id, *number)),
+            Self::DecommissionedController(id) => Some(Id::Controller(*id)),
+            Self::Object(id) => Some(id.clone()),
+            _ => None,
+        }
+    }
+
+    /// The kind of the objects in a directory.
+    pub fn child_kind(&self) -> Option<Kind> {
+        Some(match self {
+            Self::Objects(kind) => *kind,
+            Self::Decommissioned => Kind::Controller,
+            Self::Topics | Self::TopicsBy(_) => Kind::Topic,
+            Self::Configs | Self::Resource(_) => Kind::Config,
+            Self::Quotas | Self::Entity(_) => Kind::Quota,
+            Self::ProducerIds => Kind::ProducerIds,
+            Self::Acls => Kind::Acl,
+            Self::Scram | Self::Mechanism(_) => Kind::Scram,
+            Self::StaticConfigs | Self::BrokerStaticConfigs(_) => Kind::StaticConfig,
+            _ => return None,
+        })
+    }
+
+    /// Whether the node can have children. A directory may be empty.
+    pub fn is_directory(&self) -> bool {
+        !matches!(
+            self,
+            Self::Object(_)
+                | Self::Partition(..)
+                | Self::TopicField(..)
+                | Self::Version
+                | Self::DecommissionedController(_)
+        )
+    }
+}

@@ -1,0 +1,27 @@
+//! Why a partition is offline.
+
+use super::{Node, Tree};
+use crate::base::text::join_and;
+use crate::kafka::features::ELR_VERSION;
+use crate::model::ObjectData;
+use crate::model::analysis::LeaderCandidates;
+
+impl Tree<'_> {
+    /// Why a partition has no leader, and who could lead it.
+    pub fn offline_reason(&self, node: &Node) -> Option<String> {
+        let (object, image) = (self.object(node)?, self.state().image());
+        let ObjectData::Partition(_, partition) = object.data() else {
+            return None;
+        };
+        let view = object.partition_view().filter(|_| partition.is_offline())?;
+        let brokers = image.cluster().brokers();
+        let is_active = |id| brokers.get(&id).is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown);
+        let candidates = LeaderCandidates::new(view, image.features().level(ELR_VERSION) > 0, is_active);
+        Some(match (candidates.ready.as_slice(), candidates.inactive.as_slice(), candidates.last_known) {
+            ([first, ..], ..) => format!("broker {first} can lead, but no controller has elected it"),
+            (_, [], Some(last)) => format!("no replica is known to have all records; broker {last} led last"),
+            (_, [], None) => "no replica is known to have all records".to_owned(),
+            (_, down, _) => format!("the replicas that may lead are down: broker {}", join_and(down)),
+        })
+    }
+}

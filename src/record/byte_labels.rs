@@ -1,0 +1,373 @@
+//! Splits a record into labeled byte ranges, from its length prefix to its last tag. The leaf pieces cover the record
+//! without gaps.
+
+use super::dynamic::{self, List, Struct, Value};
+use super::frame::Frame;
+use super::value::{Field, SpanSink};
+use crate::base::bytes::{Cursor, CursorError, CursorResult};
+use crate::record::schema::Schemas;
+use std::ops::Range;
+
+/// A run of bytes of a record.
+#[derive(Clone, Debug)]
+pub struct LabeledSpan<'a> {
+    /// The label, such as `attributes`, `value.apiKey` or `data.endPoints[0].name`. Bytes outside any field get a word
+    /// in parentheses: `(count)` for a list's length, `(tags)` before a tagged field.
+    pub path: String,
+    /// The byte range, relative to the start of the record.
+    pub span: Range<usize>,
+    /// The nesting depth: 0 for the frame.
+    pub depth: usize,
+    /// The decoded meaning of a piece.
+    pub meaning: SpanValue<'a>,
+    /// The field that the bytes belong to, as its struct and index.
+    pub field: Option<(Struct<'a>, usize)>,
+    /// Whether child pieces follow.
+    pub has_children: bool,
+}
+
+/// The decoded meaning of a piece.
+#[derive(Clone, Copy, Debug)]
+pub enum SpanValue<'a> {
+    /// The bytes have no value of their own.
+    None,
+    /// A numeric frame field.
+    Number(i64),
+    /// The value of a field.
+    Value(Value<'a>),
+    /// Bytes that could not be read, with the reason.
+    Unreadable(&'static str),
+}
+
+/// Splits a record into pieces. `bytes` is the whole record including its length prefix, as counted by
+/// [`Record::length`](crate::log::Record::length). `control` is set for a control batch. Unreadable bytes become a
+/// piece too.
+pub fn label_bytes<'a>(bytes: &'a [u8], control: bool, schemas: &'a Schemas) -> Vec<LabeledSpan<'a>> {
+    let mut labeler = Labeler { bytes, schemas, pieces: Vec::new() };
+    let mut cursor = Cursor::new(bytes);
+    let read = labeler.frame(&mut cursor, control);
+    let reason = match read {
+        Ok(()) => "past the end of the frame",
+        Err(_) => "the rest of the frame is unreadable",
+    };
+    let end = labeler.pieces.iter().map(|piece| piece.span.end).max();
+    labeler.leaf("(rest)", end.unwrap_or(0)..bytes.len(), 0, SpanValue::Unreadable(reason));
+    labeler.pieces
+}
+
+struct Labeler<'a> {
+    bytes: &'a [u8],
+    schemas: &'a Schemas,
+    pieces: Vec<LabeledSpan<'a>>,
+}
+
+impl<'a> Labeler<'a> {
+    fn leaf(&mut self, path: &str, span: Range<usize>, depth: usize, meaning: SpanValue<'a>) {
+        if span.is_empty() {
+            return;
+        }
+        self.pieces.push(LabeledSpan { path: path.to_owned(), span, depth, meaning, field: None, has_children: false });
+    }
+
+    // Kafka: DefaultRecord.
+    fn frame(&mut self, cursor: &mut Cursor<'a>, control: bool) -> CursorResult<()> {
+        self.number("length", cursor, |cursor| cursor.varint().map(i64::from))?;
+        self.number("attributes", cursor, |cursor| cursor.i8().map(i64::from))?;
+        self.number("timestampDelta", cursor, Cursor::varlong)?;
+        self.number("offsetDelta", cursor, |cursor| cursor.varint().map(i64::from))?;
+        let key_size = self.number("keyLength", cursor, |cursor| cursor.varint().map(i64::from))?;
+        let key = self.take_block(cursor, key_size)?;
+        match self.bytes.get(key.clone()).unwrap_or_default() {
+            [_, _, _, _] if control => {
+                let mut inner = Cursor::at(self.bytes, key.start);
+                self.number("key.version", &mut inner, |cursor| cursor.i16().map(i64::from))?;
+                self.number("key.type", &mut inner, |cursor| cursor.i16().map(i64::from))?;
+            }
+            _ => self.leaf("key", key.clone(), 0, SpanValue::None),
+        }
+        let value_size = self.number("valueLength", cursor, |cursor| cursor.varint().map(i64::from))?;
+        let value = self.take_block(cursor, value_size)?;
+        if control {
+            self.control(key, value);
+        } else {
+            self.data(value);
+        }
+        let headers = self.number("headerCount", cursor, |cursor| cursor.varint().map(i64::from))?;
+        // The loop is bounded: each header consumes at least two bytes or fails.
+        for n in 0..headers {
+            for part in ["key", "value"] {
+                let name = format!("headers[{n}].{part}");
+                let size = self.number(&format!("{name}Length"), cursor, |cursor| cursor.varint().map(i64::from))?;
+                let block = self.take_block(cursor, size)?;
+                self.leaf(&name, block, 0, SpanValue::None);
+            }
+        }
+        Ok(())
+    }
+
+    fn number(
+        &mut self,
+        name: &str,
+        cursor: &mut Cursor<'a>,
+        read: impl FnOnce(&mut Cursor<'a>) -> CursorResult<i64>,
+    ) -> CursorResult<i64> {
+        let start = cursor.position();
+        let number = read(cursor)?;
+        self.leaf(name, start..cursor.position(), 0, SpanValue::Number(number));
+        Ok(number)
+    }
+
+    /// Consumes `size` bytes. A negative size means null and consumes nothing.
+    fn take_block(&mut self, cursor: &mut Cursor<'a>, size: i64) -> Result<Range<usize>, CursorError> {
+        let start = cursor.position();
+        cursor.take(usize::try_from(size).unwrap_or(0))?;
+        Ok(start..cursor.position())
+    }
+
+    fn control(&mut self, key: Range<usize>, range: Range<usize>) {
+        let (key, value) = (self.bytes.get(key).unwrap_or_default(), self.bytes.get(range.clone()).unwrap_or_default());
+        match dynamic::decode_control(self.schemas, key, value) {
+            Ok(Some(control)) => {
+                self.body(&control.data, range.start);
+                self.leftover(range.end.saturating_sub(control.leftover.len())..range.end);
+            }
+            _ => self.leaf("value", range, 0, SpanValue::Unreadable("unknown control record")),
+        }
+    }
+
+    fn data(&mut self, range: Range<usize>) {
+        let value = self.bytes.get(range.clone()).unwrap_or_default();
+        let Ok(frame) = Frame::parse(value) else {
+            self.leaf("value", range, 0, SpanValue::Unreadable("not a metadata record frame"));
+            return;
+        };
+        let mut cursor = Cursor::at(self.bytes, range.start);
+        for name in ["value.frameVersion", "value.apiKey", "value.version"] {
+            // Cannot fail: `Frame::parse` has already read these.
+            let _ = self.number(name, &mut cursor, |cursor| cursor.uvarint().map(i64::from));
+        }
+        match dynamic::decode(self.schemas, value) {
+            Ok(record) => {
+                self.body(&record.data, range.start);
+                self.leftover(range.end.saturating_sub(record.leftover.len())..range.end);
+            }
+            Err(dynamic::DecodeError::Body(..)) => {
+                let read = self.add_fields_before_error(value, range.start);
+                let rest = range.start.saturating_add(read.max(frame.body_start))..range.end;
+                self.leaf("data.(rest)", rest, 1, SpanValue::Unreadable("the rest of the record is unreadable"));
+            }
+            Err(_) => {
+                let rest = range.start.saturating_add(frame.body_start)..range.end;
+                self.leaf("data", rest, 1, SpanValue::Unreadable("unknown type or version"));
+            }
+        }
+    }
+
+    fn leftover(&mut self, span: Range<usize>) {
+        self.leaf("(leftover)", span, 1, SpanValue::Unreadable("left over after the record"));
+    }
+
+    /// Adds the fields decoded before the error. Returns the position in the value where they end.
+    fn add_fields_before_error(&mut self, value: &'a [u8], start: usize) -> usize {
+        let mut seen = FieldSpans::default();
+        let _ = super::read_with(value, &mut seen);
+        let mut end = 0;
+        for (name, span) in seen.complete {
+            if span.start < end {
+                continue;
+            }
+            // The bytes between fields: list counts, struct presence bytes and tags.
+            if end > 0 {
+                self.leaf("data.(mark)", shift(end..span.start, start), 1, SpanValue::None);
+            }
+            end = span.end;
+            let mut name = name.to_owned();
+            if let Some(first) = name.get_mut(..1) {
+                first.make_ascii_lowercase();
+            }
+            self.leaf(&format!("data.{name}"), shift(span, start), 1, SpanValue::None);
+        }
+        end
+    }
+
+    fn body(&mut self, data: &Struct<'a>, start: usize) {
+        self.structure("data", data, data.span(), start, 1);
+    }
+
+    /// Adds a struct's fields and the bytes between them. All spans are relative to the value, which begins at `start`
+    /// in the record.
+    fn structure(&mut self, path: &str, data: &Struct<'a>, span: Range<usize>, start: usize, depth: usize) {
+        let mut parts = Vec::new();
+        for view in data.fields() {
+            if let (Field::Present(value), Some(range)) = (view.value, view.span) {
+                let name = format!("{path}.{}", view.field.json_name);
+                parts.push((range, name, value, Some((*data, view.index))));
+            }
+        }
+        data.unknown_tags(&mut |tag, range| {
+            let bytes = Value::Bytes(data.bytes(range.clone()));
+            parts.push((range, format!("{path}.(unknown tag {tag})"), bytes, None));
+        });
+        parts.sort_by_key(|part| part.0.start);
+        let tags_start = data.tags_start();
+        let mut position = span.start;
+        for (part, name, value, field) in parts {
+            self.add_gap(path, position..part.start, tags_start, start, depth);
+            position = part.end;
+            self.value(name, part, value, field, start, depth);
+        }
+        self.add_gap(path, position..span.end, tags_start, start, depth);
+    }
+
+    fn add_gap(&mut self, path: &str, span: Range<usize>, tags_start: usize, start: usize, depth: usize) {
+        let label = if span.start >= tags_start { "(tags)" } else { "(present)" };
+        self.leaf(&format!("{path}.{label}"), shift(span, start), depth, SpanValue::None);
+    }
+
+    fn value(
+        &mut self,
+        path: String,
+        span: Range<usize>,
+        value: Value<'a>,
+        field: Option<(Struct<'a>, usize)>,
+        start: usize,
+        depth: usize,
+    ) {
+        let has_children = match value {
+            Value::Struct(_) => true,
+            Value::Array(list) => !list.is_empty(),
+            _ => false,
+        };
+        if !span.is_empty() {
+            self.pieces.push(LabeledSpan {
+                path: path.clone(),
+                span: shift(span.clone(), start),
+                depth,
+                meaning: SpanValue::Value(value),
+                field,
+                has_children,
+            });
+        }
+        let depth = depth.saturating_add(1);
+        match value {
+            Value::Struct(inner) => self.structure(&path, &inner, span, start, depth),
+            Value::Array(list) if has_children => self.list(&path, &list, span, field, start, depth),
+            _ => {}
+        }
+    }
+
+    fn list(
+        &mut self,
+        path: &str,
+        list: &List<'a>,
+        span: Range<usize>,
+        field: Option<(Struct<'a>, usize)>,
+        start: usize,
+        depth: usize,
+    ) {
+        let mut position = span.start;
+        for (n, (item, part)) in list.iter().enumerate() {
+            if position < part.start {
+                let count = SpanValue::Number(i64::try_from(list.len()).unwrap_or(i64::MAX));
+                self.leaf(&format!("{path}.(count)"), shift(position..part.start, start), depth, count);
+            }
+            position = part.end;
+            self.value(format!("{path}[{n}]"), part, item, field, start, depth);
+        }
+        self.leaf(&format!("{path}.(rest)"), shift(position..span.end, start), depth, SpanValue::None);
+    }
+}
+
+fn shift(span: Range<usize>, by: usize) -> Range<usize> {
+    span.start.saturating_add(by)..span.end.saturating_add(by)
+}
+
+/// The fields read so far. A completed field replaces the fields nested in it.
+#[derive(Default)]
+struct FieldSpans {
+    complete: Vec<(&'static str, Range<usize>)>,
+}
+
+impl SpanSink for FieldSpans {
+    fn field(&mut self, name: &'static str, start: usize, end: usize) {
+        while self.complete.last().is_some_and(|(_, inner)| inner.start >= start) {
+            self.complete.pop();
+        }
+        self.complete.push((name, start..end));
+    }
+
+    fn unknown_tag(&mut self, _: u32, _: usize, _: usize) {}
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A TopicRecord of a name and an id: length, attributes, deltas, no key, a value of 24 bytes.
+    fn topic() -> Vec<u8> {
+        let mut value = vec![1, 2, 0, 4, b'o', b'n', b'e'];
+        value.extend([7; 16]);
+        value.push(0);
+        let mut record = vec![0, 0, 4, 1, 48];
+        record.extend(value);
+        record.push(0);
+        record.insert(0, 60);
+        record
+    }
+
+    fn paths(pieces: &[LabeledSpan<'_>]) -> Vec<(String, Range<usize>)> {
+        pieces.iter().map(|p| (p.path.clone(), p.span.clone())).collect()
+    }
+
+    #[test]
+    fn every_byte_of_topic_record_is_labeled() {
+        let record = topic();
+        let entry = |path: &str, span| (path.to_owned(), span);
+        assert_eq!(
+            paths(&label_bytes(&record, false, Schemas::builtin())),
+            [
+                entry("length", 0..1),
+                entry("attributes", 1..2),
+                entry("timestampDelta", 2..3),
+                entry("offsetDelta", 3..4),
+                entry("keyLength", 4..5),
+                entry("valueLength", 5..6),
+                entry("value.frameVersion", 6..7),
+                entry("value.apiKey", 7..8),
+                entry("value.version", 8..9),
+                entry("data.name", 9..13),
+                entry("data.topicId", 13..29),
+                entry("data.(tags)", 29..30),
+                entry("headerCount", 30..31),
+            ]
+        );
+    }
+
+    #[test]
+    fn fields_before_decode_error_are_labeled() {
+        let mut record = topic();
+        // The value ends inside the id.
+        record.truncate(20);
+        record.push(0);
+        record[0] = 40;
+        record[5] = 28;
+        let found = label_bytes(&record, false, Schemas::builtin());
+        let tail: Vec<_> = paths(&found).split_off(9);
+        assert_eq!(
+            tail,
+            [("data.name".to_owned(), 9..13), ("data.(rest)".to_owned(), 13..20), ("headerCount".to_owned(), 20..21),]
+        );
+    }
+
+    #[test]
+    fn invalid_frames_are_covered_without_gaps() {
+        for bytes in [&[][..], &[0xff], &[8, 0, 0], &[0xff; 40]] {
+            let found = label_bytes(bytes, false, Schemas::builtin());
+            let end = found.iter().fold(0, |position, piece| {
+                assert_eq!(piece.span.start, position, "{found:?}");
+                piece.span.end
+            });
+            assert_eq!(end, bytes.len(), "{found:?}");
+        }
+    }
+}

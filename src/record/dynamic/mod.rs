@@ -1,0 +1,384 @@
+//! Schema-driven decoding of any record, field by field.
+//!
+//! Decoding walks the record once to validate it and find its end. Values are then read in place on each access, so
+//! memory use never depends on counts in the input.
+
+pub(crate) mod lenient;
+mod reader;
+pub(crate) mod reencode;
+
+pub(super) use reader::Strictness;
+
+use super::control::{ControlRecordError, control_schema_version, control_type};
+use super::frame::{Frame, FrameError};
+use super::owned::{Fields, OwnedValue};
+use super::value::{Field, Text};
+use crate::base::bytes::{Cursor, CursorError};
+use crate::base::ids::Uuid;
+use crate::record::schema::{self, Default, Record, Schemas, Type};
+use reader::{Reader, TaggedField};
+use std::ops::Range;
+
+/// A metadata record and the bytes after it.
+#[derive(Clone, Copy, Debug)]
+pub struct DynamicRecord<'a> {
+    /// The frame it came in.
+    pub frame: Frame<'a>,
+    pub schema: &'a Record,
+    pub data: Struct<'a>,
+    /// Trailing bytes. Kafka rejects a record that has any.
+    pub leftover: &'a [u8],
+}
+
+/// Why a value cannot be read by schema.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum DecodeError<'a> {
+    /// The value has no frame.
+    Frame(FrameError),
+    /// No record has this apiKey.
+    UnknownType(Frame<'a>),
+    /// The record is known, but not at a version this high.
+    UnknownVersion(Frame<'a>),
+    /// The body is malformed for its type and version. Positions are relative to the start of the value.
+    Body(Frame<'a>, CursorError),
+}
+
+/// A control record that has a schema.
+#[derive(Clone, Copy, Debug)]
+pub struct DynamicControlRecord<'a> {
+    pub schema: &'a Record,
+    pub data: Struct<'a>,
+    /// Trailing bytes, which Kafka ignores.
+    pub leftover: &'a [u8],
+}
+
+/// Reads the value of a metadata record by schema. A null value is read as an empty one.
+///
+/// # Errors
+/// [`DecodeError`] says at which stage decoding failed.
+pub fn decode<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<DynamicRecord<'a>, DecodeError<'a>> {
+    let frame = Frame::parse(value).map_err(DecodeError::Frame)?;
+    let Some(schema) = schemas.metadata_for_version(frame.api_key, frame.version) else {
+        return Err(match schemas.metadata(frame.api_key) {
+            Some(_) => DecodeError::UnknownVersion(frame),
+            None => DecodeError::UnknownType(frame),
+        });
+    };
+    decode_body(schema, frame, value, Strictness::Strict)
+}
+
+pub(super) fn decode_body<'a>(
+    schema: &'a Record,
+    frame: Frame<'a>,
+    value: &'a [u8],
+    rules: Strictness,
+) -> Result<DynamicRecord<'a>, DecodeError<'a>> {
+    let mut cursor = Cursor::at(value, frame.body_start);
+    let data = Reader::new(schema, frame.version, rules)
+        .read_struct(&schema.layout, &mut cursor, value)
+        .map_err(|error| DecodeError::Body(frame, error))?;
+    Ok(DynamicRecord { frame, schema, data, leftover: cursor.rest() })
+}
+
+/// Reads a control record by schema; `None` for a type that has none.
+///
+/// # Errors
+/// When the key or the value cannot be read.
+pub fn decode_control<'a>(
+    schemas: &'a Schemas,
+    key: &[u8],
+    value: &'a [u8],
+) -> Result<Option<DynamicControlRecord<'a>>, ControlRecordError> {
+    let type_id = control_type(key)?;
+    let Some(schema) = schemas.control(type_id) else {
+        return Ok(None);
+    };
+    let version = control_schema_version(type_id, value);
+    let mut cursor = Cursor::new(value);
+    let data = Reader::new(schema, version, Strictness::Strict)
+        .read_struct(&schema.layout, &mut cursor, value)
+        .map_err(|error| ControlRecordError::Value { type_id, error })?;
+    Ok(Some(DynamicControlRecord { schema, data, leftover: cursor.rest() }))
+}
+
+/// A value of a field or list item.
+#[derive(Clone, Copy, Debug)]
+pub enum Value<'a> {
+    /// Null, also an absent nested struct.
+    Null,
+    Bool(bool),
+    /// A signed integer of any width.
+    Int(i64),
+    /// An unsigned 16-bit integer.
+    Uint16(u16),
+    Float(f64),
+    Uuid(Uuid),
+    Text(Text<'a>),
+    Bytes(&'a [u8]),
+    Array(List<'a>),
+    /// A nested struct.
+    Struct(Struct<'a>),
+}
+
+/// A field of a [`Struct`].
+#[derive(Clone, Debug)]
+pub struct FieldView<'a> {
+    /// Its index in the schema's fields.
+    pub index: usize,
+    pub field: &'a schema::Field,
+    /// Its value and whether the record holds it.
+    pub value: Field<Value<'a>>,
+    /// The field's byte range in the record value, if present.
+    pub span: Option<Range<usize>>,
+}
+
+/// A record or nested struct, read in place.
+#[derive(Clone, Copy, Debug)]
+pub struct Struct<'a> {
+    layout: &'a schema::Struct,
+    reader: Reader,
+    value: &'a [u8],
+    start: usize,
+    tags_start: usize,
+    end: usize,
+}
+
+/// The start position of each tagged field's value, indexed by tag; 0 if absent.
+#[derive(Clone, Copy, Debug, Default)]
+struct TagPositions([usize; 32]);
+
+impl TagPositions {
+    fn start(&self, field: &schema::Field) -> Option<usize> {
+        self.0.get(field.tag? as usize).copied().filter(|start| *start > 0)
+    }
+}
+
+/// A list, read in place.
+#[derive(Clone, Copy, Debug)]
+pub struct List<'a> {
+    item: &'a Type,
+    reader: Reader,
+    value: &'a [u8],
+    start: usize,
+    len: u32,
+}
+
+impl<'a> Struct<'a> {
+    /// The name of its schema: of the record, or of the nested struct.
+    pub fn name(&self) -> &'a str {
+        &self.layout.name
+    }
+
+    pub fn layout(&self) -> &'a schema::Struct {
+        self.layout
+    }
+
+    /// The schema version used for decoding.
+    pub fn version(&self) -> i16 {
+        self.reader.version
+    }
+
+    /// The byte range in the record value.
+    pub fn span(&self) -> Range<usize> {
+        self.start..self.end
+    }
+
+    /// The position of the tagged field count in the record value.
+    pub(super) fn tags_start(&self) -> usize {
+        self.tags_start
+    }
+
+    /// Every field of the schema in schema order, absent ones too.
+    pub fn fields(&self) -> impl Iterator<Item = FieldView<'a>> + use<'a> {
+        let this = *self;
+        let tags = self.tags();
+        let mut cursor = Cursor::at(self.value, self.start);
+        this.layout.fields.iter().enumerate().map_while(move |(index, field)| {
+            let mut tagged;
+            let source = if !field.versions.contains(this.reader.version) {
+                return Some(FieldView { index, field, value: Field::NotInVersion(default_value(field)), span: None });
+            } else if !field.is_tagged(this.reader.version) {
+                &mut cursor
+            } else if let Some(start) = tags.start(field) {
+                tagged = Cursor::at(this.value, start);
+                &mut tagged
+            } else {
+                return Some(FieldView { index, field, value: Field::Default(default_value(field)), span: None });
+            };
+            let start = source.position();
+            let value = this.reader.read_field(field, source, this.value).ok()?;
+            Some(FieldView { index, field, value: Field::Present(value), span: Some(start..source.position()) })
+        })
+    }
+
+    /// Whether the record has tagged fields, known or not.
+    fn has_tags(&self) -> bool {
+        self.value.get(self.tags_start) != Some(&0)
+    }
+
+    /// A bit for the tag of each known tagged field that the record holds.
+    pub fn known_tags(&self) -> u32 {
+        self.tags().0.iter().rev().fold(0, |bits, start| bits << 1 | u32::from(*start > 0))
+    }
+
+    /// A field by its schema name.
+    pub fn get(&self, name: &str) -> Option<FieldView<'a>> {
+        self.fields().find(|f| f.field.name == name)
+    }
+
+    /// Locates the known tagged fields. If a tag is repeated, the last one wins.
+    fn tags(&self) -> TagPositions {
+        let mut tags = TagPositions::default();
+        if self.has_tags() {
+            self.walk_tags(&mut |tag| {
+                if tag.is_known
+                    && let Some(start) = tags.0.get_mut(tag.tag as usize)
+                {
+                    *start = tag.span.start;
+                }
+            });
+        }
+        tags
+    }
+
+    /// Counts unknown tagged fields, including those in nested structs.
+    pub fn count_unknown_tags(&self) -> u32 {
+        let mut count = 0u32;
+        self.unknown_tags(&mut |_, _| count = count.saturating_add(1));
+        for view in self.fields() {
+            match view.value {
+                Field::Present(Value::Struct(inner)) => {
+                    count = count.saturating_add(inner.count_unknown_tags());
+                }
+                Field::Present(Value::Array(list)) => {
+                    for (item, _) in list.iter() {
+                        // Only lists of structs can hold any.
+                        let Value::Struct(inner) = item else { break };
+                        count = count.saturating_add(inner.count_unknown_tags());
+                    }
+                }
+                _ => {}
+            }
+        }
+        count
+    }
+
+    /// Calls `visit` with the tag and byte range (in the record value) of each unknown tagged field.
+    pub fn unknown_tags(&self, visit: &mut dyn FnMut(u32, Range<usize>)) {
+        self.walk_tags(&mut |tag| {
+            if !tag.is_known {
+                visit(tag.tag, tag.span);
+            }
+        });
+    }
+
+    fn walk_tags(&self, visit: &mut dyn FnMut(TaggedField)) {
+        let mut cursor = Cursor::at(self.value, self.tags_start);
+        let read = self.reader.read_tags(self.layout, &mut cursor, self.value, false, visit);
+        debug_assert!(read.is_ok(), "the section was walked when the struct was read");
+    }
+
+    /// The bytes of a span.
+    pub fn bytes(&self, span: Range<usize>) -> &'a [u8] {
+        self.value.get(span).unwrap_or_default()
+    }
+}
+
+/// The value of an absent field.
+pub fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
+    match (&field.default, &field.kind) {
+        (Default::Null, _) | (_, Type::Struct(_)) => Value::Null,
+        (Default::Text(text), _) => Value::Text(Text::new(text.as_bytes())),
+        (Default::Id(id), _) => Value::Uuid(*id),
+        (Default::Int(n), Type::Bool) => Value::Bool(*n != 0),
+        (Default::Int(n), Type::Uint16) => Value::Uint16(u16::try_from(*n).unwrap_or_default()),
+        (Default::Int(n), _) => Value::Int(*n),
+        (Default::Float(n), _) => Value::Float(*n),
+        (Default::Zero, Type::Bool) => Value::Bool(false),
+        (Default::Zero, Type::Uint16) => Value::Uint16(0),
+        (Default::Zero, Type::Float64) => Value::Float(0.0),
+        (Default::Zero, Type::Uuid) => Value::Uuid(Uuid::ZERO),
+        (Default::Zero, Type::String) => Value::Text(Text::default()),
+        (Default::Zero, Type::Bytes) => Value::Bytes(&[]),
+        (Default::Zero, Type::Array(item)) => {
+            let reader = Reader { version: 0, highest_version: 0, strictness: Strictness::Strict };
+            Value::Array(List { item, reader, value: &[], start: 0, len: 0 })
+        }
+        (Default::Zero, _) => Value::Int(0),
+    }
+}
+
+impl FieldView<'_> {
+    /// Whether its value is the schema default.
+    pub fn is_default(&self) -> bool {
+        is_default(self.field, self.value.value())
+    }
+}
+
+/// Whether a value equals the field's default.
+fn is_default(field: &schema::Field, value: Value<'_>) -> bool {
+    match (value, default_value(field)) {
+        (Value::Null, Value::Null) => true,
+        (Value::Bool(a), Value::Bool(b)) => a == b,
+        (Value::Int(a), Value::Int(b)) => a == b,
+        (Value::Uint16(a), Value::Uint16(b)) => a == b,
+        (Value::Float(a), Value::Float(b)) => a == b,
+        (Value::Uuid(a), Value::Uuid(b)) => a == b,
+        (Value::Text(a), Value::Text(b)) => a == b,
+        (Value::Bytes(a), Value::Bytes(b)) => a == b,
+        (Value::Array(a), Value::Array(b)) => a.is_empty() && b.is_empty(),
+        _ => false,
+    }
+}
+
+impl<'a> List<'a> {
+    pub fn len(&self) -> usize {
+        self.len as usize
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.len == 0
+    }
+
+    /// The items in order, with their byte ranges in the record value.
+    pub fn iter(&self) -> impl Iterator<Item = (Value<'a>, Range<usize>)> + use<'a> {
+        let this = *self;
+        let mut cursor = Cursor::at(self.value, self.start);
+        (0..self.len).map_while(move |_| {
+            let start = cursor.position();
+            let value = this.reader.read_item(this.item, &mut cursor, this.value).ok()?;
+            Some((value, start..cursor.position()))
+        })
+    }
+}
+
+impl From<Value<'_>> for OwnedValue {
+    fn from(value: Value<'_>) -> Self {
+        match value {
+            Value::Null => Self::Null,
+            Value::Bool(b) => Self::Bool(b),
+            Value::Int(n) => Self::Int(n),
+            Value::Uint16(n) => Self::Int(n.into()),
+            Value::Float(n) => Self::Float(n),
+            Value::Uuid(id) => Self::Uuid(id),
+            Value::Text(text) => Self::Text(text.bytes().to_vec()),
+            Value::Bytes(bytes) => bytes.into(),
+            Value::Array(list) => Self::List(list.iter().map(|(item, _)| item.into()).collect()),
+            Value::Struct(inner) => Self::Struct(Fields::from(inner)),
+        }
+    }
+}
+
+impl From<Struct<'_>> for Fields {
+    /// The fields that the record holds, and its unknown tags.
+    fn from(record: Struct<'_>) -> Self {
+        let mut fields = Self::default();
+        for view in record.fields() {
+            if let Field::Present(value) = view.value {
+                fields.put(&view.field.name, value.into());
+            }
+        }
+        record.unknown_tags(&mut |tag, span| fields.tags.push((tag, record.bytes(span).to_vec())));
+        fields
+    }
+}

@@ -1,0 +1,352 @@
+//! Builds and validates record schemas from their notation, so that later code can trust them. The input is untrusted,
+//! so its depth, size and field count are limited.
+
+use super::notation::{self, Document, NotationError, NotationResult, RawField, RawRecord, RawStruct, Token};
+use super::{Default, Field, Record, Struct, Type, Versions, kafka_name};
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::ids::Uuid;
+use std::sync::Arc;
+
+/// Structs may be nested this deep. Kafka's deepest is three.
+const MAX_DEPTH: usize = 8;
+/// The maximum number of fields in a record, counting nested structs each time they are used.
+const MAX_FIELDS: usize = 4096;
+/// The maximum input size in bytes. Kafka's largest record schema has 3,000.
+pub(super) const MAX_SCHEMA_BYTES: usize = 1 << 20;
+
+/// The contents of a schema file.
+#[derive(Debug)]
+pub enum SchemaFile {
+    /// Record schemas, by key.
+    Records(Vec<Arc<Record>>),
+    /// Other JSON, with a description of it.
+    Other(String),
+}
+
+/// Reads record schemas from a text in the notation of Kafka's message generator: one record as an object, `//`
+/// comments allowed, or several in a list. JSON that is not a metadata record schema is reported as such.
+///
+/// # Errors
+/// [`ErrorKind::Schema`] with line, record and field when the text is not JSON, has a key or a type that is unknown, or
+/// contradicts itself.
+// Kafka: MessageGenerator, MessageSpec, StructSpec, FieldSpec, FieldType.
+pub fn load(text: &str) -> Result<SchemaFile> {
+    load_text(text).map_err(|error| {
+        let before = text.as_bytes().get(..error.position).unwrap_or(text.as_bytes());
+        let line = before.iter().filter(|b| **b == b'\n').count().saturating_add(1);
+        let message = format!("line {line}: {}", error.message);
+        Error::new(ErrorKind::Schema(message), Location::default())
+    })
+}
+
+fn load_text(text: &str) -> NotationResult<SchemaFile> {
+    if text.len() > MAX_SCHEMA_BYTES {
+        let message = format!("{} bytes exceed the limit of {MAX_SCHEMA_BYTES}", text.len());
+        return Err(NotationError::new(0, message));
+    }
+    let raw = match notation::parse(text)? {
+        Document::Records(raw) => raw,
+        Document::Other(message) => return Ok(SchemaFile::Other(message)),
+    };
+    let mut records: Vec<Arc<Record>> = Vec::with_capacity(raw.len());
+    for raw in raw {
+        let position = raw.name.position;
+        let Some(record) = record(raw)? else { continue };
+        if let Some(other) = records.iter().find(|other| other.key == record.key) {
+            let message = format!("{} and {} share a key", other.name(), record.name());
+            return Err(NotationError::new(position, message));
+        }
+        records.push(Arc::new(record));
+    }
+    records.sort_by_key(|r| r.key);
+    Ok(SchemaFile::Records(records))
+}
+
+/// Builds a record schema. Returns `None` if it has no valid versions left.
+fn record(raw: RawRecord) -> NotationResult<Option<Record>> {
+    let RawRecord { name, api_key, valid_versions, .. } = &raw;
+    let versions = parse_versions(valid_versions, &name.text)?;
+    if versions.is_empty() {
+        return Ok(None);
+    }
+    if versions.highest() == i16::MAX || *api_key < 0 {
+        let message = format!("{} needs a key and a closed range of versions", name.text);
+        return Err(NotationError::new(valid_versions.position, message));
+    }
+    let flexible = &raw.flexible_versions;
+    if !parse_versions(flexible, &name.text)?.covers(&versions) {
+        let message = format!("{} has versions that are not flexible", name.text);
+        return Err(NotationError::new(flexible.position, message));
+    }
+    let mut builder =
+        LayoutBuilder { common: &raw.common_structs, remaining_fields: MAX_FIELDS, record_versions: versions };
+    let layout = builder.layout(name, &name.text, &raw.fields, 0)?;
+    Ok(Some(Record { key: *api_key, versions, kafka_name: kafka_name(&layout.name), layout }))
+}
+
+/// Makes the structs of one record.
+struct LayoutBuilder<'r> {
+    common: &'r [RawStruct],
+    /// The remaining field budget.
+    remaining_fields: usize,
+    record_versions: Versions,
+}
+
+impl LayoutBuilder<'_> {
+    fn layout(&mut self, name: &Token, path: &str, raw: &[RawField], depth: usize) -> NotationResult<Struct> {
+        check_name(name, path)?;
+        if depth > MAX_DEPTH {
+            let message = format!("{path} is nested deeper than {MAX_DEPTH}, or in itself");
+            return Err(NotationError::new(name.position, message));
+        }
+        let mut fields: Vec<Field> = Vec::new();
+        for raw in raw {
+            let path = format!("{}.{}", name.text, raw.name.text);
+            self.remaining_fields = self.remaining_fields.checked_sub(1).ok_or_else(|| {
+                let message = format!("more than {MAX_FIELDS} fields, including nested ones");
+                NotationError::new(raw.name.position, message)
+            })?;
+            let Some(field) = self.field(raw, &path, depth)? else {
+                continue;
+            };
+            if fields.iter().any(|f| f.json_name == field.json_name) {
+                return Err(NotationError::new(raw.name.position, format!("{path} is defined twice")));
+            }
+            fields.push(field);
+        }
+        let mut tags: Vec<_> = fields.iter().filter_map(|f| f.tag).collect();
+        tags.sort_unstable();
+        // Kafka: StructSpec. It sets no limit; we do, because each extra tag slows down reading hostile input.
+        if tags.iter().zip(0..).any(|(&tag, wanted)| tag != wanted) || tags.len() > 32 {
+            let message = format!("the tags of {} are not 0, 1, 2 and so on, 32 at most", name.text);
+            return Err(NotationError::new(name.position, message));
+        }
+        let name = name.text.clone();
+        Ok(Struct { name, fields })
+    }
+
+    /// Builds a field. Returns `None` if no version of the record has it.
+    fn field(&mut self, raw: &RawField, path: &str, depth: usize) -> NotationResult<Option<Field>> {
+        check_name(&raw.name, path)?;
+        let optional = |token: &Option<Token>| match token {
+            Some(token) => parse_versions(token, path),
+            None => Ok(Versions::NONE),
+        };
+        let versions = parse_versions(&raw.versions, path)?;
+        let nullable = optional(&raw.nullable)?.intersect(&versions);
+        let tagged = optional(&raw.tagged)?;
+        let valid_versions_of_field = versions.intersect(&self.record_versions);
+        let error = |message: &str| Err(NotationError::new(raw.name.position, format!("{path} {message}")));
+        if tagged.is_empty() == raw.tag.is_some() {
+            return error("needs both a tag and tagged versions, or none");
+        }
+        if !versions.covers(&tagged) {
+            return error("is tagged in versions without it");
+        }
+        if let Some(token) = &raw.flexible
+            && !parse_versions(token, path)?.covers(&valid_versions_of_field)
+        {
+            return error("has versions that are not flexible");
+        }
+        let kind = self.kind(&raw.kind, &raw.kind.text, &raw.fields, path, depth)?;
+        let may_be_null = matches!(kind, Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_));
+        if !nullable.is_empty() && !may_be_null {
+            return error("cannot be nullable");
+        }
+        let default = match &raw.default {
+            Some(token) => parse_default(token, &kind, path)?,
+            None => Default::Zero,
+        };
+        if default == Default::Null && nullable.is_empty() {
+            return error("has the default null and is not nullable");
+        }
+        if valid_versions_of_field.is_empty() {
+            return Ok(None);
+        }
+        let mut chars = raw.name.text.chars();
+        let json_name: String = chars.next().map(|c| c.to_ascii_lowercase()).into_iter().chain(chars).collect();
+        Ok(Some(Field {
+            name: raw.name.text.clone(),
+            json_key: format!(",\"{json_name}\":"),
+            json_name,
+            kind,
+            versions,
+            nullable,
+            tagged,
+            tag: raw.tag,
+            default,
+            entity: raw.entity.clone(),
+            map_key: raw.map_key,
+        }))
+    }
+
+    fn kind(
+        &mut self,
+        token: &Token,
+        text: &str,
+        fields: &[RawField],
+        path: &str,
+        depth: usize,
+    ) -> NotationResult<Type> {
+        let error = |message: String| Err(NotationError::new(token.position, format!("{path} {message}")));
+        if let Some(item) = text.strip_prefix("[]") {
+            if item.starts_with("[]") {
+                return error("is a list of lists".to_owned());
+            }
+            let item = self.kind(token, item, fields, path, depth)?;
+            return Ok(Type::Array(Box::new(item)));
+        }
+        let simple = match text {
+            "bool" => Type::Bool,
+            "int8" => Type::Int8,
+            "int16" => Type::Int16,
+            "uint16" => Type::Uint16,
+            "int32" => Type::Int32,
+            "uint32" => Type::Uint32,
+            "int64" => Type::Int64,
+            "float64" => Type::Float64,
+            "uuid" => Type::Uuid,
+            "string" => Type::String,
+            // For decoding purposes, embedded records are just length-prefixed bytes.
+            "bytes" | "records" => Type::Bytes,
+            name if name.starts_with(|c: char| c.is_ascii_uppercase()) => {
+                let (common, position) = (self.common, token.position);
+                let shared = common.iter().find(|common| common.name.text == name);
+                let fields = match (shared, fields) {
+                    (Some(_), [_, ..]) => {
+                        return error(format!("has fields of its own, and {name} is a common struct"));
+                    }
+                    (Some(shared), []) => &shared.fields,
+                    (None, []) => {
+                        return error(format!("has the type {name:?}, which is not defined"));
+                    }
+                    (None, fields) => fields,
+                };
+                let text = name.to_owned();
+                let nested = self.layout(&Token { position, text }, path, fields, depth.saturating_add(1))?;
+                return Ok(Type::Struct(Arc::new(nested)));
+            }
+            _ => return error(format!("has the type {text:?}")),
+        };
+        if fields.is_empty() { Ok(simple) } else { error("is not a struct, but has fields".to_owned()) }
+    }
+}
+
+fn check_name(name: &Token, path: &str) -> NotationResult<()> {
+    let chars = name.text.bytes().all(|b| b.is_ascii_alphanumeric());
+    if chars && name.text.starts_with(|c: char| c.is_ascii_alphabetic()) {
+        Ok(())
+    } else {
+        Err(NotationError::new(name.position, format!("{path:?} is not the name of a record or field")))
+    }
+}
+
+fn parse_versions(token: &Token, path: &str) -> NotationResult<Versions> {
+    let text = token.text.as_str();
+    let number = |text: &str| text.parse::<i16>().ok().filter(|&n| n >= 0);
+    let range = if text == "none" {
+        Some(Versions::NONE)
+    } else if let Some(low) = text.strip_suffix('+') {
+        number(low).map(|low| Versions { low, high: i16::MAX })
+    } else if let Some((low, high)) = text.split_once('-') {
+        number(low).zip(number(high)).filter(|(l, h)| l <= h).map(|(low, high)| Versions { low, high })
+    } else {
+        number(text).map(|only| Versions { low: only, high: only })
+    };
+    range.ok_or_else(|| NotationError::new(token.position, format!("{path} has the versions {text:?}")))
+}
+
+// Kafka: FieldSpec.fieldDefault. An empty string means the type's zero value.
+fn parse_default(token: &Token, kind: &Type, path: &str) -> NotationResult<Default> {
+    let number = |text: &str, low: i64, high: i64| {
+        let parsed = match text.strip_prefix("0x") {
+            Some(digits) => i64::from_str_radix(digits, 16),
+            None => text.parse::<i64>(),
+        };
+        parsed.ok().filter(|n| (low..=high).contains(n)).map(|n| match n {
+            0 => Default::Zero,
+            n => Default::Int(n),
+        })
+    };
+    let parsed = match (token.text.as_str(), kind) {
+        ("", _) => Some(Default::Zero),
+        ("null", Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_)) => Some(Default::Null),
+        (text, Type::String) => Some(Default::Text(text.into())),
+        ("false", Type::Bool) => Some(Default::Zero),
+        ("true", Type::Bool) => Some(Default::Int(1)),
+        (t, Type::Int8) => number(t, i8::MIN.into(), i8::MAX.into()),
+        (t, Type::Int16) => number(t, i16::MIN.into(), i16::MAX.into()),
+        (t, Type::Uint16) => number(t, 0, u16::MAX.into()),
+        (t, Type::Int32) => number(t, i32::MIN.into(), i32::MAX.into()),
+        (t, Type::Uint32) => number(t, 0, u32::MAX.into()),
+        (t, Type::Int64) => number(t, i64::MIN, i64::MAX),
+        (t, Type::Float64) => t.parse().ok().map(|n: f64| match n {
+            0.0 => Default::Zero,
+            n => Default::Float(n),
+        }),
+        (t, Type::Uuid) => t.parse().ok().map(|id: Uuid| match id {
+            Uuid::ZERO => Default::Zero,
+            id => Default::Id(id),
+        }),
+        _ => None,
+    };
+    parsed.ok_or_else(|| {
+        let message = format!("{path} has the default {:?}", token.text);
+        NotationError::new(token.position, message)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn records(text: &str) -> Result<Vec<Arc<Record>>> {
+        match load(text)? {
+            SchemaFile::Records(records) => Ok(records),
+            SchemaFile::Other(message) => panic!("{message}"),
+        }
+    }
+
+    fn one_field(field: &str) -> Result<Vec<Arc<Record>>> {
+        records(&format!(
+            r#"[{{"apiKey":1,"name":"OneRecord","validVersions":"0-2","flexibleVersions":"0+",
+                "fields":[{field}]}}]"#
+        ))
+    }
+
+    #[test]
+    fn invalid_fields_are_rejected_by_name() {
+        for (field, expected) in [
+            (r#"{"name":"A","type":"int32","versions":"0+","abuot":"x"}"#, "key \"abuot\""),
+            (r#"{"name":"A","type":"int33","versions":"0+"}"#, "OneRecord.A has the type \"int33\""),
+            (r#"{"name":"A","type":"Other","versions":"0+"}"#, "OneRecord.A has the type \"Other\""),
+            (r#"{"name":"A","type":"[][]int8","versions":"0+"}"#, "a list of lists"),
+            (r#"{"name":"A","type":"int8","versions":"2-1"}"#, "the versions \"2-1\""),
+            (r#"{"name":"A","type":"int8","versions":"0+","tag":0}"#, "both a tag and"),
+            (r#"{"name":"A","type":"int8","versions":"1+","taggedVersions":"0+","tag":0}"#, "versions without it"),
+            (r#"{"name":"A","type":"int8","versions":"0+","taggedVersions":"0+","tag":1}"#, "the tags of OneRecord"),
+            (r#"{"name":"A","type":"int8","versions":"0+","nullableVersions":"0+"}"#, "cannot be nullable"),
+            (r#"{"name":"A","type":"int8","versions":"0+","default":"200"}"#, "default \"200\""),
+            (r#"{"name":"A","type":"string","versions":"0+","default":"null"}"#, "not nullable"),
+            (r#"{"name":"a b","type":"int8","versions":"0+"}"#, "is not the name of"),
+            (
+                r#"{"name":"A","type":"int8","versions":"0+"},
+                   {"name":"A","type":"int8","versions":"0+"}"#,
+                "twice",
+            ),
+        ] {
+            let error = one_field(field).expect_err(field).to_string();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
+
+    #[test]
+    fn nesting_is_bounded() {
+        let mut field = r#"{"name":"A","type":"int8","versions":"0+"}"#.to_owned();
+        for _ in 0..10 {
+            field = format!(r#"{{"name":"A","type":"[]B","versions":"0+","fields":[{field}]}}"#);
+        }
+        let error = one_field(&field).expect_err("ten deep").to_string();
+        assert!(error.contains("nested deeper than 8"), "{error}");
+    }
+}

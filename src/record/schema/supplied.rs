@@ -1,0 +1,195 @@
+//! User-supplied schemas from files or a Kafka jar, and what they add to the built-in ones.
+
+use super::load::MAX_SCHEMA_BYTES;
+use super::{Record, SchemaFile, Schemas, load};
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::source::{ArchiveCache, Files, LoadOptions, RetainPolicy};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// The maximum number of files in a schema directory.
+const MAX_FILES: usize = 4096;
+
+/// The directory of kafka-metadata-VERSION.jar with the record schemas.
+const JAR_SCHEMA_DIR: &str = "common/metadata";
+
+/// The decompression limit for a small jar, in bytes.
+const MAX_EXPANDED_BYTES: u64 = 64 << 20;
+
+/// The result of loading user-supplied schemas.
+#[derive(Clone, Debug)]
+pub struct SuppliedSchemas {
+    /// The user-supplied and built-in schemas together.
+    pub schemas: Arc<Schemas>,
+    /// Files that contain no metadata record schema.
+    pub skipped: Vec<SkippedFile>,
+}
+
+/// A file that contains no metadata record schema.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SkippedFile {
+    pub path: PathBuf,
+    /// A description of what it is instead.
+    pub reason: String,
+}
+
+impl SuppliedSchemas {
+    /// Reads schemas of metadata records in the format of Kafka's message generator, from one file, the `.json` files
+    /// of a directory, those in `kafka-metadata-VERSION.jar`, or in that jar of an installation. Other files are
+    /// skipped.
+    ///
+    /// # Errors
+    /// On an I/O error, an invalid schema or a duplicate apiKey, or if no schema is found.
+    pub fn load(path: &Path) -> Result<Self> {
+        let jar = find_metadata_jar(path);
+        let path = jar.as_deref().unwrap_or(path);
+        let files = Files::for_path(
+            path,
+            &ArchiveCache::default(),
+            LoadOptions { map: false },
+            MAX_EXPANDED_BYTES,
+            retain_policy,
+        )?;
+        let in_jar = path.join(JAR_SCHEMA_DIR);
+        let path = if files.archive().is_some() && files.is_dir(&in_jar) { &in_jar } else { path };
+        let is_dir = files.is_dir(path);
+        let paths = if is_dir { list_files(&files, path)? } else { vec![path.to_owned()] };
+        let mut records: Vec<(Arc<Record>, PathBuf)> = Vec::new();
+        let mut skipped = Vec::new();
+        for file in paths {
+            if !is_json(&file) && is_dir {
+                let message = "no .json file".to_owned();
+                skipped.push(SkippedFile { path: file, reason: message });
+                continue;
+            }
+            let found = match load(&text(&files, &file)?) {
+                Ok(SchemaFile::Records(found)) => found,
+                Ok(SchemaFile::Other(message)) => {
+                    skipped.push(SkippedFile { path: file, reason: message });
+                    continue;
+                }
+                Err(error) => return Err(error.with_location(Location::file(file))),
+            };
+            for record in found {
+                if let Some((other, other_file)) = records.iter().find(|(r, _)| r.key == record.key) {
+                    let message = format!(
+                        "{} has apiKey {}, and so has {} in {}",
+                        record.name(),
+                        record.key,
+                        other.name(),
+                        other_file.display()
+                    );
+                    return Err(Error::new(ErrorKind::Schema(message), Location::file(file)));
+                }
+                records.push((record, file.clone()));
+            }
+        }
+        if records.is_empty() {
+            let message = "found no metadata record schema here".to_owned();
+            return Err(Error::new(ErrorKind::Schema(message), Location::file(path)));
+        }
+        let records = records.into_iter().map(|(record, _)| record).collect();
+        Ok(Self { schemas: Arc::new(Schemas::builtin().with_supplied(records)), skipped })
+    }
+}
+
+fn is_json(file: &Path) -> bool {
+    file.extension().is_some_and(|e| e.eq_ignore_ascii_case("json"))
+}
+
+/// Decides whether to keep a file from a stream. A standalone file has an empty name.
+fn retain_policy(file: &Path, _: &[u8]) -> RetainPolicy {
+    if is_json(file) || file == Path::new("") { RetainPolicy::Retain } else { RetainPolicy::Discard }
+}
+
+/// The jar with the schemas in an installation of Kafka, or in its `libs`.
+fn find_metadata_jar(dir: &Path) -> Option<PathBuf> {
+    let newest_jar = |dir: &Path| {
+        let paths = std::fs::read_dir(dir).into_iter().flatten().filter_map(|entry| Some(entry.ok()?.path()));
+        let version = |path: &Path| {
+            let name = path.file_name()?.to_str()?;
+            let version = name.strip_prefix("kafka-metadata-")?.strip_suffix(".jar")?;
+            let other = ["-sources", "-javadoc", "-test"].iter().any(|kind| version.ends_with(kind));
+            (!other).then(|| version.split(['.', '-']).map_while(|part| part.parse().ok()).collect::<Vec<u32>>())
+        };
+        paths.filter_map(|path| Some((version(&path)?, path))).max().map(|(_, path)| path)
+    };
+    newest_jar(dir).or_else(|| newest_jar(&dir.join("libs")))
+}
+
+/// The regular files of a directory, by name.
+fn list_files(files: &Files, dir: &Path) -> Result<Vec<PathBuf>> {
+    let mut paths = files.list(dir).map_err(|e| Error::io(e, dir))?;
+    paths.retain(|path| files.is_file(path));
+    if paths.len() > MAX_FILES {
+        let message = format!("more than {MAX_FILES} files are in this directory");
+        return Err(Error::new(ErrorKind::Schema(message), Location::file(dir)));
+    }
+    paths.sort();
+    Ok(paths)
+}
+
+fn text(files: &Files, path: &Path) -> Result<String> {
+    // Read one byte past the limit, so that an oversized file is detected.
+    let limit = u64::try_from(MAX_SCHEMA_BYTES).unwrap_or(u64::MAX).saturating_add(1);
+    let (bytes, _) = files.head(path, limit).map_err(|e| Error::io(e, path))?;
+    let text = String::from_utf8(bytes).map_err(|_| {
+        let message = "the file is not UTF-8".to_owned();
+        Error::new(ErrorKind::Schema(message), Location::file(path))
+    })?;
+    match text.strip_prefix('\u{feff}') {
+        Some(bare) => Ok(bare.to_owned()),
+        None => Ok(text),
+    }
+}
+
+impl Schemas {
+    /// Returns these schemas plus the `given` metadata schemas, which take precedence. Keeps one per apiKey.
+    pub fn with_supplied(&self, mut supplied: Vec<Arc<Record>>) -> Self {
+        supplied.sort_by_key(|record| record.key);
+        supplied.dedup_by_key(|record| record.key);
+        let mut overridden = Vec::new();
+        for record in &supplied {
+            let Some(builtin) = self.builtin_metadata(record.key) else {
+                continue;
+            };
+            let shared_versions = builtin.versions.intersect(&record.versions);
+            // A built-in record has few versions, so this range is small.
+            let versions = (shared_versions.lowest()..=shared_versions.highest()).filter(|&version| {
+                record.name() != builtin.name() || !record.layout.decodes_like(&builtin.layout, version)
+            });
+            overridden.extend(versions.map(|version| (record.key, version)));
+        }
+        Self { supplied, overridden, ..self.clone() }
+    }
+
+    /// Returns the version ranges of `given` that the built-in schemas lack or decode differently, as
+    /// `(low, high, overrides)`. `overrides` is true in the second case.
+    pub fn added_versions(&self, supplied: &Record) -> Vec<(i16, i16, bool)> {
+        let built_in = self.builtin_metadata(supplied.key);
+        let overrides_builtin = |version: i16| match built_in {
+            Some(builtin) if builtin.versions.contains(version) => {
+                let overrides = !self.uses_builtin_layout(supplied.key, version);
+                overrides.then_some(true)
+            }
+            _ => Some(false),
+        };
+        let mut ranges: Vec<(i16, i16, bool)> = Vec::new();
+        let highest = built_in.map_or(-1, |builtin| builtin.versions.highest());
+        let mut add = |low: i16, high: i16, overrides: bool| match ranges.last_mut() {
+            Some(last) if last.1.checked_add(1) == Some(low) && last.2 == overrides => last.1 = high,
+            _ => ranges.push((low, high, overrides)),
+        };
+        let (low, high) = (supplied.versions.lowest(), supplied.versions.highest());
+        for version in low..=high.min(highest) {
+            if let Some(overrides) = overrides_builtin(version) {
+                add(version, version, overrides);
+            }
+        }
+        let above = low.max(highest.saturating_add(1));
+        if above <= high {
+            add(above, high, false);
+        }
+        ranges
+    }
+}

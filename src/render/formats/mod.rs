@@ -1,0 +1,3 @@
+//! Writers of machine-readable formats.
+
+pub(crate) mod chunks;

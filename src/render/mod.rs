@@ -1,0 +1,275 @@
+//! An answer as people read it: built once, drawn by the command line and by the browser.
+//!
+//! Texts in it are raw; [`Page::lines`] escapes them.
+
+pub mod formats;
+pub mod pages;
+#[cfg(feature = "cli")]
+pub(crate) mod records;
+mod wrap;
+
+pub use pages::change::{DELETED_BY_UNKNOWN, action_mark, describe_action, event_summary, event_tone, field_rows};
+pub use pages::details::{details, stopped_cluster_note};
+pub use pages::nodes::describe_agreement;
+pub use pages::plan::{fix_rows, loss_rows, step_rows};
+pub use pages::preflight::preflight;
+pub use pages::problem::{consequence_rows, evidence_rows, partition_filter_for};
+pub use pages::summary::{cluster_label, describe_collisions, not_seen_row, roles};
+pub use wrap::wrap_text;
+
+use crate::base::problem::Severity;
+use crate::base::text::{PadLeft, PadRight, display_width, escape, escape_sentence};
+
+/// What a color is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tone {
+    /// Headings and paths.
+    Heading,
+    /// Warnings.
+    Warning,
+    /// Errors.
+    Error,
+    /// Labels, places, hints.
+    Dim,
+    /// What is only in the second of two states.
+    Added,
+    /// What is only in the first.
+    Removed,
+}
+
+impl Tone {
+    /// The tone of a problem; None for info.
+    pub fn from_severity(severity: Severity) -> Option<Self> {
+        match severity {
+            Severity::Error => Some(Self::Error),
+            Severity::Warning => Some(Self::Warning),
+            Severity::Info => None,
+        }
+    }
+}
+
+/// Blocks of text, one below the other.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Page {
+    blocks: Vec<Block>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Block {
+    Text(String, Option<Tone>),
+    /// A severity, a sentence, and a code at the end of the line.
+    Headline(Row, &'static str),
+    /// An indent and its rows.
+    Rows(usize, Vec<Row>),
+    Table(Vec<Vec<String>>),
+}
+
+/// `brokers   3, all up`
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Row {
+    pub label: String,
+    pub text: String,
+    /// The color of the words.
+    pub tone: Option<Tone>,
+    /// The path in the tree of the object that it is about: `/image/topics/byName/orders`.
+    pub link: Option<String>,
+    /// Whether all of its words are one shell command.
+    pub is_command: bool,
+}
+
+impl Row {
+    pub fn new(label: impl Into<String>, text: impl Into<String>) -> Self {
+        Self { label: label.into(), text: text.into(), ..Self::default() }
+    }
+
+    pub fn with_tone(self, tone: impl Into<Option<Tone>>) -> Self {
+        Self { tone: tone.into(), ..self }
+    }
+
+    /// A row with a [`Command`](crate::base::problem::Command), or another line that is already quoted for a shell.
+    pub fn command(label: impl Into<String>, command: impl ToString) -> Self {
+        Self { is_command: true, ..Self::new(label, command.to_string()) }
+    }
+
+    pub fn with_link(self, path: impl Into<String>) -> Self {
+        Self { link: Some(path.into()), ..self }
+    }
+}
+
+/// A line as it is drawn. Its texts are escaped.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StyledLine {
+    pub spans: Vec<(Option<Tone>, String)>,
+    /// As in [`Row`].
+    pub link: Option<String>,
+}
+
+/// The columns of the shortest label, and of the longest in a terminal.
+const LABEL_WIDTH: (usize, usize) = (10, 40);
+
+impl Page {
+    /// A sentence across the page.
+    pub fn line(&mut self, text: impl Into<String>, tone: impl Into<Option<Tone>>) {
+        self.blocks.push(Block::Text(text.into(), tone.into()));
+    }
+
+    /// An empty line, unless nothing is above it.
+    pub fn blank_line(&mut self) {
+        if !self.blocks.is_empty() {
+            self.line("", None);
+        }
+    }
+
+    /// Rows whose words begin in one column.
+    pub fn rows(&mut self, rows: Vec<Row>) {
+        self.indented(2, rows);
+    }
+
+    fn indented(&mut self, indent: usize, rows: Vec<Row>) {
+        if !rows.is_empty() {
+            self.blocks.push(Block::Rows(indent, rows));
+        }
+    }
+
+    /// Cells one below the other. The first row is the head.
+    pub fn table(&mut self, rows: Vec<Vec<String>>) {
+        self.blocks.push(Block::Table(rows));
+    }
+
+    /// Adds the blocks of another page.
+    pub fn append(&mut self, mut other: Self) {
+        self.blocks.append(&mut other.blocks);
+    }
+
+    /// The lines at a width in columns. Without one nothing is wrapped, as for a pipe. A command that is too
+    /// wide is continued with backslashes, since a pane would cut it off.
+    pub fn lines(&self, width: Option<usize>) -> Vec<StyledLine> {
+        self.lay_out(width, true)
+    }
+
+    /// Like [`Page::lines`], but each command stays on one line. A terminal folds it, and it can be pasted as it is.
+    pub fn terminal_lines(&self, width: Option<usize>) -> Vec<StyledLine> {
+        self.lay_out(width, false)
+    }
+
+    fn lay_out(&self, width: Option<usize>, wraps_commands: bool) -> Vec<StyledLine> {
+        let mut lines = Vec::new();
+        for block in &self.blocks {
+            match block {
+                Block::Text(text, tone) => {
+                    let wrapped = wrap_text(&escape_sentence(text), width.unwrap_or(usize::MAX));
+                    lines.extend(wrapped.into_iter().map(|line| StyledLine { spans: vec![(*tone, line)], link: None }));
+                }
+                Block::Headline(row, name) => lay_out_headline(row, name, width, &mut lines),
+                Block::Rows(indent, rows) => lay_out_rows(*indent, rows, width, wraps_commands, &mut lines),
+                Block::Table(rows) => lay_out_table(rows, &mut lines),
+            }
+        }
+        lines
+    }
+}
+
+/// The width of the severity label, including padding.
+const SEVERITY_WIDTH: usize = 7;
+
+fn lay_out_headline(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec<StyledLine>) {
+    /// Further apart nobody sees that they belong together.
+    const MAX_WIDTH: usize = 100;
+    /// The minimum width of the sentence. With less room, the code goes on its own line.
+    const MIN_TEXT_WIDTH: usize = 28;
+    let full_width = width.map(|width| width.min(MAX_WIDTH).saturating_sub(SEVERITY_WIDTH));
+    let beside = full_width.map(|full_width| full_width.saturating_sub(display_width(name)).saturating_sub(2));
+    let is_beside = beside.is_none_or(|room| room >= MIN_TEXT_WIDTH);
+    let room = if is_beside { beside } else { full_width };
+    let (mut label, mut beside) = (row.label.as_str(), Some(name).filter(|_| is_beside));
+    let mut line = |spans| lines.push(StyledLine { spans, link: row.link.clone() });
+    for text in wrap_text(&escape_sentence(&row.text), room.unwrap_or(usize::MAX)) {
+        let mut spans = vec![(row.tone, PadRight(std::mem::take(&mut label), SEVERITY_WIDTH).to_string())];
+        match beside.take() {
+            Some(name) => {
+                let text = PadRight(&text, room.unwrap_or_default()).to_string();
+                spans.extend([(Some(Tone::Heading), text), (Some(Tone::Dim), format!("  {name}"))]);
+            }
+            None => spans.push((Some(Tone::Heading), text)),
+        }
+        line(spans);
+    }
+    if !is_beside {
+        line(vec![(Some(Tone::Dim), format!("{:SEVERITY_WIDTH$}{name}", ""))]);
+    }
+}
+
+fn lay_out_rows(indent: usize, rows: &[Row], width: Option<usize>, wraps_commands: bool, lines: &mut Vec<StyledLine>) {
+    // In a narrow terminal the words need the room more than the labels do.
+    let max_width = width.map_or(usize::MAX, |width| (width.saturating_mul(2) / 5).clamp(LABEL_WIDTH.0, LABEL_WIDTH.1));
+    let labels: Vec<String> = rows.iter().map(|row| elide_middle(&escape(&row.label), max_width)).collect();
+    let widest = labels.iter().map(|label| display_width(label)).max().unwrap_or(0).max(LABEL_WIDTH.0);
+    let taken = widest.saturating_add(indent).saturating_add(2);
+    let room = width.map_or(usize::MAX, |width| width.saturating_sub(taken));
+    for (row, label) in rows.iter().zip(labels) {
+        let mut label = label.as_str();
+        let wrap = if row.is_command { wrap::wrap_command } else { wrap_text };
+        let room = if row.is_command && !wraps_commands { usize::MAX } else { room };
+        for text in wrap(&escape_sentence(&row.text), room) {
+            let label = (Some(Tone::Dim), format!("{:indent$}{}  ", "", PadRight(std::mem::take(&mut label), widest)));
+            lines.push(StyledLine { spans: vec![label, (row.tone, text)], link: row.link.clone() });
+        }
+    }
+}
+
+fn lay_out_table(rows: &[Vec<String>], lines: &mut Vec<StyledLine>) {
+    let rows: Vec<Vec<String>> =
+        rows.iter().map(|row| row.iter().map(|cell| escape(cell).into_owned()).collect()).collect();
+    // The width of each column, and whether it holds amounts: these are right-aligned.
+    let mut columns: Vec<(usize, bool)> = Vec::new();
+    for (n, row) in rows.iter().enumerate() {
+        columns.resize(columns.len().max(row.len()), (0, true));
+        for ((width, is_numeric), cell) in columns.iter_mut().zip(row) {
+            *width = display_width(cell).max(*width);
+            *is_numeric &= n == 0 || is_numeric_cell(cell);
+        }
+    }
+    for (n, row) in rows.iter().enumerate() {
+        let cells = row.iter().zip(&columns).map(|(cell, (width, is_numeric))| match is_numeric {
+            true => PadLeft(cell, *width).to_string(),
+            false => PadRight(cell, *width).to_string(),
+        });
+        let line = cells.collect::<Vec<_>>().join("  ");
+        let tone = (n == 0).then_some(Tone::Dim);
+        lines.push(StyledLine { spans: vec![(tone, line.trim_end().to_owned())], link: None });
+    }
+}
+
+/// `1,024`, `4.5 KiB`, `12 bytes`, `41.1%`, or nothing.
+fn is_numeric_cell(cell: &str) -> bool {
+    let (number, unit) = cell.split_once(' ').unwrap_or((cell, "B"));
+    number.chars().all(|c| c.is_ascii_digit() || ",.%-".contains(c))
+        && (unit.ends_with('B') || unit.starts_with("byte"))
+}
+
+/// A long name without its middle.
+fn elide_middle(name: &str, max_width: usize) -> String {
+    let count = name.chars().count();
+    if count <= max_width {
+        return name.to_owned();
+    }
+    let half = max_width.saturating_sub(1) / 2;
+    let begin: String = name.chars().take(half).collect();
+    let end: String = name.chars().skip(count.saturating_sub(half)).collect();
+    format!("{begin}…{end}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Page, Row};
+
+    #[test]
+    fn wrapped_row_keeps_link_on_every_line() {
+        let mut page = Page::default();
+        page.rows(vec![Row::new("topic", "word ".repeat(20).trim_end()).with_link("/x")]);
+        let lines = page.lines(Some(60));
+        assert_eq!(lines.len(), 3);
+        assert!(lines.iter().all(|line| line.link.as_deref() == Some("/x")));
+        assert_eq!(page.lines(None).len(), 1);
+    }
+}

@@ -1,0 +1,128 @@
+//! Changes field by field, for `history`, `diff -v` and the browser.
+
+use crate::base::text::Clock;
+use crate::diff::Action;
+use crate::history::{ObjectEvent, ObjectEventKind};
+use crate::image::METADATA_VERSION;
+use crate::kafka::levels::LevelText;
+use crate::model::{FieldChange, Id, Kind, Value};
+use crate::render::{Page, Row, Tone};
+
+/// The sign in front of a changed object, as in diff(1), and its color.
+pub fn action_mark(action: Action) -> (&'static str, Option<Tone>) {
+    match action {
+        Action::Added => ("+", Some(Tone::Added)),
+        Action::Removed => ("-", Some(Tone::Removed)),
+        Action::Changed => ("~", None),
+        Action::Renumbered => ("=", Some(Tone::Dim)),
+        Action::Recreated => ("!", Some(Tone::Error)),
+    }
+}
+
+pub fn describe_action(action: Action) -> &'static str {
+    match action {
+        Action::Added => "created",
+        Action::Removed => "removed",
+        Action::Changed => "changed",
+        Action::Recreated => "deleted and created again",
+        Action::Renumbered => "unchanged except for its id",
+    }
+}
+
+/// One row per field that has a value on either side: `leader  1 -> 2`.
+pub fn field_rows<'a>(id: Option<&Id>, fields: impl IntoIterator<Item = &'a FieldChange>, reveal: bool) -> Vec<Row> {
+    let is_level = matches!(id, Some(Id::Feature(name)) if **name == *METADATA_VERSION);
+    let text = |value: &Value| match &if reveal { value.clone().revealed() } else { value.clone() } {
+        Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
+        Value::Int(level) if is_level => LevelText(i16::try_from(*level).unwrap_or(i16::MAX)).to_string(),
+        Value::List(all) if !all.is_empty() => all.iter().map(Value::inline).collect::<Vec<_>>().join(","),
+        value => value.inline(),
+    };
+    let row = |field: &FieldChange| {
+        let text = match (field.before.as_ref().map(text), field.after.as_ref().map(text)) {
+            // Two different secrets look the same.
+            (Some(before), Some(after)) if before == after => format!("{after} (changed)"),
+            (Some(before), Some(after)) => format!("{before} -> {after}"),
+            (Some(before), None) => format!("was {before}"),
+            (None, after) => after.unwrap_or_default(),
+        };
+        Row::new(&*field.name, text)
+    };
+    // A partition without a leader or an ISR is worth a line.
+    fields.into_iter().filter(|field| !field.is_empty() || ["leader", "isr"].contains(&&*field.name)).map(row).collect()
+}
+
+/// The color of an event in the history of an object.
+pub fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
+    let is_offline = event.fields.iter().any(|field| field.name == "leader" && field.after == Some(Value::Null));
+    match event.kind {
+        ObjectEventKind::Removed
+        | ObjectEventKind::Refused
+        | ObjectEventKind::Untrusted
+        | ObjectEventKind::Undecoded => Some(Tone::Error),
+        ObjectEventKind::Missing | ObjectEventKind::Truncated => Some(Tone::Error),
+        ObjectEventKind::Aborted | ObjectEventKind::Pending | ObjectEventKind::AppliedWithWarning => {
+            Some(Tone::Warning)
+        }
+        _ => is_offline.then_some(Tone::Error),
+    }
+}
+
+/// An event in the history of an object on one line, unescaped: `partition orders-0 changed: leader 3 -> 2`.
+pub fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
+    const MAX_FIELDS: usize = 4;
+    if !event.kind.is_object_event() {
+        return event.note.clone().unwrap_or_default();
+    }
+    // Epochs and ids are shown only if nothing else changed, and flags only if they changed or are set.
+    let has_stable = event.fields.iter().any(|field| !field.is_volatile);
+    let is_unset = |field: &FieldChange| [&field.before, &field.after].into_iter().flatten().eq([&Value::Bool(false)]);
+    let fields = event.fields.iter().filter(|f| f.is_volatile != has_stable && f.name != "name" && !is_unset(f));
+    let rows = field_rows(event.about.id.as_ref(), fields, reveal);
+    let phrase =
+        |row: &Row| if row.label == "value" { row.text.clone() } else { format!("{} {}", row.label, row.text) };
+    let mut parts: Vec<String> = rows.iter().take(MAX_FIELDS).map(phrase).collect();
+    parts.extend(rows.len().checked_sub(MAX_FIELDS + 1).map(|more| format!("{} more", more + 1)));
+    parts.extend(
+        (event.fields.is_empty() && event.kind == ObjectEventKind::Changed).then(|| "same value as before".into()),
+    );
+    parts.extend(event.note.clone());
+    let separator = if parts.is_empty() { "" } else { ": " };
+    format!("{} {}{separator}{}", event.about.describe(), event.kind.label(), parts.join("; "))
+}
+
+impl Page {
+    /// Adds one event in the history of an object, optionally with the position of its record.
+    pub fn event(&mut self, event: &ObjectEvent<'_>, reveal: bool, with_record: bool) {
+        let note = event.note.as_deref();
+        if !event.kind.is_object_event() {
+            return self.line(format!("-- {} (offset {})", note.unwrap_or_default(), event.offset), Tone::Dim);
+        }
+        let tone = event_tone(event).unwrap_or(Tone::Heading);
+        // A snapshot does not say when its objects were set.
+        let before = if event.kind == ObjectEventKind::InSnapshot { "before " } else { "" };
+        let time = event.time.filter(|time| time.0 >= 0);
+        let time = time.map_or_else(String::new, |time| format!("{before}{}  ", Clock(time)));
+        self.line(format!("{time}{} {} (offset {})", event.about.describe(), event.kind.label(), event.offset), tone);
+        let mut rows = field_rows(event.about.id.as_ref(), &event.fields, reveal);
+        if rows.is_empty() && event.kind == ObjectEventKind::Changed {
+            rows.push(Row::new("note", "same value as before"));
+        }
+        rows.extend(note.map(|note| Row::new("note", note)));
+        if let Some(origin) = event.origin.as_ref().filter(|_| with_record) {
+            let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
+            let leader = event.leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
+            let (record, byte) = (event.record.unwrap_or("record"), origin.position);
+            let text = format!("{record} at byte {byte} of {file} (epoch {}{leader})", origin.epoch);
+            rows.push(Row::new("record", text).with_tone(Tone::Dim));
+        }
+        if event.kind == ObjectEventKind::Removed && event.about.kind == Some(Kind::Topic) {
+            rows.push(Row::new("by whom", DELETED_BY_UNKNOWN));
+        }
+        self.rows(rows);
+    }
+}
+
+/// The answer to "who deleted the topic".
+pub const DELETED_BY_UNKNOWN: &str =
+    "The metadata does not record the user; check kafka-authorizer.log on the controllers.";

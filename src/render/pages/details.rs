@@ -1,0 +1,278 @@
+//! An object as a person wants to see it, for `cat` and the browser.
+
+use crate::base::text::{Thousands, Utc, counted, format_config_unit};
+use crate::image::{Image, Partition, Resource, Topic};
+use crate::kafka::codes::ConfigResourceType;
+use crate::model::analysis::EventTime;
+use crate::model::{DerivedState, Field, FieldType, Fields, Id, NamedValue, Object, ObjectData, Value};
+use crate::query::tree::{Node, Tree};
+use crate::render::{Page, Row, Tone};
+use std::cmp::Reverse;
+use std::collections::HashSet;
+
+/// How many partitions or ACLs are listed unless all are asked for.
+const MAX_ROWS: usize = 20;
+const MAX_CHANGES: usize = 5;
+
+/// Describes a node of the tree, without a title. A topic comes with its configs, partitions, ACLs and last changes, and
+/// a broker with its dynamic configs; these rows lead to their objects.
+///
+/// `all` adds the fields that are empty, derived or about the record's position, and lifts the limit on rows. Times that
+/// only a snapshot has read "before ...", unless `derived` is [`DerivedState::with_history`] and the log has the record.
+pub fn details<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, verbose: bool) -> Page {
+    let mut details = DetailsBuilder { tree, derived, verbose, page: Page::default(), changes: Vec::new() };
+    let fields = tree.fields(node, derived);
+    let Some(object) = tree.object(node) else {
+        details.page.rows(
+            fields
+                .into_iter()
+                .map(|NamedValue { name, value }| Row::new(&*name, format_setting(&name, &value)))
+                .collect(),
+        );
+        return details.page;
+    };
+    let has_definitions = !matches!(object.id(), Id::SideFile(_));
+    let is_shown = |NamedValue { name, value }: &NamedValue| {
+        let field = object.id().kind().fields().find(|field| has_definitions && field.name == name);
+        verbose || field.is_none_or(|field| is_shown_by_default(field, value))
+    };
+    let shown: Fields = fields.into_iter().filter(is_shown).map(|field| humanize(field, object.id())).collect();
+    let lines = shown.lines().into_iter();
+    let mut rows: Vec<Row> = lines.map(|line| Row::new("  ".repeat(line.depth) + &line.label, line.value)).collect();
+    if !matches!(node, Node::Topic(..) | Node::Object(Id::Broker(_))) {
+        let since = derived.written_at(&object, |object| object.set_by());
+        rows.extend(since.map(|since| Row::new("last set", describe_time(since))));
+    }
+    details.page.rows(rows);
+    match (node, object.data()) {
+        (Node::Topic(..), ObjectData::Topic(topic)) => {
+            details.add_change(&object, "topic created".to_owned());
+            details.add_configs(ConfigResourceType::TOPIC, topic.name());
+            details.add_partitions(topic);
+            details.add_acls(topic);
+            details.add_last_changes();
+        }
+        (Node::Object(Id::Broker(id)), _) => {
+            details.add_change(&object, "registration changed".to_owned());
+            details.add_configs(ConfigResourceType::BROKER, &id.to_string());
+            details.add_last_changes();
+        }
+        _ => {}
+    }
+    details.page
+}
+
+/// Whether a field is shown by default.
+fn is_shown_by_default(field: &Field, value: &Value) -> bool {
+    match (field.name, value) {
+        // These are news when they are empty.
+        ("leader" | "isr" | "value", _) => true,
+        ("leaderRecoveryState", state) => state.as_text() != Some("RECOVERED"),
+        (name, _) if name.starts_with("origin") || name == "afterSnapshot" => false,
+        (_, Value::Bool(false) | Value::Count(0)) => false,
+        (_, value) if value.is_empty() => false,
+        (_, Value::Bool(true)) => true,
+        ("features", _) => false,
+        _ => {
+            field.usual
+                || field.value_type == FieldType::Time
+                || field.name == "life"
+                || !(field.is_derived() || field.volatile)
+        }
+    }
+}
+
+/// `86400000 (1 day)`, for the value of a config or quota.
+fn format_setting(key: &str, value: &Value) -> String {
+    let text = value.inline();
+    match format_config_unit(key, &text) {
+        Some(readable) => format!("{text} ({readable})"),
+        None if text.is_empty() => "\"\"".to_owned(),
+        None => text,
+    }
+}
+
+/// Spells out times and units, and gives each step in the life of a controller its own line.
+fn humanize(NamedValue { name, value }: NamedValue, id: &Id) -> NamedValue {
+    let value = match (value, id) {
+        (Value::Time(time), _) if time.0 >= 0 => Value::Text(Utc(time).to_string()),
+        (Value::Before(time), _) if time.0 >= 0 => Value::Text(format!("before {}", Utc(time))),
+        (Value::List(steps), _) if name == "life" => Value::Fields(
+            (1..).zip(steps).map(|(n, value)| NamedValue { name: format!("{n}.").into(), value }).collect(),
+        ),
+        (value, Id::Config(_, key) | Id::StaticConfig(_, key) | Id::Quota(_, key)) if name == "value" => {
+            Value::Text(format_setting(key, &value))
+        }
+        (value, _) => value,
+    };
+    NamedValue { name, value }
+}
+
+fn describe_time(since: EventTime) -> String {
+    if since.is_exact { format!("{} (offset {})", Utc(since.time), since.offset) } else { since.to_string() }
+}
+
+struct DetailsBuilder<'t, 'a> {
+    tree: &'t Tree<'a>,
+    derived: &'t DerivedState<'a>,
+    verbose: bool,
+    page: Page,
+    /// When each part of the object was last set.
+    changes: Vec<(EventTime, String)>,
+}
+
+impl<'a> DetailsBuilder<'_, 'a> {
+    fn image(&self) -> &'a Image {
+        self.tree.state().image()
+    }
+
+    fn link(&self, row: Row, id: Id) -> Row {
+        row.with_link(self.tree.path(&self.tree.node(id)))
+    }
+
+    fn add_change(&mut self, object: &Object<'a>, what: String) {
+        self.changes.extend(self.derived.written_at(object, |object| object.set_by()).map(|since| (since, what)));
+    }
+
+    fn limit(&self) -> usize {
+        if self.verbose { usize::MAX } else { MAX_ROWS }
+    }
+
+    /// Adds a section with the first of `count` rows, unless there are none.
+    fn add_section(&mut self, heading: &str, mut rows: Vec<Row>, count: usize) {
+        if count > rows.len() {
+            rows.push(
+                Row::new("", format!("and {} more", Thousands((count - rows.len()) as u64))).with_tone(Tone::Dim),
+            );
+        }
+        if count > 0 {
+            self.page.blank_line();
+            self.page.line(heading, Tone::Heading);
+            self.page.rows(rows);
+        }
+    }
+
+    fn add_configs(&mut self, kind: ConfigResourceType, name: &str) {
+        let resource = Resource { kind: kind.0, name: name.into() };
+        let mut rows = Vec::new();
+        for NamedValue { name: key, value } in self.tree.fields(&Node::Resource(resource.clone()), self.derived) {
+            let id = Id::Config(resource.clone(), key.as_ref().into());
+            if let Some(config) = self.derived.object(id.clone()) {
+                self.add_change(&config, format!("{key} set"));
+            }
+            rows.push(self.link(Row::new(&*key, format_setting(&key, &value)), id));
+        }
+        let count = rows.len();
+        self.add_section("Configs", rows, count);
+    }
+
+    fn add_partitions(&mut self, topic: &'a Topic) {
+        let log = self.image().log();
+        let object = |partition: &'a Partition| {
+            Object::new(log, Id::Partition(topic.id(), partition.id()), ObjectData::Partition(Some(topic), partition))
+        };
+        let mut listed: Vec<&Partition> = topic.partitions().iter().collect();
+        if listed.len() > self.limit() {
+            listed.sort_by_key(|partition| Reverse((partition.is_offline(), partition.is_under_replicated())));
+        }
+        let rows =
+            listed.into_iter().take(self.limit()).map(|partition| self.partition_row(&object(partition), partition));
+        let rows = rows.collect();
+        self.add_section("Partitions", rows, topic.partitions().len());
+
+        let changed = topic.partitions().iter().filter(|partition| partition.partition_epoch().0 > 0);
+        let times = changed.filter_map(|partition| {
+            Some((self.derived.written_at(&object(partition), |object| object.set_by())?, partition))
+        });
+        if let Some((since, partition)) = times.max_by_key(|(since, _)| since.offset) {
+            self.changes.push((since, format!("the latest change of a partition ({})", partition.id())));
+        }
+    }
+
+    /// `3  leader 1; replicas 1, 2, 3; out of sync: 3`.
+    fn partition_row(&self, object: &Object<'a>, partition: &Partition) -> Row {
+        let ids = |ids: &mut dyn Iterator<Item = i32>| ids.map(|id| id.to_string()).collect::<Vec<_>>().join(", ");
+        let view = self.image().partition(partition);
+        let mut text = if partition.is_offline() {
+            let since = self.derived.written_at(object, |object| Some(object.partition()?.leader_record()));
+            since.map_or_else(|| "offline".to_owned(), |since| format!("went offline {since}"))
+        } else {
+            format!("leader {}", partition.leader())
+        };
+        text += &format!("; replicas {}", ids(&mut view.replicas.iter()));
+        if partition.is_under_replicated() && !partition.is_offline() {
+            let in_sync: HashSet<i32> = view.isr.iter().collect();
+            text += &format!("; out of sync: {}", ids(&mut view.replicas.iter().filter(|id| !in_sync.contains(id))));
+        }
+        if partition.is_reassigning() {
+            text += "; being reassigned";
+        }
+        let tone = if partition.is_offline() {
+            Some(Tone::Error)
+        } else {
+            partition.is_under_replicated().then_some(Tone::Warning)
+        };
+        self.link(Row::new(partition.id().to_string(), text).with_tone(tone), object.id().clone())
+    }
+
+    fn add_acls(&mut self, topic: &Topic) {
+        let ids = self.derived.topic_acl_ids(topic.name());
+        let (count, mut rows) = (ids.len(), Vec::new());
+        for acl in ids.into_iter().take(self.limit()).filter_map(|id| self.derived.object(Id::Acl(id))) {
+            let text = |field| acl.get(field).map(|value| value.inline()).unwrap_or_default();
+            let (principal, operation, name, host) =
+                (text("principal"), text("operation"), text("resourceName"), text("host"));
+            let is_denied = text("permissionType") == "DENY";
+            let mut rule = format!("{} {operation}", if is_denied { "is denied" } else { "is allowed" });
+            if text("patternType") == "PREFIXED" {
+                rule += &format!(" on {name}*");
+            } else if name == "*" {
+                rule += " on all topics";
+            }
+            if host != "*" {
+                rule += &format!(" from {host}");
+            }
+            self.add_change(&acl, format!("ACL added: {principal} {rule}"));
+            rows.push(
+                self.link(Row::new(principal, rule).with_tone(is_denied.then_some(Tone::Warning)), acl.id().clone()),
+            );
+        }
+        rows.sort_by(|a, b| (&a.label, &a.text).cmp(&(&b.label, &b.text)));
+        self.add_section("ACLs", rows, count);
+    }
+
+    /// The newest changes whose results are still there. Those that a snapshot hides share one row.
+    fn add_last_changes(&mut self) {
+        let (mut exact, hidden): (Vec<_>, Vec<_>) = self.changes.drain(..).partition(|(since, _)| since.is_exact);
+        exact.sort_by_key(|(since, _)| Reverse(since.offset));
+        let row = |(since, what): (EventTime, String)| {
+            Row::new(if since.is_exact { Utc(since.time).to_string() } else { since.to_string() }, what)
+        };
+        let mut rows: Vec<Row> = exact.into_iter().take(MAX_CHANGES).map(row).collect();
+        if let Some(since) = hidden.iter().map(|(since, _)| *since).max_by_key(|since| since.offset) {
+            let what = if rows.is_empty() { "everything; the files do not say when" } else { "the rest" };
+            rows.extend((rows.len() < MAX_CHANGES).then(|| row((since, what.to_owned())).with_tone(Tone::Dim)));
+        }
+        let count = rows.len();
+        self.add_section("Last changes", rows, count);
+    }
+}
+
+/// Explains why a table of topics, partitions or brokers shows everything as down. `None` if any broker is up.
+pub fn stopped_cluster_note(image: &Image) -> Option<String> {
+    let brokers = image.cluster().brokers();
+    if brokers.is_empty() || brokers.values().any(|broker| !broker.fenced && !broker.in_controlled_shutdown) {
+        return None;
+    }
+    let left = brokers
+        .values()
+        .map(|broker| if broker.in_controlled_shutdown { broker.shutdown_by } else { broker.fenced_by });
+    let last = left
+        .zip(brokers.values())
+        .filter_map(|(record, broker)| Some((EventTime::from(image.log().origin(record)?), broker)));
+    let (since, last) = last.max_by_key(|(since, _)| since.offset)?;
+    let what = if last.in_controlled_shutdown { "the cluster was shut down" } else { "the last broker went down" };
+    let offline =
+        counted(Thousands(image.topics().partition_counts().offline as u64), "partition is", "partitions are");
+    Some(format!("{what} {since}, so {offline} offline"))
+}

@@ -1,0 +1,347 @@
+//! What `info -v` adds: each node's files, and what the state holds.
+
+use super::summary::formatted_level;
+use crate::base::ids::Timestamp;
+use crate::base::problem::Code;
+use crate::base::text::{ByteSize, Thousands, Utc, counted, join_and};
+use crate::diagnosis::BackupStatus;
+use crate::evidence::Node;
+use crate::image::{Image, METADATA_VERSION, QuorumKind, State, TransactionEnd, TypeTally, Voter};
+use crate::kafka::codes::ZkMigrationState;
+use crate::log::{BaseSnapshot, Batch, Log, LogFile};
+use crate::model::analysis::PartitionCounts;
+use crate::model::{directory_name, static_config_ids};
+use crate::plan::Assessment;
+use crate::query::tree::level_name;
+use crate::query::tree::quote;
+use crate::render::{Page, Row, Tone};
+use crate::source::RecordRef;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// `KafkaRaftClient.MAX_BATCH_SIZE_BYTES`: the most bytes of a batch that a leader writes.
+const MAX_BATCH_BYTES: u32 = 8 << 20;
+/// `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`: the most records of a batch that a controller writes.
+const MAX_BATCH_RECORDS: i32 = 10_000;
+
+impl Page {
+    /// The files of every node, then the quorum, the objects and the records of the copy to keep.
+    pub fn inventory(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
+        for node in &cluster.nodes {
+            self.blank_line();
+            self.line(node.log.dir().unwrap_or(node.path()).to_string_lossy(), Tone::Heading);
+            self.rows(file_rows(node));
+        }
+        let state = cluster.best_node().state();
+        for rows in [quorum_rows(state.image()), object_rows(state, diagnosis.audited_state.image())] {
+            self.blank_line();
+            self.rows(rows);
+        }
+        self.blank_line();
+        self.table(record_table(state));
+    }
+}
+
+/// A row for each of the first few texts, and how many more there are.
+fn limited_rows(label: &str, max: usize, texts: impl Iterator<Item = String>) -> Vec<Row> {
+    let mut texts = texts.fuse();
+    let mut rows: Vec<Row> = texts.by_ref().take(max).map(|text| Row::new("", text)).collect();
+    rows.extend(Some(texts.count()).filter(|more| *more > 0).map(|more| Row::new("", format!("and {more} more"))));
+    rows.iter_mut().take(1).for_each(|row| label.clone_into(&mut row.label));
+    rows
+}
+
+/// `, 2026-01-01 00:00:03 UTC`.
+fn time_suffix(time_suffix: impl Into<Option<Timestamp>>) -> String {
+    time_suffix.into().filter(|time| time.0 > 0).map_or_else(String::new, |time| format!(", {}", Utc(time)))
+}
+
+fn since_suffix(log: &Log, record: RecordRef) -> String {
+    match log.origin(record) {
+        None => String::new(),
+        Some(origin) if origin.in_snapshot => format!(", since offset {} or before", origin.offset),
+        Some(origin) => format!(", since offset {}{}", origin.offset, time_suffix(origin.time)),
+    }
+}
+
+fn file_name(path: &Path) -> std::path::Display<'_> {
+    Path::new(path.file_name().unwrap_or_default()).display()
+}
+
+fn file_rows(node: &Node) -> Vec<Row> {
+    let (log, state) = (&node.log, node.state());
+    let origin = state.image().provenance();
+    let mut rows: Vec<Row> = node.directory_id().iter().map(|id| Row::new("directory.id", id.to_string())).collect();
+    if origin.offset.0 >= 0 {
+        rows.push(Row::new(
+            "state",
+            format!("up to offset {}, epoch {}{}", origin.offset, origin.epoch, time_suffix(origin.time)),
+        ));
+    }
+    rows.extend(log.snapshot().map(|file| {
+        let content = match file.kind().end() {
+            Some(end) if end.0 <= 0 => "bootstrap records, not yet the state of a cluster".to_owned(),
+            Some(end) => format!("up to offset {}", end.plus(-1)),
+            None => "its name has no end offset".to_owned(),
+        };
+        Row::new("snapshot", format!("{}: {content}, {:#}", file_name(file.path()), ByteSize(file.size())))
+    }));
+    let first = log.segments().iter().find_map(|file| log.file_batches(file).next());
+    if let Some((first, end)) = first.zip(log.log_end()) {
+        let segments = counted(Thousands(log.segments().len() as u64), "segment", "segments");
+        let size = ByteSize(log.segments().iter().map(LogFile::size).sum());
+        rows.push(Row::new(
+            "log",
+            format!("offsets {} to {}, {size:#} in {segments}", first.header().base_offset, end.plus(-1)),
+        ));
+        // A snapshot is made of committed records, and a single voter commits without waiting for anyone.
+        let (from, last) = (log.apply_from(), log.until().unwrap_or(end.plus(-1)));
+        if from <= last && node.voter_ids().len() != 1 {
+            rows.push(Row::new(
+                "unknown",
+                format!("offsets {from} to {last}: may be uncommitted (the high watermark is not stored)"),
+            ));
+        }
+    }
+    rows.push(Row::new("as a backup", BackupStatus::from_state(state).describe()));
+    // `--at` also reads the files that Kafka was about to delete.
+    let ranges = log
+        .reopen(None, BaseSnapshot::History)
+        .map_or_else(|_| log.available_offsets(), |history| history.available_offsets())
+        .into_iter()
+        .filter(|run| run.last.0 >= 0);
+    let ranges = ranges.map(|run| {
+        format!(
+            "offset {}{} to offset {}{}",
+            run.first,
+            time_suffix(run.first_time),
+            run.last,
+            time_suffix(run.last_time)
+        )
+    });
+    rows.extend(limited_rows("--at takes", 6, ranges));
+    rows.extend(limited_rows(
+        "ignored",
+        6,
+        log.ignored_files().iter().map(|file| format!("{}: {}", file_name(&file.path), file.reason)),
+    ));
+    rows.extend(limited_rows(
+        "large",
+        6,
+        log.batches().filter(Batch::is_applicable).filter_map(|batch| describe_large(&batch)),
+    ));
+    let schemas = log.schemas().supplied().iter().flat_map(|record| {
+        log.schemas().added_versions(record).into_iter().map(move |(first, last, overrides)| {
+            let overrides = if overrides { ", replacing the built-in schema" } else { "" };
+            format!("{} ({}) versions {first} to {last}{overrides}", record.name(), record.key)
+        })
+    });
+    rows.extend(limited_rows("--schema", 6, schemas));
+    rows
+}
+
+/// Describes a batch that is larger than any that Kafka writes.
+fn describe_large(batch: &Batch<'_>) -> Option<String> {
+    let header = batch.header();
+    let limit = if header.length > MAX_BATCH_BYTES {
+        format!("a leader writes at most {MAX_BATCH_BYTES} bytes")
+    } else if header.count > MAX_BATCH_RECORDS {
+        format!("a controller writes at most {} records", Thousands(MAX_BATCH_RECORDS.unsigned_abs().into()))
+    } else {
+        return None;
+    };
+    let records = counted(Thousands(header.count.unsigned_abs().into()), "record", "records");
+    let (first, last, size) = (header.base_offset, header.last_offset(), ByteSize(header.length.into()));
+    Some(format!("batch of offsets {first} to {last} at byte {}: {size:#}, {records}; {limit}", batch.position()))
+}
+
+/// Who votes, who leads, and which controllers are registered.
+fn quorum_rows(image: &Image) -> Vec<Row> {
+    /// More than any real cluster has.
+    const MAX_NODES: usize = 100;
+    let (log, quorum, controllers) = (image.log(), image.quorum(), image.cluster().controllers());
+    let kind = match (image.quorum_kind(), image.kraft_level()) {
+        (QuorumKind::Dynamic, Some(level)) => format!("dynamic (kraft.version {level}): the voters are in the log"),
+        (QuorumKind::Dynamic, None) => {
+            "dynamic, according to quorum-state; the voter records are missing here".to_owned()
+        }
+        (QuorumKind::Unknown, _) => "unknown: the kraft.version and voter records are missing".to_owned(),
+        // Until 4.3 format wrote the same for both.
+        _ if log.path().ends_with("bootstrap.checkpoint") => {
+            "unknown: this node has not joined a quorum yet".to_owned()
+        }
+        _ => "static (kraft.version 0): the voters are in controller.quorum.voters of each node".to_owned(),
+    };
+    let mut rows = vec![Row::new("quorum", kind)];
+    let voter_ids = quorum.voter_ids();
+    rows.extend((quorum.voters().is_none() && !voter_ids.is_empty()).then(|| Row::new("voters", join_and(&voter_ids))));
+    let leader = quorum.leaders().last();
+    rows.extend(leader.map(|last| {
+        Row::new("leader", format!("{} of epoch {}{}", last.leader, last.epoch, since_suffix(log, last.record)))
+    }));
+    rows.extend(log.side_files().quorum_state.as_ref().map(|file| {
+        let leader = if file.leader_id.0 < 0 { "no leader".to_owned() } else { format!("leader {}", file.leader_id) };
+        let voted = if file.voted_id.0 < 0 { String::new() } else { format!(", voted for {}", file.voted_id) };
+        Row::new("quorum-state", format!("{leader}, epoch {}{voted}", file.leader_epoch))
+    }));
+    let describe = |voter: &Voter| {
+        let directory = directory_name(voter.directory).map_or_else(|| voter.directory.to_string(), str::to_owned);
+        let endpoints = voter.endpoints.iter().map(|e| format!("{} {}:{}", e.name, e.host, e.port)).collect::<Vec<_>>();
+        format!("{}  {directory}  {}", voter.id, join_and(&endpoints))
+    };
+    let note = |voter: &Voter| if controllers.contains_key(&voter.id.0) { "" } else { ", not registered" };
+    let voters = quorum.voters().into_iter().flat_map(|set| &set.voters);
+    rows.extend(limited_rows("voters", MAX_NODES, voters.map(|voter| describe(voter) + note(voter))));
+    let removed = quorum.voter_history().windows(2).flat_map(|sets| {
+        let is_kept = |old: &Voter| sets[1].voters.iter().any(|new| (new.id, new.directory) == (old.id, old.directory));
+        let gone = sets[0].voters.iter().filter(move |old| !is_kept(old));
+        gone.map(|old| format!("{}{}", describe(old), since_suffix(log, sets[1].record)))
+    });
+    rows.extend(limited_rows("removed", 6, removed));
+    let registered = controllers.values().map(|controller| {
+        let role = match (controller.decommission, voter_ids.iter().any(|id| id.0 == controller.id)) {
+            (Some(_), is_voter) => format!(
+                "{}decommissioned{}",
+                if is_voter { "voter, " } else { "" },
+                since_suffix(log, controller.registration)
+            ),
+            (None, true) => "voter".to_owned(),
+            (None, false) => if voter_ids.is_empty() { "registered" } else { "not a voter" }.to_owned(),
+        };
+        let record = image.records().controller(controller.registration);
+        let range = record
+            .iter()
+            .flat_map(|record| record.features.iter())
+            .find(|f| f.name.bytes() == METADATA_VERSION.as_bytes());
+        let range = range.map_or_else(String::new, |range| {
+            let (min, max) = (range.min_supported_version, range.max_supported_version);
+            format!(", metadata.version {} to {} ({min}-{max})", level_name(min), level_name(max))
+        });
+        format!("{}: {role}{range}", controller.id)
+    });
+    rows.extend(limited_rows("controllers", MAX_NODES, registered));
+    rows
+}
+
+fn describe_features(state: &State) -> String {
+    let features = state.image().features();
+    let level = |level: i16| format!("{} ({level})", level_name(level));
+    let is_missing = state.defects().counts().any(|(code, ..)| code == Code::NoMetadataVersion);
+    let has_data = [state.snapshot_tally(), state.log_tally()].iter().any(|tally| tally.metadata().next().is_some());
+    let version = match (
+        features.metadata_version(),
+        formatted_level(state).filter(|_| !has_data && !state.defects().is_damaged()),
+    ) {
+        (Some((own, _)), _) => level(own),
+        _ if is_missing => "not recorded: Kafka 3.x assumes 3.0-IV1 (1), a controller of 4.x stops on it".to_owned(),
+        (None, Some(own)) => {
+            format!("not recorded yet: the first leader writes {}, from bootstrap.checkpoint", level(own))
+        }
+        _ if state.open_transaction().is_some() => "not set yet: a transaction is open that may set it".to_owned(),
+        _ => "unknown: the record that sets it is missing or unreadable".to_owned(),
+    };
+    let others = features.others().map(|(name, level, _)| format!(", {name} {level}"));
+    format!("metadata.version {version}{}", others.collect::<String>())
+}
+
+/// What the state holds, counted. Partitions are counted in `judged`, as they were before a shutdown.
+fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
+    let (image, mut rows) = (state.image(), vec![Row::new("features", describe_features(state))]);
+    let ids = |predicate: &dyn Fn(&crate::image::Broker) -> bool| {
+        image.cluster().brokers().values().filter(|b| predicate(b)).map(|b| b.id).collect::<Vec<_>>()
+    };
+    let reporting = ids(&|broker| !static_config_ids(image, broker.id).is_empty());
+    for (ids, status) in [
+        (ids(&|broker| broker.fenced), "fenced"),
+        (ids(&|broker| !broker.fenced && broker.in_controlled_shutdown), "in controlled shutdown"),
+        (ids(&|broker| !reporting.is_empty() && !reporting.contains(&broker.id)), "reported no static configs"),
+        (reporting.clone(), "reported static configs"),
+    ] {
+        let label = if ids.len() == 1 { "broker" } else { "brokers" };
+        rows.extend((!ids.is_empty()).then(|| Row::new(label, format!("{}: {status}", join_and(&ids)))));
+    }
+    let partitions = PartitionCounts::new(before_shutdown);
+    if partitions.partitions > 0 {
+        let counts = [
+            (partitions.offline, "offline"),
+            (partitions.under_replicated, "under-replicated"),
+            (partitions.under_min_isr, "under min ISR"),
+            (partitions.at_min_isr, "at min ISR"),
+            (partitions.not_preferred_leader, "not led by their preferred replica"),
+            (partitions.reassigning, "being reassigned"),
+        ];
+        rows.push(Row::new(
+            "partitions",
+            counts.map(|(count, what)| format!("{} {what}", Thousands(count))).join(", "),
+        ));
+        let sources = partitions
+            .min_isr_sources
+            .iter()
+            .map(|(source, count)| format!("{} for {}", source.describe(), Thousands(*count)));
+        rows.push(Row::new("min ISR", format!("set by {}", sources.collect::<Vec<_>>().join(", "))));
+    }
+    let transactions =
+        |predicate: fn(&TransactionEnd) -> bool| state.transactions().iter().filter(|t| predicate(&t.end)).count();
+    let others = [
+        (image.configs().iter().map(|(_, configs)| configs.len()).sum(), "config", "configs"),
+        (image.acls().len(), "ACL", "ACLs"),
+        (image.scram().len(), "SCRAM credential", "SCRAM credentials"),
+        (image.tokens().len(), "delegation token", "delegation tokens"),
+        (image.quotas().iter().map(|(_, quotas)| quotas.len()).sum(), "quota", "quotas"),
+        (
+            transactions(|end| matches!(end, TransactionEnd::Committed(_))),
+            "committed transaction",
+            "committed transactions",
+        ),
+        (
+            transactions(|end| matches!(end, TransactionEnd::Aborted { .. })),
+            "aborted transaction",
+            "aborted transactions",
+        ),
+    ];
+    let others = others.into_iter().filter(|(count, ..)| *count > 0);
+    let others: Vec<String> = others.map(|(count, one, many)| counted(Thousands(count as u64), one, many)).collect();
+    rows.extend((!others.is_empty()).then(|| Row::new("also", others.join(", "))));
+    rows.extend(state.open_transaction().map(|open| {
+        let name = open.name.as_ref().map_or_else(String::new, |name| format!("{} ", quote(name)));
+        let pending = counted(Thousands(open.records as u64), "record", "records");
+        Row::new("transaction", format!("{name}open{}: {pending} pending", since_suffix(image.log(), open.begin)))
+    }));
+    rows.extend(image.migration().map(|(code, record)| {
+        Row::new(
+            "ZooKeeper",
+            format!(
+                "migration state {} ({code}){}",
+                ZkMigrationState(code).readable(),
+                since_suffix(image.log(), record)
+            ),
+        )
+    }));
+    rows
+}
+
+/// Records by type, those of the snapshot beside those of the log, the most bytes first.
+fn record_table(state: &State) -> Vec<Vec<String>> {
+    let mut types: BTreeMap<String, [TypeTally; 2]> = BTreeMap::new();
+    for (column, tally) in [state.snapshot_tally(), state.log_tally()].into_iter().enumerate() {
+        let data = tally.metadata().map(|(key, count)| (false, Some(key), count));
+        let control = tally.control().map(|(key, count)| (true, Some(key), count));
+        for (is_control, key, count) in
+            data.chain(control).chain([(false, None, tally.unframed())]).filter(|row| row.2.records > 0)
+        {
+            types.entry(state.image().log().schemas().type_name(is_control, key)).or_default()[column] = count;
+        }
+    }
+    let total = types.values().map(|[_, log]| log.bytes).sum::<u64>().max(1);
+    let mut types: Vec<_> = types.into_iter().collect();
+    types.sort_by_key(|(_, [snapshot, log])| std::cmp::Reverse(snapshot.bytes + log.bytes));
+    let row = |(name, tallies): (String, [TypeTally; 2])| {
+        let cells = |tally: TypeTally| [Thousands(tally.records).to_string(), format!("{:#}", ByteSize(tally.bytes))];
+        let share = (tallies[1].records > 0).then(|| format!("{:.1}%", 100.0 * tallies[1].bytes as f64 / total as f64));
+        let counts =
+            tallies.into_iter().flat_map(|tally| if tally.records == 0 { Default::default() } else { cells(tally) });
+        [name].into_iter().chain(counts).chain([share.unwrap_or_default()]).collect()
+    };
+    let head = ["record", "in snapshot", "size", "in log", "size", "share"].map(str::to_owned).to_vec();
+    [head].into_iter().chain(types.into_iter().map(row)).collect()
+}

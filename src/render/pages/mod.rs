@@ -1,0 +1,10 @@
+//! The pages that the command line and the browser both show.
+
+pub(crate) mod change;
+pub(crate) mod details;
+pub(crate) mod inventory;
+pub(crate) mod nodes;
+pub(crate) mod plan;
+pub(crate) mod preflight;
+pub(crate) mod problem;
+pub(crate) mod summary;

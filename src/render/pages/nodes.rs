@@ -1,0 +1,161 @@
+//! The nodes of a cluster side by side: their logs for `compare`, their files and log directories for `verify`.
+
+use crate::base::text::{ByteSize, Thousands, counted, join_and};
+use crate::evidence::log_dirs::DirClass;
+use crate::evidence::{Cluster, CommitProof, NodeRef, state_changes};
+use crate::log::LogFile;
+use crate::plan::Assessment;
+use crate::render::{Page, Row, Tone};
+use std::collections::BTreeMap;
+
+/// How the logs of a cluster relate, if there is no problem between them.
+pub fn describe_agreement(cluster: &Cluster) -> String {
+    let (count, best) = (cluster.nodes.len(), cluster.best_node());
+    let is_one_node = best.id().is_some() && cluster.nodes.iter().all(|node| node.id() == best.id());
+    if count == 1 {
+        "There is only one copy of this cluster.".to_owned()
+    } else if !best.has_records() {
+        "None of these nodes has any records.".to_owned()
+    } else if is_one_node && cluster.nodes.iter().all(|node| node.log_end() == best.log_end()) {
+        format!("These {count} copies of one node end at the same offset.")
+    } else if is_one_node {
+        format!("These are {count} copies of one node, and {} is the newest intact one.", cluster.label(cluster.best))
+    } else if !cluster.unconnected.is_empty() {
+        format!("No differences were found between the {count} copies, but some have no offset in common.")
+    } else if cluster.forks.is_empty() {
+        format!("The {count} copies agree.")
+    } else {
+        format!("The {count} copies agree, except for a tail that Kafka truncates.")
+    }
+}
+
+impl Page {
+    /// How far each node's log goes, and what is known to be committed.
+    pub fn log_table(&mut self, Assessment { cluster, .. }: &Assessment) {
+        let nodes = cluster.histories.iter().flat_map(|history| &history.nodes);
+        let mut rows: Vec<Row> = nodes.map(|&node| log_row(cluster, node)).collect();
+        let history = cluster.history_of(cluster.best);
+        rows.extend(history.commit_proof.map(|proof| {
+            let why = match proof {
+                CommitProof::Snapshot => "a snapshot has them",
+                CommitProof::AllVoters => "all voters have them",
+                CommitProof::Majority => "a majority of the voters has them",
+            };
+            Row::new("committed", format!("offsets below {}: {why}", history.committed_below))
+        }));
+        self.rows(rows);
+    }
+
+    /// What was checked on each node, and what Kafka would do with it.
+    pub fn checked_files(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
+        for (index, node) in cluster.nodes.iter().enumerate() {
+            let files = node.log.files().len() + node.log.snapshot_paths().count()
+                - usize::from(node.snapshot_end().is_some_and(|end| end.0 > 0));
+            let size = ByteSize(crate::evidence::checks::total_size(&node.log));
+            let batches = counted(
+                Thousands(node.log.files().iter().map(LogFile::batches).map(|range| range.len() as u64).sum()),
+                "batch",
+                "batches",
+            );
+            let mut rows = vec![Row::new(
+                "checked",
+                format!("{}, {size:#}; the state has {batches}", counted(files, "file", "files")),
+            )];
+            let events = &diagnosis.startups[index].events;
+            rows.extend(events.iter().map(|event| Row::new("at start", format!("Kafka {}", event.description))));
+            let is_refused =
+                diagnosis.problems().any(|cause| cause.nodes.contains(&index) && cause.problem.effect.is_some());
+            if events.is_empty() && !is_refused && node.log.dir().is_some() && node.has_records() {
+                let needs = if node.meta_properties().is_some() {
+                    ""
+                } else {
+                    ", but only with meta.properties, which is not here"
+                };
+                rows.push(Row::new("at start", format!("Kafka loads everything{needs}")));
+            }
+            for (dir, classifications) in node.log_dirs.iter().zip(&diagnosis.disks[index].classifications) {
+                let mut classes: BTreeMap<DirClass, u64> = BTreeMap::new();
+                classifications
+                    .iter()
+                    .for_each(|classification| *classes.entry(classification.class).or_default() += 1);
+                let classes: Vec<String> = classes
+                    .into_iter()
+                    .map(|(class, count)| format!("{} {}", Thousands(count), describe_class(class)))
+                    .collect();
+                if classes.is_empty() && node.log_dirs.len() == 1 && node.has_records() {
+                    continue;
+                }
+                let partitions = if classes.is_empty() { "none".to_owned() } else { classes.join(", ") };
+                let id = dir.directory_id().map_or_else(String::new, |id| format!(" ({id})"));
+                rows.push(Row::new("partitions", format!("in {}{id}: {partitions}", dir.path.display())));
+                let renamed: Vec<&str> = dir
+                    .partitions
+                    .iter()
+                    .filter(|partition_dir| partition_dir.suffix.is_some())
+                    .map(|partition_dir| &*partition_dir.name)
+                    .collect();
+                rows.extend((!renamed.is_empty()).then(|| Row::new("set aside", join_and(&renamed))));
+            }
+            self.blank_line();
+            self.line_if((cluster.nodes.len() > 1).then(|| cluster.label(index)), Some(Tone::Dim));
+            self.rows(rows);
+        }
+    }
+}
+
+fn log_row(cluster: &Cluster, index: NodeRef) -> Row {
+    let (node, history) = (&cluster.nodes[index], cluster.history_of(index));
+    let ((epoch, end), is_damaged) = (node.log_end(), cluster.is_damaged(index));
+    let mut parts = vec![match cluster.damaged_headers.get(&index).and_then(|place| place.offset) {
+        Some(offset) => format!("damaged at offset {offset}"),
+        None if node.has_records() => format!("up to offset {}, epoch {epoch}", end.plus(-1)),
+        None if is_damaged => "its log is gone".to_owned(),
+        None => "no records".to_owned(),
+    }];
+    let ends = |position: usize| history.nodes.get(position).map(|&node| cluster.nodes[node].log_end().1);
+    match (ends(0).filter(|newest| *newest > end && node.has_records()), ends(1).filter(|second| *second < end)) {
+        _ if !cluster.damaged_headers.is_empty() => {}
+        (Some(newest), _) => {
+            parts.push(format!("{} behind", counted(newest.0.saturating_sub(end.0), "offset", "offsets")))
+        }
+        (None, Some(second)) => parts.push(match state_changes(&node.log, second).count() as u64 {
+            0 => "no change that is only here".to_owned(),
+            count => format!("{} that no other copy has", counted(Thousands(count), "change", "changes")),
+        }),
+        (None, None) => {}
+    }
+    let is_other_history = !cluster.agrees_with_best(index) && cluster.damaged_headers.is_empty();
+    let is_older_copy =
+        node.id().is_some() && node.metadata_dir().is_some() && !cluster.current_nodes().contains(&index);
+    let quorum = cluster.best_node().state().image().quorum();
+    let mut former = quorum.voter_history().iter().flat_map(|set| &set.voters).map(|voter| voter.id);
+    let is_removed = former.any(|id| node.id() == Some(id) && !quorum.voter_ids().contains(&id));
+    let notes = [
+        (is_damaged && node.has_records() && !cluster.damaged_headers.contains_key(&index), "damaged"),
+        (is_other_history, "another history"),
+        (is_older_copy, "an older copy"),
+        (is_removed, "removed from the voters"),
+    ];
+    parts.extend(notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()));
+    Row::new(cluster.name(index), parts.join("; ")).with_tone(is_damaged.then_some(Tone::Error))
+}
+
+fn describe_class(class: DirClass) -> &'static str {
+    match class {
+        DirClass::Expected => "as expected",
+        DirClass::WrongDirectory => "in another log directory",
+        DirClass::Duplicate => "there twice",
+        DirClass::Misnamed => "misnamed",
+        DirClass::Recreated => "of an older topic with the same name",
+        DirClass::UnknownTopic => "of an unknown topic",
+        DirClass::UnknownPartition => "of an unknown partition",
+        DirClass::NotAReplica => "of other brokers' partitions",
+        DirClass::NoTopicId => "without a topic id",
+        DirClass::BadTopicId => "with an unreadable topic id",
+        DirClass::Unread => "not read",
+        DirClass::Future => "being copied (-future)",
+        DirClass::Stray => "stray",
+        DirClass::Delete => "to be deleted",
+        DirClass::Unclassified => "without metadata to compare with",
+    }
+}

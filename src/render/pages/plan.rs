@@ -1,0 +1,39 @@
+//! A plan as people read it: what it loses, then its steps.
+
+use crate::plan::{Action, Assessment, Safety};
+use crate::render::{Row, Tone};
+
+/// What a start loses.
+pub fn loss_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
+    let tone = if plan.safety == Safety::DoNotStart { Tone::Error } else { Tone::Warning };
+    let mut label = "a start loses";
+    plan.loss
+        .describe()
+        .into_iter()
+        .map(|phrase| Row::new(std::mem::take(&mut label), phrase).with_tone(tone))
+        .collect()
+}
+
+/// The numbered steps. The advice of a single problem is included if `shows` accepts the index of its cause.
+pub fn step_rows(Assessment { cluster, plan, .. }: &Assessment, shows: &dyn Fn(usize) -> bool) -> Vec<Row> {
+    let steps = plan.steps.iter().filter(|step| match step.action {
+        Action::Fix { cause, .. } => shows(cause),
+        _ => true,
+    });
+    let rows = steps.enumerate().flat_map(|(index, step)| {
+        let row = Row::new(format!("step {}", index + 1), step.describe(cluster));
+        [row].into_iter().chain(step.action.command().map(|command| Row::command("", command)))
+    });
+    rows.collect()
+}
+
+/// The advice for one cause, each fix under its condition.
+pub fn fix_rows(assessment: &Assessment, cause: usize) -> Vec<Row> {
+    let mut label = "fix";
+    let rows = assessment.fixes(cause).flat_map(|(fix, condition)| {
+        let own = fix.when.map(str::to_owned).or_else(|| condition.map(|condition| condition.describe()));
+        let action = Row::new(own.unwrap_or_else(|| std::mem::take(&mut label).to_owned()), &fix.action);
+        [action].into_iter().chain(fix.command.as_ref().map(|command| Row::command("", command)))
+    });
+    rows.collect()
+}

@@ -1,0 +1,472 @@
+//! The page of `preflight`: yes or no, what blocks it, and what to type.
+
+use crate::base::problem::{Command, Fix};
+use crate::base::text::{Rfc3339, Thousands, join_and};
+use crate::kafka::features::KRAFT_VERSION;
+use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
+use crate::model::analysis::EventTime;
+use crate::predict::upgrade::{
+    Blocker, BlockerCause, BlockingNode, Condition, ConfigProblem, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict,
+    KafkaVariant, NodeStatus, Preflight, RangeSource, RemedyAction, RetireKind, Retirement, VariantAnswer, VoterSource,
+    find_gains, name_nodes,
+};
+use crate::query::tree::level_name;
+use crate::render::{Page, Row, Tone};
+use std::collections::BTreeMap;
+
+/// How many rows of one kind are shown.
+const MAX_ROWS: usize = 12;
+
+/// Lays out an answer. `verbose` adds each feature, who decides, and every node that blocks.
+pub fn preflight(preflight: &Preflight, verbose: bool) -> Page {
+    let mut page = Page::default();
+    let Some((answer, others)) = preflight.answers.split_first() else { return page };
+    let layout = Layout { preflight, answer };
+    let (headline, is_about_nodes) = layout.headline();
+    page.line(headline, if preflight.is_yes() { Tone::Heading } else { Tone::Error });
+
+    let mut rows = Vec::new();
+    match group_blockers(&answer.blockers).as_slice() {
+        _ if !is_about_nodes => {}
+        [all] => page.line(format!("{} {}.", if all.len() == 1 { "It" } else { "They" }, describe_blockers(all)), None),
+        groups => {
+            let row = |group: &Vec<&Blocker>| Row::new(name_blockers(group.iter().copied()), describe_blockers(group));
+            rows.extend(groups.iter().take(MAX_ROWS).map(row));
+        }
+    }
+    rows.extend(layout.refused_configs());
+    rows.extend(layout.steps(others.first()));
+    if preflight.is_yes() {
+        rows.extend(layout.effects());
+    }
+    rows.extend(layout.notes());
+    if !rows.is_empty() {
+        page.blank_line();
+        page.rows(rows);
+    }
+    if verbose {
+        layout.details(&mut page);
+    }
+    page
+}
+
+struct Layout<'a> {
+    preflight: &'a Preflight,
+    /// The answer that determines the result.
+    answer: &'a VariantAnswer,
+}
+
+impl Layout<'_> {
+    /// The first line, and whether it is about the blocking nodes.
+    fn headline(&self) -> (String, bool) {
+        let Self { preflight, answer } = self;
+        let retirements = &preflight.retirements;
+        let headline = if preflight.accepted.is_none() {
+            "Unknown: some records could not be applied, and they may change the answer.".to_owned()
+        } else if let Some(refused) = retirements.iter().find(|retirement| !retirement.is_accepted()) {
+            let Retirement { kind, id, message, .. } = refused;
+            format!("No: {} refuses to {kind} controller {id}, because {message}.", variant_for(*kind))
+        } else if let Some(voter) = retirements.iter().find(|retirement| retirement.is_unsafe()) {
+            let Retirement { kind, id, message, .. } = voter;
+            format!("Accepted, but unsafe: {} would {kind} controller {id}, although {message}.", variant_for(*kind))
+        } else if let Some(obstacle) = self.obstacle() {
+            format!("No: {obstacle}.")
+        } else if !preflight.configs.refused.is_empty() && answer.blockers.iter().all(is_only_outdated) {
+            let refused: Vec<_> = preflight.configs.refused.iter().collect();
+            let release = refused.iter().map(|problem| problem.release.to_string()).next().unwrap_or_default();
+            format!("No: {} would not start on Kafka {release}.", name_config_owners(&refused))
+        } else if !answer.blockers.is_empty() {
+            return (self.blocked_headline(), true);
+        } else {
+            format!("{}.", self.accepted_headline())
+        };
+        (headline, false)
+    }
+
+    /// Why the request fails whatever the nodes run.
+    fn obstacle(&self) -> Option<String> {
+        let cluster = &self.preflight.cluster;
+        if self.preflight.has_no_effect() {
+            return Some(describe_condition(Condition::NoEffect));
+        }
+        let remedy = self.answer.remedy.as_ref()?;
+        let first = remedy.actions.iter().find_map(|action| match action {
+            RemedyAction::FinishMigration if cluster.left_behind.is_empty() => {
+                Some("the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it".to_owned())
+            }
+            RemedyAction::FinishMigration => {
+                let left: Vec<BlockingNode> = cluster.left_behind.iter().map(|id| BlockingNode::Broker(*id)).collect();
+                Some(format!(
+                    "the migration left {} in ZooKeeper mode, which Kafka 4.x does not have",
+                    name_nodes(&left)
+                ))
+            }
+            RemedyAction::RaiseFirst { .. } => {
+                let level = level_name(cluster.level(METADATA_VERSION));
+                Some(format!("Kafka 4.x does not start on {METADATA_VERSION} {level}, which the cluster has"))
+            }
+            _ => None,
+        });
+        let is_decisive =
+            self.answer.blockers.is_empty() || !remedy.unresolved.is_empty() || remedy.turns_into_downgrade();
+        let mut verdicts = self.answer.verdicts.iter().filter(|_| is_decisive);
+        first.or_else(|| verdicts.find_map(FeatureVerdict::describe_refusal))
+    }
+
+    fn blocked_headline(&self) -> String {
+        let blockers = &self.answer.blockers;
+        let (nodes, target) = (name_blockers(blockers), self.target());
+        let release = |action: &RemedyAction| {
+            if let RemedyAction::RunRelease { release, .. } = action { Some(*release) } else { None }
+        };
+        let releases: Option<Vec<_>> = self.answer.remedy.iter().flat_map(|r| &r.actions).map(release).collect();
+        match releases.and_then(|releases| releases.into_iter().max()) {
+            Some(needed) if self.preflight.request.release.is_some() && blockers.iter().all(is_only_outdated) => {
+                format!("Not yet: first run Kafka {needed} on {nodes}, then raise the cluster to {target}.")
+            }
+            _ => format!("No: {nodes} {} {target}.", if blockers.len() == 1 { "blocks" } else { "block" }),
+        }
+    }
+
+    fn accepted_headline(&self) -> String {
+        let (retirements, verdicts) = (&self.preflight.retirements, &self.answer.verdicts);
+        let retire = |kind: RetireKind| {
+            let ids: Vec<_> =
+                retirements.iter().filter(|r| r.kind == kind).map(|r| BlockingNode::Controller(r.id)).collect();
+            (!ids.is_empty()).then(|| format!("{} can {kind} {}", variant_for(kind), name_nodes(&ids)))
+        };
+        let mut parts: Vec<String> = RetireKind::ALL.into_iter().filter_map(retire).collect();
+        let then = if parts.is_empty() { "" } else { "then " };
+        match verdicts.first() {
+            None => {}
+            Some(_) if verdicts.iter().all(FeatureVerdict::changes_nothing) && parts.is_empty() => {
+                return format!("Yes, but nothing would change: the cluster is already at {}", self.target());
+            }
+            Some(first) => {
+                let back = if first.change.level < first.from { "back " } else { "" };
+                parts.push(format!("{then}the cluster can go {back}to {}", self.target()));
+            }
+        }
+        let is_sure = retirements.iter().all(|retirement| retirement.voter.is_some());
+        format!("{}: {}", if is_sure { "Yes" } else { "Yes, unless it is a voter" }, parts.join(", and "))
+    }
+
+    /// The requested target, or the part of it that is refused.
+    fn target(&self) -> String {
+        let is_relevant = |verdict: &&FeatureVerdict| self.answer.accepted || !verdict.refusals.is_empty();
+        let verdicts: Vec<&FeatureVerdict> = self.answer.verdicts.iter().filter(is_relevant).collect();
+        // People know a release by its metadata.version.
+        match verdicts.iter().find(|verdict| verdict.change.feature == METADATA_VERSION) {
+            Some(main) if self.preflight.request.release.is_some() => name_change(main),
+            _ => join_and(&verdicts.into_iter().map(name_change).collect::<Vec<_>>()),
+        }
+    }
+
+    /// A row for each refused value, with all nodes that have it.
+    fn refused_configs(&self) -> Vec<Row> {
+        let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for problem in &self.preflight.configs.refused {
+            by_value.entry((&problem.key, &problem.value, &problem.reason)).or_default().push(problem);
+        }
+        let rows = by_value.into_iter().map(|((key, value, reason), problems)| {
+            let files: Vec<_> = problems.iter().filter_map(|problem| problem.file.as_ref()).collect();
+            let source = if files.is_empty() { "its server.properties".to_owned() } else { join_and(&files) };
+            let message = format!("change {key}={value} in {source}: {}", reason.as_deref().unwrap_or_default());
+            Row::new(name_config_owners(&problems), message).with_tone(Tone::Error)
+        });
+        limited(rows.collect())
+    }
+
+    /// What to do first, on stock and on patched Kafka where they differ, and then what to type.
+    fn steps(&self, other: Option<&VariantAnswer>) -> Vec<Row> {
+        let Self { preflight, answer } = self;
+        let mut rows = Vec::new();
+        for retirement in &preflight.retirements {
+            rows.extend(fix_rows(if retirement.command.is_some() { "first" } else { "next" }, &retirement.fixes));
+            let label = if retirement.fixes.is_empty() { "command" } else { "then" };
+            rows.extend(command_rows(label, retirement.command.as_slice()));
+            if retirement.is_accepted() && !retirement.is_unsafe() {
+                rows.push(Row::new("effect", &retirement.message));
+            }
+        }
+        if preflight.retirements.iter().any(|retirement| retirement.command.is_none() && !retirement.is_accepted()) {
+            return rows;
+        }
+        let is_ready = preflight.is_yes() && rows.is_empty();
+        if is_ready {
+            rows.extend(command_rows("command", &answer.commands));
+        }
+        if preflight.has_no_effect() {
+            rows.push(Row::new("first", format!("upgrade every node to Kafka {FIRST_KRAFT_UPGRADE_RELEASE} or later")));
+        }
+        let first = if answer.commands.is_empty() { "next" } else { "first" };
+        match other.filter(|other| other.accepted != answer.accepted || other.fixes != answer.fixes) {
+            None => rows.extend(fix_rows(first, &answer.fixes)),
+            Some(other) => {
+                let (shared, own): (Vec<_>, Vec<_>) =
+                    answer.fixes.iter().cloned().partition(|f| other.fixes.contains(f));
+                let mut theirs: Vec<_> = other.fixes.iter().filter(|fix| !shared.contains(fix)).cloned().collect();
+                if other.accepted {
+                    let skipped: Vec<_> = other.skipped.iter().map(|id| BlockingNode::Controller(*id)).collect();
+                    theirs.push(Fix::new(format!("accepts it: it ignores decommissioned {}", name_nodes(&skipped))));
+                } else if let (true, Some(group)) = (answer.accepted, group_blockers(&other.blockers).first()) {
+                    let (nodes, reason) = (name_blockers(group.iter().copied()), describe_blockers(group));
+                    theirs.insert(0, Fix::new(format!("refuses it: {nodes} {reason}")));
+                }
+                rows.extend(fix_rows(first, &shared));
+                rows.extend(fix_rows(variant_name(answer.reading), &own));
+                rows.extend(fix_rows(variant_name(other.reading), &theirs));
+            }
+        }
+        if !is_ready && preflight.accepted.is_some() {
+            rows.extend(command_rows("then", &answer.commands));
+        }
+        rows
+    }
+
+    /// What an accepted request brings and loses, and whether it can be undone.
+    fn effects(&self) -> Vec<Row> {
+        let Preflight { cluster, request, losses, .. } = self.preflight;
+        let gains = Some(find_gains(cluster, request)).filter(|gains| !gains.is_empty());
+        let mut rows: Vec<Row> = gains.map(|gains| Row::new("brings", gains.join(", "))).into_iter().collect();
+        let from = cluster.level(METADATA_VERSION);
+        let raised = request.changes.iter().find(|change| change.feature == METADATA_VERSION && change.level > from);
+        let floor = raised.and_then(|change| downgrade_blocker(change.level, from));
+        rows.extend(
+            floor.map(|level| {
+                Row::new("no way back", format!("Kafka cannot downgrade below {} afterwards", level.name))
+            }),
+        );
+        if self.preflight.raises_kraft_version()
+            && cluster.active_controller.release >= Some(FIRST_KRAFT_UPGRADE_RELEASE)
+        {
+            let edit = "replace controller.quorum.voters with controller.quorum.bootstrap.servers, node by node";
+            rows.push(Row::new("afterwards", edit));
+            rows.push(Row::new("no way back", "a dynamic quorum cannot become static again"));
+        }
+        let lost: Vec<_> = losses.iter().flat_map(|loss| &loss.brought).map(|what| Fix::new(*what)).collect();
+        rows.extend(fix_rows("you lose", &lost));
+        let deleted = losses.iter().flat_map(|loss| &loss.held);
+        rows.extend(deleted.map(|held| {
+            Row::new("deleted", format!("{} {}", Thousands(held.count), held.what)).with_tone(Tone::Warning)
+        }));
+        rows
+    }
+
+    /// What else matters for the decision, and what could not be checked.
+    fn notes(&self) -> Vec<Row> {
+        let Preflight { cluster, configs, notes: remarks, request, retirements, .. } = self.preflight;
+        let is_pending = |condition: &&Condition| **condition != Condition::NoEffect || self.preflight.is_yes();
+        let conditions = self.answer.verdicts.iter().flat_map(|verdict| &verdict.conditions).filter(is_pending);
+        let mut rows: Vec<Row> = conditions.map(|c| Row::new("condition", describe_condition(*c))).collect();
+
+        let mut by_key: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        configs.removed.iter().for_each(|p| by_key.entry((&p.key, p.release)).or_default().push(p));
+        let removed = by_key.into_iter().map(|((key, release), problems)| {
+            Row::new(
+                "ignored",
+                format!("Kafka {release} no longer has {key}, set on {}", name_config_owners(&problems)),
+            )
+        });
+        rows.extend(limited(removed.collect()));
+
+        let are_all_voters_checked = cluster.checks_controllers()
+            && cluster
+                .live_voters
+                .as_ref()
+                .is_some_and(|ids| ids.iter().all(|id| cluster.controllers.contains_key(id)));
+        let is_assumed = !matches!(cluster.active_controller.source, RangeSource::Given | RangeSource::Registration);
+        if let Some(release) = cluster
+            .active_controller
+            .release
+            .filter(|_| is_assumed && !are_all_voters_checked && !request.changes.is_empty())
+        {
+            rows.push(Row::new(
+                "assumed",
+                format!("the active controller runs Kafka {release}; if not, add --release"),
+            ));
+        }
+        let lacks_voters = cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Nowhere;
+        if (lacks_voters && cluster.checks_controllers())
+            || retirements.iter().any(|r| r.voter.is_none() && r.is_accepted())
+        {
+            rows.push(Row::new("not checked", "controller.quorum.voters; add --server-properties FILE"));
+        }
+        if !configs.unchecked_brokers.is_empty() && !self.answer.commands.is_empty() {
+            let brokers: Vec<_> = configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id)).collect();
+            let message =
+                format!("the static configs of {}; add --server-properties FILE for each", name_nodes(&brokers));
+            rows.push(Row::new("not checked", message));
+        }
+        let important = remarks.iter().filter(|note| note.is_important());
+        rows.extend(important.map(|note| Row::new("note", &note.message).with_tone(Tone::Warning)));
+        rows
+    }
+
+    fn details(&self, page: &mut Page) {
+        let Preflight { answers, cluster, configs, notes: remarks, .. } = self.preflight;
+        let head = ["feature", "now", "asked"].into_iter().chain(answers.iter().map(|a| variant_name(a.reading)));
+        let mut table = vec![head.map(str::to_owned).collect::<Vec<_>>()];
+        for (index, verdict) in self.answer.verdicts.iter().enumerate() {
+            let feature = &verdict.change.feature;
+            let levels = [verdict.from, verdict.change.level].map(|level| name_level(feature, level));
+            let verdicts = answers.iter().filter_map(|answer| answer.verdicts.get(index));
+            let accepted = verdicts.map(|verdict| if verdict.refusals.is_empty() { "yes" } else { "no" }.to_owned());
+            table.push([feature.clone()].into_iter().chain(levels).chain(accepted).collect());
+        }
+        if table.len() > 1 {
+            page.blank_line();
+            page.table(table);
+        }
+
+        let leader =
+            cluster.active_controller.leader.map(|leader| format!("controller {} (epoch {})", leader.id, leader.epoch));
+        let release = cluster.active_controller.release.map(|release| format!("Kafka {release}"));
+        let source = match cluster.active_controller.source {
+            RangeSource::Given => "according to --release",
+            RangeSource::Registration => "according to its registration",
+            RangeSource::Controllers => "like the newest registered controller",
+            RangeSource::Brokers => "like the newest broker",
+            RangeSource::NewestRelease => "the newest known release",
+        };
+        let (leader, release) = (leader.as_deref().unwrap_or("an unknown controller"), release.as_deref());
+        let voters = match cluster.required_voters() {
+            [] => "none has to be registered".to_owned(),
+            ids if cluster.checks_live_voters() => format!("{} must be registered", join_and(ids)),
+            ids => format!("{} must be registered ({})", join_and(ids), cluster.static_voters.source.describe()),
+        };
+        let mut rows = vec![
+            Row::new("decided by", format!("{leader} on {}, {source}", release.unwrap_or("an unknown release"))),
+            Row::new("voters", voters),
+        ];
+        let blockers: BTreeMap<_, _> = answers.iter().flat_map(|a| &a.blockers).map(|b| (b.node, b)).collect();
+        let blockers = blockers.into_values().filter_map(|blocker| {
+            let registered = blocker.registered?;
+            let message =
+                format!("{}, registered {registered} (offset {})", blocker.endpoints.join(", "), registered.offset);
+            Some(Row::new(name_blockers([blocker]), message))
+        });
+        rows.extend(limited(blockers.collect()));
+        rows.extend((!configs.files.is_empty()).then(|| Row::new("checked", join_and(&configs.files))));
+        rows.extend(remarks.iter().filter(|note| !note.is_important()).map(|note| Row::new("note", &note.message)));
+        page.blank_line();
+        page.rows(rows);
+    }
+}
+
+fn limited(mut rows: Vec<Row>) -> Vec<Row> {
+    if rows.len() > MAX_ROWS {
+        let more = rows.split_off(MAX_ROWS).len();
+        rows.push(Row::new("", format!("and {} more; -o json has them all", Thousands(more as u64))));
+    }
+    rows
+}
+
+/// Only the first row has the label.
+fn fix_rows(mut label: &str, fixes: &[Fix]) -> Vec<Row> {
+    let rows = fixes.iter().flat_map(|fix| {
+        [Row::new(std::mem::take(&mut label), &fix.action)].into_iter().chain(command_rows("", fix.command.as_slice()))
+    });
+    rows.collect()
+}
+
+fn command_rows(mut label: &str, commands: &[Command]) -> Vec<Row> {
+    commands.iter().map(|command| Row::command(std::mem::take(&mut label), command)).collect()
+}
+
+fn variant_name(variant: KafkaVariant) -> &'static str {
+    match variant {
+        KafkaVariant::Stock => "stock Kafka",
+        KafkaVariant::Patched => "patched Kafka",
+    }
+}
+
+fn variant_for(kind: RetireKind) -> &'static str {
+    if kind == RetireKind::Decommission { variant_name(KafkaVariant::Patched) } else { "Kafka" }
+}
+
+fn name_level(feature: &str, level: i16) -> String {
+    if feature == METADATA_VERSION { level_name(level).into_owned() } else { level.to_string() }
+}
+
+fn name_change(verdict: &FeatureVerdict) -> String {
+    format!("{} {}", verdict.change.feature, name_level(&verdict.change.feature, verdict.change.level))
+}
+
+fn describe_condition(condition: Condition) -> String {
+    match condition {
+        Condition::NoEffect => {
+            format!("{KRAFT_VERSION} stays 0, because only Kafka {FIRST_KRAFT_UPGRADE_RELEASE} and later raise it")
+        }
+        Condition::EveryVoterUp => {
+            format!(
+                "{KRAFT_VERSION} is raised only while every voter is up with Kafka {FIRST_KRAFT_UPGRADE_RELEASE} or later"
+            )
+        }
+    }
+}
+
+/// The nodes that have these configs; a file stands for a node that is not registered.
+fn name_config_owners(problems: &[&ConfigProblem]) -> String {
+    let nodes: Vec<BlockingNode> = problems.iter().filter_map(|problem| problem.node).collect();
+    let mut files: Vec<_> = problems.iter().filter(|p| p.node.is_none()).filter_map(|p| p.file.as_ref()).collect();
+    files.dedup();
+    let files = files.into_iter().map(|file| format!("the node of {file}"));
+    join_and(&(!nodes.is_empty()).then(|| name_nodes(&nodes)).into_iter().chain(files).collect::<Vec<_>>())
+}
+
+/// Whether a node is in use and merely runs an older release.
+fn is_only_outdated(blocker: &Blocker) -> bool {
+    blocker.status.is_none()
+        && matches!(blocker.cause, BlockerCause::Registration | BlockerCause::Software | BlockerCause::TooOld)
+}
+
+fn name_blockers<'a>(blockers: impl IntoIterator<Item = &'a Blocker>) -> String {
+    name_nodes(&blockers.into_iter().map(|blocker| blocker.node).collect::<Vec<_>>())
+}
+
+/// Groups the nodes that one sentence can describe.
+fn group_blockers(blockers: &[Blocker]) -> Vec<Vec<&Blocker>> {
+    let mut groups: BTreeMap<_, Vec<&Blocker>> = BTreeMap::new();
+    for b in blockers {
+        groups.entry((b.status, b.cause, b.release, &b.feature, b.range)).or_default().push(b);
+    }
+    groups.into_values().collect()
+}
+
+/// What follows the names of a group of nodes: `last registered on 2026-03-02 with Kafka 3.9 (levels 1 to 21)`.
+fn describe_blockers(group: &[&Blocker]) -> String {
+    let Some(Blocker { cause, feature, range, release, status, .. }) = group.first() else { return String::new() };
+    let by_number = |one, many| if group.len() == 1 { one } else { many };
+    let levels = match range {
+        Some((min, max)) if feature == METADATA_VERSION => format!("levels {min} to {max}"),
+        Some((min, max)) => format!("{feature} {min} to {max}"),
+        None => format!("no {feature}"),
+    };
+    let software = release.map_or(levels.clone(), |release| format!("Kafka {release} ({levels})"));
+    let is = by_number("is", "are");
+    match cause {
+        BlockerCause::Software => format!("runs {software}"),
+        BlockerCause::TooOld => {
+            format!("last registered with Kafka {}", release.map(|release| release.to_string()).unwrap_or_default())
+        }
+        BlockerCause::NotRegistered => format!("{is} among the voters, but not registered"),
+        BlockerCause::DecommissionedVoter => format!("{is} decommissioned, but still among the voters"),
+        BlockerCause::Registration => {
+            let times = group.iter().filter_map(|blocker| blocker.registered).filter(|since| since.time.0 >= 0);
+            let day = |since: EventTime| Rfc3339(since.time).to_string().chars().take(10).collect::<String>();
+            let when = match (times.clone().map(day).min(), times.clone().map(day).max()) {
+                (_, Some(last)) if times.clone().any(|since| !since.is_exact) => format!(" on {last} or earlier"),
+                (Some(first), Some(last)) if first != last => format!(" between {first} and {last}"),
+                (_, last) => last.map(|last| format!(" on {last}")).unwrap_or_default(),
+            };
+            let status = status.map(|status| match status {
+                NodeStatus::Down => "down",
+                NodeStatus::Decommissioned => "decommissioned",
+                NodeStatus::NotAVoter => by_number("no longer a voter", "no longer voters"),
+            });
+            let status = status.map(|status| format!(" and {is} {status}")).unwrap_or_default();
+            format!("last registered{when} with {software}{status}")
+        }
+    }
+}

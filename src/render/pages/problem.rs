@@ -1,0 +1,224 @@
+//! A problem as people read it: what is wrong, what follows, what helps.
+
+use crate::base::error::Location;
+use crate::base::ids::Offset;
+use crate::base::problem::{Code, ConsequenceKind, DataLoss, Problem, Severity};
+use crate::base::text::{Thousands, capitalize, counted};
+use crate::diagnosis::Cause;
+use crate::diagnosis::audit::rule;
+use crate::log::FileKind;
+use crate::plan::Assessment;
+use crate::render::{Block, Page, Row, SEVERITY_WIDTH, Tone};
+use std::path::Path;
+
+impl Page {
+    /// Adds a cause, given by its index, with its consequences. Its fixes follow, unless the plan puts them in an order.
+    /// `list` is the command that lists the affected partitions.
+    pub fn cause(&mut self, assessment: &Assessment, index: usize, list: Option<String>) {
+        let cause = &assessment.diagnosis.causes[index];
+        let list = list.map(|command| Row::command("all of them", command));
+        let kafka = cause.problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka));
+        self.cause_rows(assessment, index, evidence_rows(cause).into_iter().chain(list).chain(kafka).collect());
+    }
+
+    /// Like [`Page::cause`], with all the evidence and the first few symptoms.
+    pub fn cause_in_full(&mut self, assessment: &Assessment, index: usize) {
+        const MAX_SYMPTOMS: usize = 10;
+        let (cluster, cause) = (&assessment.cluster, &assessment.diagnosis.causes[index]);
+        let dir =
+            cause.nodes.first().and_then(|&node| cluster.nodes[node].log.dir()).filter(|_| cluster.nodes.len() == 1);
+        let mut rows = detail_rows(&cause.problem, dir);
+        rows.extend(cause.symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
+            let location_text = if symptom.location == Location::default() {
+                String::new()
+            } else {
+                format!(" ({})", location(&symptom.location, dir))
+            };
+            Row::new(symptom.code.as_str(), format!("{}{location_text}", symptom.summary))
+        }));
+        rows.extend(more_row(cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
+        self.cause_rows(assessment, index, rows);
+    }
+
+    fn cause_rows(&mut self, assessment: &Assessment, index: usize, mut rows: Vec<Row>) {
+        let cause = &assessment.diagnosis.causes[index];
+        self.add_heading(cause.problem.severity, &cause.title(&assessment.cluster), cause.problem.code.as_str());
+        if assessment.plan.has_only_fixes() || !cause.needs_action() {
+            rows.extend(super::plan::fix_rows(assessment, index));
+        }
+        self.indented(SEVERITY_WIDTH, rows);
+    }
+
+    fn add_heading(&mut self, severity: Severity, summary: &str, name: &'static str) {
+        let label = match severity {
+            Severity::Error => "ERROR",
+            Severity::Warning => "WARN",
+            Severity::Info => "INFO",
+        };
+        let row = Row::new(label, capitalize(summary)).with_tone(Tone::from_severity(severity));
+        self.blocks.push(Block::Headline(row, name));
+    }
+}
+
+/// How many objects are named.
+const MAX_LISTED: usize = 3;
+
+fn more_row(count: u64) -> Option<Row> {
+    (count > 0).then(|| Row::new("", format!("and {} more", Thousands(count))))
+}
+
+fn labeled_details(problem: &Problem) -> impl Iterator<Item = Row> {
+    problem.details.iter().map(|(label, text)| Row::new(label, text))
+}
+
+/// The consequences and evidence of a cause, the most telling first.
+pub fn evidence_rows(cause: &Cause) -> Vec<Row> {
+    /// Enough to see what they have in common.
+    const MAX_SYMPTOMS: usize = 2;
+    let problem = &cause.problem;
+    let mut rows: Vec<Row> = consequence_rows(problem).chain(labeled_details(problem)).collect();
+    rows.extend(object_rows(problem, MAX_LISTED));
+    if problem.affected.is_none()
+        && problem.location != Location::default()
+        && (problem.details.is_empty() || problem.location.offset.is_some())
+    {
+        // Files in the metadata directory need no path.
+        let dir = problem.location.file.as_deref().and_then(Path::parent);
+        rows.push(Row::new("at", location(&problem.location, dir.filter(|dir| dir.ends_with("__cluster_metadata-0")))));
+    }
+    // The same problem on another node is in the title.
+    let is_new = |symptom: &&Problem| {
+        symptom.affected.is_none() && (symptom.summary != problem.summary || cause.nodes.len() < 2)
+    };
+    let symptoms: Vec<&Problem> = cause.symptoms.iter().filter(is_new).collect();
+    rows.extend(symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
+        let same = || {
+            format!(
+                "the same at {}",
+                location(&symptom.location, problem.location.file.as_deref().and_then(Path::parent))
+            )
+        };
+        Row::new("also", if symptom.summary == problem.summary { same() } else { symptom.summary.clone() })
+    }));
+    rows.extend(more_row(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
+    rows
+}
+
+/// The detail rows of a problem.
+fn detail_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
+    /// Enough to see the pattern; JSON has more.
+    const MAX_DETAILS: usize = 10;
+    let mut rows = object_rows(problem, MAX_DETAILS);
+    if problem.affected.is_none() && problem.location != Location::default() {
+        rows.push(Row::new("at", location(&problem.location, dir)));
+    }
+    let values = [("expected", &problem.expected), ("found", &problem.found)];
+    rows.extend(values.into_iter().filter_map(|(label, value)| Some(Row::new(label, value.as_ref()?))));
+    let others = [("against", &problem.conflict), ("because", &problem.because)];
+    rows.extend(others.into_iter().filter_map(|(label, other)| {
+        let (other_location, what) = other.as_ref()?;
+        Some(Row::new(label, format!("{what} ({})", location(other_location, dir))))
+    }));
+    rows.extend(problem.lost.as_ref().and_then(describe_lost).map(|text| Row::new("lost", text)));
+    for (n, batch) in problem.salvageable.iter().take(MAX_DETAILS).enumerate() {
+        let crc = if batch.crc.is_some() { "CRC right" } else { "CRC not checked" };
+        let (first, last) = batch.offsets;
+        let records = counted(Thousands(batch.records), "record", "records");
+        let text = format!("byte {}: {}, {records}, {crc}, not applied", batch.position, describe_offsets(first, last));
+        rows.push(Row::new(if n == 0 { "readable" } else { "" }, text));
+    }
+    if let more @ 1.. = problem.salvageable.len().saturating_sub(MAX_DETAILS) {
+        rows.push(Row::new("", format!("and {}", counted(more, "more batch", "more batches"))));
+    }
+    rows.extend(consequence_rows(problem).chain(labeled_details(problem)));
+    rows.extend(problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka)));
+    rows.extend(problem.rest_loads.map(|loads| {
+        let not = if loads { "" } else { "also " };
+        let does = if loads { "loads" } else { "does not load" };
+        Row::new("", format!("{not}without this record the rest {does}"))
+    }));
+    // The general meaning does not apply to a problem that another one caused.
+    let rule = rule(problem.code).filter(|_| problem.because.is_none());
+    rows.extend(rule.map(|rule| Row::new("means", rule.meaning)));
+    rows
+}
+
+/// The first objects that it is about, each with the record that made it so.
+fn object_rows(problem: &Problem, max: usize) -> Vec<Row> {
+    let Some(affected) = &problem.affected else { return Vec::new() };
+    let shown = affected.objects.iter().take(max);
+    let mut rows: Vec<Row> = shown
+        .filter(|_| !affected.is_in_summary)
+        .map(|object| {
+            let location_text = describe_record(&object.location)
+                .map_or_else(String::new, |location_text| format!(" ({location_text})"));
+            Row::new(&*object.name, format!("{}{location_text}", object.description)).with_link(&*object.path)
+        })
+        .collect();
+    if let more @ 1.. = affected.count.saturating_sub(max as u64) {
+        rows.push(Row::new("", format!("and {} more", Thousands(more))));
+    }
+    rows
+}
+
+/// `offline   1 partition: orders-1`
+pub fn consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
+    problem.consequences.iter().map(|consequence| {
+        let count = counted(Thousands(consequence.partitions), "partition", "partitions");
+        let name = match (&consequence.first, consequence.partitions) {
+            (Some(name), 1) => format!(": {name}"),
+            (Some(name), _) => format!(", the first is {name}"),
+            (None, _) if consequence.kind == ConsequenceKind::TooFewInSync => {
+                ", where writes with acks=all fail".to_owned()
+            }
+            (None, _) => String::new(),
+        };
+        Row::new(consequence.kind.label(), count + &name)
+    })
+}
+
+fn describe_lost(describe_lost: &DataLoss) -> Option<String> {
+    let parts = [
+        describe_lost.records.map(|records| counted(Thousands(records), "record", "records")),
+        describe_lost.offsets.map(|(first, last)| describe_offsets(first, last)),
+        describe_lost.bytes.map(|bytes| counted(Thousands(bytes), "byte", "bytes")),
+    ];
+    let parts: Vec<String> = parts.into_iter().flatten().collect();
+    (!parts.is_empty()).then(|| parts.join(", "))
+}
+
+/// Where a record is, in few words: its offset, or the snapshot that it is in.
+fn describe_record(location: &Location) -> Option<String> {
+    let name = location.file.as_deref().and_then(Path::file_name);
+    let name = name.map(|name| name.to_string_lossy());
+    match name {
+        Some(name) if FileKind::from_name(&name).is_some_and(FileKind::is_snapshot) => Some(format!("in {name}")),
+        _ => location.offset.map(|offset| format!("offset {offset}")),
+    }
+}
+
+/// A place, with its file by its name in the directory.
+fn location(location: &Location, dir: Option<&Path>) -> String {
+    let mut location = location.clone();
+    if let Some(file) = &location.file {
+        let below = dir.and_then(|dir| file.strip_prefix(dir).ok());
+        location.file = Some(below.unwrap_or(file).into());
+    }
+    location.to_string()
+}
+
+fn describe_offsets(first: Offset, last: Offset) -> String {
+    if first == last { format!("offset {first}") } else { format!("offsets {first} to {last}") }
+}
+
+/// The filter that selects the partitions of a problem.
+pub fn partition_filter_for(code: Code) -> Option<&'static str> {
+    Some(match code {
+        Code::OFFLINE_PARTITION => "offline",
+        Code::UNDER_REPLICATED_PARTITION => "underReplicated",
+        Code::UNDER_MIN_ISR => "underMinIsr",
+        Code::AT_MIN_ISR => "atMinIsr",
+        Code::REASSIGNED_PARTITION => "reassigning",
+        _ => return None,
+    })
+}

@@ -1,0 +1,344 @@
+//! The page of `info`: the answer, why, what to do, and whose files these are.
+
+use super::plan::{fix_rows, loss_rows, step_rows};
+use super::problem::evidence_rows;
+use crate::base::problem::Severity;
+use crate::base::text::{Thousands, counted, join_and, sentence};
+use crate::diagnosis::Situation;
+use crate::evidence::log_dirs::Roles;
+use crate::evidence::{IdCollision, Node, Relation, short_path};
+use crate::history::activity::Stop;
+use crate::image::{Image, State};
+use crate::plan::Assessment;
+use crate::query::tree::level_name;
+use crate::render::{Page, Row, Tone};
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Keeps `max` rows, the last of which counts the others.
+fn shorten(rows: &mut Vec<Row>, max: usize) {
+    if rows.len() > max {
+        let more = rows.split_off(max.saturating_sub(1)).len();
+        rows.extend((max > 0).then(|| Row::new("", format!("and {more} more"))));
+    }
+}
+
+impl Page {
+    /// One cluster in `lines` lines, before wrapping. They go to the steps first, then to the facts, other problems,
+    /// and the evidence. `notes` are further rows that must not be missed.
+    pub fn summary(&mut self, assessment: &Assessment, mut notes: Vec<Row>, lines: usize) {
+        let Assessment { cluster, diagnosis, plan } = assessment;
+        self.line(
+            assessment.headline(),
+            diagnosis.worst_severity().and_then(Tone::from_severity).unwrap_or(Tone::Heading),
+        );
+        let first = diagnosis.problems().next();
+        let (next, mut steps) = next_steps(assessment);
+        self.line_if(next.clone(), None);
+        let mut loss = loss_rows(assessment);
+        // The headline and two empty lines.
+        let room = lines.saturating_sub(3 + usize::from(next.is_some()) + loss.len());
+        // Half a plan is worse than none.
+        if steps.len() > room.saturating_sub(1) {
+            steps = vec![Row::new("plan", format!("{} steps: `kraftlens audit` shows them", plan.steps.len()))];
+        }
+        let others: Vec<String> = diagnosis.problems().skip(1).map(|cause| sentence(&cause.title(cluster))).collect();
+        if let Some(second) = diagnosis.problems().nth(1) {
+            let label = if others.len() == 1 { "also".to_owned() } else { format!("{} more", others.len()) };
+            notes.push(
+                Row::new(label, others[..others.len().min(2)].join(" "))
+                    .with_tone(Tone::from_severity(second.problem.severity)),
+            );
+        }
+        notes.extend(cluster.best_node().log.trust_note().map(|note| Row::new("read", note).with_tone(Tone::Warning)));
+        let room = room.saturating_sub(steps.len());
+        shorten(&mut notes, room.min(3));
+        let mut evidence: Vec<Row> = first
+            .and_then(|cause| cause.problem.kafka.as_ref())
+            .map(|kafka| Row::new("Kafka", kafka))
+            .into_iter()
+            .collect();
+        evidence.extend(first.into_iter().flat_map(evidence_rows));
+        let room = room - notes.len();
+        let fact_rows = fact_rows(assessment, room.saturating_sub(evidence.len().min(2)));
+        evidence.truncate(room.saturating_sub(fact_rows.len()));
+        evidence.append(&mut loss);
+        for rows in [[evidence, steps, notes].concat(), fact_rows].into_iter().filter(|rows| !rows.is_empty()) {
+            self.blank_line();
+            self.rows(rows);
+        }
+    }
+
+    /// Several clusters, a row each, the worst first.
+    pub fn summary_of_several(
+        &mut self,
+        all: &[Assessment],
+        collisions: &[IdCollision],
+        mut notes: Vec<Row>,
+        lines: usize,
+    ) {
+        let mut sorted: Vec<&Assessment> = all.iter().collect();
+        sorted.sort_by_key(|assessment| Reverse(assessment.diagnosis.worst_severity()));
+        let count = counted(all.len(), "cluster", "clusters");
+        match (all.iter().filter(|assessment| assessment.diagnosis.worst_severity().is_some()).count(), sorted.first())
+        {
+            (bad @ 1.., Some(worst)) => {
+                let verb = if bad == 1 { "has a problem:" } else { "have problems; the worst is" };
+                let text = format!("{bad} of {count} {verb} {}. {}", cluster_label(worst, all), worst.headline());
+                self.line(text, worst.diagnosis.worst_severity().and_then(Tone::from_severity));
+            }
+            _ => self.line(format!("{count} are here. No problem found in any of them."), Tone::Heading),
+        }
+        self.blank_line();
+        notes.extend(
+            describe_collisions(all, collisions)
+                .into_iter()
+                .map(|text| Row::new("note", text).with_tone(Tone::Warning)),
+        );
+        shorten(&mut notes, lines / 3);
+        let row = |assessment: &&Assessment| {
+            let nodes = assessment.cluster.nodes.len();
+            let nodes = if nodes > 1 { format!(" ({nodes} nodes)") } else { String::new() };
+            Row::new(cluster_label(assessment, all), assessment.headline() + &nodes)
+                .with_tone(assessment.diagnosis.worst_severity().and_then(Tone::from_severity))
+        };
+        let mut rows: Vec<Row> = sorted.iter().map(row).collect();
+        shorten(&mut rows, lines.saturating_sub(2 + notes.len()));
+        self.rows([rows, notes].concat());
+    }
+
+    pub(crate) fn line_if(&mut self, text: Option<String>, tone: Option<Tone>) {
+        text.into_iter().for_each(|text| self.line(text, tone));
+    }
+}
+
+/// The path of the copy that stands for a cluster, without what all paths have in common.
+pub fn cluster_label(assessment: &Assessment, all: &[Assessment]) -> String {
+    node_label(assessment.cluster.best_node(), all)
+}
+
+fn node_label(node: &Node, all: &[Assessment]) -> String {
+    short_path(node.path(), all.iter().flat_map(|assessment| &assessment.cluster.nodes).map(|node| node.path()))
+}
+
+/// What clusters that share an id or a beginning have to do with each other, in sentences.
+pub fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]) -> Vec<String> {
+    let nodes = |cluster: usize| {
+        join_and(&all[cluster].cluster.nodes.iter().map(|node| node_label(node, all)).collect::<Vec<_>>())
+    };
+    let with = |relation| collisions.iter().filter(move |pair| pair.relation == relation);
+    let clusters = |relation| {
+        let indexes: BTreeSet<usize> = with(relation).flat_map(|pair| [pair.older, pair.newer]).collect();
+        (!indexes.is_empty())
+            .then(|| join_and(&indexes.into_iter().map(|index| cluster_label(&all[index], all)).collect::<Vec<_>>()))
+    };
+    let replaced = with(Relation::Replaced).map(|pair| {
+        let (newer, older) = (nodes(pair.newer), nodes(pair.older));
+        format!("{newer}: the current cluster. {older}: an older one with the same cluster.id. Do not start it beside the others.")
+    });
+    let formatted = with(Relation::FormattedAgain).map(|pair| {
+        format!(
+            "{}: the current node. {}: the same node before it was formatted again.",
+            nodes(pair.newer),
+            nodes(pair.older)
+        )
+    });
+    let clones = clusters(Relation::Cloned).map(|names| {
+        format!("{names} begin with the same records: a copy was started as a separate cluster. Do not start them side by side.")
+    });
+    let strangers = clusters(Relation::Strangers).map(|names| {
+        format!("{names} have only their cluster.id in common, so Kafka cannot notice when a node reaches the wrong cluster.")
+    });
+    replaced.chain(formatted).chain(clones).chain(strangers).collect()
+}
+
+/// The second line of the page, and the steps that are not in it.
+fn next_steps(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
+    let Assessment { cluster, diagnosis, plan } = assessment;
+    if diagnosis.worst_severity().is_none() {
+        return (describe_outlook(assessment), Vec::new());
+    }
+    if !plan.has_only_fixes() {
+        return (plan.summary(cluster), step_rows(assessment, &|index| index == 0));
+    }
+    let mut rows = fix_rows(assessment, 0);
+    let is_plain = |(fix, condition): (&crate::base::problem::Fix, Option<_>)| {
+        fix.when.is_none() && fix.command.is_none() && condition.is_none()
+    };
+    let plain = assessment.fixes(0).take_while(|fix| is_plain(*fix)).count();
+    let sentences: Vec<String> = rows.drain(..plain).map(|row| sentence(&row.text)).collect();
+    ((plain > 0).then(|| sentences.join(" ")), rows)
+}
+
+/// What happens next in a cluster without problems.
+fn describe_outlook(assessment: &Assessment) -> Option<String> {
+    let Assessment { cluster, diagnosis, plan } = assessment;
+    if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
+        let start = assessment.next_step().filter(|_| plan.steps.len() == 1);
+        return Some(
+            format!("{} {}", super::nodes::describe_agreement(cluster), start.unwrap_or_default())
+                .trim_end()
+                .to_owned(),
+        );
+    }
+    match diagnosis.situation {
+        Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile => {
+            let level = level_name(formatted_level(cluster.best_node().state())?);
+            Some(match cluster.best_node().state().image().quorum().voters().map(|_| cluster.voters().ids) {
+                None => format!(
+                    "In a new cluster the first leader writes metadata.version {level}. In an existing one this node \
+                     copies the log from the leader."
+                ),
+                Some(ids) => format!(
+                    "The first leader writes metadata.version {level} and the {}.",
+                    crate::diagnosis::name_voters(&ids)
+                ),
+            })
+        }
+        Situation::Stopped { how: Stop::Clean, .. } if diagnosis.caveat().is_none() && plan.loss.is_empty() => {
+            let partitions_text = match diagnosis.audited_state.image().topics().partition_count() {
+                0 => return None,
+                1 => "the only partition gets its leader".to_owned(),
+                2 => "both partitions get their leaders".to_owned(),
+                all => format!("all {} partitions get their leaders", Thousands(all as u64)),
+            };
+            Some(format!("When the brokers start, {partitions_text} back without loss."))
+        }
+        _ => None,
+    }
+}
+
+/// The metadata.version that formatting chose, for a state without records.
+pub(crate) fn formatted_level(state: &State) -> Option<i16> {
+    let level = |state: &State| state.image().features().metadata_version().map(|(level, _)| level);
+    level(state).or_else(|| level(&State::read(Arc::new(state.image().log().open_bootstrap()?))))
+}
+
+/// At most `room` rows about the cluster. The least important go first.
+fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
+    let Assessment { cluster, diagnosis, .. } = assessment;
+    let (best, image) = (cluster.best_node(), cluster.best_node().state().image());
+    let id = match cluster.id() {
+        Some("") => "with an empty id",
+        id => id.unwrap_or("id unknown"),
+    };
+    let level = image.features().metadata_version().filter(|_| best.has_records());
+    let level = level.map_or_else(String::new, |(level, _)| format!(", metadata.version {}", level_name(level)));
+    let mut rows = vec![(5, Row::new("cluster", format!("{id}{level}")))];
+    let mut state = Vec::new();
+    if best.has_records() {
+        let judged = diagnosis.audited_state.image();
+        state = vec![
+            (3, Row::new("quorum", quorum(image))),
+            (2, Row::new("brokers", brokers(judged, &diagnosis.situation))),
+        ];
+        state.push((4, Row::new("topics", topics(judged, &diagnosis.situation))));
+    }
+    state.extend(
+        not_seen_row(assessment)
+            .map(|row| (if diagnosis.worst_severity() < Some(Severity::Error) { 0 } else { 6 }, row)),
+    );
+    if cluster.nodes.len() == 1 {
+        rows.push((1, Row::new("this copy", describe_node(best, image))));
+    } else if 1 + cluster.nodes.len() + state.len() <= room {
+        rows.extend(
+            cluster
+                .node_refs()
+                .map(|node| (1, Row::new(cluster.label(node), describe_node(&cluster.nodes[node], image)))),
+        );
+    } else {
+        let text = format!("{}; this is the state on {}", cluster.nodes.len(), describe_node(best, image));
+        rows.push((1, Row::new("nodes", text)));
+    }
+    rows.append(&mut state);
+    while rows.len() > room {
+        let least = (0..rows.len()).max_by_key(|&index| rows[index].0).unwrap_or(0);
+        rows.remove(least);
+    }
+    rows.into_iter().map(|(_, row)| row).collect()
+}
+
+/// What the answer could not take into account.
+pub fn not_seen_row(Assessment { diagnosis, .. }: &Assessment) -> Option<Row> {
+    (!diagnosis.not_seen.is_empty()).then(|| Row::new("not seen", diagnosis.not_seen.join("; ")))
+}
+
+/// `controller`, `broker`, both or neither, according to `image`.
+pub fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
+    let Some(id) = node.id() else { return Vec::new() };
+    let roles = Roles::from_image(image, id.0);
+    let has_voted = image.quorum().voter_history().iter().flat_map(|set| &set.voters).any(|voter| voter.id == id);
+    let all = [(roles.controller || roles.voter || has_voted, "controller"), (roles.broker, "broker")];
+    all.into_iter().filter_map(|(has, role)| has.then_some(role)).collect()
+}
+
+/// `node 1 (controller and broker), up to offset 118`
+fn describe_node(node: &Node, image: &Image) -> String {
+    let name = match (node.id(), roles(node, image).as_slice()) {
+        (Some(id), []) => format!("node {id}"),
+        (Some(id), roles) => format!("node {id} ({})", roles.join(" and ")),
+        (None, _) => "unknown node (no readable meta.properties)".to_owned(),
+    };
+    let (offset, last) = (node.state().image().provenance().offset, node.log_end().1.plus(-1));
+    match node.log.until() {
+        _ if !node.has_records() => format!("{name}, no records"),
+        Some(until) if until < last => {
+            format!("{name}, up to offset {offset} as requested; the log has records up to {last}")
+        }
+        _ if last.0 < 0 => name,
+        _ => format!("{name}, up to offset {last}"),
+    }
+}
+
+fn quorum(image: &Image) -> String {
+    let (voters, leader) = (image.quorum().voter_ids(), image.quorum().leaders().last().map(|last| last.leader));
+    let named: Vec<String> = voters
+        .iter()
+        .map(|id| if leader == Some(*id) { format!("{id} (last leader)") } else { id.to_string() })
+        .collect();
+    let mut parts = vec![match named.as_slice() {
+        [] if image.kraft_level() == Some(0) => "voters are in controller.quorum.voters of each node".to_owned(),
+        [] => "voters unknown: their records are missing".to_owned(),
+        [assessment] => format!("voter {assessment}"),
+        all => format!("voters {}", join_and(all)),
+    }];
+    parts.extend(leader.filter(|id| !voters.contains(id)).map(|id| format!("last leader {id}")));
+    let decommissioned: Vec<i32> = image.decommissioned_controllers().map(|(controller, _)| controller.id).collect();
+    let noun = if decommissioned.len() == 1 { "controller" } else { "controllers" };
+    parts.extend((!decommissioned.is_empty()).then(|| format!("{noun} {} decommissioned", join_and(&decommissioned))));
+    parts.join("; ")
+}
+
+/// Whether the cluster is shut down and its earlier state is unknown.
+fn is_all_stopped(image: &Image, situation: &Situation) -> bool {
+    matches!(situation, Situation::Stopped { .. }) && image.cluster().brokers().values().all(|broker| broker.fenced)
+}
+
+fn brokers(image: &Image, situation: &Situation) -> String {
+    let brokers = image.cluster().brokers();
+    let down: Vec<i32> = brokers.values().filter(|broker| broker.fenced).map(|broker| broker.id).collect();
+    let until = match situation {
+        Situation::Stopped { .. } => " until the shutdown",
+        Situation::Starting { .. } => " before the restart",
+        _ => "",
+    };
+    match (brokers.len(), brokers.len() - down.len()) {
+        (0, _) => "none registered".to_owned(),
+        (all, _) if is_all_stopped(image, situation) => format!("{all}, all stopped"),
+        (all, 0) => format!("{all}, none up"),
+        (1, _) => format!("1, up{until}"),
+        (all, _) if down.is_empty() => format!("{all}, all up{until}"),
+        (all, up) => format!("{all}: {up} up{until}, {} down ({})", down.len(), join_and(&down)),
+    }
+}
+
+fn topics(image: &Image, situation: &Situation) -> String {
+    let (topics, offline) = (image.topics(), image.topics().partition_counts().offline as u64);
+    let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
+    match Thousands(topics.len() as u64) {
+        Thousands(0) => "none".to_owned(),
+        count if offline == 0 || is_all_stopped(image, situation) => format!("{count} with {partitions}"),
+        count => format!("{count} with {partitions}, {} offline", Thousands(offline)),
+    }
+}

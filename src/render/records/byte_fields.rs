@@ -1,0 +1,133 @@
+//! Breaks batch headers and records down into fields, with their bytes, decoded values and redaction.
+
+use super::redaction::{self, hides_field};
+use crate::base::text::{Escaped, JavaDouble};
+use crate::log::{Batch, Record};
+use crate::record::Frame;
+use crate::record::byte_labels::{LabeledSpan, SpanValue, label_bytes};
+use crate::record::dynamic::Value;
+
+/// The fields of a batch header of magic 2: name, first byte, length.
+// Kafka: DefaultRecordBatch.
+const HEADER_FIELDS: [(&str, usize, usize); 13] = [
+    ("baseOffset", 0, 8),
+    ("batchLength", 8, 4),
+    ("partitionLeaderEpoch", 12, 4),
+    ("magic", 16, 1),
+    ("crc", 17, 4),
+    ("attributes", 21, 2),
+    ("lastOffsetDelta", 23, 4),
+    ("baseTimestamp", 27, 8),
+    ("maxTimestamp", 35, 8),
+    ("producerId", 43, 8),
+    ("producerEpoch", 51, 2),
+    ("baseSequence", 53, 4),
+    ("recordsCount", 57, 4),
+];
+
+/// A field with its bytes.
+#[derive(Clone, Debug)]
+pub(crate) struct ByteField<'a> {
+    /// The unescaped field path.
+    pub(crate) path: String,
+    /// The start position in the buffer.
+    pub(crate) position: u64,
+    pub(crate) length: usize,
+    /// `None` if redacted.
+    pub(crate) bytes: Option<&'a [u8]>,
+    /// The decoded value, escaped; empty if there is none.
+    pub(crate) text: String,
+    /// Whether it consists of the parts that follow.
+    pub(crate) has_children: bool,
+}
+
+/// The fields of a batch header; empty for magic 0 and 1.
+pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
+    if batch.header().magic < 2 {
+        return Vec::new();
+    }
+    let to_field = |&(path, start, length): &(&str, usize, usize)| {
+        let bytes = batch.bytes().get(start..start.saturating_add(length));
+        let number = bytes.unwrap_or_default().iter().enumerate();
+        // All fields are signed except the CRC.
+        let value = number.fold(0i64, |sum, (n, byte)| match n {
+            0 if path != "crc" => i64::from(*byte as i8),
+            _ => sum << 8 | i64::from(*byte),
+        });
+        ByteField {
+            path: path.to_owned(),
+            position: batch.position().0.saturating_add(start as u64),
+            length,
+            bytes,
+            text: value.to_string(),
+            has_children: false,
+        }
+    };
+    HEADER_FIELDS.iter().map(to_field).collect()
+}
+
+/// The fields of a record, starting with its length. Positions are relative to its buffer.
+pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record_fields: &Record<'_>, reveal: bool) -> Vec<ByteField<'a>> {
+    let has_valid_crc = batch.has_valid_crc();
+    let is_control = batch.header().is_control();
+    let value = record_fields.value().unwrap_or_default();
+    let frame = Frame::parse(value).ok();
+    let key = frame.map(|frame| frame.api_key);
+    let schemas = batch.log().schemas();
+    let hides_value = !is_control
+        && (redaction::hides_value(has_valid_crc, key, value)
+            || frame.is_some_and(|frame| redaction::hides_by_schema(schemas, &frame)));
+    let hides_bytes = match is_control {
+        true => redaction::hides_control_bytes(batch, record_fields),
+        false => redaction::hides_bytes(has_valid_crc, key),
+    };
+    let bytes = batch.record_bytes(record_fields);
+    let start = record_fields.reference().position().0;
+    let to_field = |piece: LabeledSpan<'_>| {
+        let field = bytes.get(piece.span.clone());
+        // A single zero byte means no tagged fields.
+        let is_empty = piece.path.ends_with("(tags)") && field == Some(&[0_u8][..]);
+        let hidden = !reveal && !is_empty && is_hidden(&piece, hides_value, hides_bytes);
+        ByteField {
+            position: start.saturating_add(piece.span.start as u64),
+            length: piece.span.len(),
+            bytes: field.filter(|_| !hidden),
+            text: if hidden { String::new() } else { describe(&piece) },
+            has_children: piece.has_children,
+            path: piece.path,
+        }
+    };
+    let all = label_bytes(bytes, is_control, schemas);
+    all.into_iter().map(to_field).collect()
+}
+
+/// Whether to redact a piece. Framing numbers and non-secret fields are shown unless the whole value is hidden.
+fn is_hidden(piece: &LabeledSpan<'_>, hides_value: bool, hides_bytes: bool) -> bool {
+    let in_value = piece.depth > 0 || piece.path == "value";
+    match piece.field {
+        _ if hides_value && in_value => true,
+        Some((data, index)) => !matches!(piece.meaning, SpanValue::Value(Value::Null)) && hides_field(&data, index),
+        None => hides_bytes && !matches!(piece.meaning, SpanValue::Number(_)),
+    }
+}
+
+fn describe(piece: &LabeledSpan<'_>) -> String {
+    match piece.meaning {
+        SpanValue::None => String::new(),
+        SpanValue::Number(n) => n.to_string(),
+        SpanValue::Unreadable(why) => why.to_owned(),
+        SpanValue::Value(value) => match value {
+            Value::Null => "null".to_owned(),
+            Value::Bool(b) => b.to_string(),
+            Value::Int(n) => n.to_string(),
+            Value::Uint16(n) => n.to_string(),
+            Value::Float(n) => JavaDouble(n).to_string(),
+            Value::Uuid(id) => id.to_string(),
+            Value::Text(text) => format!("\"{}\"", Escaped(&text.to_str())),
+            Value::Array(list) if list.is_empty() => "no items".to_owned(),
+            Value::Array(list) if list.len() == 1 => "1 item".to_owned(),
+            Value::Array(list) => format!("{} items", list.len()),
+            Value::Bytes(_) | Value::Struct(_) => String::new(),
+        },
+    }
+}

@@ -1,0 +1,143 @@
+//! Decoded records and their context in the log.
+
+use super::transactions::TransactionSpan;
+use crate::base::error::Location;
+use crate::base::ids::{Epoch, Offset, Timestamp};
+use crate::base::problem::{Code, Defect};
+use crate::image::{DecodedRecord, parse_error_defect, unknown_tags_defect};
+use crate::log::{Batch, Log, Record};
+use crate::model::{Id, Selector, Subject, TopicNames};
+use crate::record::{
+    self, ControlRecord, ControlRecordError, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord,
+};
+use crate::source::RecordRef;
+
+/// The result of decoding a record.
+#[derive(Clone, Debug)]
+pub(crate) enum RecordContent<'l> {
+    /// A metadata record, or its decoding error.
+    Data(Result<ParsedRecord<'l>, ParseError<'l>>),
+    /// A metadata record decoded with a user-supplied schema or a layout assumed to be compatible.
+    External(DecodedRecord<'l>),
+    /// A control record, or its decoding error.
+    Control(Result<ParsedControlRecord<'l>, ControlRecordError>),
+}
+
+impl<'l> RecordContent<'l> {
+    pub(crate) fn decode(batch: &Batch<'l>, record: &Record<'l>) -> Self {
+        let value = record.value().unwrap_or_default();
+        if batch.header().is_control() {
+            let key = record.key().unwrap_or_default();
+            Self::Control(record::read_control_with(key, value, &mut ()))
+        } else if batch.log().has_only_built_in_schemas() {
+            Self::Data(record::read(value))
+        } else {
+            match DecodedRecord::decode(batch.log(), record) {
+                DecodedRecord::Typed(parsed) => Self::Data(Ok(parsed)),
+                DecodedRecord::Undecodable(unread) => Self::Data(Err(unread)),
+                external => Self::External(external),
+            }
+        }
+    }
+
+    /// The metadata record that was read.
+    pub(crate) fn record(&self) -> Option<&MetadataRecord<'l>> {
+        match self {
+            Self::Data(Ok(parsed)) => Some(&parsed.record),
+            Self::External(external) => external.record(),
+            _ => None,
+        }
+    }
+
+    /// The record's subject. `epoch` is the epoch of its batch.
+    pub(crate) fn subject(&self, names: &TopicNames<'l>, epoch: Epoch) -> Subject<'l> {
+        match self {
+            Self::Data(Err(ParseError::Leftover(_, record, _))) => names.record_subject(record),
+            Self::Control(Ok(control)) => names.control_subject(&control.record, epoch),
+            _ => self.record().map_or_else(Subject::default, |record| names.record_subject(record)),
+        }
+    }
+
+    /// The defect with this record, if any.
+    pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
+        match self {
+            Self::Data(Ok(parsed)) if parsed.unknown_tags > 0 => {
+                let (name, tags) = (parsed.record.name(), parsed.unknown_tags);
+                Some(unknown_tags_defect(location(), name, tags))
+            }
+            Self::Data(Err(unread)) => Some(parse_error_defect(location(), unread)),
+            Self::External(external) => external.defect(location),
+            Self::Control(Err(fault)) => Some(Defect::new(Code::BadControlRecord, location(), fault.to_string())),
+            Self::Control(Ok(ParsedControlRecord { record: ControlRecord::Unknown { type_id }, .. })) => {
+                Some(Defect::new(
+                    Code::BadControlRecord,
+                    location(),
+                    format!("control record of type {type_id}, which no release writes"),
+                ))
+            }
+            _ => None,
+        }
+    }
+}
+
+/// A record and its context during a walk over the log.
+#[derive(Debug)]
+pub(crate) struct RecordContext<'w, 'l> {
+    pub(crate) batch: &'w Batch<'l>,
+    pub(crate) record: &'w Record<'l>,
+    pub(crate) content: &'w RecordContent<'l>,
+    /// The topics seen so far.
+    pub(crate) names: &'w TopicNames<'l>,
+    /// The metadata transaction that it is in.
+    pub(crate) transaction: Option<&'w TransactionSpan>,
+    /// The log offset. For a snapshot record, the last offset that the snapshot contains.
+    pub(crate) offset: Offset,
+    /// The log time. For a snapshot record, the last timestamp that the snapshot contains.
+    pub(crate) time: Timestamp,
+}
+
+impl<'l> RecordContext<'_, 'l> {
+    pub(crate) fn subject(&self) -> Subject<'l> {
+        self.content.subject(self.names, self.batch.header().epoch)
+    }
+
+    /// Whether the record matches `query`, including through any voter or static config that it contains.
+    pub(crate) fn matches(&self, selector: &Selector) -> bool {
+        let matches_id = |id: Id| selector.matches(&self.names.subject(id));
+        if selector.matches(&self.subject()) {
+            return true;
+        }
+        if let RecordContent::Control(Ok(ParsedControlRecord { record: ControlRecord::Voters(set), .. })) = self.content
+        {
+            return set.voters.iter().any(|voter| matches_id(Id::Voter(voter.voter_id)));
+        }
+        match self.content.record() {
+            Some(MetadataRecord::RegisterBroker(broker)) => {
+                let mut keys = broker.static_configs.present().into_iter().flat_map(|configs| configs.iter());
+                keys.any(|config| matches_id(Id::StaticConfig(broker.broker_id, config.name.to_str().into())))
+            }
+            _ => false,
+        }
+    }
+}
+
+/// Calls `tell` with the record at `at`, without transaction context. Returns `None` if no record can be read there.
+pub(crate) fn with_record<'l, T>(
+    log: &'l Log,
+    handle: RecordRef,
+    names: &TopicNames<'l>,
+    visit: impl FnOnce(&RecordContext<'_, 'l>) -> T,
+) -> Option<T> {
+    let (batch, record) = (log.record_batch(handle)?, log.record(handle)?);
+    let content = RecordContent::decode(&batch, &record);
+    let origin = batch.origin(&record);
+    Some(visit(&RecordContext {
+        batch: &batch,
+        record: &record,
+        content: &content,
+        names,
+        transaction: None,
+        offset: origin.offset,
+        time: origin.time,
+    }))
+}

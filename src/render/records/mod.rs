@@ -1,0 +1,14 @@
+//! Human-readable rendering of records: the one-line summary, the byte breakdown and redaction.
+
+pub(crate) mod byte_fields;
+mod content;
+mod fields;
+mod line;
+pub(crate) mod redaction;
+#[cfg(test)]
+mod tests;
+pub(crate) mod transactions;
+pub(crate) mod unknown_tags;
+
+pub(crate) use content::{RecordContent, RecordContext, with_record};
+pub(crate) use line::{Emphasis, Highlighter, NoHighlight, RecordLine, record_type_label};

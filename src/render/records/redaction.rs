@@ -1,0 +1,122 @@
+//! Decides which parts of a record to redact. [`secrets`] defines what is secret.
+
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::secrets;
+use crate::log::{Batch, Record};
+use crate::record::dynamic::{self, DynamicRecord, Struct, Value};
+use crate::record::json::RedactFn;
+use crate::record::schema::{Schemas, Type};
+use crate::record::{Field, Frame, control_type};
+use std::borrow::Cow;
+
+pub(crate) use secrets::REDACTED;
+
+/// The redaction callback for a built-in record type, or `None` if nothing needs redacting.
+pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
+    (!reveal && secrets::carries_secrets(api_key)).then_some(hides_field)
+}
+
+/// Whether to redact field `index` of `data`.
+pub(crate) fn hides_field(data: &Struct<'_>, index: usize) -> bool {
+    let Some(field) = data.layout().fields.get(index) else {
+        return true;
+    };
+    match (data.name(), field.name.as_str()) {
+        ("ConfigRecord", "Value") => {
+            let kind = match value(data, "ResourceType") {
+                Some(Value::Int(n)) => i8::try_from(n).ok(),
+                _ => None,
+            };
+            match (kind, value(data, "Name")) {
+                (Some(kind), Some(Value::Text(key))) => {
+                    secrets::is_secret_config(ConfigResourceType(kind), &key.to_str(), &text(data, "Value"))
+                }
+                _ => true,
+            }
+        }
+        ("BrokerStaticConfig", "Value") => match value(data, "Name") {
+            Some(Value::Text(key)) => secrets::is_secret_static_config(&key.to_str(), &text(data, "Value")),
+            _ => true,
+        },
+        (record, name) if secrets::is_builtin_field(record, name) => secrets::is_secret_field(record, name),
+        (record, name) => {
+            let plain = matches!(
+                field.kind,
+                Type::Bool
+                    | Type::Int8
+                    | Type::Int16
+                    | Type::Uint16
+                    | Type::Int32
+                    | Type::Uint32
+                    | Type::Int64
+                    | Type::Float64
+                    | Type::Uuid
+            );
+            let key = ["Name", "Key"].into_iter().find_map(|name| match value(data, name) {
+                Some(Value::Text(key)) => Some(key.to_str()),
+                _ => None,
+            });
+            let text = text(data, name);
+            !plain && secrets::is_secret_supplied_field(record, name, key.as_deref(), Some(&text))
+        }
+    }
+}
+
+/// Whether a user-supplied schema reuses a secret-carrying apiKey for a different record, so that no field rules apply.
+pub(crate) fn hides_by_schema(schemas: &Schemas, frame: &Frame<'_>) -> bool {
+    let schema = schemas.metadata_for_version(frame.api_key, frame.version);
+    schema.is_some_and(|schema| secrets::redacts_supplied_record(frame.api_key, schema.name()))
+}
+
+/// Whether to redact the whole value of a record decoded with a user-supplied schema. `trusted` means that the batch
+/// CRC is valid.
+pub(crate) fn hides_external(has_valid_crc: bool, record: &DynamicRecord<'_>) -> bool {
+    let key = record.frame.api_key;
+    let secret = secrets::carries_secrets(key);
+    (secret && (!has_valid_crc || !record.leftover.is_empty()))
+        || (!has_valid_crc && !record.leftover.is_empty())
+        || secrets::redacts_supplied_record(key, record.schema.name())
+}
+
+/// The text of a field, empty when it holds none.
+fn text<'a>(data: &Struct<'a>, name: &str) -> Cow<'a, str> {
+    match value(data, name) {
+        Some(Value::Text(text)) => text.to_str(),
+        _ => Cow::default(),
+    }
+}
+
+fn value<'a>(data: &Struct<'a>, name: &str) -> Option<Value<'a>> {
+    match data.get(name)?.value {
+        Field::Present(value) => Some(value),
+        _ => None,
+    }
+}
+
+/// Whether to redact a whole value because its fields cannot be identified reliably: its type may carry secrets or may
+/// itself be corrupt. `trusted` means that the batch CRC is valid.
+pub(crate) fn hides_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8]) -> bool {
+    match (has_valid_crc, secrets::redacts_entire_value(api_key)) {
+        (true, false) => false,
+        (false, true) => true,
+        (true, true) | (false, false) => !decodes_completely(value),
+    }
+}
+
+/// Whether to redact bytes outside any field: unknown tags, leftover bytes and undecodable values. With a bad CRC the
+/// type may be corrupt too, so no type is safe.
+pub(crate) fn hides_bytes(has_valid_crc: bool, api_key: Option<i16>) -> bool {
+    !has_valid_crc || secrets::redacts_entire_value(api_key)
+}
+
+/// Like `hides_bytes`, for control records. Kafka's own control types contain no secrets.
+pub(crate) fn hides_control_bytes(batch: &Batch<'_>, record: &Record<'_>) -> bool {
+    let key = record.key().unwrap_or_default();
+    // Abort and commit markers have no schema.
+    let is_known = |id| matches!(id, 0 | 1) || Schemas::builtin().control(id).is_some();
+    !batch.has_valid_crc() || !control_type(key).is_ok_and(is_known)
+}
+
+fn decodes_completely(value: &[u8]) -> bool {
+    dynamic::decode(Schemas::builtin(), value).is_ok_and(|record| record.leftover.is_empty())
+}

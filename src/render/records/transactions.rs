@@ -1,0 +1,95 @@
+//! Finds the metadata transactions in the segments before printing, because only a later record shows whether a
+//! transaction commits.
+
+use crate::base::text::named;
+use crate::image::DecodedRecord;
+use crate::log::{Batch, Log};
+use crate::record::{Frame, MetadataRecord};
+use crate::source::RecordRef;
+
+/// The extent and outcome of a transaction.
+#[derive(Clone, Debug)]
+pub(crate) struct TransactionSpan {
+    pub(crate) name: Option<String>,
+    pub(crate) begin: RecordRef,
+    /// The record that ends it.
+    pub(crate) end: Option<RecordRef>,
+    pub(crate) outcome: Fate,
+}
+
+named! {
+    /// How a transaction ends.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(crate) enum Fate {
+        Committed = "committed",
+        Aborted = "aborted",
+        Open = "open",
+    }
+}
+
+/// All transactions, in the order they begin.
+#[derive(Debug, Default)]
+pub(crate) struct Transactions {
+    all: Vec<TransactionSpan>,
+    begins_open: bool,
+}
+
+impl Transactions {
+    pub(crate) fn get(&self, n: usize) -> Option<&TransactionSpan> {
+        self.all.get(n)
+    }
+
+    /// Finds transactions by the controller's rules: a nested begin and an unmatched end are ignored.
+    pub(crate) fn scan(log: &Log) -> Self {
+        Self::scan_batches(None, log.batches())
+    }
+
+    /// Whether the first transaction began before the scanned batches.
+    pub(crate) fn begins_open(&self) -> bool {
+        self.begins_open
+    }
+
+    /// Finds the transactions in subsequent batches, carrying over one that is still open.
+    pub(crate) fn scan_more<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
+        let open = self.all.last().filter(|last| last.outcome == Fate::Open);
+        Self::scan_batches(open.cloned(), batches)
+    }
+
+    fn scan_batches<'l>(before: Option<TransactionSpan>, batches: impl Iterator<Item = Batch<'l>>) -> Self {
+        let begins_open = before.is_some();
+        let mut spans = Vec::from_iter(before);
+        let mut open = begins_open;
+        let batches =
+            batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot() && !batch.header().is_control());
+        for (log, record) in
+            batches.flat_map(|batch| batch.records().flatten().map(move |record| (batch.log(), record)))
+        {
+            let value = record.value().unwrap_or_default();
+            if !Frame::parse(value).is_ok_and(|frame| matches!(frame.api_key, 23..=25)) {
+                continue;
+            }
+            let handle = record.reference();
+            let outcome = match DecodedRecord::decode(log, &record).parsed().map(|reading| &reading.record) {
+                Some(MetadataRecord::BeginTransaction(begin)) if !open => {
+                    open = true;
+                    spans.push(TransactionSpan {
+                        name: begin.name.value().map(|name| name.to_str().into_owned()),
+                        begin: handle,
+                        end: None,
+                        outcome: Fate::Open,
+                    });
+                    continue;
+                }
+                Some(MetadataRecord::EndTransaction(_)) if open => Fate::Committed,
+                Some(MetadataRecord::AbortTransaction(_)) if open => Fate::Aborted,
+                _ => continue,
+            };
+            open = false;
+            if let Some(last) = spans.last_mut() {
+                last.end = Some(handle);
+                last.outcome = outcome;
+            }
+        }
+        Self { all: spans, begins_open }
+    }
+}

@@ -1,0 +1,97 @@
+//! Access to member contents, decompressing on demand.
+
+use super::{Archive, MemberData, over_limit_message, zip};
+use crate::source::{Bytes, MemoryBudget};
+use std::io;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+/// A member's bytes and any damage, or why it is unreadable.
+type MemberContent<B = Bytes> = Result<(B, Option<Arc<str>>), Arc<str>>;
+
+/// A zip member, or an old snapshot from a stream that was compressed to save memory.
+#[derive(Debug)]
+pub(super) struct DeferredMember {
+    pub(super) container: Arc<Bytes>,
+    pub(super) stored: zip::StoredData,
+    /// Decompressed size in bytes.
+    pub(super) size: u64,
+    /// The last decompressed bytes, if known, so that checking an unused snapshot's footer needs no decompression.
+    pub(super) tail: Box<[u8]>,
+    pub(super) decompressed: OnceLock<MemberContent<Arc<Bytes>>>,
+}
+
+impl DeferredMember {
+    pub(super) fn new(container: Arc<Bytes>, stored: zip::StoredData, size: u64) -> Self {
+        Self { container, stored, size, tail: [].into(), decompressed: OnceLock::new() }
+    }
+
+    /// Compresses bytes that are unlikely to be needed.
+    pub(super) fn compress(plain: &[u8]) -> Self {
+        /// Trailing bytes to keep for the snapshot footer check.
+        const TAIL_BYTES: usize = 256;
+        let (packed, stored) = zip::StoredData::deflate(plain);
+        let tail = plain.get(plain.len().saturating_sub(TAIL_BYTES)..).unwrap_or_default();
+        let container = Arc::new(Bytes::Owned(packed.into()));
+        Self { tail: tail.into(), ..Self::new(container, stored, plain.len() as u64) }
+    }
+
+    /// Whether the member is stored uncompressed.
+    pub(super) fn is_stored(&self) -> bool {
+        self.stored.is_stored()
+    }
+
+    fn decompress_all(&self, budget: &MemoryBudget) -> MemberContent {
+        let decompressed = self.decompressed.get_or_init(|| {
+            if !budget.try_take(self.size) {
+                return Err(over_limit_message().into());
+            }
+            let (bytes, damage) = self.stored.decompress(&self.container, self.size, self.size);
+            budget.add(self.size.saturating_sub(bytes.len() as u64));
+            Ok((Arc::new(Bytes::Owned(bytes.into())), damage.map(Into::into)))
+        });
+        let (bytes, damage) = decompressed.as_ref().map_err(Arc::clone)?;
+        let all = 0..bytes.len();
+        Ok((Bytes::Slice(Arc::clone(bytes), all), damage.clone()))
+    }
+}
+
+impl Archive {
+    /// Returns a member's bytes and any damage. With `limit`, only that many leading bytes are needed.
+    pub(crate) fn bytes(&self, path: &Path, limit: Option<u64>) -> io::Result<(Bytes, Option<Arc<str>>)> {
+        let missing = || io::Error::from(io::ErrorKind::NotFound);
+        let member = self.member(path).ok_or_else(missing)?;
+        let content = match &member.data {
+            MemberData::Plain(bytes, range, damage) => {
+                Ok((Bytes::Slice(Arc::clone(bytes), range.clone()), damage.clone()))
+            }
+            MemberData::Deferred(packed) if packed.is_stored() => {
+                let bytes = Bytes::Slice(Arc::clone(&packed.container), packed.stored.range.clone());
+                let damage = match limit {
+                    None => packed.stored.check_crc(&bytes).map(Into::into),
+                    Some(_) => None,
+                };
+                Ok((bytes, damage))
+            }
+            MemberData::Deferred(packed) => match limit.filter(|limit| *limit < member.size) {
+                Some(limit) if !self.probe_budget.try_take(limit) => Err(over_limit_message().into()),
+                Some(limit) => {
+                    let (bytes, _) = packed.stored.decompress(&packed.container, member.size, limit);
+                    Ok((Bytes::Owned(bytes.into()), None))
+                }
+                None => packed.decompress_all(&self.budget),
+            },
+            MemberData::Unreadable(reason) => Err(Arc::clone(reason)),
+        };
+        content.map_err(|reason| io::Error::other(reason.to_string()))
+    }
+
+    /// The last bytes of a member.
+    pub(crate) fn tail(&self, path: &Path, limit: usize) -> io::Result<Vec<u8>> {
+        let last = |bytes: &[u8]| bytes.get(bytes.len().saturating_sub(limit)..).unwrap_or_default().to_vec();
+        match self.member(path).map(|member| &member.data) {
+            Some(MemberData::Deferred(packed)) if packed.tail.len() >= limit => Ok(last(&packed.tail)),
+            _ => Ok(last(&self.bytes(path, None)?.0)),
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! Runs a line typed at `:`: a time, a view, a node, another path, or a command of kafka-metadata-shell.
+
+use super::browser::Browser;
+use super::tree_paths::{self, Completion};
+use crate::base::text::{TimeSpec, escape};
+use crate::model::Kind;
+use crate::tui::data::time_travel::Destination;
+use crate::tui::keys::Command;
+use crate::tui::views::table::TableView;
+use crate::tui::views::{Target, ViewId, diff, paths};
+use std::path::PathBuf;
+
+/// The commands that take an argument.
+pub(crate) const COMMANDS: [&str; 8] = ["cat", "cd", "diff", "find", "history", "list", "ls", "open"];
+
+/// Where a line led.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    /// Done, with an optional status message.
+    Done(Option<String>),
+    /// Failed, with an escaped reason; the line stays editable.
+    Failed(String),
+    /// Another path on the disk is to be read.
+    Open(PathBuf),
+    Quit,
+}
+
+impl Browser {
+    pub(crate) fn execute(&mut self, line: &str) -> Outcome {
+        let line = line.trim();
+        let (name, argument) = line.split_once(' ').map_or((line, ""), |(name, rest)| (name, unquote(rest.trim())));
+        let base = self.working_directory();
+        let tree = self.world.tree();
+        let message = match (name, argument) {
+            ("q" | "q!" | "quit" | "exit", "") => return Outcome::Quit,
+            _ if line.starts_with('@') => return self.travel_to(line.trim_start_matches('@')),
+            ("pwd", "") => Some(escape(&tree.path(&base)).into_owned()),
+            ("cd" | "ls" | "cat" | "find", _) => return self.navigate(name, argument),
+            ("open", "") => return Outcome::Failed("open needs a directory, file or archive".to_owned()),
+            ("open", path) => return Outcome::Open(path.into()),
+            ("info", "") => self.go(Target::View(ViewId::Overview)),
+            ("audit" | "verify", "") => self.go(Target::View(ViewId::Problems)),
+            ("compare", "") => self.go(Target::View(ViewId::Copies)),
+            ("preflight", _) => self.go(Target::View(ViewId::Features)),
+            ("diff", "") => self.go(Target::View(ViewId::Changes)),
+            ("diff", path) => {
+                self.push(diff::open_against(path.into(), &self.world));
+                None
+            }
+            ("history", text) => {
+                self.show(ViewId::Timeline);
+                self.view_mut().and_then(|(view, world)| {
+                    view.set_filter(text, world);
+                    None
+                })
+            }
+            ("list", kind) => match Kind::from_name(kind) {
+                Some(kind) => return self.open_table(kind),
+                None => return Outcome::Failed("list needs a kind and no options; / filters the table".to_owned()),
+            },
+            _ => match (ViewId::from_name(line), Kind::from_name(line), tree_paths::find(&tree, &base, line)) {
+                (Some(id), ..) => self.go(Target::View(id)),
+                (_, Some(kind), _) => return self.open_table(kind),
+                (.., Ok(node)) => self.go(Target::Node(node)),
+                _ if is_moment(line) => return self.travel_to(line),
+                (.., Err(reason)) => return Outcome::Failed(reason + "; if it was deleted, `history NAME` shows when"),
+            },
+        };
+        Outcome::Done(message)
+    }
+
+    fn open_table(&mut self, kind: Kind) -> Outcome {
+        self.push(TableView::open(kind, &self.world));
+        Outcome::Done(None)
+    }
+
+    /// Runs `cd`, `ls`, `cat` or `find` in the tree.
+    fn navigate(&mut self, command: &str, path: &str) -> Outcome {
+        let path = match (command, path) {
+            ("cd", "") | (_, "~") => "/",
+            (_, "") => ".",
+            _ => path,
+        };
+        let (tree, base) = (self.world.tree(), self.working_directory());
+        let (first, others) = match tree_paths::find(&tree, &base, path) {
+            Ok(node) => (node, tree_paths::find_all(&tree, &base, path)),
+            Err(reason) => return Outcome::Failed(reason),
+        };
+        // A pattern can match many nodes, which the tree cannot show at once.
+        if command == "find" || command != "cd" && others.len() > 1 {
+            self.push(paths::open(format!("{command} {path}"), others, command == "find", &self.world));
+            return Outcome::Done(None);
+        }
+        let message = self.reveal(&first);
+        match command {
+            "cat" => drop(self.go(Target::Details)),
+            _ if first.is_directory() => {
+                drop(self.view_mut().map(|(view, world)| view.handle(Command::Expand, world, 1)))
+            }
+            _ => {}
+        }
+        if command == "cd" {
+            self.directory = Some(self.world.tree().path(&self.working_directory()));
+        }
+        Outcome::Done(message)
+    }
+
+    fn travel_to(&mut self, moment: &str) -> Outcome {
+        self.travel(if moment == "last-healthy" {
+            Destination::Healthy
+        } else {
+            Destination::Typed(moment.to_owned())
+        });
+        Outcome::Done(None)
+    }
+
+    /// Completes a line as far as it is unambiguous. None if nothing matches.
+    pub(crate) fn complete(&self, line: &str) -> Option<Completion> {
+        let (tree, base) = (self.world.tree(), self.working_directory());
+        let exact = |text: String| Completion { text, candidates: None };
+        let line = line.trim_start();
+        match line.split_once(' ') {
+            Some((command @ ("cd" | "ls" | "cat" | "find"), path)) => {
+                let completion = tree_paths::complete(&tree, &base, path)?;
+                Some(Completion { text: format!("{command} {}", completion.text), ..completion })
+            }
+            Some(("list", start)) => {
+                let kinds = Kind::ALL.iter().map(|kind| kind.plural());
+                complete_keyword(kinds, start)
+                    .map(|completion| Completion { text: format!("list {}", completion.text), ..completion })
+            }
+            _ => {
+                let view =
+                    ViewId::from_name(line).and_then(ViewId::entry).map(|entry| exact(entry.name.to_lowercase()));
+                view.or_else(|| tree_paths::complete(&tree, &base, line))
+                    .or_else(|| complete_keyword(COMMANDS.into_iter(), line))
+            }
+        }
+    }
+}
+
+fn complete_keyword<'a>(keywords: impl Iterator<Item = &'a str>, start: &str) -> Option<Completion> {
+    match keywords.filter(|keyword| keyword.starts_with(start)).collect::<Vec<_>>().as_slice() {
+        [] => None,
+        [keyword] => Some(Completion { text: format!("{keyword} "), candidates: None }),
+        several => Some(Completion { text: start.to_owned(), candidates: Some(several.join("  ")) }),
+    }
+}
+
+/// Removes single quotes, which a shell would need around a pattern. Double quotes belong to tree paths.
+fn unquote(text: &str) -> &str {
+    text.strip_prefix('\'').and_then(|text| text.strip_suffix('\'')).unwrap_or(text)
+}
+
+/// Whether a line is an offset or a time, or a range of them that may be open at the end.
+fn is_moment(line: &str) -> bool {
+    let is_one = |text: &str| {
+        matches!(text, "start" | "end" | "last-healthy")
+            || text.parse::<u64>().is_ok()
+            || text.parse::<TimeSpec>().is_ok()
+    };
+    line.trim_end_matches("..").split("..").all(is_one)
+}

@@ -1,0 +1,530 @@
+//! What is on the screen, and what each action does to it. Nothing here knows a terminal.
+
+pub(crate) mod browser;
+pub(crate) mod execute;
+pub(crate) mod prompt;
+pub(crate) mod search;
+pub(crate) mod tree_paths;
+
+use super::data::context::{Context, LoadedState, Settings};
+use super::data::time_travel::{Destination, TimeTravel};
+use super::frame::{footer, header, help, time_bar};
+use super::keys::{self, Command, Key, line_delta};
+use super::layout::{Layout, content_area};
+use super::task::TaskProgress;
+use super::terminal::clipboard;
+use super::views::{Response, View, ViewId};
+use super::widgets::cursor::ListCursor;
+use crate::base::text::escape;
+use crate::query::tree::Secrets;
+use browser::{Browser, content_size};
+use ratatui::layout::{Position, Rect};
+use search::PromptSearch;
+use std::path::PathBuf;
+use tui_input::Input;
+
+/// What happens.
+#[derive(Debug)]
+pub(crate) enum Action {
+    /// A key that is bound.
+    Command(Command),
+    /// The mouse chose a place.
+    Click {
+        column: u16,
+        row: u16,
+        /// Whether it is the second click on the same place.
+        double: bool,
+    },
+    /// The wheel turned over a place, by lines; below 0 is up.
+    Wheel { column: u16, row: u16, by: isize },
+    /// The screen has another size: columns, rows.
+    Resize(u16, u16),
+    /// The state was read, or why it was not.
+    Loaded(Box<Result<LoadedState, String>>),
+    /// A background task finished.
+    TaskDone,
+}
+
+/// A side effect for the event loop to perform.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Effect {
+    Quit,
+    /// Leave, and end by this signal.
+    Signal(i32),
+    /// Read these paths in the background, and open this copy or the newest.
+    Load(Vec<PathBuf>, Option<PathBuf>),
+    /// Give the terminal back until the process is continued.
+    Suspend,
+    /// Take the terminal again.
+    Resume,
+    /// Put the last text of [`Model::copied`] on the clipboard.
+    Copy,
+}
+
+/// The focused pane.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Focus {
+    View,
+    Detail,
+}
+
+/// What keys act on.
+#[derive(Clone, Debug)]
+pub(super) enum Mode {
+    Panes,
+    /// The filter of the view is being typed.
+    Filter {
+        line: Input,
+    },
+    /// A place to go to, or a command, is being typed.
+    Prompt {
+        line: Input,
+        /// What may be typed, what Tab found, or what is wrong, escaped.
+        hint: Option<String>,
+        /// The position in the input history.
+        history_index: usize,
+    },
+    /// The help, from a line on: the keys that work here, or all of them.
+    Help {
+        top: usize,
+        all: bool,
+    },
+    /// The column to sort by is being selected.
+    Sort {
+        columns: Vec<String>,
+        list: ListCursor,
+    },
+}
+
+/// What is being read.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LoadingState {
+    pub(super) paths: Vec<PathBuf>,
+    /// How far it is.
+    pub(super) progress: TaskProgress,
+}
+
+/// What is browsed.
+#[derive(Debug)]
+pub(super) enum Content {
+    /// Nothing yet.
+    Loading(LoadingState),
+    /// A state.
+    Ready(Box<Browser>),
+}
+
+#[derive(Debug)]
+pub(super) struct Model {
+    pub(super) content: Content,
+    pub(super) mode: Mode,
+    /// Shown until the next key, escaped.
+    pub(super) message: Option<String>,
+    /// Columns and rows.
+    pub(super) size: (u16, u16),
+    pub(super) settings: Settings,
+    /// Whether files are read while others are on the screen.
+    pub(super) reloading: bool,
+    /// What is found for a line at `:`.
+    pub(super) search: PromptSearch,
+    /// What was copied, escaped.
+    pub(super) copied: Vec<String>,
+    /// The input history of `:`, oldest first.
+    pub(super) prompt_history: Vec<String>,
+    /// Keys typed ahead while loading.
+    type_ahead: Vec<Key>,
+}
+
+/// The most keys that are kept for later.
+const MAX_TYPE_AHEAD: usize = 256;
+
+impl Model {
+    /// A model that waits for its state.
+    pub(super) fn new(loading: LoadingState, settings: Settings, size: (u16, u16)) -> Self {
+        Self {
+            content: Content::Loading(loading),
+            mode: Mode::Panes,
+            message: None,
+            size,
+            settings,
+            reloading: false,
+            search: PromptSearch::default(),
+            copied: Vec::new(),
+            prompt_history: Vec::new(),
+            type_ahead: Vec::new(),
+        }
+    }
+
+    /// Handles a key, or queues it until the data is loaded.
+    pub(super) fn press(&mut self, key: Key) -> Option<Effect> {
+        let action = self.action(key);
+        let command = match &action {
+            Some(Action::Command(command)) => Some(*command),
+            _ => None,
+        };
+        let must_wait = match &self.mode {
+            Mode::Help { .. } | Mode::Sort { .. } => false,
+            _ if !self.type_ahead.is_empty() => true,
+            Mode::Panes => {
+                let needs_moment = matches!(command, Some(Command::Mark | Command::Diff | Command::ShowCommandLine));
+                !matches!(self.content, Content::Ready(_))
+                    || !self.has_rows() && command.is_some_and(needs_rows)
+                    || self.is_traveling() && needs_moment
+            }
+            // Wait for the results of the full input, not of a prefix.
+            Mode::Filter { .. } => {
+                use Command::{Accept, NextMatch, PreviousMatch};
+                let selects = matches!(command, Some(Accept | NextMatch | PreviousMatch));
+                selects && !self.has_rows()
+            }
+            Mode::Prompt { .. } => command == Some(Command::Accept) && self.search.is_busy(),
+        };
+        if !must_wait {
+            return self.update(action?);
+        }
+        let opens_prompt = |key: &Key| matches!(key, Key::Char(':' | '/'));
+        let is_typing = self.type_ahead.iter().any(opens_prompt);
+        // There is no prompt on the screen yet that it could drop.
+        let is_loading = matches!(self.content, Content::Loading(_));
+        match &action {
+            // Discard the queued keys.
+            Some(Action::Command(Command::Back | Command::Cancel)) => {
+                self.type_ahead.clear();
+                return self.update(action?);
+            }
+            Some(Action::Command(Command::Suspend)) => return self.update(action?),
+            Some(Action::Command(Command::Quit | Command::Close | Command::Help))
+                if !is_typing || is_loading && key == Key::Ctrl('c') =>
+            {
+                return self.update(action?);
+            }
+            _ if self.type_ahead.len() < MAX_TYPE_AHEAD => self.type_ahead.push(key),
+            _ => {}
+        }
+        None
+    }
+
+    /// What a key means now.
+    pub(super) fn action(&self, key: Key) -> Option<Action> {
+        let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::Prompt { .. });
+        keys::command(is_typing, key).map(Action::Command)
+    }
+
+    /// The areas of the screen; none when it is too small or nothing is read yet.
+    pub(super) fn layout(&self) -> Option<Layout> {
+        match &self.content {
+            Content::Ready(browser) => browser.layout(self.size),
+            Content::Loading(_) => None,
+        }
+    }
+
+    /// Whether something on the screen waits for a background task.
+    pub(super) fn is_busy(&self) -> bool {
+        match &self.content {
+            Content::Ready(browser) => browser.is_busy() || self.search.is_busy(),
+            Content::Loading(_) => true,
+        }
+    }
+
+    /// Does an action.
+    pub(super) fn update(&mut self, action: Action) -> Option<Effect> {
+        let effect = match action {
+            Action::Command(command) => {
+                self.message = None;
+                self.handle_command(command)
+            }
+            Action::Click { column, row, double } => {
+                self.message = None;
+                self.click(Position::new(column, row), double)
+            }
+            Action::Wheel { column, row, by } => {
+                self.wheel(Position::new(column, row), by);
+                None
+            }
+            Action::Resize(columns, rows) => {
+                self.size = (columns, rows);
+                None
+            }
+            Action::Loaded(result) => {
+                self.on_loaded(*result);
+                None
+            }
+            Action::TaskDone => None,
+        };
+        let effect = effect.or_else(|| self.load_requested_copy());
+        self.refresh();
+        if self.type_ahead.is_empty() || !self.has_rows() || self.is_traveling() || self.search.is_busy() {
+            return effect;
+        }
+        let type_ahead = std::mem::take(&mut self.type_ahead).into_iter();
+        type_ahead.fold(effect, |effect, key| effect.or(self.press(key)))
+    }
+
+    /// Whether a time move is in progress.
+    fn is_traveling(&self) -> bool {
+        match &self.content {
+            Content::Ready(browser) => browser.time.progress().is_some(),
+            Content::Loading(_) => false,
+        }
+    }
+
+    /// Whether the current view has loaded its rows.
+    fn has_rows(&self) -> bool {
+        match &self.content {
+            Content::Ready(browser) => {
+                let is_reading =
+                    browser.focus == Focus::Detail && browser.detail.as_ref().is_some_and(|d| d.is_loading());
+                !is_reading && browser.view().is_none_or(View::has_rows)
+            }
+            Content::Loading(_) => false,
+        }
+    }
+
+    /// Collects background results, and fits everything to the screen.
+    fn refresh(&mut self) {
+        if let Content::Ready(browser) = &mut self.content {
+            self.search.update(&browser.world);
+            // While something is typed, what it is about stays.
+            if matches!(self.mode, Mode::Panes | Mode::Help { .. })
+                && let Some(message) = browser.poll_time_travel()
+            {
+                self.message = Some(message);
+            }
+            browser.update(self.size);
+        }
+        let last = help::last_top(self);
+        match &mut self.mode {
+            Mode::Help { top, .. } => *top = (*top).min(last),
+            Mode::Sort { columns, list } => list.fit(columns.len(), usize::from(self.size.1) / 2),
+            Mode::Panes | Mode::Filter { .. } | Mode::Prompt { .. } => {}
+        }
+    }
+
+    /// Asks for files to be read, unless some are being read already.
+    pub(super) fn load(&mut self, paths: Vec<PathBuf>, copy: Option<PathBuf>) -> Option<Effect> {
+        self.message = Some("reading …".to_owned());
+        (!std::mem::replace(&mut self.reloading, true)).then_some(Effect::Load(paths, copy))
+    }
+
+    fn load_requested_copy(&mut self) -> Option<Effect> {
+        let Content::Ready(browser) = &mut self.content else { return None };
+        let (copy, paths) = (browser.requested_copy.take()?, browser.world.input.paths.clone());
+        self.load(paths, Some(copy))
+    }
+
+    fn on_loaded(&mut self, result: Result<LoadedState, String>) {
+        self.reloading = false;
+        let on_loaded = match result {
+            Ok(on_loaded) => on_loaded,
+            Err(reason) => return self.message = Some(escape(&reason).into_owned()),
+        };
+        let mut world = Context::new(on_loaded, &self.settings);
+        let time = TimeTravel::new(world.input.timeline.clone(), world.moment.clone());
+        let Content::Ready(browser) = &mut self.content else {
+            return self.content = Content::Ready(Box::new(Browser::new(world, time)));
+        };
+        // A mark survives a reload and a switch to another copy, so that D can compare them.
+        world.mark = browser.world.mark.take().filter(|_| world.input.paths == browser.world.input.paths);
+        browser.time = time;
+        browser.time.is_shown |= world.mark.is_some();
+        self.message = Some(format!("read {}", escape(&world.state.image().log().path().to_string_lossy())));
+        browser.set_world(world);
+        // The rows have changed, so the old selection is gone.
+        if let Mode::Filter { .. } = self.mode {
+            self.mode = Mode::Panes;
+        }
+    }
+
+    fn handle_command(&mut self, command: Command) -> Option<Effect> {
+        match (&mut self.mode, &mut self.content, command) {
+            (.., Command::Quit) => return Some(Effect::Quit),
+            (.., Command::Suspend) => return Some(Effect::Suspend),
+            (Mode::Help { top, all }, ..) => match line_delta(command, help::height(self.size)) {
+                Some(by) => *top = top.saturating_add_signed(by),
+                None if command == Command::Help && !*all => (*top, *all) = (0, true),
+                None => self.mode = Mode::Panes,
+            },
+            (Mode::Sort { list, .. }, Content::Ready(browser), _) => {
+                if let (Command::Open, Some((view, world))) = (command, browser.view_mut()) {
+                    view.sort(list.cursor(), world);
+                }
+                if !list.handle(command, 8) {
+                    self.mode = Mode::Panes;
+                }
+            }
+            (.., Command::Help) => self.mode = Mode::Help { top: 0, all: false },
+            (_, Content::Loading(_), _) => return (command == Command::Close).then_some(Effect::Quit),
+            (Mode::Filter { .. }, ..) => return self.handle_in_filter(command),
+            (Mode::Prompt { .. }, ..) => return self.handle_in_prompt(command),
+            (Mode::Panes, ..) => return self.handle_in_panes(command),
+        }
+        None
+    }
+
+    fn handle_in_panes(&mut self, command: Command) -> Option<Effect> {
+        let layout = self.layout();
+        let Content::Ready(browser) = &mut self.content else { return None };
+        let in_details = browser.focus == Focus::Detail;
+        let message = &mut self.message;
+        match command {
+            Command::GoTo => self.open_prompt(),
+            Command::Filter => {
+                browser.close_details();
+                let (view, _) = browser.view_mut()?;
+                view.begin_filter();
+                match view.filter() {
+                    Some(filter) => self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) },
+                    None => *message = Some("nothing to filter here; : finds any object".to_owned()),
+                }
+            }
+            Command::Sort => match browser.view()?.columns() {
+                (columns, _) if columns.is_empty() => *message = Some("nothing to sort here".to_owned()),
+                (columns, current) => {
+                    let mut list = ListCursor::default();
+                    list.fit(columns.len(), 0);
+                    list.select(current);
+                    self.mode = Mode::Sort { columns, list };
+                }
+            },
+            Command::Show(id) => browser.select_tab(id),
+            Command::Focus(forward) => browser.cycle_focus(forward),
+            Command::Step(stride, forward) => browser.travel(Destination::Step(stride, forward)),
+            Command::LastHealthy => browser.travel(Destination::Healthy),
+            Command::EndOfLog => browser.travel(Destination::Typed("end".to_owned())),
+            Command::Follow => *message = Some(browser.time.toggle_follow(&browser.world.executor).to_owned()),
+            Command::Mark => *message = Some(browser.toggle_mark().to_owned()),
+            Command::Diff if !browser.view()?.commands().contains(&command) => browser.show(ViewId::Changes),
+            Command::Back | Command::Close if browser.time.cancel() => {}
+            Command::Close => return (!browser.close()).then_some(Effect::Quit),
+            Command::Back if in_details => browser.close_details(),
+            Command::Reload | Command::NextCopy => {
+                let (input, is_next) = (browser.world.input.clone(), command == Command::NextCopy);
+                let index = browser.world.copy_index().map(|index| index + usize::from(is_next));
+                let copy = index.and_then(|index| input.copies.iter().cycle().nth(index));
+                if copy.is_some() || !is_next {
+                    return self.load(input.paths.clone(), copy.map(|copy| copy.path.clone()));
+                }
+                *message = Some("there is one copy here; open a directory that has several nodes".to_owned());
+            }
+            Command::ShowCommandLine => *message = Some(browser.command_line(&self.settings.flags)),
+            Command::CopyPath | Command::CopyValue => return self.copy(command),
+            Command::ToggleSecrets if !self.settings.may_reveal => {
+                *message = Some("secrets stay masked: start with --reveal to show them".to_owned());
+            }
+            Command::ToggleSecrets => {
+                let reveal = self.settings.secrets == Secrets::Masked;
+                self.settings.secrets = if reveal { Secrets::Revealed } else { Secrets::Masked };
+                browser.set_world(browser.world.with_secrets(self.settings.secrets));
+                *message = Some(if reveal { "secrets are shown" } else { "secrets are masked" }.to_owned());
+            }
+            Command::ToggleAll if in_details => *message = browser.handle_on_selection(command),
+            Command::Details
+            | Command::Bytes
+            | Command::History
+            | Command::Record
+            | Command::Configs
+            | Command::ShowInTree => {
+                *message = browser.handle_on_selection(command);
+            }
+            _ if in_details && command != Command::Diff => {
+                let height = layout.map_or(1, |layout| content_size(layout.detail).1);
+                match browser.detail.as_mut()?.handle(command, height) {
+                    Some(step) => *message = browser.perform(step),
+                    None if command == Command::Left => browser.close_details(),
+                    None => {}
+                }
+            }
+            _ => {
+                let active = browser.screen()?.active;
+                let height =
+                    layout.and_then(|layout| layout.panels.get(active).copied()).map_or(1, |area| content_size(area).1);
+                let (view, world) = browser.view_mut()?;
+                let step = match view.filter().filter(|filter| command == Command::Back && !filter.text().is_empty()) {
+                    Some(_) => view.clear_filter(world),
+                    None if command == Command::Back => Response::Back,
+                    None => view.handle(command, world, height.max(1)),
+                };
+                *message = browser.perform(step);
+            }
+        }
+        None
+    }
+
+    fn copy(&mut self, command: Command) -> Option<Effect> {
+        let Content::Ready(browser) = &self.content else { return None };
+        let text = browser.detail.as_ref().map(|detail| match command {
+            Command::CopyPath => detail.path.clone(),
+            _ => detail.text(browser.focus == Focus::Detail, &browser.world),
+        });
+        let Some(text) = text.filter(|text| !text.is_empty()) else {
+            self.message = Some("nothing to copy here".to_owned());
+            return None;
+        };
+        let fits = text.len() <= clipboard::MAX_BYTES;
+        self.message = Some(match text.lines().next() {
+            Some(first) if fits => format!("copied, and printed when you leave: {}", first.trim()),
+            _ => "too long for a clipboard: it is printed when you leave".to_owned(),
+        });
+        self.copied.push(text);
+        fits.then_some(Effect::Copy)
+    }
+
+    fn click(&mut self, at: Position, double: bool) -> Option<Effect> {
+        if let Mode::Help { .. } | Mode::Sort { .. } = self.mode {
+            self.mode = Mode::Panes;
+            return None;
+        }
+        let layout = self.layout().filter(|_| matches!(self.mode, Mode::Panes))?;
+        let Content::Ready(browser) = &mut self.content else { return None };
+        let relative = |area: Rect| {
+            let area = content_area(area);
+            area.contains(at).then(|| (usize::from(at.x - area.x), usize::from(at.y - area.y)))
+        };
+        if layout.keys.contains(at) {
+            let command = footer::command_at(browser, layout.keys.width, at.x)?;
+            return self.handle_command(command);
+        } else if layout.tabs.contains(at) {
+            browser.show(header::tab_at(browser.current(), layout.tabs.width, at.x)?);
+        } else if layout.time.contains(at) {
+            browser.travel(Destination::Offset(time_bar::offset_at(browser, layout.time, at)?));
+        } else if let Some(position) = relative(layout.detail) {
+            let step = browser.detail.as_mut()?.click(position, double);
+            browser.focus = Focus::Detail;
+            self.message = browser.perform(step?);
+        } else {
+            let index = layout.panels.iter().position(|panel| panel.contains(at))?;
+            browser.close_details();
+            browser.screen_mut()?.0.active = index;
+            let (view, world) = browser.view_mut()?;
+            let step = view.click(relative(*layout.panels.get(index)?)?, double, world);
+            self.message = browser.perform(step);
+        }
+        None
+    }
+
+    fn wheel(&mut self, position: Position, by: isize) -> Option<()> {
+        let layout = self.layout()?;
+        match (&mut self.mode, &mut self.content) {
+            (Mode::Help { top, .. }, _) => *top = top.saturating_add_signed(by),
+            (_, Content::Ready(browser)) if layout.detail.contains(position) => {
+                browser.detail.as_mut()?.scroll(by, content_size(layout.detail).1);
+            }
+            (_, Content::Ready(browser)) => {
+                let mut panels = browser.screen_mut()?.0.panels.iter_mut().zip(layout.panels);
+                let (view, area) = panels.find(|(_, area)| area.contains(position))?;
+                view.scroll(by, content_size(area).1);
+            }
+            (_, Content::Loading(_)) => {}
+        }
+        Some(())
+    }
+}
+
+/// Whether a command is about rows, so that it waits for them.
+fn needs_rows(command: Command) -> bool {
+    use Command as C;
+    let needs_selection = matches!(
+        command,
+        C::Open | C::Details | C::History | C::Record | C::Bytes | C::Configs | C::ShowInTree | C::Unfold | C::Diff
+    );
+    needs_selection || line_delta(command, 1).is_some() || matches!(command, C::CopyPath | C::CopyValue)
+}

@@ -1,0 +1,99 @@
+//! What keys do while something is typed: a filter, or a line at `:`.
+
+use super::execute::Outcome;
+use super::{Content, Effect, Mode, Model};
+use crate::tui::keys::Command;
+use tui_input::{Input, InputRequest};
+
+/// What may be typed at `:`.
+const EXAMPLES: &str = "orders, broker 2, 14:00, -2h, offset 1234; 9:00.. shows what changed since; cd, ls, cat, find";
+
+/// Whether a command closes the prompt without a result.
+fn cancels(command: Command, line: &Input) -> bool {
+    command == Command::Cancel || command == Command::Edit(InputRequest::DeletePrevChar) && line.value().is_empty()
+}
+
+impl Model {
+    pub(crate) fn open_prompt(&mut self) {
+        self.search = Default::default();
+        self.mode = Mode::Prompt { line: Input::default(), hint: Some(EXAMPLES.to_owned()), history_index: 0 };
+    }
+
+    pub(crate) fn handle_in_filter(&mut self, command: Command) -> Option<Effect> {
+        let (Mode::Filter { line }, Content::Ready(browser)) = (&mut self.mode, &mut self.content) else {
+            return None;
+        };
+        let (view, world) = browser.view_mut()?;
+        match command {
+            _ if command == Command::Accept || cancels(command, line) => {
+                let step = view.end_filter(command == Command::Accept, world);
+                (self.message, self.mode) = (browser.perform(step), Mode::Panes);
+            }
+            Command::Edit(request) => {
+                line.handle(request);
+                view.set_filter(line.value(), world);
+            }
+            _ => drop(view.handle(command, world, 1)),
+        }
+        None
+    }
+
+    pub(crate) fn handle_in_prompt(&mut self, command: Command) -> Option<Effect> {
+        let (Mode::Prompt { line, hint, history_index: back }, Content::Ready(browser)) =
+            (&mut self.mode, &mut self.content)
+        else {
+            return None;
+        };
+        match command {
+            _ if cancels(command, line) => self.mode = Mode::Panes,
+            Command::Accept if line.value().trim().is_empty() => self.mode = Mode::Panes,
+            Command::Accept => {
+                self.prompt_history.retain(|earlier| earlier != line.value());
+                self.prompt_history.push(line.value().to_owned());
+                // A match that was selected with the arrows wins; the best match is the fallback.
+                let found = self.search.selected().cloned();
+                let outcome = match &found {
+                    Some(target) if self.search.is_selected => Outcome::Done(browser.go(target.clone())),
+                    _ => browser.execute(line.value()),
+                };
+                match (outcome, found) {
+                    (Outcome::Done(message), _) => self.message = message,
+                    (Outcome::Failed(_), Some(target)) => self.message = browser.go(target),
+                    (Outcome::Failed(reason), None) => {
+                        *hint = Some(reason);
+                        return None;
+                    }
+                    (Outcome::Open(path), _) => {
+                        self.mode = Mode::Panes;
+                        return self.load(vec![path], None);
+                    }
+                    (Outcome::Quit, _) => return Some(Effect::Quit),
+                }
+                self.mode = Mode::Panes;
+            }
+            Command::Complete => match browser.complete(line.value()) {
+                Some(completion) => {
+                    self.search.start(&completion.text, &browser.world);
+                    (*line, *hint) = (Input::new(completion.text), completion.candidates);
+                }
+                None => *hint = Some("no match".to_owned()),
+            },
+            Command::PreviousMatch | Command::NextMatch => {
+                let older = command == Command::PreviousMatch;
+                if *back == 0 && !line.value().is_empty() && self.search.select(if older { -1 } else { 1 }) {
+                    return None;
+                }
+                *back = if older { self.prompt_history.len().min(*back + 1) } else { back.saturating_sub(1) };
+                let earlier = self.prompt_history.get(self.prompt_history.len() - *back);
+                (*line, *hint) = (Input::new(earlier.cloned().unwrap_or_default()), None);
+            }
+            Command::Edit(request) => {
+                line.handle(request);
+                (*hint, *back) = (None, 0);
+                self.search.start(line.value(), &browser.world);
+            }
+            _ => {}
+        }
+        None
+    }
+}

@@ -1,0 +1,222 @@
+//! Search as you type at `:`: views by prefix, and objects by fuzzy match on name or id.
+//!
+//! Topics are matched by name, and a number after one leads to a partition: `ord 3`. All else is matched
+//! by its path, which says what it is. `offset 163`, or the number alone, leads to that record of the log.
+
+use super::execute::COMMANDS;
+use crate::base::ids::{Offset, Uuid};
+use crate::base::text::escape;
+use crate::model::{Kind, TopicNames};
+use crate::query::tree::{Node, TopicsBy, Tree};
+use crate::render::records::{record_type_label, with_record};
+use crate::source::RecordRef;
+use crate::tui::data::context::Context;
+use crate::tui::task::{Task, TaskProgress, take_result};
+use crate::tui::views::records::record_at;
+use crate::tui::views::{Target, ViewEntry, ViewId};
+use crate::tui::widgets::cursor::ListCursor;
+use nucleo_matcher::pattern::{CaseMatching, Normalization, Pattern};
+use nucleo_matcher::{Config, Matcher, Utf32Str};
+use rayon::prelude::*;
+use std::cmp::Reverse;
+
+/// The maximum number of results.
+const MAX_RESULTS: usize = 50;
+/// The number of results on the screen.
+const MAX_VISIBLE: usize = 8;
+/// Topics that one core looks at before it reports.
+const CHUNK_SIZE: usize = 4096;
+
+#[derive(Debug, Default)]
+pub(crate) struct PromptSearch {
+    text: String,
+    results: Vec<Target>,
+    task: Option<Task<Vec<Node>>>,
+    pub(crate) list: ListCursor,
+    /// Whether one of them was selected by a key.
+    pub(crate) is_selected: bool,
+}
+
+impl PromptSearch {
+    /// Looks for a text that is being typed. Commands and paths need no search.
+    pub(crate) fn start(&mut self, text: &str, world: &Context) {
+        let text = text.trim();
+        *self = Self { text: text.to_owned(), ..Self::default() };
+        self.results = ViewId::with_prefix(text).map(|entry: &ViewEntry| Target::View(entry.id)).collect();
+        let command = text.split(' ').next().unwrap_or_default();
+        if text.is_empty() || text.starts_with(['/', '@']) || COMMANDS.contains(&command) && text.contains(' ') {
+            return;
+        }
+        let (state, secrets, text) = (world.state.clone(), world.secrets, text.to_owned());
+        self.task = Some(world.executor.spawn(move |watch| {
+            let tree = Tree::new(&state, secrets);
+            find(&tree, &text, watch)
+        }));
+    }
+
+    pub(crate) fn is_busy(&self) -> bool {
+        self.task.is_some()
+    }
+
+    /// The selected one; the first, where none was selected by a key.
+    pub(crate) fn selected(&self) -> Option<&Target> {
+        self.results.get(self.list.cursor())
+    }
+
+    /// Selects another one. Returns whether there are any.
+    pub(crate) fn select(&mut self, by: isize) -> bool {
+        match (self.results.is_empty(), self.is_selected) {
+            (true, _) => return false,
+            (false, true) => self.list.step(by),
+            (false, false) => self.list.select(if by < 0 { usize::MAX } else { 0 }),
+        }
+        self.is_selected = true;
+        true
+    }
+
+    /// Collects the results. A record offset comes first if `offset` was typed, otherwise after the best match.
+    pub(crate) fn update(&mut self, world: &Context) {
+        if let Some(found) = take_result(&mut self.task) {
+            let views = self.results.len();
+            let nodes = found.into_iter().map(|node| Target::Node(world.by_name(node)));
+            self.results.extend(nodes);
+            let offset_text = self.text.strip_prefix("offset ").map(str::trim_start);
+            let log = world.state.image().log();
+            if let Ok(offset) = offset_text.unwrap_or(&self.text).parse()
+                && let Some(record) = record_at(log, Offset(offset))
+            {
+                let index = if offset_text.is_some() { views } else { self.results.len().min(views.saturating_add(1)) };
+                self.results.insert(index, Target::Record(record));
+            }
+        }
+        self.list.fit(self.results.len(), MAX_VISIBLE);
+    }
+
+    /// The visible results as escaped name and description, and the selected index.
+    pub(crate) fn lines(&self, world: &Context) -> (Vec<(String, String)>, Option<usize>) {
+        let tree = world.tree();
+        let line = |found: &Target| match found {
+            Target::View(id) => {
+                let entry = id.entry();
+                let name = entry.map_or("", |entry| entry.name);
+                (name.to_lowercase(), entry.map_or("", |entry| entry.about).to_owned())
+            }
+            Target::Node(node) => {
+                let path = tree.path(node);
+                let path = path.strip_prefix("/image").unwrap_or(&path);
+                (escape(path).into_owned(), escape(&tree.annotation(node).text).into_owned())
+            }
+            Target::Record(record) => describe(*record, world),
+            _ => Default::default(),
+        };
+        let lines = self.results.iter().skip(self.list.top()).take(MAX_VISIBLE).map(line).collect();
+        (lines, self.is_selected.then(|| self.list.cursor().saturating_sub(self.list.top())))
+    }
+}
+
+/// A record as a name and a few words.
+fn describe(record: RecordRef, world: &Context) -> (String, String) {
+    let names = TopicNames::from_image(world.state.image());
+    let log = world.state.image().log();
+    let texts = with_record(log, record, &names, |step| {
+        (format!("offset {}", step.offset), format!("{} {}", record_type_label(step), escape(&step.subject().name())))
+    });
+    texts.unwrap_or_default()
+}
+
+/// How well something fits: its score, then the shorter name.
+type Rank = (u32, Reverse<usize>);
+
+/// The best fits, the best one first. None if canceled.
+fn find(tree: &Tree<'_>, text: &str, watch: &TaskProgress) -> Option<Vec<Node>> {
+    let topics: Vec<_> = tree.state().image().topics().iter().collect();
+    watch.set_total(topics.len());
+    let pattern = parse(text);
+    let numbered = text
+        .rsplit_once(|c: char| !c.is_ascii_digit())
+        .filter(|(topic, _)| !topic.trim().is_empty())
+        .and_then(|(topic, number)| Some((parse(topic.trim()), number.parse::<i32>().ok()?)));
+    let found: Option<Vec<Vec<(Rank, Node)>>> = topics
+        .par_chunks(CHUNK_SIZE)
+        .map(|chunk| {
+            let mut matcher = Matcher::new(Config::DEFAULT);
+            let mut matches = Vec::new();
+            for topic in chunk {
+                let name: &str = topic.name();
+                let id = topic.id();
+                if let Some(score) = score(&pattern, name, &mut matcher) {
+                    let node = Node::Topic(TopicsBy::Id, id);
+                    matches.push(((score, Reverse(name.len())), node));
+                }
+                if let Some((pattern, number)) = &numbered
+                    && topic.partition(*number).is_some()
+                    && let Some(score) = score(pattern, name, &mut matcher)
+                {
+                    let node = Node::Partition(TopicsBy::Id, id, *number);
+                    matches.push(((score, Reverse(name.len())), node));
+                }
+            }
+            keep_best(&mut matches);
+            watch.advance(chunk.len()).then_some(matches)
+        })
+        .collect();
+    let mut matches: Vec<(Rank, Node)> = found?.into_iter().flatten().collect();
+    if let Ok(id) = text.parse::<Uuid>()
+        && tree.state().image().topics().by_id(id).is_some()
+    {
+        let rank = (u32::MAX, Reverse(0));
+        matches.push((rank, Node::Topic(TopicsBy::Id, id)));
+    }
+    let mut matcher = Matcher::new(Config::DEFAULT.match_paths());
+    // Topics are found already; problems and transactions are not cluster objects.
+    let is_walked = |node: &Node| {
+        let is_excluded = [Node::Image, Node::Topics, Node::Local].contains(node);
+        !is_excluded && !matches!(node, Node::Objects(Kind::Problem | Kind::Transaction))
+    };
+    let parts = [Node::Root, Node::Image].iter().flat_map(|node| tree.children(node)).map(|child| child.node);
+    for part in parts.filter(is_walked) {
+        if !walk(tree, part, &pattern, &mut matcher, watch, &mut matches) {
+            return None;
+        }
+    }
+    keep_best(&mut matches);
+    Some(matches.into_iter().map(|(_, node)| node).collect())
+}
+
+/// Adds the matches at and below a node. Returns false if canceled.
+fn walk(
+    tree: &Tree<'_>,
+    node: Node,
+    pattern: &Pattern,
+    matcher: &mut Matcher,
+    watch: &TaskProgress,
+    matches: &mut Vec<(Rank, Node)>,
+) -> bool {
+    let path = tree.path(&node);
+    if let Some(score) = score(pattern, &path, matcher) {
+        matches.push(((score, Reverse(path.len())), node.clone()));
+    }
+    if matches.len() > CHUNK_SIZE {
+        keep_best(matches);
+    }
+    if !node.is_directory() {
+        return true;
+    }
+    watch.advance(0)
+        && tree.children(&node).into_iter().all(|child| walk(tree, child.node, pattern, matcher, watch, matches))
+}
+
+fn parse(text: &str) -> Pattern {
+    Pattern::parse(text, CaseMatching::Smart, Normalization::Smart)
+}
+
+fn score(pattern: &Pattern, text: &str, matcher: &mut Matcher) -> Option<u32> {
+    let mut chars = Vec::new();
+    pattern.score(Utf32Str::new(text, &mut chars), matcher)
+}
+
+fn keep_best(matches: &mut Vec<(Rank, Node)>) {
+    // Equal fits stay in the order of nodes, whatever order topics came in.
+    matches.sort_unstable_by(|(a, x), (b, y)| b.cmp(a).then_with(|| x.cmp(y)));
+    matches.truncate(MAX_RESULTS);
+}

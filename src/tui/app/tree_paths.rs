@@ -1,0 +1,119 @@
+//! Resolves, completes and corrects tree paths.
+
+use crate::base::text::{Thousands, edit_distance, escape};
+use crate::query::tree::{Component, Node, Pattern, Tree, quote, split};
+use crate::tui::widgets::truncate::truncate_end;
+
+/// How many names Tab lists.
+const MAX_CANDIDATES: usize = 20;
+
+/// The first node that a path leads to; a path that does not begin with a slash is tried from a
+/// directory first.
+///
+/// # Errors
+/// What is not there, with the nearest name, in escaped words.
+pub(crate) fn find(tree: &Tree<'_>, from: &Node, path: &str) -> Result<Node, String> {
+    find_all(tree, from, path).into_iter().next().ok_or_else(|| match path.starts_with('/') {
+        true => describe_missing(tree, path),
+        false => describe_missing(tree, &join(tree, from, path)),
+    })
+}
+
+/// All nodes that a path or pattern leads to.
+pub(crate) fn find_all(tree: &Tree<'_>, from: &Node, path: &str) -> Vec<Node> {
+    let relative = if path.starts_with('/') { Vec::new() } else { tree.find(&join(tree, from, path)) };
+    if relative.is_empty() { tree.find(path) } else { relative }
+}
+
+fn join(tree: &Tree<'_>, from: &Node, path: &str) -> String {
+    format!("{}/{path}", tree.path(from))
+}
+
+fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
+    let mut current = Node::Root;
+    for component in split(path) {
+        let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
+        match tree.child(&current, name) {
+            Some(child) => current = child,
+            None if is_pattern(&component) => break,
+            None => {
+                let parent = tree.path(&current);
+                let start = format!("no {} in {}", truncate_end(&escape(name), 40), escape(&parent));
+                let children = tree.children(&current).into_iter();
+                let nearest = children.filter_map(|child| Some((edit_distance(name, &child.name)?, child.name))).min();
+                return nearest.map_or(start.clone(), |(_, nearest)| format!("{start}; nearest: {}", escape(&nearest)));
+            }
+        }
+    }
+    format!("nothing matches {}", truncate_end(&escape(path), 60))
+}
+
+fn is_pattern(component: &Component) -> bool {
+    matches!(component, Component::Unquoted(name) if Pattern::new(name).is_some())
+}
+
+/// What a path that is being typed may become.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Completion {
+    /// The unambiguous part.
+    pub(crate) text: String,
+    /// The escaped candidates, if there are several.
+    pub(crate) candidates: Option<String>,
+}
+
+/// Completes the last component of a path.
+pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Completion> {
+    let path = path.trim_start();
+    let cut = last_component(path);
+    let (dir, start) = path.split_at_checked(cut)?;
+    let relative = !path.starts_with('/');
+    let dir_path = if relative { join(tree, from, dir) } else { dir.to_owned() };
+    let dir_node = tree.find(&dir_path).into_iter().next()?;
+    let start = start.strip_prefix('"').unwrap_or(start);
+    let found = tree.complete(&dir_node, start, MAX_CANDIDATES);
+    let mut out = dir.to_owned();
+    match found.matches.as_slice() {
+        [] => return None,
+        [(name, is_directory)] => {
+            out.push_str(&quote(name));
+            out.extend(is_directory.then_some('/'));
+        }
+        // An open quote would have to be closed at once, so the common prefix stays without one.
+        _ => out.push_str(&found.common_prefix),
+    }
+    let mut names: Vec<String> = found.matches.iter().map(|(name, _)| escape(name).into_owned()).collect();
+    if found.total > names.len() {
+        names.push(format!("… {} in all", Thousands(found.total as u64)));
+    }
+    Some(Completion { text: out, candidates: (found.total > 1).then(|| names.join("  ")) })
+}
+
+/// Where the last component begins: after the last slash outside quotes.
+fn last_component(path: &str) -> usize {
+    let (mut from, mut quoted, mut escaped) = (0usize, false, false);
+    for (index, c) in path.char_indices() {
+        match c {
+            _ if escaped => escaped = false,
+            '\\' if quoted => escaped = true,
+            '"' if index == from => quoted = true,
+            '"' => quoted = false,
+            '/' if !quoted => from = index.saturating_add(1),
+            _ => {}
+        }
+    }
+    from
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn last_component_ignores_quoted_slashes() {
+        assert_eq!(last_component("/image/to"), 7);
+        assert_eq!(last_component("/image/"), 7);
+        assert_eq!(last_component("im"), 0);
+        assert_eq!(last_component("/a/\"b/c"), 3);
+        assert_eq!(last_component("/a/\"b/c\"/d"), 9);
+    }
+}

@@ -1,0 +1,274 @@
+//! The current state, and what the views share.
+
+use super::events::EventLog;
+use super::health::{self, Health, NodeCopy};
+use super::time_travel::{LogPosition, Mark, SharedTimeline};
+use crate::base::error::Error;
+use crate::base::ids::Timestamp;
+use crate::image::{State, TimelinePoint};
+use crate::log::{LogOptions, ServerProperties};
+use crate::model::analysis::NodeHistory;
+use crate::model::{DerivedState, Kind};
+use crate::query::table::Table;
+use crate::query::tree::{Annotation, Node, Secrets, StatusMark, TopicsBy, Tree};
+use crate::tui::task::{Executor, TaskProgress};
+use crate::tui::theme::Status;
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, OnceLock};
+
+/// The files that are browsed.
+#[derive(Debug, Default)]
+pub(crate) struct Inputs {
+    /// As the user gave them.
+    pub(crate) paths: Vec<PathBuf>,
+    /// The copies below them, newest first; empty if there is only one.
+    pub(crate) copies: Vec<NodeCopy>,
+    /// The `server.properties` files that were given or found beside the nodes.
+    pub(crate) server_properties: Vec<ServerProperties>,
+    pub(crate) options: LogOptions,
+    /// None for a state without time travel.
+    pub(crate) timeline: Option<SharedTimeline>,
+}
+
+/// A state that was read, or that a move in time led to.
+#[derive(Clone, Debug)]
+pub(crate) struct LoadedState {
+    pub(crate) state: Arc<State>,
+    pub(crate) moment: LogPosition,
+    /// The nodes that the last step to it changed, and those above them.
+    pub(crate) changed: Arc<HashSet<Node>>,
+    /// A mark that was set on the way.
+    pub(crate) mark: Option<Mark>,
+    pub(crate) message: Option<&'static str>,
+    /// Its diagnosis, if that is known already.
+    pub(crate) health: Option<Arc<Health>>,
+    /// Set when the files were opened, and not after a move.
+    pub(crate) input: Option<Arc<Inputs>>,
+    /// The history of its log, if that is known already.
+    pub(crate) events: Option<Arc<EventLog>>,
+}
+
+impl LoadedState {
+    /// A state without time travel.
+    pub(crate) fn new(state: Arc<State>) -> Self {
+        let moment = LogPosition::end_of(&state);
+        Self {
+            moment,
+            changed: Arc::default(),
+            mark: None,
+            message: None,
+            health: None,
+            input: None,
+            events: None,
+            state,
+        }
+    }
+
+    /// Reads `copy`, or else the newest copy below the paths.
+    pub(crate) fn open(
+        paths: &[PathBuf],
+        copy: Option<&Path>,
+        options: &LogOptions,
+        progress: &TaskProgress,
+    ) -> Result<Self, Error> {
+        let (stop, input) = health::open(paths, copy, options, progress)?;
+        Ok(Self {
+            moment: LogPosition::from_stop(&stop),
+            input: Some(Arc::new(input)),
+            ..Self::new(Arc::new(stop.state))
+        })
+    }
+
+    /// The state at another moment.
+    pub(crate) fn from_stop(stop: TimelinePoint) -> Self {
+        let changed = Arc::new(Tree::new(&stop.state, Secrets::Masked).changed_nodes(&stop.changes.first));
+        Self { moment: LogPosition::from_stop(&stop), changed, ..Self::new(Arc::new(stop.state)) }
+    }
+}
+
+/// What stays the same whichever state is shown.
+#[derive(Clone, Debug)]
+pub(crate) struct Settings {
+    pub(crate) secrets: Secrets,
+    /// Whether a key may show secrets.
+    pub(crate) may_reveal: bool,
+    pub(crate) executor: Executor,
+    /// The options that a command needs to read the files as the browser does.
+    pub(crate) flags: Vec<String>,
+    /// The current time, if ages are shown.
+    pub(crate) now: Option<Timestamp>,
+}
+
+/// The state on the screen. Views are given it with each call and keep nothing that borrows from it. It is cheap to
+/// clone for a background task.
+#[derive(Clone)]
+pub(crate) struct Context {
+    pub(crate) state: Arc<State>,
+    pub(crate) input: Arc<Inputs>,
+    pub(crate) secrets: Secrets,
+    /// The diagnosis, once it is ready.
+    pub(crate) health: Option<Arc<Health>>,
+    /// The history of the whole log, once it is ready.
+    pub(crate) events: Option<Arc<EventLog>>,
+    /// Starts what may take longer than a frame.
+    pub(crate) executor: Executor,
+    /// The position of the state in the log.
+    pub(crate) moment: LogPosition,
+    /// The nodes that the last step changed, and those above them.
+    pub(crate) changed: Arc<HashSet<Node>>,
+    /// The point in time that diffs compare with.
+    pub(crate) mark: Option<Mark>,
+    /// Grows whenever a background result is added, so that views can catch up.
+    pub(crate) revision: usize,
+    tables: Arc<[OnceLock<Arc<OwnedTable>>; Kind::ALL.len()]>,
+    derived: Arc<DerivedCache>,
+    /// Held while the log is replayed for `derived`. It is shared with other moments.
+    replay: Arc<Mutex<()>>,
+}
+
+impl std::fmt::Debug for Context {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("World").field(&self.moment.offset).finish()
+    }
+}
+
+impl Context {
+    pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
+        let LoadedState { state, moment, changed, mark, health, input, events, .. } = loaded;
+        let input = input.unwrap_or_default();
+        Self {
+            derived: DerivedCache::build(&state, &input),
+            state,
+            input,
+            events,
+            secrets: settings.secrets,
+            health,
+            executor: settings.executor.clone(),
+            moment,
+            changed,
+            mark,
+            revision: 0,
+            tables: Arc::default(),
+            replay: Arc::default(),
+        }
+    }
+
+    /// Another moment of the same log.
+    pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
+        let LoadedState { state, moment, changed, mark, health, .. } = loaded;
+        let (mark, derived) = (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
+        Self { state, moment, changed, mark, health, tables: Arc::default(), derived, ..self.clone() }
+    }
+
+    pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {
+        Self { secrets, events: None, tables: Arc::default(), ..self.clone() }
+    }
+
+    /// Whether the cluster was shut down, so that fenced brokers and offline partitions are expected.
+    pub(crate) fn is_stopped(&self) -> bool {
+        self.health.as_ref().is_some_and(|health| health.is_stopped)
+    }
+
+    /// The state of a node, given its note.
+    pub(crate) fn status(&self, note: &Annotation) -> Status {
+        let sign = note.status.filter(|sign| !self.is_stopped() || *sign == StatusMark::Decommissioned);
+        sign.map_or(Status::Plain, Status::from)
+    }
+
+    /// The position of the open copy in [`Inputs::copies`].
+    pub(crate) fn copy_index(&self) -> Option<usize> {
+        let path = self.state.image().log().path();
+        self.input.copies.iter().position(|copy| copy.path == path)
+    }
+
+    pub(crate) fn tree(&self) -> Tree<'_> {
+        Tree::new(&self.state, self.secrets)
+    }
+
+    /// Prefers a topic's by-name node to its by-id node.
+    pub(crate) fn by_name(&self, node: Node) -> Node {
+        let topics = self.state.image().topics();
+        let is_named = |id| topics.by_id(id).is_some_and(|topic| topics.is_reachable_by_name(topic));
+        match node {
+            Node::Topic(_, id) if is_named(id) => Node::Topic(TopicsBy::Name, id),
+            Node::Partition(_, id, n) if is_named(id) => Node::Partition(TopicsBy::Name, id, n),
+            node => node,
+        }
+    }
+
+    /// Reads values that may need a replay of the log, which then happens once per state. Slow, so call it from a
+    /// task. None if canceled.
+    pub(crate) fn with_history<'w, T>(
+        &'w self,
+        progress: &TaskProgress,
+        read: impl for<'a> FnOnce(&'w DerivedState<'a>) -> T,
+    ) -> Option<T> {
+        // A replay cannot be interrupted, so those of moments that were left meanwhile must not even start. One at a
+        // time also bounds the memory.
+        let _guard = self.replay.lock();
+        progress.advance(0).then(|| self.derived.with_dependent(|_, derived| read(derived)))
+    }
+
+    /// The past of the nodes; see [`Context::with_history`].
+    pub(crate) fn node_history(&self, progress: &TaskProgress) -> Option<&NodeHistory> {
+        self.with_history(progress, |derived| derived.node_history())
+    }
+
+    /// The table of a kind, if it has been built.
+    pub(crate) fn cached_table(&self, kind: Kind) -> Option<Arc<OwnedTable>> {
+        self.tables.get(kind as usize)?.get().cloned()
+    }
+
+    /// Builds and caches the table of a kind. Slow, so call it from a task.
+    pub(crate) fn table(&self, kind: Kind) -> Arc<OwnedTable> {
+        let build = || Arc::new(OwnedTable::build(self.state.clone(), self.secrets, kind));
+        self.tables.get(kind as usize).map_or_else(build, |sheet| sheet.get_or_init(build).clone())
+    }
+}
+
+self_cell::self_cell!(
+    /// What is derived from a state, shared by all tasks.
+    struct DerivedCache {
+        owner: (Arc<State>, Arc<Inputs>),
+        #[not_covariant]
+        dependent: DerivedState,
+    }
+);
+
+impl DerivedCache {
+    fn build(state: &Arc<State>, input: &Arc<Inputs>) -> Arc<Self> {
+        let owner = (state.clone(), input.clone());
+        Arc::new(Self::new(owner, |(state, input)| {
+            DerivedState::with_files(state, &input.server_properties).with_history()
+        }))
+    }
+}
+
+self_cell::self_cell!(
+    /// A table that owns its state.
+    pub(crate) struct OwnedTable {
+        owner: Arc<State>,
+        #[not_covariant]
+        dependent: Table,
+    }
+);
+
+impl OwnedTable {
+    fn build(state: Arc<State>, secrets: Secrets, kind: Kind) -> Self {
+        let sheet = Self::new(state, |state| Table::new(state, kind, secrets == Secrets::Revealed));
+        // Warm the shared caches here, off the UI thread.
+        sheet.with_dependent(|_, table| {
+            if let Some(object) = table.cursor().seek(0) {
+                kind.fields().for_each(|field| drop(table.value(field, object)));
+            }
+        });
+        sheet
+    }
+}
+
+impl std::fmt::Debug for OwnedTable {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.with_dependent(|_, table| f.debug_tuple("Sheet").field(&table.kind()).finish())
+    }
+}

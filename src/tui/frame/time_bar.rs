@@ -1,0 +1,130 @@
+//! The time bar: the moment being shown, where it is in the log, and what happened there.
+//!
+//! ```text
+//! 2026-01-01 14:00:03 (offset 1,234) · led by 3001        ├───────●────┼─┤
+//! ~ partition orders-3 leader 1 → 2, isr 1,2,3 → 2,3   and 4 more: D
+//! ```
+
+use crate::base::ids::Offset;
+use crate::base::text::{Thousands, counted};
+use crate::tui::app::browser::Browser;
+use crate::tui::data::changes::describe;
+use crate::tui::theme;
+use crate::tui::widgets::canvas::LineWriter;
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+
+/// The area of the track: the right end of the first line, on a screen that has room for it.
+fn track_area(bar: Rect) -> Rect {
+    let width = if bar.height > 1 && bar.width >= 72 { (bar.width / 3).min(bar.width - 58) } else { 0 };
+    Rect { x: bar.right() - width, width, height: 1, ..bar }
+}
+
+/// The offset at a position of the track.
+pub(crate) fn offset_at(browser: &Browser, bar: Rect, position: Position) -> Option<Offset> {
+    let track = Some(track_area(bar)).filter(|track| track.contains(position))?;
+    let (first, last) = browser.time.span;
+    let share = f64::from((position.x - track.x).saturating_sub(1)) / f64::from(track.width - 3);
+    Some(first.plus((share * last.0.saturating_sub(first.0) as f64) as i64).min(last))
+}
+
+pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
+    let moment = &browser.time.moment;
+    let last_row = area.bottom().saturating_sub(1);
+    if area.height > 1 {
+        let mut pen = LineWriter::new(buffer, area);
+        let mark = browser.world.mark.as_ref().map(|mark| mark.moment.offset);
+        if let width @ 1.. = track_area(area).width {
+            pen.write_right(&track(browser.time.span, moment.offset, mark, width.into()), theme::ACCENT);
+        }
+        pen.write(&format!(" {}", moment.describe()), theme::ACCENT);
+        if let Some(leader) = moment.leader {
+            pen.write(&format!(" · led by {leader}"), theme::TEXT);
+        }
+        pen.write(if moment.is_end { " · the end" } else { "" }, theme::TEXT);
+        if let Some(mark) = mark {
+            let mark = format!(" · mark at {}", Thousands(mark.0.unsigned_abs()));
+            pen.write(&mark, theme::ACCENT);
+        }
+    }
+    let mut pen = LineWriter::at_row(buffer, area, last_row);
+    pen.skip(1);
+    if let Some(percent) = browser.time.progress() {
+        pen.write(&format!("loading … {percent}%  Esc: cancel"), theme::TITLE);
+        return;
+    }
+    if area.height == 1 {
+        pen.write(&format!("{}: ", moment.offset), theme::TITLE);
+    }
+    draw_change(browser, &mut pen);
+}
+
+fn draw_change(browser: &Browser, pen: &mut LineWriter<'_>) {
+    let moment = &browser.time.moment;
+    if let Some(following) = &browser.time.following {
+        let changes = counted(Thousands(following.changes as u64), "change", "changes");
+        let message =
+            format!("following · {changes} since offset {}", Thousands(following.since.offset.0.unsigned_abs()));
+        pen.write(&format!("{message}  "), theme::GOOD);
+    }
+    let Some(first) = &moment.first_change else {
+        if browser.time.following.is_some() {
+            return;
+        }
+        let message = match moment.record {
+            Some(record) if moment.is_pending => {
+                format!("{record}: pending until its transaction ends")
+            }
+            Some(record) => format!("nothing changes at this offset ({record})"),
+            None => "state from a snapshot: the log has no earlier records".to_owned(),
+        };
+        pen.write(&message, theme::DIM);
+        return;
+    };
+    let more = moment.change_count.saturating_sub(1);
+    if more > 0 {
+        let more = format!("  and {} more: D", Thousands(more as u64));
+        pen.write_right(&more, theme::DIM);
+    }
+    let [object, message] = describe(first, browser.world.secrets);
+    pen.write(&object, theme::CHANGED);
+    pen.write(&format!("  {message}"), theme::TEXT);
+    if let Some(record) = moment.record
+        && record.len().saturating_add(2) <= pen.remaining()
+    {
+        pen.write_right(record, theme::DIM);
+    }
+}
+
+/// `├────●──┼─┤`: a place between the first and the last offset, and a mark.
+fn track(span: (Offset, Offset), moment: Offset, mark: Option<Offset>, width: usize) -> String {
+    let inside = width.saturating_sub(3);
+    let column_of = |offset: Offset| {
+        let length = span.1.0.saturating_sub(span.0.0).max(1).unsigned_abs();
+        let elapsed = offset.0.saturating_sub(span.0.0).max(0).unsigned_abs();
+        let elapsed = u128::from(elapsed.min(length)).saturating_mul(inside as u128);
+        let column = elapsed.checked_div(length.into()).unwrap_or(0);
+        usize::try_from(column).unwrap_or(0)
+    };
+    let (moment, mark) = (column_of(moment), mark.map(column_of));
+    let line = (0..=inside).map(|column| match column {
+        _ if column == moment => '●',
+        _ if Some(column) == mark => '┼',
+        _ => '─',
+    });
+    ["├".to_owned(), line.collect(), "┤".to_owned()].concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn track_shows_position_and_mark() {
+        let track =
+            |moment, mark: Option<i64>| super::track((Offset(10), Offset(110)), Offset(moment), mark.map(Offset), 13);
+        assert_eq!(track(10, None), "├●──────────┤");
+        assert_eq!(track(110, Some(60)), "├─────┼────●┤");
+        assert_eq!(track(999, Some(-1)), "├┼─────────●┤");
+    }
+}

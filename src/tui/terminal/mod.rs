@@ -1,0 +1,290 @@
+//! The terminal: the one file that knows crossterm. It takes the screen, gives it back whatever
+//! happens, and turns what the terminal says into events.
+
+pub(crate) mod clipboard;
+#[cfg(unix)]
+pub(crate) mod signals;
+
+use super::Event;
+use super::app::Action;
+use super::keys::Key;
+use crossterm::event::{
+    self, EnableBracketedPaste, EnableMouseCapture, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent,
+    MouseEventKind,
+};
+use crossterm::terminal::{self, EnterAlternateScreen};
+use crossterm::{cursor, execute, style};
+use ratatui::backend::CrosstermBackend;
+use ratatui::{Frame, Terminal};
+use std::io::{self, Stdout, Write as _};
+use std::panic::AssertUnwindSafe;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::Sender;
+use std::sync::{Mutex, Once};
+use std::time::{Duration, Instant};
+
+/// Lines that one turn of the wheel scrolls.
+const WHEEL_LINES: isize = 3;
+/// Two clicks on one cell within this time are a double click.
+const DOUBLE_CLICK_TIME: Duration = Duration::from_millis(400);
+
+/// The screen, taken from the shell until it is dropped.
+pub(super) struct Screen(Terminal<CrosstermBackend<Stdout>>);
+
+impl Screen {
+    /// Takes the screen.
+    pub(super) fn open() -> io::Result<Self> {
+        // The theme has handled NO_COLOR already.
+        style::force_color_output(true);
+        enter()?;
+        let terminal = Terminal::new(CrosstermBackend::new(io::stdout()));
+        if terminal.is_err() {
+            flush_and_restore();
+        }
+        Ok(Self(terminal?))
+    }
+
+    /// Columns and rows.
+    pub(super) fn size(&self) -> io::Result<(u16, u16)> {
+        let size = self.0.size()?;
+        Ok((size.width, size.height))
+    }
+
+    /// Draws a frame, unless that was the last one.
+    pub(super) fn draw(&mut self, view: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {
+        IS_DRAWING.store(true, Ordering::SeqCst);
+        let drawn = match IS_STOPPED.load(Ordering::SeqCst) {
+            true => Ok(()),
+            false => self.0.draw(view).map(|_| ()),
+        };
+        IS_DRAWING.store(false, Ordering::SeqCst);
+        drawn
+    }
+
+    /// Asks the terminal to put a text on the clipboard.
+    pub(super) fn copy(&mut self, text: &str) -> io::Result<()> {
+        let in_tmux = std::env::var_os("TMUX").is_some();
+        let mut out = io::stdout();
+        out.write_all(clipboard::osc52(text, in_tmux).as_bytes())?;
+        out.flush()
+    }
+
+    /// Gives the shell its own screen until the process is continued.
+    #[cfg(unix)]
+    pub(super) fn suspend(&mut self) -> io::Result<()> {
+        flush_and_restore();
+        signals::suspend_process();
+        self.resume()
+    }
+
+    /// There is no such thing here.
+    #[cfg(not(unix))]
+    pub(super) fn suspend(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Sets up the screen again after a suspend.
+    pub(super) fn resume(&mut self) -> io::Result<()> {
+        // Else the terminal counts as raw already.
+        let _ = terminal::disable_raw_mode();
+        enter()?;
+        // A new one draws all. `Terminal::clear` would ask for the cursor's place, and the thread that
+        // reads the keys would take the answer.
+        self.0 = Terminal::new(CrosstermBackend::new(io::stdout()))?;
+        Ok(())
+    }
+}
+
+/// Panic messages of background threads.
+static PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
+
+/// Restores the terminal before this thread's panic message is printed. Other threads save theirs for [`background_panics`],
+/// because they cannot write to the screen.
+pub(super) fn install_panic_hook() {
+    static ONCE: Once = Once::new();
+    ONCE.call_once(|| {
+        let owner = std::thread::current().id();
+        let default_hook = std::panic::take_hook();
+        std::panic::set_hook(Box::new(move |panic| {
+            if std::thread::current().id() == owner {
+                flush_and_restore();
+                default_hook(panic);
+            } else if let Ok(mut messages) = PANICS.lock() {
+                messages.push(panic.to_string());
+            }
+        }));
+    });
+}
+
+/// Panic messages of background threads.
+pub(super) fn background_panics() -> String {
+    PANICS.lock().map_or_else(|_| String::new(), |messages| messages.join("; "))
+}
+
+impl Drop for Screen {
+    fn drop(&mut self) {
+        flush_and_restore();
+    }
+}
+
+/// Whether the screen is taken.
+static IS_ACTIVE: AtomicBool = AtomicBool::new(false);
+/// Whether a frame is on its way to the terminal.
+static IS_DRAWING: AtomicBool = AtomicBool::new(false);
+/// Whether drawing has stopped permanently.
+static IS_STOPPED: AtomicBool = AtomicBool::new(false);
+
+/// Stops drawing, and waits briefly for a frame in flight so that it cannot garble the next message. Safe in a signal
+/// handler, even on the drawing thread.
+#[cfg(unix)]
+pub(crate) fn stop_drawing() {
+    IS_STOPPED.store(true, Ordering::SeqCst);
+    for _ in 0..30 {
+        if !IS_DRAWING.load(Ordering::SeqCst) {
+            return;
+        }
+        std::thread::sleep(Duration::from_millis(10));
+    }
+}
+
+fn enter() -> io::Result<()> {
+    IS_ACTIVE.store(true, Ordering::SeqCst);
+    let entered = terminal::enable_raw_mode().and_then(|()| {
+        execute!(
+            io::stdout(),
+            EnterAlternateScreen,
+            terminal::Clear(terminal::ClearType::All),
+            EnableMouseCapture,
+            EnableBracketedPaste,
+            cursor::Hide
+        )
+    });
+    if entered.is_err() {
+        flush_and_restore();
+    }
+    entered
+}
+
+/// Restores the terminal, ignoring errors.
+fn flush_and_restore() {
+    let _ = io::stdout().flush();
+    restore_terminal();
+}
+
+/// Restores the terminal if needed, and returns whether it was. Safe in a signal handler: only `tcsetattr` takes a
+/// lock, which is otherwise held just while the mode changes.
+#[cfg(unix)]
+pub(crate) fn restore_terminal() -> bool {
+    use std::os::fd::AsFd as _;
+    /// The end of a sequence that was cut, pasting, mouse, styles, the shell's own screen, the cursor.
+    const SEQUENCES: &[u8] = b"\x1b\\\x1b[?2004l\
+        \x1b[?1006l\x1b[?1015l\x1b[?1003l\x1b[?1002l\x1b[?1000l\
+        \x1b[0m\x1b[?1049l\x1b[?25h";
+    if !IS_ACTIVE.swap(false, Ordering::SeqCst) {
+        return false;
+    }
+    if let Ok(out) = io::stdout().as_fd().try_clone_to_owned() {
+        let _ = std::fs::File::from(out).write_all(SEQUENCES);
+    }
+    let _ = terminal::disable_raw_mode();
+    true
+}
+
+/// Restores the terminal if needed, and returns whether it was.
+#[cfg(not(unix))]
+pub(crate) fn give_back() -> bool {
+    let taken = IS_ACTIVE.swap(false, Ordering::SeqCst);
+    if taken {
+        let _ = execute!(
+            io::stdout(),
+            event::DisableBracketedPaste,
+            event::DisableMouseCapture,
+            terminal::LeaveAlternateScreen,
+            cursor::Show
+        );
+        let _ = terminal::disable_raw_mode();
+    }
+    taken
+}
+
+/// Sends what the terminal says, until nobody listens or the terminal is gone.
+pub(super) fn spawn_input_reader(events: Sender<Event>) {
+    std::thread::spawn(move || {
+        let forward = AssertUnwindSafe(|| forward(&events));
+        // Without a reader no key would end the browser.
+        if std::panic::catch_unwind(forward).is_err() {
+            let _ = events.send(Event::Panicked);
+        }
+    });
+}
+
+fn forward(events: &Sender<Event>) {
+    let mut clicks = ClickTracker::default();
+    while let Ok(event) = event::read() {
+        let event = match event {
+            event::Event::Key(key) if key.is_press() || key.is_repeat() => convert_key(key).map(Event::Key),
+            event::Event::Mouse(mouse) => clicks.action(mouse).map(Event::Action),
+            event::Event::Resize(columns, rows) => Some(Event::Action(Action::Resize(columns, rows))),
+            event::Event::Paste(text) => Some(Event::Paste(text)),
+            _ => None,
+        };
+        if let Some(event) = event
+            && events.send(event).is_err()
+        {
+            return;
+        }
+    }
+    let _ = events.send(Event::TerminalClosed);
+}
+
+fn convert_key(key: KeyEvent) -> Option<Key> {
+    let control = key.modifiers.contains(KeyModifiers::CONTROL);
+    let alt = key.modifiers.contains(KeyModifiers::ALT);
+    Some(match key.code {
+        // What is typed before the terminal is raw comes with line feeds.
+        KeyCode::Char('j') if control && !alt => Key::Enter,
+        // On some keyboards AltGr, which makes characters, comes as both.
+        KeyCode::Char(c) if control && !alt => Key::Ctrl(c.to_ascii_lowercase()),
+        KeyCode::Char(c) if alt == control => Key::Char(c),
+        KeyCode::Up => Key::Up,
+        KeyCode::Down => Key::Down,
+        KeyCode::Left if key.modifiers.contains(KeyModifiers::SHIFT) => Key::ShiftLeft,
+        KeyCode::Right if key.modifiers.contains(KeyModifiers::SHIFT) => Key::ShiftRight,
+        KeyCode::Left => Key::Left,
+        KeyCode::Right => Key::Right,
+        KeyCode::PageUp => Key::PageUp,
+        KeyCode::PageDown => Key::PageDown,
+        KeyCode::Home => Key::Home,
+        KeyCode::End => Key::End,
+        KeyCode::Tab => Key::Tab,
+        KeyCode::BackTab => Key::BackTab,
+        KeyCode::Enter => Key::Enter,
+        KeyCode::Esc => Key::Esc,
+        KeyCode::Backspace => Key::Backspace,
+        KeyCode::Delete => Key::Delete,
+        _ => return None,
+    })
+}
+
+/// Detects double clicks, which terminals do not report.
+#[derive(Default)]
+struct ClickTracker(Option<(Instant, u16, u16)>);
+
+impl ClickTracker {
+    fn action(&mut self, mouse: MouseEvent) -> Option<Action> {
+        let (column, row) = (mouse.column, mouse.row);
+        match mouse.kind {
+            MouseEventKind::Down(MouseButton::Left) => {
+                let last = self.0.take();
+                let double =
+                    last.is_some_and(|(time, x, y)| (x, y) == (column, row) && time.elapsed() < DOUBLE_CLICK_TIME);
+                // A third click is a first one again.
+                self.0 = (!double).then(|| (Instant::now(), column, row));
+                Some(Action::Click { column, row, double })
+            }
+            MouseEventKind::ScrollUp => Some(Action::Wheel { column, row, by: WHEEL_LINES.saturating_neg() }),
+            MouseEventKind::ScrollDown => Some(Action::Wheel { column, row, by: WHEEL_LINES }),
+            _ => None,
+        }
+    }
+}

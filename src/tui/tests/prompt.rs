@@ -1,0 +1,222 @@
+//! What is typed: lines at `:`, filters, and keys that come before there is anything.
+
+use super::{
+    DYNAMIC, breadcrumbs, browser, keys, line_with, loading_model, open_tree, press, sample, selection, settings,
+    summary,
+};
+use crate::query::tree::Secrets;
+use crate::tui::app::{Action, Effect, LoadingState, Mode, Model};
+use crate::tui::data::context::Settings;
+use crate::tui::keys::Key;
+use crate::tui::task::Executor;
+use std::sync::mpsc::channel;
+
+fn submit(model: &mut Model, text: &str) -> Option<Effect> {
+    keys(model, text);
+    press(model, Key::Enter)
+}
+
+#[test]
+fn prompt_opens_views_and_nodes_and_quits() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
+    for (text, crumbs, path) in [
+        (":contr", "controllers", "/image/cluster/controllers/3001"),
+        (":cd /image/cluster", "tree", "/image/cluster"),
+        (":cd brokers", "tree", "/image/cluster/brokers"),
+        (":cd", "tree", "/"),
+        (":list brokers", "tree › brokers", "/image/cluster/brokers/1"),
+        (":/image/cluster/controllers", "controllers", "/image/cluster/controllers/3001"),
+        (":history topic pinned", "timeline", "topic:pinned"),
+    ] {
+        assert_eq!(submit(&mut model, text), None, "{text}");
+        assert_eq!(breadcrumbs(&model), crumbs, "{text}");
+        assert_eq!(selection(&model).0, path, "{text}");
+    }
+    for text in [":q", ":quit", ":exit", ":q!"] {
+        let mut model = open_tree(DYNAMIC, (80, 24));
+        assert_eq!(submit(&mut model, text), Some(Effect::Quit), "{text}");
+    }
+}
+
+/// What is said is seen whole on every screen.
+#[test]
+fn messages_are_never_truncated() {
+    let message = "secrets stay masked: start with --reveal to show them";
+    for size in [(40, 10), (60, 20), (120, 40)] {
+        let mut model = open_tree(DYNAMIC, size);
+        keys(&mut model, "S");
+        let seen = super::screen(&model).backend().to_string();
+        let seen = seen.replace(['"', '\n'], " ");
+        let seen: Vec<&str> = seen.split_whitespace().collect();
+        assert!(seen.join(" ").contains(message), "{size:?}: {seen:?}");
+    }
+}
+
+#[test]
+fn partition_filter_accepts_names_brokers_and_conditions() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
+    for (text, count) in [
+        ("orders-3", "1 of 19 with orders-3"),
+        ("offline", "19 of 19 where offline"),
+        // A broker, or a name with that number.
+        ("3", "13 of 19 with 3"),
+        ("9", "0 of 19 with 9"),
+        ("!orders", "13 of 19 with !orders"),
+        ("ord|pay", "11 of 19 with ord|pay"),
+        ("!3", "6 of 19 with !3"),
+    ] {
+        keys(&mut model, ":partitions<Enter>/");
+        keys(&mut model, text);
+        assert_eq!(summary(&model), count, "{text}");
+        keys(&mut model, "<Esc>");
+    }
+}
+
+/// The browser writes nothing, and only `--reveal` at its start allows secrets.
+#[test]
+fn prompt_refuses_options() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("baseline");
+    for text in [":list configs --reveal".to_owned(), format!(":audit --write-baseline {}", file.display())] {
+        let mut model = open_tree(DYNAMIC, (200, 50));
+        assert_eq!(submit(&mut model, &text), None);
+        assert!(matches!(model.mode, Mode::Prompt { hint: Some(_), .. }), "{text}");
+        assert_eq!((browser(&model).world.secrets, file.exists()), (Secrets::Masked, false));
+    }
+}
+
+#[test]
+fn keys_typed_while_loading_are_replayed() {
+    for (typed, crumbs, row) in [("3G", "topics", 6), (":controllers", "controllers", 0)] {
+        let mut model = Model::new(LoadingState::default(), settings(Secrets::Masked), (80, 24));
+        for c in typed.chars() {
+            assert_eq!(model.press(Key::Char(c)), None);
+        }
+        if typed.starts_with(':') {
+            // A q of a line that is typed does not quit.
+            model.press(Key::Enter);
+        }
+        model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
+        assert_eq!((&*breadcrumbs(&model), selection(&model).1), (crumbs, row), "{typed}");
+    }
+    let mut model = loading_model((80, 24));
+    model.press(Key::Char('3'));
+    model.press(Key::Esc);
+    model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
+    assert_eq!(breadcrumbs(&model), "overview");
+    assert_eq!(loading_model((80, 24)).press(Key::Char('q')), Some(Effect::Quit));
+}
+
+#[test]
+fn glob_filters_tree_by_full_name() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
+    keys(&mut model, ":cd /image/topics/byName<Enter>/*s<Enter>");
+    let mut found = Vec::new();
+    for _ in 0..20 {
+        let name = selection(&model).0.rsplit('/').next().unwrap().to_owned();
+        if found.contains(&name) {
+            break;
+        }
+        found.push(name);
+        keys(&mut model, "n");
+    }
+    assert!(found.contains(&"orders".to_owned()), "{found:?}");
+    assert!(found.iter().all(|name| name.ends_with('s')), "{found:?}");
+}
+
+/// Who sorts wants to see what comes first then, unless a row was gone to.
+#[test]
+fn sorting_selects_first_row() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
+    let orders = "/image/topics/byName/orders";
+    let fewest = "/image/topics/byName/audit.events";
+    for (text, path, row) in [
+        // The most partitions, then the fewest.
+        ("3sj<Enter>", orders, 0),
+        ("s<Enter>", fewest, 0),
+    ] {
+        keys(&mut model, text);
+        let (found, cursor, _) = selection(&model);
+        assert_eq!((found, cursor), (path, row), "after {text}");
+    }
+}
+
+/// A key of a view leads to its beginning, however deep one was.
+#[test]
+fn tab_key_returns_to_main_screen() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
+    keys(&mut model, "44jc");
+    assert_eq!(breadcrumbs(&model), "brokers › configs of broker 2");
+    keys(&mut model, "14");
+    assert_eq!((&*breadcrumbs(&model), selection(&model).1), ("brokers", 1));
+}
+
+#[test]
+fn working_directory_survives_tab_switch() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
+    let orders = "/image/topics/byName/orders";
+    for (text, directory) in
+        [("1:cd /image/topics/byName/orders<Enter><Esc>", orders), ("4", orders), (":cd ~<Enter>1", "/")]
+    {
+        keys(&mut model, text);
+        keys(&mut model, ":pwd<Enter>");
+        assert_eq!(model.message.as_deref(), Some(directory), "after {text}");
+    }
+}
+
+/// A filter that was a test is not treated as the name of a topic.
+#[test]
+fn empty_filter_result_shows_hint() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
+    for (text, hint) in [
+        (":partitions<Enter>/leader = 99", "0 found"),
+        ("<Esc>/zzz", "no topic or broker matches; for other columns use a condition: leader = 3, 2 in isr"),
+        ("<Esc>/leader = -1", "19 found"),
+    ] {
+        keys(&mut model, text);
+        assert_eq!(browser(&model).view().unwrap().filter_hint(), hint, "after {text}");
+    }
+}
+
+/// Lines without a node have a detail too.
+#[test]
+fn default_configs_show_their_source() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
+    keys(&mut model, "3/orders<Enter>c");
+    line_with(&model, &["cleanup.policy", "compact", "this topic"]);
+    line_with(&model, &["retention.ms", "differs between brokers"]);
+    keys(&mut model, "/^retention.ms<Enter>");
+    line_with(&model, &["▶", "86400000", "log.retention.ms"]);
+    keys(&mut model, "/<C-u>^segment.bytes<Enter>");
+    line_with(&model, &["segment.bytes", "1073741824", "default"]);
+    keys(&mut model, "44c");
+    line_with(&model, &["log.cleaner.threads", "2", "all brokers"]);
+    line_with(&model, &["ssl.keystore.password", "[redacted]"]);
+}
+
+/// The answers of background work come after the keys here, as on a busy machine.
+#[test]
+fn enter_waits_for_background_search() {
+    for (typed, crumbs, path) in [
+        (":offset 163\r", "records", "offset 163"),
+        (":orders 3\r", "overview › orders", "/image/topics/byName/orders/3"),
+        ("3/weird\r\r", "topics › weird_name-1.2", "/image/topics/byName/weird_name-1.2/0"),
+    ] {
+        let (events, answers) = channel();
+        let settings = Settings { executor: Executor::Background(events), ..settings(Secrets::Masked) };
+        let mut model = Model::new(LoadingState::default(), settings, (80, 24));
+        model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
+        for c in typed.chars() {
+            let key = match c {
+                '\r' => Key::Enter,
+                c => Key::Char(c),
+            };
+            assert_eq!(model.press(key), None);
+        }
+        while model.is_busy() {
+            answers.recv().unwrap();
+            model.update(Action::TaskDone);
+        }
+        assert_eq!((&*breadcrumbs(&model), selection(&model).0), (crumbs, path), "{typed}");
+    }
+}

@@ -1,0 +1,225 @@
+//! Other moments: where keys lead, what changed there, what differs from a mark.
+
+use super::{DYNAMIC, browser, keys, line_with, open_tree, summary};
+use crate::base::problem::Severity;
+use crate::tui::app::{Content, Model};
+
+fn offset(model: &Model) -> i64 {
+    browser(model).time.moment.offset.0
+}
+
+#[test]
+fn keys_travel_in_time() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
+    let end = Some("its end");
+    for (text, expected, message) in [
+        ("", 235, None),
+        ("J", 235, Some("end")),
+        // What says nothing is skipped.
+        ("K", 234, None),
+        ("K", 232, None),
+        (":@100<Enter>", 100, None),
+        (":06:05:00<Enter>", 177, Some("J")),
+        (":end<Enter>", 235, None),
+        (":start<Enter>", 0, None),
+        ("K", 0, Some("earlier")),
+        (":@2,000<Enter>", 235, end),
+        (":2030-01-01<Enter>", 235, end),
+        // what cannot be reached leaves all as it is
+        (":2020-01-01<Enter>", 235, Some("offset 0, 2026-11-30T06:04:46.176Z")),
+        (":-1m<Enter>", 0, Some("its start")),
+        // A number that is no node is an offset.
+        (":232<Enter>", 232, None),
+    ] {
+        keys(&mut model, text);
+        assert_eq!(offset(&model), expected, "after {text}");
+        let said = model.message.as_deref();
+        assert_eq!(said.is_some(), message.is_some(), "after {text}: {said:?}");
+        assert!(said.unwrap_or_default().contains(message.unwrap_or_default()), "after {text}: {said:?}");
+    }
+    keys(&mut model, ":@noon<Enter>");
+    let message = model.message.unwrap();
+    assert!(message.contains("yesterday 14:00"), "{message}");
+}
+
+/// The log ends with a shutdown that the brokers announced from offset 201 on.
+#[test]
+fn l_goes_to_last_healthy_moment() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
+    keys(&mut model, "L1");
+    let image = browser(&model).world.state.image().clone();
+    assert!(offset(&model) < 235, "{}", offset(&model));
+    assert_eq!(image.topics().partition_counts().offline, 0);
+    assert!(image.cluster().brokers().values().all(|broker| !broker.fenced));
+    assert_eq!(browser(&model).world.health.as_ref().unwrap().count(Severity::Error), 0);
+}
+
+#[test]
+fn header_keeps_verdict_after_travel() {
+    let mut model = open_tree("sample-snapshots/demo", (80, 24));
+    keys(&mut model, "3:17:00<Enter>");
+    line_with(&model, &["16:57", "✗ 1 error"]);
+}
+
+#[test]
+fn mark_is_compared_with_other_moments() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
+    keys(&mut model, ":@186<Enter>mD");
+    assert!(summary(&model).starts_with("0 "));
+    keys(&mut model, ":end<Enter>");
+    line_with(&model, &["3003"]);
+    for (typed, range) in
+        [("$", "186 --to 235"), (":100..186<Enter>$", "100 --to 186"), (":120..<Enter>$", "120 --to 235")]
+    {
+        keys(&mut model, typed);
+        assert_eq!(model.message, Some(format!("kraftlens diff {DYNAMIC} --from {range}")));
+    }
+}
+
+#[test]
+fn command_line_includes_moment() {
+    let mut model = open_tree(DYNAMIC, (80, 24));
+    keys(&mut model, ":@186<Enter>3$");
+    let command = format!("kraftlens list topics {DYNAMIC} --at 186");
+    assert_eq!(model.message.as_deref(), Some(&*command));
+}
+
+/// A log that a node writes is followed by the screen, and left alone when someone looks elsewhere.
+#[test]
+fn live_log_is_followed() {
+    let dir = tempfile::tempdir().unwrap();
+    let segment = "00000000000000000000.log";
+    let sample = format!("{DYNAMIC}/__cluster_metadata-0/{segment}");
+    let bytes = std::fs::read(sample).unwrap();
+    let path = dir.path().join(segment);
+    std::fs::write(&path, &bytes[..9000]).unwrap();
+    let mut model = open_tree(dir.path().to_str().unwrap(), (80, 24));
+    let before = offset(&model);
+    keys(&mut model, "F");
+    assert_eq!(offset(&model), before);
+    std::fs::write(&path, &bytes).unwrap();
+    // In a test nobody waits for news: whoever asks again has it.
+    keys(&mut model, "FF");
+    assert_eq!(offset(&model), 235);
+    let following = browser(&model).time.following.as_ref().unwrap();
+    assert!(following.changes > 50, "{}", following.changes);
+    keys(&mut model, "K");
+    assert!(browser(&model).time.following.is_none());
+    assert_eq!(offset(&model), 234);
+}
+
+/// A directory with the log of the sample and its snapshots.
+fn copy_sample() -> (tempfile::TempDir, std::path::PathBuf) {
+    let dir = tempfile::tempdir().unwrap();
+    for file in std::fs::read_dir(format!("{DYNAMIC}/__cluster_metadata-0")).unwrap() {
+        let file = file.unwrap();
+        std::fs::copy(file.path(), dir.path().join(file.file_name())).unwrap();
+    }
+    let segment = dir.path().join("00000000000000000000.log");
+    (dir, segment)
+}
+
+fn truncate(segment: &std::path::Path, length: u64) {
+    let file = std::fs::File::options().write(true).open(segment);
+    file.unwrap().set_len(length).unwrap();
+}
+
+#[test]
+fn following_restarts_after_truncation() {
+    let (dir, segment) = copy_sample();
+    for file in std::fs::read_dir(dir.path()).unwrap() {
+        let file = file.unwrap().path();
+        if file.extension().is_some_and(|e| e == "checkpoint") {
+            std::fs::remove_file(file).unwrap();
+        }
+    }
+    let mut model = open_tree(dir.path().to_str().unwrap(), (80, 24));
+    keys(&mut model, "F");
+    truncate(&segment, 9000);
+    keys(&mut model, "FF");
+    let time = &browser(&model).time;
+    assert_eq!((time.moment.offset.0, time.span.0.0, time.span.1.0), (98, 0, 98));
+    let following = time.following.as_ref().unwrap();
+    assert_eq!((following.since.offset.0, following.changes), (98, 0));
+    let message = model.message.unwrap();
+    assert!(message.contains("truncated"), "{message}");
+}
+
+#[test]
+fn travel_into_truncated_log_is_refused() {
+    let (dir, segment) = copy_sample();
+    let mut model = open_tree(dir.path().to_str().unwrap(), (80, 24));
+    truncate(&segment, 9000);
+    keys(&mut model, ":@140<Enter>");
+    assert_eq!(offset(&model), 235);
+    let message = model.message.as_deref().unwrap();
+    assert!(message.contains("changed"), "{message}");
+    // What was read is still there.
+    keys(&mut model, ":@200<Enter>");
+    assert_eq!(offset(&model), 200);
+}
+
+/// What is selected in a table is followed through time, also past moments at which it does not exist.
+#[test]
+fn selection_survives_travel() {
+    for text in ["3jj", ":partitions<Enter>jjjjjjj", ":partitions<Enter>/orders<Enter>jj", "44j"] {
+        let mut model = open_tree(DYNAMIC, (120, 40));
+        keys(&mut model, text);
+        let path = super::selection(&model).0.to_owned();
+        assert!(path.starts_with("/image/"), "{path}");
+        for step in ["K", ":start<Enter>", ":@100<Enter>", "F", "K", "J"] {
+            keys(&mut model, step);
+            if step != ":start<Enter>" {
+                assert_eq!(super::selection(&model).0, path, "after {text} {step}");
+            }
+        }
+    }
+}
+
+/// For a batch, the time bar names the record whose change it shows.
+#[test]
+fn time_bar_names_record_of_shown_change() {
+    let mut model = open_tree(DYNAMIC, (120, 40));
+    keys(&mut model, "KKK");
+    let here = &browser(&model).time.moment;
+    assert!(here.first_change.as_ref().unwrap().describe().starts_with("broker "), "{here:?}");
+    assert_eq!(here.record, Some("BrokerRegistrationChangeRecord"));
+}
+
+#[test]
+fn following_resumes_after_log_returns() {
+    let (dir, _) = copy_sample();
+    let (path, away) = (dir.path().join("log"), dir.path().join("away"));
+    std::fs::create_dir(&path).unwrap();
+    for file in std::fs::read_dir(dir.path()).unwrap() {
+        let file = file.unwrap();
+        if file.path().is_file() {
+            std::fs::rename(file.path(), path.join(file.file_name())).unwrap();
+        }
+    }
+    let segment = path.join("00000000000000000000.log");
+    let complete = std::fs::read(&segment).unwrap();
+    truncate(&segment, 9000);
+    let mut model = open_tree(path.to_str().unwrap(), (80, 24));
+    keys(&mut model, "F");
+    std::fs::rename(&path, &away).unwrap();
+    let poll = |model: &mut Model| {
+        // In a test nobody waits for news: this looks again.
+        if let Content::Ready(browser) = &mut model.content {
+            let work = browser.world.executor.clone();
+            browser.time.spawn_poll(&work);
+        }
+        model.update(crate::tui::app::Action::TaskDone);
+        model.message.take().unwrap_or_default()
+    };
+    let message = poll(&mut model);
+    assert!(message.starts_with("waiting for the log"), "{message}");
+    // Once is enough.
+    assert_eq!(poll(&mut model), "");
+    std::fs::rename(&away, &path).unwrap();
+    assert!(poll(&mut model).contains("is back"));
+    std::fs::write(&segment, complete).unwrap();
+    poll(&mut model);
+    assert_eq!(offset(&model), 235);
+    assert!(browser(&model).time.following.is_some());
+}

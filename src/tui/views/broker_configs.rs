@@ -1,0 +1,175 @@
+//! The configs of all brokers side by side, those that differ first. The details show where each value comes from.
+//!
+//! ```text
+//!    key                  most brokers  others  in force
+//!  ! num.io.threads       8 (1, 2)      2 (3)   differs
+//!    min.insync.replicas  2 (1, 3)      1 (2)   2 everywhere: cluster default
+//! ```
+
+use super::controllers::describe_since;
+use super::listing::{ListRow, ListView, Listing, RowSource};
+use super::{View, split_args};
+use crate::base::text::{counted, join_and};
+use crate::image::Resource;
+use crate::kafka::codes::ConfigResourceType;
+use crate::model::Id;
+use crate::model::analysis::{
+    BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigSource, EventTime, KeyComparison, NodeHistory, Setting,
+};
+use crate::query::tree::Node;
+use crate::render::{self, Page, Tone};
+use crate::tui::data::context::Context;
+use crate::tui::keys::Command;
+use crate::tui::task::TaskProgress;
+use crate::tui::theme::Status;
+use crate::tui::widgets::grid::Column;
+
+/// The most brokers whose chains the details of a key show.
+const MAX_CHAINS: usize = 6;
+
+#[derive(Debug)]
+struct BrokerConfigComparison;
+
+pub(super) fn open_brokers(context: &Context) -> Box<dyn View> {
+    ListView::open(BrokerConfigComparison, context)
+}
+
+impl RowSource for BrokerConfigComparison {
+    fn title(&self) -> String {
+        "Broker configs".to_owned()
+    }
+
+    fn columns(&self) -> Vec<Column> {
+        vec![Column::subject("key"), Column::text("most brokers"), Column::text("others"), Column::text("in force")]
+    }
+
+    fn commands(&self) -> &'static [Command] {
+        &[Command::ToggleAll]
+    }
+
+    fn load(&self, context: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
+        let image = context.state.image();
+        let chains = ConfigChains::new(context, progress)?;
+        let keys = chains.configs.compare_all();
+        let differing = keys.iter().filter(|key| key.agreement <= ConfigAgreement::Overridden).count();
+        // With nothing that differs, there is room for the rest.
+        let all = all || differing == 0;
+        let mut rows = Vec::new();
+        for key in keys.iter().take(if all { keys.len() } else { differing }) {
+            progress.advance(0).then_some(())?;
+            let status = if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
+            let groups: Vec<String> = key.groups().iter().map(ToString::to_string).collect();
+            let (majority, others) = groups.split_at(groups.len().min(1));
+            let row =
+                ListRow::new(status, [&*key.key, &majority.concat(), &others.join(", "), &key.describe_effective()]);
+            rows.push(row.with_details(&*key.key, chains.compare(key), None));
+        }
+        if !all && keys.len() > differing {
+            rows.push(ListRow::new(Status::Inactive, [format!("{} more: a", keys.len() - differing)]));
+        }
+        let brokers = image.cluster().brokers();
+        let unknown: Vec<i32> =
+            brokers.keys().copied().filter(|id| !chains.configs.knows_static_configs(*id)).collect();
+        let counts = format!(
+            "{differing} of {} {}",
+            counted(keys.len(), "key", "keys"),
+            if differing == 1 { "differs" } else { "differ" }
+        );
+        let summary = match unknown.len() {
+            0 if brokers.keys().any(|id| chains.configs.reported(*id).is_none()) => {
+                format!("{counts}; from server.properties")
+            }
+            0 => counts,
+            count if count == brokers.len() => format!("{counts}; static configs unknown"),
+            _ => format!("{counts}; static configs of {} unknown", join_and(&unknown)),
+        };
+        let empty = "No broker reported static configs, and no server.properties is beside the nodes.";
+        Some(Listing::new(rows, empty).with_summary(summary))
+    }
+
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("list config-differences")
+    }
+}
+
+/// Explains where the values of brokers come from.
+pub(super) struct ConfigChains<'w> {
+    pub(super) configs: BrokerConfigs<'w>,
+    history: &'w NodeHistory,
+    context: &'w Context,
+}
+
+impl<'w> ConfigChains<'w> {
+    /// None if canceled.
+    pub(super) fn new(context: &'w Context, progress: &TaskProgress) -> Option<Self> {
+        let configs = BrokerConfigs::new(context.state.image(), &context.input.server_properties);
+        Some(Self { configs, history: context.node_history(progress)?, context })
+    }
+
+    /// A chain for each value, the rarest first.
+    fn compare(&self, key: &KeyComparison) -> Page {
+        let mut page = Page::default();
+        let overriding = key.overrides.get(&ConfigSource::Broker).into_iter().flatten();
+        let mut brokers: Vec<i32> = Vec::new();
+        for broker in overriding.chain(key.groups().iter().rev().filter_map(|group| group.brokers.first())) {
+            if !brokers.contains(broker) && brokers.len() < MAX_CHAINS {
+                brokers.push(*broker);
+                page.blank_line();
+                page.line(format!("On broker {broker}"), Tone::Heading);
+                page.rows(self.rows(*broker, &key.key));
+            }
+        }
+        page
+    }
+
+    /// The value as it may be shown.
+    pub(super) fn value(&self, setting: &Setting) -> String {
+        let revealed = setting.value.clone().filter(|value| self.context.tree().reveals_secrets() && !value.is_empty());
+        revealed.unwrap_or_else(|| self.configs.value(setting).to_string())
+    }
+
+    /// The four places where a broker looks for a key.
+    pub(super) fn rows(&self, broker: i32, key: &str) -> Vec<render::Row> {
+        let row = |link: ConfigLayer| {
+            let label = format!("{} {}", if link.is_effective { "▶" } else { " " }, link.label());
+            let Some(setting) = &link.setting else {
+                let is_unknown = link.source == ConfigSource::BrokerStatic;
+                return render::Row::new(label, if is_unknown { "not reported" } else { "not set" })
+                    .with_tone(Tone::Dim);
+            };
+            let origin = self.origin(broker, setting).map(|origin| format!(", {origin}")).unwrap_or_default();
+            let row = render::Row::new(label, self.value(setting) + &origin)
+                .with_tone(link.is_effective.then_some(Tone::Heading));
+            render::Row { link: setting_node(setting, "", broker).map(|node| self.context.tree().path(&node)), ..row }
+        };
+        self.configs.layers(broker, key).map(row).into()
+    }
+
+    fn origin(&self, broker: i32, setting: &Setting) -> Option<String> {
+        let since = |since: EventTime| describe_since(since, self.context);
+        Some(match setting.source {
+            ConfigSource::File => format!("in {}", self.configs.file(broker)?.display()),
+            ConfigSource::BrokerStatic => match self.history.static_config_change(broker, &setting.key)? {
+                (when, Some(before)) => {
+                    format!("reported at its start, {}; it was {} before", since(when), self.value(&before))
+                }
+                (when, None) => format!("reported since {}", since(EventTime { is_exact: true, ..when })),
+            },
+            _ => format!("since {}", since(self.context.state.image().log().origin(setting.record?)?.into())),
+        })
+    }
+}
+
+/// The tree node of a setting of a topic or broker, if the log has one.
+pub(super) fn setting_node(setting: &Setting, topic: &str, broker: i32) -> Option<Node> {
+    let key = || setting.key.as_str().into();
+    let dynamic =
+        |kind: ConfigResourceType, name: &str| Id::Config(Resource { kind: kind.0, name: name.into() }, key());
+    Some(Node::Object(match setting.source {
+        ConfigSource::Topic => dynamic(ConfigResourceType::TOPIC, topic),
+        ConfigSource::Broker => dynamic(ConfigResourceType::BROKER, &broker.to_string()),
+        ConfigSource::ClusterDefault => dynamic(ConfigResourceType::BROKER, ""),
+        ConfigSource::BrokerStatic => Id::StaticConfig(broker, key()),
+        ConfigSource::File | ConfigSource::Default => return None,
+    }))
+}

@@ -1,0 +1,176 @@
+//! The configs in force for one broker or topic, those that somebody set first.
+//!
+//! ```text
+//!   name                 value      source
+//!   cleanup.policy       compact    this topic
+//!   min.insync.replicas  2          all brokers
+//!   retention.ms         604800000  default
+//! ```
+
+use super::View;
+use super::broker_configs::{ConfigChains, setting_node};
+use super::listing::{ListRow, ListView, Listing, RowSource};
+use crate::base::text::{escape, join_and};
+use crate::image::Resource;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{self, Scope};
+use crate::kafka::secrets::{REDACTED, is_secret_config};
+use crate::model::Id;
+use crate::model::analysis::{ConfigSource, EffectiveConfigs, Setting};
+use crate::query::tree::Node;
+use crate::render::{self, Page};
+use crate::tui::data::context::Context;
+use crate::tui::task::TaskProgress;
+use crate::tui::theme::Status;
+use crate::tui::widgets::grid::Column;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+#[derive(Debug)]
+enum EffectiveConfigSource {
+    Broker(i32),
+    Topic(Arc<str>),
+}
+
+/// None unless the node is or belongs to a broker or topic.
+pub(crate) fn open(node: &Node, context: &Context) -> Option<Box<dyn View>> {
+    let source = match node {
+        Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
+            EffectiveConfigSource::Broker(*id)
+        }
+        Node::Topic(_, id) | Node::Partition(_, id, _) => {
+            EffectiveConfigSource::Topic(context.state.image().topics().by_id(*id)?.name().clone())
+        }
+        _ => return None,
+    };
+    Some(ListView::open(source, context))
+}
+
+/// A row for a setting. Brokers report their defaults too, which are dimmed like any default.
+fn setting_row(key: &str, value: &str, setting: &Setting, kind: ConfigResourceType) -> ListRow {
+    let definition = configs::definition(kind, key);
+    let is_default = match &setting.value {
+        Some(value) => definition.is_some_and(|known| known.is_default(value)),
+        None => definition.is_none_or(|known| known.default.is_none()),
+    };
+    let source = match setting.source {
+        ConfigSource::Topic => "this topic",
+        ConfigSource::Broker => "dynamic, per broker",
+        ConfigSource::ClusterDefault => "dynamic, all brokers",
+        ConfigSource::BrokerStatic | ConfigSource::File if !is_default => "static",
+        _ => return ListRow::new(Status::Inactive, [key, value, "default"]),
+    };
+    ListRow::new(Status::Plain, [key, value, source])
+}
+
+fn broker_row(broker: i32, key: &str, chains: &ConfigChains<'_>, context: &Context) -> ListRow {
+    let mut details = Page::default();
+    details.rows(chains.rows(broker, key));
+    let setting = chains.configs.effective(broker, key);
+    let row = match &setting {
+        Some(setting) => setting_row(key, &chains.value(setting), setting, ConfigResourceType::BROKER),
+        None => ListRow::new(Status::Inactive, [key, "-", "not set"]),
+    };
+    let node = setting.and_then(|setting| setting_node(&setting, "", broker));
+    row.with_details(key, details, node.as_ref().map(|node| (node, context)))
+}
+
+fn topic_row(topic: &str, key: &str, context: &Context) -> ListRow {
+    let image = context.state.image();
+    let show = |setting: &Setting| {
+        let is_secret =
+            setting.value.as_ref().is_some_and(|value| is_secret_config(ConfigResourceType::TOPIC, key, value));
+        let is_hidden = is_secret || setting.record.is_some_and(|record| !image.records().has_valid_crc(record));
+        if is_hidden && !context.tree().reveals_secrets() {
+            REDACTED.to_owned()
+        } else {
+            setting.value.clone().unwrap_or("-".to_owned())
+        }
+    };
+    // The brokers by the value that they apply. Without a broker, only what the log sets for all of them counts.
+    let mut groups: BTreeMap<String, (Vec<i32>, Vec<Setting>)> = BTreeMap::new();
+    let brokers = image.cluster().brokers();
+    for broker in brokers.keys().copied().chain(brokers.is_empty().then_some(-1)) {
+        let file = context.input.server_properties.iter().find(|file| file.node_id() == Some(broker));
+        let chain = EffectiveConfigs::new(image, file).topic_settings(topic, broker, key);
+        let value = chain.first().map_or("-".to_owned(), show);
+        groups.entry(value).or_insert((Vec::new(), chain)).0.push(broker);
+    }
+    let mut details = Page::default();
+    for (brokers, chain) in groups.values() {
+        if groups.len() > 1 {
+            details.line(
+                format!("On {} {}", if brokers.len() == 1 { "broker" } else { "brokers" }, join_and(brokers)),
+                render::Tone::Heading,
+            );
+        }
+        let row = |(index, setting): (usize, &Setting)| {
+            let label = format!("{} {}", if index == 0 { "▶" } else { " " }, setting.source.describe());
+            let synonym = if setting.key == key { String::new() } else { format!(", as {}", setting.key) };
+            render::Row::new(label, show(setting) + &synonym)
+        };
+        details.rows(chain.iter().enumerate().map(row).collect());
+    }
+    let only = groups.first_key_value().filter(|_| groups.len() == 1);
+    match only.and_then(|(value, (brokers, chain))| Some((value, *brokers.first()?, chain.first()?))) {
+        Some((value, broker, setting)) => {
+            let node = setting_node(setting, topic, broker);
+            setting_row(key, value, setting, ConfigResourceType::TOPIC).with_details(
+                key,
+                details,
+                node.as_ref().map(|node| (node, context)),
+            )
+        }
+        None if only.is_some() => ListRow::new(Status::Inactive, [key, "-", "not set"]),
+        None => ListRow::new(Status::Plain, [key, "-", "differs between brokers"]).with_details(key, details, None),
+    }
+}
+
+impl RowSource for EffectiveConfigSource {
+    fn title(&self) -> String {
+        match self {
+            Self::Broker(id) => format!("Configs of broker {id}"),
+            Self::Topic(name) => format!("Configs of {}", escape(name)),
+        }
+    }
+
+    fn columns(&self) -> Vec<Column> {
+        vec![Column::subject("name"), Column::text("value"), Column::text("source")]
+    }
+
+    fn load(&self, context: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
+        let mut rows: Vec<ListRow> = match self {
+            Self::Broker(id) => {
+                let chains = ConfigChains::new(context, progress)?;
+                chains.configs.keys(*id).iter().map(|key| broker_row(*id, key, &chains, context)).collect()
+            }
+            Self::Topic(name) => {
+                let own = context
+                    .state
+                    .image()
+                    .configs()
+                    .get(&Resource { kind: ConfigResourceType::TOPIC.0, name: name.clone() });
+                let known = configs::all().iter().filter(|config| config.scope == Scope::Topic && config.is_current());
+                let keys: BTreeSet<&str> = own
+                    .iter()
+                    .flat_map(|own| own.keys())
+                    .map(|key| &**key)
+                    .chain(known.map(|config| config.name))
+                    .collect();
+                keys.into_iter()
+                    .map(|key| progress.advance(0).then(|| topic_row(name, key, context)))
+                    .collect::<Option<_>>()?
+            }
+        };
+        rows.sort_by_key(|row| row.cells.status == Status::Inactive);
+        Some(Listing::new(rows, "The log sets none, and this broker did not report its static configs."))
+    }
+
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        let (kind, condition) = match self {
+            Self::Broker(id) => ("effective-configs", format!("broker = {id}")),
+            Self::Topic(name) => ("configs", format!("type = TOPIC and resource = {name:?}")),
+        };
+        ["list", kind, "--where", &condition].map(str::to_owned).to_vec()
+    }
+}

@@ -1,0 +1,269 @@
+//! Reads the log forward or backward until a screen is filled.
+
+use crate::base::text::{Clock, escape};
+use crate::image::State;
+use crate::log::{Batch, Log, Record};
+use crate::model::TopicNames;
+use crate::query::tree::Secrets;
+use crate::record::{Frame, MetadataRecord};
+use crate::render::records::{NoHighlight, RecordContent, RecordContext, RecordLine, record_type_label, with_record};
+use crate::source::RecordRef;
+use crate::tui::task::TaskProgress;
+use crate::tui::theme::Status;
+use crate::tui::widgets::matcher::Matcher;
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+/// What is found within this time is shown while the search continues.
+const TIME_SLICE: Duration = Duration::from_millis(100);
+
+/// The apiKey of NoOpRecord.
+const NOOP_API_KEY: i16 = 20;
+/// The apiKey of TopicRecord.
+const TOPIC_API_KEY: i16 = 2;
+
+self_cell::self_cell!(
+    /// The names of all topics that a log mentions, including deleted ones.
+    pub(super) struct AllTopicNames {
+        owner: Arc<State>,
+        #[covariant]
+        dependent: TopicNames,
+    }
+);
+
+impl AllTopicNames {
+    /// Searches the log for TopicRecords. None if canceled.
+    pub(super) fn read(state: Arc<State>, progress: &TaskProgress) -> Option<Self> {
+        let names = Self::try_new(state, |state| {
+            let (image, mut names) = (state.image(), TopicNames::from_image(state.image()));
+            for batch in image.log().batches().filter(|batch| !batch.header().is_control()) {
+                progress.advance(0).then_some(()).ok_or(())?;
+                for record in batch.records().flatten().filter(|record| api_key(record) == Some(TOPIC_API_KEY)) {
+                    if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference()) {
+                        names.insert_if_absent(&topic);
+                    }
+                }
+            }
+            Ok::<_, ()>(names)
+        });
+        names.ok()
+    }
+}
+
+impl std::fmt::Debug for AllTopicNames {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Names").finish_non_exhaustive()
+    }
+}
+
+fn api_key(record: &Record<'_>) -> Option<i16> {
+    Frame::parse(record.value()?).ok().map(|frame| frame.api_key)
+}
+
+/// A place between two records of a log: before the `nth` one of a batch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct RecordPosition {
+    pub(super) batch: usize,
+    pub(super) nth: usize,
+}
+
+impl RecordPosition {
+    /// Before the first record of a batch.
+    pub(super) fn before(batch: usize) -> Self {
+        Self { batch, nth: 0 }
+    }
+
+    /// The position after this record.
+    pub(super) fn next(self) -> Self {
+        Self { nth: self.nth.saturating_add(1), ..self }
+    }
+
+    /// Before the record at a handle.
+    pub(super) fn find(log: &Log, record_ref: RecordRef) -> Option<Self> {
+        let batch = log.record_batch(record_ref)?;
+        let mut records = batch.records();
+        let nth = records.position(|r| r.is_ok_and(|record| record.reference() == record_ref))?;
+        Some(Self { batch: batch.index(), nth })
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct RecordRow {
+    pub(super) position: RecordPosition,
+    /// None where no record can be read.
+    pub(super) record_ref: Option<RecordRef>,
+}
+
+/// Which records are shown.
+#[derive(Clone, Debug, Default)]
+pub(super) struct RecordFilter {
+    /// Whether NoOp records are among them.
+    pub(super) noops: bool,
+    pub(super) matcher: Matcher,
+    pub(super) secrets: Secrets,
+}
+
+/// What was read at once.
+#[derive(Debug)]
+pub(super) struct RowChunk {
+    pub(super) forward: bool,
+    /// In the order of the log.
+    pub(super) rows: Vec<RecordRow>,
+    /// Where to continue; None at either end of the log.
+    pub(super) next: Option<RecordPosition>,
+}
+
+/// Reads until there are enough rows or the time slice ends. None if canceled.
+pub(super) fn read(
+    state: &Arc<State>,
+    names: &OnceLock<AllTopicNames>,
+    from: RecordPosition,
+    forward: bool,
+    filter: &RecordFilter,
+    limit: usize,
+    progress: &TaskProgress,
+) -> Option<RowChunk> {
+    let log = state.image().log();
+    // A filter must not miss the records of a deleted topic.
+    if !filter.matcher.is_empty() && names.get().is_none() {
+        let _ = names.set(AllTopicNames::read(state.clone(), progress)?);
+    }
+    let current = TopicNames::from_image(state.image());
+    let names = names.get().map_or(&current, AllTopicNames::borrow_dependent);
+    let began = Instant::now();
+    progress.set_total(log.batch_count());
+    progress.advance(match forward {
+        true => from.batch,
+        false => log.batch_count().saturating_sub(from.batch),
+    });
+    let mut rows: Vec<RecordRow> = Vec::new();
+    let mut next = Some(from);
+    while let Some(position) = next {
+        let left = limit.saturating_sub(rows.len());
+        if left == 0 || began.elapsed() > TIME_SLICE {
+            break;
+        }
+        let index = match forward || position.nth > 0 {
+            true => Some(position.batch),
+            false => position.batch.checked_sub(1),
+        };
+        let Some((index, batch)) = index.and_then(|index| Some((index, log.batch(index)?))) else {
+            next = None;
+            break;
+        };
+        let inside = |nth: usize| match forward {
+            true => nth >= position.nth,
+            false => position.nth == 0 || nth < position.nth,
+        };
+        let all = batch.records().enumerate();
+        let wanted = all.filter(|(nth, _)| inside(*nth));
+        let wanted = wanted.filter_map(|(nth, record)| {
+            let position = RecordPosition { batch: index, nth };
+            match record {
+                Ok(record) => filter
+                    .accepts(log, names, &batch, &record)
+                    .then(|| RecordRow { position, record_ref: Some(record.reference()) }),
+                // It has no words that could be looked for.
+                Err(_) => filter.matcher.is_empty().then_some(RecordRow { position, record_ref: None }),
+            }
+        });
+        next = if forward {
+            let before = rows.len();
+            rows.extend(wanted.take(left));
+            let is_full = rows.len().saturating_sub(before) == left;
+            let last = rows.last().filter(|_| is_full);
+            let after = RecordPosition::before(index.saturating_add(1));
+            Some(last.map_or(after, |row| row.position.next()))
+        } else {
+            let found: Vec<RecordRow> = wanted.collect();
+            let first = found.len().saturating_sub(left);
+            rows.extend(found.iter().skip(first).rev());
+            let earliest = found.get(first).filter(|_| first > 0);
+            Some(earliest.map_or(RecordPosition::before(index), |row| row.position))
+        };
+        if !progress.advance(1) {
+            return None;
+        }
+    }
+    if !forward {
+        rows.reverse();
+    }
+    Some(RowChunk { forward, rows, next })
+}
+
+impl RecordFilter {
+    fn accepts<'l>(&self, log: &'l Log, names: &TopicNames<'l>, batch: &Batch<'_>, record: &Record<'_>) -> bool {
+        // Always show unusual records.
+        if !self.noops && batch.is_trusted() && is_noop(batch, record) {
+            return false;
+        }
+        if self.matcher.is_empty() {
+            return true;
+        }
+        let cells = with_record(log, record.reference(), names, |step| cells(step, self.secrets));
+        cells.is_some_and(|cells| self.matcher.keeps(cells))
+    }
+}
+
+/// Whether it is a NoOp record.
+pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
+    !batch.header().is_control() && api_key(record) == Some(NOOP_API_KEY)
+}
+
+/// The texts of a record, escaped: offset, time, type, subject, value and epoch.
+pub(super) fn cells(step: &RecordContext<'_, '_>, secrets: Secrets) -> [String; 6] {
+    let in_checkpoint = step.batch.in_snapshot();
+    let offset = match (in_checkpoint, step.offset.0) {
+        (false, offset) => offset.to_string(),
+        // What a snapshot holds was set at its last offset or before.
+        (true, 0..) => format!("≤{}", step.offset),
+        (true, _) => "-".to_owned(),
+    };
+    let time = match step.time.0 {
+        0.. => Clock(step.time).to_string(),
+        _ => "-".to_owned(),
+    };
+    let type_name = record_type_label(step);
+    let about = match step.subject().kind {
+        None => "-".to_owned(),
+        // `partition change` says what it is.
+        Some(kind) if type_name.contains(kind.name()) => escape(&step.subject().name()).into_owned(),
+        Some(_) => escape(&step.subject().describe()).into_owned(),
+    };
+    let line =
+        RecordLine { context: step, reveal: secrets == Secrets::Revealed, highlighter: NoHighlight, value_only: true };
+    let epoch = step.batch.header().epoch.to_string();
+    let value = line.to_string().trim_start().to_owned();
+    [offset, time, type_name, about, value, epoch]
+}
+
+/// The status and texts of a row.
+pub(super) fn describe(
+    state: &State,
+    names: Option<&AllTopicNames>,
+    row: RecordRow,
+    secrets: Secrets,
+) -> (Status, [String; 6]) {
+    let log = state.image().log();
+    let current = TopicNames::from_image(state.image());
+    let listed = row.record_ref.and_then(|record_ref| {
+        with_record(log, record_ref, names.map_or(&current, AllTopicNames::borrow_dependent), |step| {
+            let is_read = !matches!(step.content, RecordContent::Data(Err(_)) | RecordContent::Control(Err(_)));
+            let status = match (step.batch.is_trusted() && is_read, step.batch.is_applicable()) {
+                (false, _) => Status::Error,
+                // Kafka would truncate it.
+                (true, false) => Status::Warning,
+                (true, true) => Status::Plain,
+            };
+            (status, cells(step, secrets))
+        })
+    });
+    listed.unwrap_or_else(|| {
+        let batch = log.batch(row.position.batch);
+        let fault = batch.and_then(|batch| batch.records().nth(row.position.nth)?.err());
+        let reason = fault.map_or_else(String::new, |fault| fault.to_string());
+        let offset = batch.map_or_else(String::new, |b| b.header().base_offset.to_string());
+        let epoch = batch.map_or_else(String::new, |b| b.header().epoch.to_string());
+        (Status::Error, [&offset, "-", "unreadable", "-", &escape(&reason), &epoch].map(str::to_owned))
+    })
+}

@@ -1,0 +1,142 @@
+//! The cursor in a list of lines, and the window over it.
+
+use crate::tui::keys::{Command, line_delta};
+
+/// A cursor and the first line on the screen. Heights are those of the whole view.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ListCursor {
+    /// The number of fixed header lines.
+    header_lines: usize,
+    len: usize,
+    cursor: usize,
+    top: usize,
+}
+
+impl ListCursor {
+    /// A list below some lines that always stay.
+    pub(crate) fn with_header(header_lines: usize) -> Self {
+        Self { header_lines, ..Self::default() }
+    }
+
+    pub(crate) fn set_header(&mut self, lines: usize) {
+        self.header_lines = lines;
+    }
+
+    /// Handles a movement. Returns false for other commands.
+    pub(crate) fn handle(&mut self, command: Command, height: usize) -> bool {
+        let by = match command {
+            Command::NextMatch => Some(1),
+            Command::PreviousMatch => Some(-1),
+            _ => line_delta(command, height.saturating_sub(self.header_lines)),
+        };
+        self.step(by.unwrap_or(0));
+        by.is_some()
+    }
+
+    /// The lines that fit below the header.
+    pub(crate) fn page(&self, height: usize) -> usize {
+        height.saturating_sub(self.header_lines)
+    }
+
+    /// The selected line.
+    pub(crate) fn cursor(&self) -> usize {
+        self.cursor
+    }
+
+    /// The first line on the screen.
+    pub(crate) fn top(&self) -> usize {
+        self.top
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.len
+    }
+
+    /// Selects a line, the last one when it is beyond.
+    pub(crate) fn select(&mut self, line: usize) {
+        self.cursor = line.min(self.len.saturating_sub(1));
+    }
+
+    /// Selects a line and has the window begin with it.
+    pub(crate) fn begin_at(&mut self, line: usize) {
+        self.select(line);
+        self.top = self.cursor;
+    }
+
+    /// Selects another line by its distance.
+    pub(crate) fn step(&mut self, by: isize) {
+        self.select(self.cursor.saturating_add_signed(by));
+    }
+
+    /// Selects a line by its index on the screen. Returns whether there is one.
+    pub(crate) fn select_line(&mut self, line: usize) -> bool {
+        let below = line.checked_sub(self.header_lines);
+        let line = below.map(|line| self.top.saturating_add(line));
+        let inside = line.filter(|line| *line < self.len);
+        self.cursor = inside.unwrap_or(self.cursor);
+        inside.is_some()
+    }
+
+    /// Moves the window, the cursor only as far as it must to stay inside.
+    pub(crate) fn scroll(&mut self, by: isize, height: usize) {
+        let height = height.saturating_sub(self.header_lines);
+        let last_top = self.len.saturating_sub(height);
+        self.top = self.top.saturating_add_signed(by).min(last_top);
+        let last = self.top.saturating_add(height.saturating_sub(1));
+        self.select(self.cursor.clamp(self.top, last));
+    }
+
+    /// Shows some lines before the first one on the screen, as far as there are any and the cursor stays.
+    pub(crate) fn show_before(&mut self, lines: usize) {
+        self.top = self.top.saturating_sub(lines);
+    }
+
+    /// Moves the window so that it also shows some lines after the cursor, as far as the cursor stays inside.
+    pub(crate) fn show_after(&mut self, lines: usize, height: usize) {
+        self.top = self.top.max((self.cursor + lines + 1).saturating_sub(self.page(height))).min(self.cursor);
+    }
+
+    /// Adjusts for lines added or removed above, so that the view does not jump.
+    pub(crate) fn shift(&mut self, by: isize) {
+        self.cursor = self.cursor.saturating_add_signed(by);
+        self.top = self.top.saturating_add_signed(by);
+    }
+
+    /// Clamps the cursor and the window to a new length and height.
+    pub(crate) fn fit(&mut self, len: usize, height: usize) {
+        let height = height.saturating_sub(self.header_lines);
+        self.len = len;
+        self.select(self.cursor);
+        if height == 0 {
+            return;
+        }
+        let lowest = self.cursor.saturating_sub(height.saturating_sub(1));
+        self.top = self.top.clamp(lowest, self.cursor);
+        self.top = self.top.min(len.saturating_sub(height));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn window_follows_cursor() {
+        let mut list = ListCursor::default();
+        list.fit(10, 4);
+        for (by, cursor, top) in [(3, 3, 0), (1, 4, 1), (-2, 2, 1), (isize::MAX, 9, 6)] {
+            list.step(by);
+            list.fit(10, 4);
+            assert_eq!((list.cursor(), list.top()), (cursor, top), "{by}");
+        }
+        list.scroll(-3, 4);
+        assert_eq!((list.cursor(), list.top()), (6, 3));
+        assert!(list.select_line(1));
+        assert_eq!(list.cursor(), 4);
+        list.fit(2, 4);
+        assert_eq!((list.cursor(), list.top()), (1, 0));
+        assert!(!list.select_line(2));
+        list.fit(0, 4);
+        assert_eq!((list.cursor(), list.top()), (0, 0));
+    }
+}

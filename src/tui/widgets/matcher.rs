@@ -1,0 +1,103 @@
+//! The text typed at `/`: a substring, a glob or a regular expression, negated by a leading `!` as in k9s.
+
+use crate::base::text::Pattern;
+use regex::{Regex, RegexBuilder};
+use std::ops::Range;
+
+/// The limit on a compiled expression, in bytes.
+const MAX_REGEX: usize = 1 << 20;
+
+/// Ignores case unless the text has an uppercase letter. The empty text matches everything.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Matcher {
+    text: String,
+    pub(crate) negated: bool,
+    pub(crate) syntax: Syntax,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) enum Syntax {
+    #[default]
+    Empty,
+    /// A substring, and the expression that finds it.
+    Literal(Regex),
+    /// Must match a whole name.
+    Glob(Pattern),
+    Regex(Regex),
+}
+
+impl Matcher {
+    /// An expression that is not valid, perhaps because it is still being typed, is a substring.
+    pub(crate) fn new(text: &str) -> Self {
+        let mut matcher = Self { text: text.to_owned(), negated: text.trim().starts_with('!'), syntax: Syntax::Empty };
+        let pattern = matcher.pattern();
+        let compile = |regex: &str| {
+            let any_case = !pattern.contains(char::is_uppercase);
+            RegexBuilder::new(regex).case_insensitive(any_case).size_limit(MAX_REGEX).build().ok()
+        };
+        let is_regex = pattern.contains(['|', '^', '$', '(', '[', '+', '\\']) || pattern.contains(".*");
+        if !pattern.is_empty() {
+            let regex = is_regex.then(|| compile(pattern)).flatten().map(Syntax::Regex);
+            let syntax = regex.or_else(|| Pattern::new(pattern).map(Syntax::Glob));
+            matcher.syntax =
+                syntax.or_else(|| compile(&regex::escape(pattern)).map(Syntax::Literal)).unwrap_or_default();
+        }
+        matcher
+    }
+
+    /// The text as it was typed.
+    pub(crate) fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// The text without its `!`.
+    pub(crate) fn pattern(&self) -> &str {
+        let text = self.text.trim();
+        text.strip_prefix('!').unwrap_or(text)
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        matches!(self.syntax, Syntax::Empty)
+    }
+
+    /// The bytes of `text` that the pattern matches, regardless of negation.
+    pub(crate) fn find(&self, text: &str) -> Option<Range<usize>> {
+        match &self.syntax {
+            Syntax::Empty => None,
+            Syntax::Literal(regex) | Syntax::Regex(regex) => regex.find(text).map(|found| found.range()),
+            Syntax::Glob(glob) => glob.matches(text).then_some(0..text.len()),
+        }
+    }
+
+    /// Whether a row with these cells is shown.
+    pub(crate) fn keeps(&self, cells: impl IntoIterator<Item = impl AsRef<str>>) -> bool {
+        self.is_empty() || cells.into_iter().any(|cell| self.find(cell.as_ref()).is_some()) != self.negated
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Matcher;
+
+    #[test]
+    fn filters_as_k9s_does() {
+        let names = ["orders", "Payments", "a.b", "a(b"];
+        for (text, expected) in [
+            ("", "orders Payments a.b a(b"),
+            ("!", "orders Payments a.b a(b"),
+            ("pay", "Payments"),
+            ("Ord", ""),
+            ("!ord", "Payments a.b a(b"),
+            ("ord|pay", "orders Payments"),
+            ("!ord|pay", "a.b a(b"),
+            ("^a.*b$", "a.b a(b"),
+            ("a.b", "a.b"),
+            ("a(", "a(b"),
+            ("*s", "orders Payments"),
+        ] {
+            let matcher = Matcher::new(text);
+            let kept: Vec<&str> = names.into_iter().filter(|name| matcher.keeps([name])).collect();
+            assert_eq!(kept.join(" "), expected, "{text}");
+        }
+    }
+}

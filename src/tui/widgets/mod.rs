@@ -1,0 +1,8 @@
+//! Building blocks of the views: tables, pages, cursors and text filters.
+
+pub(crate) mod canvas;
+pub(crate) mod cursor;
+pub(crate) mod grid;
+pub(crate) mod matcher;
+pub(crate) mod pager;
+pub(crate) mod truncate;

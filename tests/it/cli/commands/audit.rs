@@ -1,0 +1,240 @@
+//! `audit` as it is run: what is wanted of it, what was accepted, its formats and its status.
+
+use crate::cli::{RunOutput, arg, codes, items, kraftlens, only_cluster, problems};
+use crate::support::project;
+use kraftlens::internal::base::problem::Code;
+use kraftlens::internal::diagnosis::audit::RULES;
+use serde_json::Value;
+use std::path::PathBuf;
+
+/// Three partitions without a leader, brokers that are gone or waited for.
+fn case() -> PathBuf {
+    project().join("tests/cases/BR-42-leaderless-partitions")
+}
+
+fn audit(more: &[&str]) -> RunOutput {
+    let case = case();
+    let args = ["audit", arg(&case)].into_iter().chain(more.iter().copied());
+    kraftlens(args)
+}
+
+fn json(ran: &RunOutput) -> Value {
+    serde_json::from_str(&ran.out).unwrap()
+}
+
+#[test]
+fn fail_on_sets_severity_threshold() {
+    for (more, status) in [
+        (vec![], 1),
+        (vec!["--fail-on", "never"], 0),
+        (vec!["--rule", "recovering-partition"], 1),
+        (vec!["--rule", "recovering-partition", "--fail-on", "error"], 0),
+    ] {
+        assert_eq!(audit(&more).status, status, "{more:?}");
+    }
+    let tokens = project().join("tests/cases/BR-49-tokens-and-secrets");
+    let info = ["audit", arg(&tokens), "--rule", "dropped-config"];
+    assert_eq!((kraftlens(info).status, kraftlens([&info[..], &["--fail-on", "info"]].concat()).status), (0, 1));
+}
+
+#[test]
+fn damage_fails_like_other_errors() {
+    let damaged = project().join("tests/cases/BR-09-checksum-fault");
+    let run = |more: &[&str]| {
+        let args = ["audit", arg(&damaged)].into_iter().chain(more.iter().copied());
+        kraftlens(args)
+    };
+    let ran = run(&[]);
+    assert_eq!((ran.status, ran.err.as_str()), (1, ""));
+    assert!(ran.out.contains("crc-mismatch"), "{}", ran.out);
+    assert_eq!(run(&["--fail-on", "never"]).status, 0);
+    assert_eq!(run(&["--ignore", "crc-mismatch"]).status, 0);
+    assert_eq!(run(&["--strict"]).status, 2);
+}
+
+#[test]
+fn unknown_code_is_refused_with_suggestion() {
+    let ran = audit(&["--rule", "ofline-partition"]);
+    assert_eq!(ran.status, 2);
+    assert!(ran.err.contains("offline-partition"), "{}", ran.err);
+}
+
+#[test]
+fn baseline_overwrites_only_baselines() {
+    let dir = tempfile::tempdir().unwrap();
+    let log = dir.path().join("00000000000000000000.log");
+    std::fs::write(&log, "not to be lost").unwrap();
+    assert_eq!(audit(&["--write-baseline", arg(&log)]).status, 2);
+    assert_eq!(std::fs::read(&log).unwrap(), b"not to be lost");
+    let new = dir.path().join("accepted.json");
+    for _ in 0..2 {
+        assert_eq!(audit(&["--write-baseline", arg(&new)]).status, 1);
+    }
+}
+
+#[test]
+fn baseline_suppresses_accepted_problems() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("accepted.json");
+    let (file, case) = (arg(&file), case());
+    assert_eq!(audit(&["--write-baseline", file, "--ignore", "broker-down,recovering-partition"]).status, 1);
+    let accepting = || only_cluster(&["audit", arg(&case), "--baseline", file]);
+    let (before, after) = (only_cluster(&["audit", arg(&case)]), accepting());
+    assert_eq!(after["accepted"], 2);
+    let mut left = codes(&before);
+    left.retain(|code| *code != "offline-partition");
+    assert_eq!(codes(&after), left);
+
+    // It is no longer accepted.
+    let text = std::fs::read_to_string(file).unwrap();
+    std::fs::write(file, text.replace("orders/1", "orders/7")).unwrap();
+    let after = accepting();
+    let offline = problems(&after).into_iter().find(|problem| problem["code"] == "offline-partition").unwrap();
+    assert_eq!(offline["evidence"]["objects"][0]["object"], "orders-1");
+
+    std::fs::write(file, "{}").unwrap();
+    let ran = audit(&["--baseline", file]);
+    assert_eq!(ran.status, 2);
+    assert!(ran.err.contains("baseline"), "{}", ran.err);
+}
+
+#[test]
+fn baseline_accepts_damage_by_location() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("accepted.json");
+    let damaged = project().join("tests/cases/BR-16-broker-epoch-mismatch/b-fence-unfence");
+    let (file, damaged) = (arg(&file), arg(&damaged));
+    assert_eq!(kraftlens(["audit", damaged, "--write-baseline", file]).status, 1);
+    assert_eq!(kraftlens(["audit", damaged, "--baseline", file]).status, 0);
+    // The other case has the same kind of problem in other places.
+    let other = project().join("tests/cases/BR-16-broker-epoch-mismatch/a-change");
+    assert_eq!(kraftlens(["audit", arg(&other), "--baseline", file]).status, 1);
+}
+
+/// The parts of SARIF 2.1.0 that its schema asks for, and those that code scanning shows.
+#[test]
+fn sarif_has_rules_results_and_locations() {
+    let log = json(&audit(&["--format", "sarif"]));
+    assert_eq!(log["version"], "2.1.0");
+    let run = &log["runs"][0];
+    let rules = run["tool"]["driver"]["rules"].as_array().unwrap();
+    let results = run["results"].as_array().unwrap();
+    for result in results {
+        assert!(rules.iter().any(|rule| rule["id"] == result["ruleId"]));
+        assert!(["note", "warning", "error"].contains(&result["level"].as_str().unwrap()));
+        assert!(result["message"]["text"].is_string());
+    }
+    let offline = results.iter().find(|r| r["ruleId"] == "offline-partition").unwrap();
+    assert_eq!(offline["occurrenceCount"], 2);
+    let location = &offline["locations"][0];
+    assert_eq!(location["logicalLocations"][0]["name"], "orders-1");
+    let physical = &location["physicalLocation"];
+    assert!(physical["region"]["byteOffset"].is_u64());
+    let uri = physical["artifactLocation"]["uri"].as_str().unwrap();
+    assert!(uri.ends_with("__cluster_metadata-0/00000000000000000000.log"), "{uri}");
+}
+
+#[test]
+fn junit_has_a_case_for_each_rule() {
+    let ran = audit(&["--format", "junit", "--rule", "offline-partition,lost-directory"]);
+    assert!(ran.out.starts_with("<?xml"), "{}", ran.out);
+    // The third is broker-down, which is why a partition is offline.
+    assert!(ran.out.contains("tests=\"3\" failures=\"2\""), "{}", ran.out);
+    assert_eq!(ran.out.matches("<testcase ").count(), 3, "{}", ran.out);
+    assert_eq!(ran.out.matches("<failure ").count(), 2, "{}", ran.out);
+}
+
+/// What is there is read first, to see that it is a baseline; /dev/full has no end.
+#[test]
+fn baseline_is_written_only_to_regular_files() {
+    let ran = audit(&["--write-baseline", "/dev/full"]);
+    assert_eq!(ran.status, 2, "{}", ran.err);
+}
+
+/// The name of the directory stands in an attribute, and a terminal's control characters stand nowhere in XML.
+#[test]
+fn junit_escapes_input() {
+    let case = project().join("tests/cases/BR-42-leaderless-partitions");
+    let dir = tempfile::tempdir().unwrap();
+    let named = dir.path().join("a\"<b>&\u{1b}[31m\u{202e}");
+    std::os::unix::fs::symlink(case, &named).unwrap();
+    let ran = kraftlens(["audit", arg(&named), "--format", "junit"]);
+    assert!(ran.out.contains("a&quot;&lt;b&gt;&amp;\u{fffd}[31m&#8238;\""), "{}", ran.out);
+}
+
+#[test]
+fn every_problem_is_explained() {
+    let ran = kraftlens(["explain"]);
+    assert_eq!((ran.status, ran.err.as_str()), (0, ""));
+    let rules = RULES.iter().map(|rule| rule.code.id);
+    for code in rules.chain(Code::ALL.iter().map(|code| code.as_str())) {
+        assert!(ran.out.contains(&format!("  {code} ")), "{code}");
+    }
+    let rule = RULES[0];
+    let one = kraftlens(["explain", rule.code.id, "--format", "json"]).out;
+    let one: serde_json::Value = serde_json::from_str(&one).unwrap();
+    assert_eq!((&one["rules"][0]["meaning"], &one["reading"]), (&rule.meaning.into(), &serde_json::json!([])));
+    let near = kraftlens(["explain", "ofline-partition"]);
+    assert!(near.status == 2 && near.err.contains("offline-partition"), "{}", near.err);
+}
+
+/// Other commands begin with the newest snapshot, and an audit may not need it.
+#[test]
+fn newest_snapshot_damage_is_reported_even_if_log_covers_it() {
+    let dir = tempfile::tempdir().unwrap();
+    let from = project().join("tests/cases/BR-05-directory-as-one-state/node");
+    crate::cli::copy_dir(&from, dir.path());
+    let folder = dir.path().join("__cluster_metadata-0");
+    let newest = folder.join("00000000000000000016-0000000002.checkpoint");
+    let intact = std::fs::read(&newest).unwrap();
+    let mut flipped = intact.clone();
+    flipped[300] ^= 1;
+    for (bytes, code) in [(flipped.as_slice(), "crc-mismatch"), (&intact[..700], "no-footer")] {
+        std::fs::write(&newest, bytes).unwrap();
+        let ran = kraftlens(["audit", arg(dir.path())]);
+        assert_eq!(ran.status, 1, "{code}: {}", ran.out);
+        assert!(ran.out.contains(code), "{code}: {}", ran.out);
+        let ran = kraftlens(["audit", arg(dir.path()), "--ignore", code, "--strict"]);
+        assert_eq!(ran.status, 2, "{code}: {}", ran.out);
+        assert_eq!(codes(&only_cluster(&["verify", arg(dir.path())])), [code]);
+    }
+}
+
+/// A broker that registered before the log begins is not there, and is no error.
+#[test]
+fn problem_that_may_predate_log_is_info() {
+    let begins_late = project().join("tests/cases/BR-08-log-starts-above-zero/a");
+    let cluster = only_cluster(&["audit", arg(&begins_late)]);
+    assert_eq!(codes(&cluster), ["state-before-unknown"]);
+    let symptoms = items(&cluster["problems"][0]["symptoms"]).iter();
+    let symptoms: Vec<_> = symptoms.map(|symptom| format!("{} {}", symptom["code"], symptom["severity"])).collect();
+    assert_eq!(symptoms, [r#""unknown-topic" "warning""#, r#""unregistered-broker" "info""#]);
+    assert!(!cluster.to_string().contains("reassign"), "{cluster}");
+}
+
+#[test]
+fn empty_log_is_info_without_time() {
+    let dir = tempfile::tempdir().unwrap();
+    crate::cli::write_segment(&dir.path().join("__cluster_metadata-0"), &[]);
+    for command in ["audit", "verify"] {
+        let ran = kraftlens([command, arg(dir.path()), "-v"]);
+        assert_eq!(ran.status, 0, "{}", ran.out);
+        assert!(ran.out.contains("empty-log"), "{}", ran.out);
+        assert!(!ran.out.contains("1969"), "{}", ran.out);
+    }
+    assert_eq!(only_cluster(&["audit", arg(dir.path())])["nodes"][0].get("time"), Some(&Value::Null));
+}
+
+#[test]
+fn list_problems_matches_audit() {
+    for name in ["BR-42-leaderless-partitions", "BR-09-checksum-fault", "NB-12-an-empty-disk-beside-a-lagging-one"] {
+        let path = project().join("tests/cases").join(name);
+        let codes = |args: &[&str]| -> std::collections::BTreeSet<String> {
+            let rows = kraftlens([args, &[arg(&path), "-o", "jsonl"]].concat()).out;
+            let code = |row| serde_json::from_str::<serde_json::Value>(row).unwrap()["code"].to_string();
+            rows.lines().map(code).collect()
+        };
+        let audited = codes(&["audit"]);
+        assert!(!audited.is_empty() && codes(&["list", "problems"]).is_superset(&audited), "{name}");
+    }
+}

@@ -1,0 +1,92 @@
+//! The short answer of `info`.
+
+use crate::cli::{arg, case, codes, items, kraftlens, only_cluster, run_json, shows, start_order};
+use crate::support::{project, samples};
+use std::path::PathBuf;
+
+#[test]
+fn healthy_cluster_fits_fifteen_lines() {
+    let cases = project().join("tests/cases");
+    for path in [
+        cases.join("RF-01-cluster-that-was-stopped/three-nodes-stopped"),
+        cases.join("RF-08-metadata-log-left-out/just-formatted"),
+        cases.join("RF-11-last-election-on-one-node/stopped-in-turn"),
+        samples().join("kafka-3.9.2-static/before-upgrade-controller-3001"),
+        samples().join("kafka-4.3.1-dynamic"),
+        samples().join("kafka-4.4.0-dynamic"),
+    ] {
+        let short = kraftlens(["info", arg(&path)]);
+        assert_eq!((short.status, short.err.as_str()), (0, ""), "{}", path.display());
+        assert!(short.out.lines().count() <= 15, "{}", short.out);
+        let all = kraftlens(["info", arg(&path), "-v"]);
+        assert!(all.out.lines().count() > short.out.lines().count(), "{}", path.display());
+    }
+}
+
+/// Every case and sample as a whole, and every directory directly in it.
+#[test]
+fn every_case_and_sample_fits_fifteen_lines() {
+    let below = |path: &PathBuf| {
+        std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_dir())
+    };
+    let cases: Vec<PathBuf> = [project().join("tests/cases"), samples()].iter().flat_map(below).collect();
+    let parts = cases.iter().flat_map(below).filter(|path| !path.ends_with("__cluster_metadata-0"));
+    for path in parts.chain(cases.iter().cloned()) {
+        let ran = kraftlens(["info", arg(&path)]);
+        assert!(ran.out.lines().count() <= 15, "{}:\n{}", path.display(), ran.out);
+    }
+}
+
+/// The records decide which copies belong together, not the cluster.id. RF-14: March continues February, and January
+/// was before the node was formatted again.
+#[test]
+fn copies_are_grouped_by_their_records() {
+    for (name, expected) in [
+        (
+            "RF-13-strangers-with-one-cluster-id",
+            &[("office", 1, false), ("one-quorum-torn", 2, true), ("shop", 1, false)][..],
+        ),
+        ("RF-14-node-formatted-anew", &[("january", 1, false), ("march", 2, false)]),
+        ("RF-12-old-copy-beside-its-successors/one-left-behind", &[("n1", 3, false)]),
+        ("BR-17-two-histories", &[("controller-2", 2, true), ("one-log", 1, false)]),
+    ] {
+        let (answer, text) = (run_json(&["info", arg(&case(name))]), kraftlens(["info", arg(&case(name))]).out);
+        let mut found = Vec::new();
+        for cluster in items(&answer["clusters"]) {
+            let best = cluster["nodes"][cluster["best"].as_u64().unwrap() as usize]["path"].as_str().unwrap();
+            let best = best.strip_prefix(arg(&case(name))).unwrap().split('/').nth(1).unwrap();
+            let is_split = codes(cluster).contains(&"split-brain");
+            found.push((best, items(&cluster["nodes"]).len(), is_split));
+            assert!(shows(&text, &cluster["headline"]), "{text}");
+            assert!(!is_split || shows(text.lines().next().unwrap(), &cluster["headline"]), "{text}");
+        }
+        found.sort_unstable();
+        assert_eq!(found, expected, "{name}");
+    }
+    let text = kraftlens(["info", arg(&case("RF-14-node-formatted-anew"))]).out;
+    assert!(text.find("march").unwrap() < text.find("january").unwrap(), "the current node comes first: {text}");
+}
+
+/// NB-12 with the new disk as Kafka 4.x formats it, as Kafka 3.2 does, and with that of a broker, which has no vote.
+#[test]
+fn freshly_formatted_disk_has_vote() {
+    let case = case("NB-12-an-empty-disk-beside-a-lagging-one");
+    let bootstrap = "00000000000000000000-0000000000.checkpoint";
+    for (id, has_bootstrap) in [(3, true), (3, false), (7, true)] {
+        let dir = tempfile::tempdir().unwrap();
+        for node in ["controller-1", "controller-2"] {
+            std::os::unix::fs::symlink(case.join(node), dir.path().join(node)).unwrap();
+        }
+        let new = dir.path().join("new");
+        std::fs::create_dir(&new).unwrap();
+        let identity = std::fs::read_to_string(case.join("controller-3/meta.properties")).unwrap();
+        std::fs::write(new.join("meta.properties"), identity.replace("node.id=3", &format!("node.id={id}"))).unwrap();
+        if has_bootstrap {
+            let snapshot = case.join("controller-3/__cluster_metadata-0").join(bootstrap);
+            std::fs::copy(snapshot, new.join("bootstrap.checkpoint")).unwrap();
+        }
+        let cluster = only_cluster(&["info", arg(dir.path())]);
+        assert_eq!(codes(&cluster).contains(&"records-at-risk"), id == 3, "{cluster}");
+        assert_eq!(start_order(&cluster) == [vec![1, 2], vec![3]], id == 3, "{cluster}");
+    }
+}

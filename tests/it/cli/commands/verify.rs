@@ -1,0 +1,90 @@
+//! `verify` as people and programs read it.
+
+use crate::cli::{arg, case, codes, items, kraftlens, only_cluster, problems};
+use crate::support::{has_facts, samples};
+use serde_json::json;
+
+#[test]
+fn damage_is_reported_with_location_and_loss() {
+    let path = case("BR-09-checksum-fault");
+    let ran = kraftlens(["verify", arg(&path), "-v"]);
+    assert_eq!(ran.status, 1, "{}", ran.err);
+    for facts in [&["crc-mismatch"][..], &["1531973259"], &["3200845775"], &["6 batches"], &["offsets 6 to 12"]] {
+        assert!(has_facts(&ran.out, facts), "{facts:?}:\n{}", ran.out);
+    }
+    let cluster = only_cluster(&["verify", arg(&path)]);
+    let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
+    let expected = json!({
+        "code": "crc-mismatch", "damage": true, "position": 432, "offset": 6, "expected": "1531973259",
+        "found": "3200845775", "lostRecords": 2, "lostFrom": 6, "lostTo": 7, "lostBytes": 169, "effect": "truncates",
+    });
+    for (key, value) in expected.as_object().unwrap() {
+        assert_eq!(&problem[key], value, "{key}");
+    }
+    let node = &cluster["nodes"][0];
+    assert!(node["atStart"][0]["effect"] == "truncates" && node["offset"] == 12 && node["logEnd"] == 6, "{node}");
+}
+
+#[test]
+fn intact_files_pass_together_and_alone() {
+    let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let snapshot = node.join("__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
+    // One segment and three snapshots. The newest one has 5677 bytes.
+    for (path, checked) in [(node, &["checked", "4 files"][..]), (snapshot, &["1 file", "5.5 KiB", "3 batches"])] {
+        let ran = kraftlens(["verify", arg(&path)]);
+        assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{}", ran.out);
+        assert!(has_facts(&ran.out, checked), "{}", ran.out);
+        let cluster = only_cluster(&["verify", arg(&path)]);
+        assert!(codes(&cluster).is_empty() && cluster["nodes"][0]["atStart"] == json!([]), "{cluster}");
+    }
+}
+
+#[test]
+fn batch_after_unreadable_bytes_is_listed() {
+    let cluster = only_cluster(&["verify", arg(&case("BR-10-zero-tail/c"))]);
+    let readable = &problems(&cluster)[0]["readable"][0];
+    assert!(readable["position"] == 5428 && readable["records"] == 2, "{cluster}");
+}
+
+#[test]
+fn state_problem_is_mentioned_but_is_not_damage() {
+    let path = case("BR-42-leaderless-partitions");
+    let (audit, verify) = (only_cluster(&["audit", arg(&path)]), only_cluster(&["verify", arg(&path)]));
+    assert!(audit["severity"] == "error" && problems(&audit).iter().all(|problem| problem["damage"] == false));
+    assert_eq!(verify["hidden"], codes(&audit).len() - codes(&verify).len());
+    assert!(crate::cli::shows(&kraftlens(["verify", arg(&path)]).out, &problems(&audit)[0]["summary"]));
+}
+
+/// A segment without the snapshot before it: thousands of its records are about unknown objects.
+#[test]
+fn thousands_of_one_kind_are_counted_on_one_screen() {
+    let dir = tempfile::tempdir().unwrap();
+    let name = "00000000000000006570.log";
+    let log = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
+    std::fs::copy(log.join(name), dir.path().join(name)).unwrap();
+    let ran = kraftlens(["verify", arg(dir.path())]);
+    assert_eq!(ran.status, 1, "{}", ran.err);
+    assert!(ran.out.lines().count() < 50, "{}", ran.out);
+
+    let cluster = only_cluster(&["verify", arg(dir.path())]);
+    let count =
+        |cause: &serde_json::Value| 1 + items(&cause["symptoms"]).len() as u64 + cause["uncounted"].as_u64().unwrap();
+    let reported: u64 = items(&cluster["problems"]).iter().map(count).sum();
+    let log = kraftlens::internal::log::Log::open(dir.path(), &Default::default()).unwrap();
+    let found: u64 =
+        kraftlens::internal::image::State::read(log.into()).defects().counts().map(|(.., count)| count).sum();
+    assert!(found > 1000 && reported >= found, "{reported} of {found}");
+}
+
+/// BR-36: directories that Kafka set apart.
+#[test]
+fn stray_deleted_and_future_directories_are_named() {
+    let ran = kraftlens(["verify", arg(&case("BR-36-disk-against-metadata/data"))]);
+    for name in [
+        "orders-0.26c13a46b2188ad7f01d83e2bfe25a77-stray",
+        "orders-1.099af53f601532dbd31e0ea99ffdeb64-delete",
+        "orders-2.da907a1b8f74e6922d93b025eecfb852-future",
+    ] {
+        assert!(ran.out.contains(name), "{name}: {}", ran.out);
+    }
+}

@@ -1,0 +1,404 @@
+//! Exit status and what is said on stderr.
+
+use super::{arg, kraftlens, only_cluster, problems, shows, write_raw_segment, write_segment};
+use crate::support::{has_facts, project, samples};
+use kraftlens::internal::record::record;
+use std::fs;
+use std::path::Path;
+
+fn topic(name: &str) -> Vec<u8> {
+    // Names of one length would share the id.
+    let id = kraftlens::internal::base::ids::Uuid([u8::try_from(name.len()).unwrap(); 16]);
+    let topic = record("TopicRecord", 0).set("Name", name).set("TopicId", id);
+    topic.to_bytes().unwrap()
+}
+
+fn level() -> Vec<u8> {
+    let level = record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16);
+    level.to_bytes().unwrap()
+}
+
+/// A directory with a segment in it, whose bytes are then damaged.
+fn damaged(dir: &Path, damage: impl FnOnce(&mut Vec<u8>)) {
+    write_raw_segment(dir, &[level(), topic("one"), level()]);
+    let file = dir.join("00000000000000000000.log");
+    let mut bytes = fs::read(&file).unwrap();
+    damage(&mut bytes);
+    fs::write(&file, bytes).unwrap();
+}
+
+#[test]
+fn exit_status_and_stderr() {
+    let temp = tempfile::tempdir().unwrap();
+    let path_of = |name: &str| temp.path().join(name);
+    let intact = path_of("whole");
+    write_raw_segment(&intact, &[level(), topic("orders")]);
+    let flipped = path_of("flipped");
+    damaged(&flipped, |bytes| *bytes.last_mut().unwrap() ^= 1);
+    let cut = path_of("cut");
+    damaged(&cut, |bytes| bytes.truncate(bytes.len() - 3));
+    let zeros = path_of("zeros");
+    damaged(&zeros, |bytes| bytes.extend([0; 100]));
+    let unknown = path_of("unknown");
+    write_raw_segment(&unknown, &[level(), vec![1, 99, 0]]);
+    let marked = samples().join("marked-controllers/marked-live-voter");
+    let (four, text) = (samples().join("kafka-4.4.0-dynamic"), samples().join("README.md"));
+    let empty = path_of("empty");
+    fs::create_dir(&empty).unwrap();
+
+    let ls = |path: &Path| vec!["ls".to_owned(), arg(path).to_owned()];
+    let with = |path: &Path, flags: &[&str]| {
+        let mut args = ls(path);
+        args.extend(flags.iter().map(|&w| w.to_owned()));
+        args
+    };
+    let cat = |path: &Path, node: &str| vec!["cat".to_owned(), arg(path).to_owned(), node.to_owned()];
+    let table: Vec<(Vec<String>, i32, &[&str])> = vec![
+        (ls(&intact), 0, &[]),
+        (with(&intact, &["--strict"]), 0, &[]),
+        (ls(&flipped), 0, &["00000000000000000000.log, byte ", ": error: ", "[crc-mismatch]"]),
+        (with(&flipped, &["--strict"]), 2, &["[crc-mismatch]", "--strict:"]),
+        (ls(&cut), 0, &[": warning: ", "[cut-batch]"]),
+        (with(&cut, &["--strict"]), 2, &["[cut-batch]", "--strict"]),
+        (ls(&zeros), 0, &["[zero-tail]"]),
+        (ls(&unknown), 0, &[": warning: ", "[unknown-record-type]"]),
+        (with(&unknown, &["--strict"]), 2, &["[unknown-record-type]"]),
+        (vec!["info".into(), arg(&flipped).into()], 0, &[]),
+        (vec!["info".into(), arg(&flipped).into(), "--fail-on=error".into()], 1, &[]),
+        // A warning is enough for verify, which reports it on stdout.
+        (vec!["verify".into(), arg(&intact).into()], 0, &[]),
+        (vec!["verify".into(), arg(&flipped).into()], 1, &[]),
+        (vec!["verify".into(), arg(&cut).into()], 1, &[]),
+        (vec!["verify".into(), arg(&marked).into()], 1, &[]),
+        (vec!["verify".into(), arg(&text).into()], 2, &["a text file"]),
+        (vec!["verify".into(), arg(&four).into()], 0, &[]),
+        (vec!["verify".into(), arg(&intact).into(), "--at".into(), "1".into()], 2, &["'--at'"]),
+        // A rule that the state breaks is no damage of the bytes: info and /problems tell it.
+        (ls(&marked), 0, &[]),
+        (with(&marked, &["--strict"]), 0, &[]),
+        (ls(&path_of("nothing")), 2, &["nothing: No such file or directory"]),
+        (ls(&text), 2, &["README.md: a text file", "\nhint: "]),
+        (ls(&empty), 2, &["no metadata", "\nhint: "]),
+        (
+            ls(&project().join("tests/cases/NB-01-static-voters-gone-from-the-file")),
+            2,
+            &[
+                "2 different clusters",
+                "; choose one\n  ",
+                "dynamic-0/__cluster_metadata-0  ",
+                "hint: `kraftlens compare ",
+            ],
+        ),
+        (
+            cat(&intact, "/image/topics/byName/order"),
+            2,
+            &["/image/topics/byName/order\n", " /image/topics/byName/orders\n"],
+        ),
+        (cat(&intact, "/topics/byName/orders"), 2, &[" /image/topics/byName/orders\n"]),
+        (cat(&intact, "/image/zzz"), 2, &[" /image/zzz\n", "\nhint: "]),
+        (cat(&intact, "/image/topics"), 2, &["/image/topics: is a directory\nhint: "]),
+        (with(&intact, &["--color", "sometimes"]), 2, &["invalid value 'sometimes'"]),
+        (with(&intact, &["--bootstrap-server", "x:9092"]), 2, &["connect"]),
+        (with(&intact, &["--max-batch", "0"]), 2, &["--max-batch"]),
+        (
+            vec!["tree".into(), arg(&intact).into(), "/image".into(), "--format".into(), "kafka-jsonl".into()],
+            2,
+            &["ENTRY"],
+        ),
+        (vec![], 2, &["Usage: kraftlens"]),
+        (vec!["--reveal".into()], 2, &["Usage: kraftlens"]),
+        (vec![arg(&intact).into(), "ls".into(), arg(&intact).into()], 2, &["PATH", "command"]),
+    ];
+    for (args, status, expected) in table {
+        let ran = kraftlens(&args);
+        assert_eq!(ran.status, status, "{args:?}: {}", ran.err);
+        for text in expected {
+            assert!(ran.err.contains(text), "{args:?}: no {text:?} in {:?}", ran.err);
+        }
+        if expected.is_empty() {
+            assert_eq!(ran.err, "", "{args:?}");
+        }
+    }
+    // What could be answered is, beside what could not.
+    let mixed = kraftlens(["cat", arg(&intact), "/nope", "/image/features/metadataVersion"]);
+    assert_eq!(mixed.status, 2);
+    assert!(mixed.out.contains("4.0-IV3"), "{}", mixed.out);
+    for args in [["--help"], ["--version"]] {
+        let ran = kraftlens(args);
+        assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{args:?}");
+    }
+}
+
+/// `info` goes on with the copies that can be read.
+#[test]
+fn unreadable_copy_does_not_hide_others() {
+    let temp = tempfile::tempdir().unwrap();
+    let path_of = |name: &str| temp.path().join(name).join("__cluster_metadata-0");
+    write_raw_segment(&path_of("a"), &[level()]);
+    write_raw_segment(&path_of("b"), &[level()]);
+    write_raw_segment(&path_of("c"), &[level()]);
+    fs::write(path_of("b").join("00000000000000000000.log"), b"no batches, only words").unwrap();
+    let ran = kraftlens(["info", "-v", arg(temp.path())]);
+    assert_eq!(ran.status, 2, "{}", ran.err);
+    assert!(ran.out.contains("a/__cluster_metadata-0"), "{}", ran.out);
+    assert!(ran.out.contains("c/__cluster_metadata-0"), "{}", ran.out);
+    assert!(ran.err.contains("b/__cluster_metadata-0"), "{}", ran.err);
+}
+
+/// A log that was lost must not pass for one that is well.
+#[test]
+fn dir_without_records_is_not_healthy() {
+    let temp = tempfile::tempdir().unwrap();
+    write_segment(&temp.path().join("__cluster_metadata-0"), &[]);
+    let ran = kraftlens(["info", arg(temp.path())]);
+    let copy = only_cluster(&["info", arg(temp.path())]);
+    assert_eq!(copy["situation"], "awaiting-leader");
+    assert!(shows(&ran.out, &copy["headline"]), "{}", ran.out);
+}
+
+/// In 3.9.2 the copy of controller 3001 ends with the leader change of epoch 3, a control record; the
+/// others end one offset earlier, in epoch 2.
+#[test]
+fn newest_copy_counts_control_records() {
+    let cluster = only_cluster(&["info", arg(&samples().join("kafka-3.9.2-static"))]);
+    let best = &cluster["nodes"][cluster["best"].as_u64().unwrap() as usize];
+    assert!(best["nodeId"] == 3001 && best["logEnd"] == 280, "{best}");
+}
+
+#[test]
+fn closed_pipe_is_not_an_error() {
+    let sample = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
+    for command in ["find", "tree"] {
+        // It goes first, or the whole answer might fit in the pipe.
+        let (_, pipe) = std::io::pipe().unwrap();
+        let ended =
+            super::command().args([command, arg(&sample), "/", "--format", "jsonl"]).stdout(pipe).output().unwrap();
+        assert_eq!(ended.status.code(), Some(0), "{command}");
+        assert_eq!(String::from_utf8_lossy(&ended.stderr), "", "{command}");
+    }
+}
+
+#[test]
+fn verdict_survives_closed_pipe_and_quiet() {
+    let dynamic = "sample-snapshots/kafka-4.3.1-dynamic/controller-3001";
+    let outage = "tests/cases/RF-01-cluster-that-was-stopped/one-broker-down";
+    for (args, status) in [
+        (&["diff", dynamic, "--from", "6500", "-v"][..], 1),
+        (&["diff", dynamic, "--from", "6500", "-o", "json"], 1),
+        (&["diff", dynamic, dynamic, "-o", "json"], 0),
+        (&["audit", outage], 1),
+        (&["info", outage, "--fail-on", "error"], 1),
+        (&["preflight", "sample-snapshots/marked-controllers/stale-unmarked", "4.2"], 1),
+        (&["list", "partitions", outage], 0),
+    ] {
+        let (_, pipe) = std::io::pipe().unwrap();
+        let closed = super::command().args(args).stdout(pipe).output().unwrap();
+        let quiet = kraftlens([args, &["-q"]].concat());
+        assert_eq!(
+            (kraftlens(args).status, closed.status.code(), quiet.status),
+            (status, Some(status), status),
+            "{args:?}"
+        );
+        assert_eq!(quiet.out, "", "{args:?}");
+    }
+}
+
+#[test]
+fn path_named_like_command_opens() {
+    let temp = tempfile::tempdir().unwrap();
+    write_raw_segment(&temp.path().join("info"), &[level()]);
+    let mut command = super::command();
+    let ended = command.current_dir(temp.path()).arg("./info").output().unwrap();
+    assert_eq!(ended.status.code(), Some(0));
+    assert!(String::from_utf8_lossy(&ended.stdout).contains("4.0-IV3"));
+}
+
+/// Names that would move the cursor, clear the screen or turn the line around.
+#[test]
+fn control_characters_in_names_are_escaped() {
+    let temp = tempfile::tempdir().unwrap();
+    let name = "a\u{1b}[2J\r\n\u{202e}b\u{9b}31m/../x\\";
+    let id = kraftlens::internal::base::ids::Uuid([7; 16]);
+    write_segment(
+        temp.path(),
+        &[
+            record("TopicRecord", 0).set("Name", name).set("TopicId", id),
+            record("ConfigRecord", 0)
+                .set("ResourceType", 2i8)
+                .set("ResourceName", name)
+                .set("Name", name)
+                .set("Value", name),
+            record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", 1i16),
+            record("BeginTransactionRecord", 0).set("Name", name),
+        ],
+    );
+    let path = arg(temp.path());
+    for args in [
+        vec!["info", path],
+        vec!["verify", path],
+        vec!["ls", path, "/image/*", "/image/*/*", "/image/*/*/*", "/transactions"],
+        vec!["find", path],
+        vec!["tree", path, "/"],
+        vec!["cat", path, "/image/*/*/*", "/image/configs/*/*", "/transactions/*"],
+        vec!["cat", path, "/no\u{1b}[2J/such"],
+        vec!["info", "/no\u{1b}[2J\u{202e}/such"],
+    ] {
+        let ran = kraftlens(&args);
+        let output = format!("{}{}", ran.out, ran.err);
+        let raw = |c: char| c != '\n' && (c.is_control() || c == '\u{202e}');
+        let found: Vec<char> = output.chars().filter(|&c| raw(c)).collect();
+        assert!(found.is_empty(), "{args:?}: {found:?} in {output}");
+    }
+    // The path that is printed leads to the topic all the same.
+    let found = kraftlens(["find", path, "/image/topics/byName"]).out;
+    let printed = found.lines().nth(1).unwrap();
+    let ran = kraftlens(["cat", path, printed, "--format", "jsonl"]);
+    let node: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
+    assert_eq!(node["fields"]["name"], name);
+}
+
+#[test]
+fn suggested_path_resolves() {
+    let temp = tempfile::tempdir().unwrap();
+    write_raw_segment(temp.path(), &[level(), topic("cl\\(x\\)-orders"), topic("a/b\nlong")]);
+    let path = arg(temp.path());
+    for near in ["/image/topics/byName/cl\\(x\\)-order", "/image/topics/byName/\"a/b\\nlonk\""] {
+        let output = kraftlens(["cat", path, near]).err;
+        let suggested = output.lines().last().unwrap().strip_prefix("hint: did you mean ");
+        let ran = kraftlens(["ls", path, suggested.unwrap()]);
+        assert_eq!(ran.status, 0, "{output}{}", ran.err);
+    }
+}
+
+#[test]
+fn color_follows_option() {
+    let sample = samples().join("marked-controllers/option-a");
+    let args = |when| ["ls", arg(&sample), "/decommissioned", "--color", when].map(str::to_owned);
+    assert!(kraftlens(args("always")).out.contains("\u{1b}[1;35m"));
+    for when in ["auto", "never"] {
+        assert!(!kraftlens(args(when)).out.contains('\u{1b}'), "{when}");
+    }
+}
+
+/// What is said at the package's root must hold: no path of the machine leaks into messages.
+#[test]
+fn locations_use_paths_as_typed() {
+    let ran = kraftlens(["ls", "sample-snapshots/every-record"]);
+    assert!(ran.err.starts_with("kraftlens: sample-snapshots/every-record/00000000000000000000.log, byte "));
+    assert!(!ran.err.contains(arg(project())));
+}
+
+/// An offset that is not there yet is a slip; a time after the last record means the newest state.
+#[test]
+fn offset_past_end_is_refused_and_time_is_clamped() {
+    let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
+    for args in [
+        &["info", path, "--at", "236"][..],
+        &["tree", path, "--at", "999999"],
+        &["diff", path, "--from", "999999"],
+        &["diff", path, "--from", "0", "--to", "999999"],
+        &["audit", path, "--at", "999999"],
+    ] {
+        let ran = kraftlens(args);
+        assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{args:?}");
+        assert!(ran.err.contains(" 235"), "{}", ran.err);
+    }
+    for at in ["235", "9999-12-31T23:59:59Z", "2026-12-01", "2026-12-01 10:00"] {
+        let ran = kraftlens(["info", "-v", path, "--at", at]);
+        assert!(ran.out.contains("up to offset 235"), "{at}: {}", ran.err);
+        assert!(!ran.out.contains("as requested"), "{at}");
+    }
+    let earlier = kraftlens(["info", "-v", path, "--at", "234"]);
+    assert!(earlier.out.contains("as requested"), "{}", earlier.out);
+}
+
+/// The bytes are sound, and the status is theirs; what ails the cluster stands in the first lines.
+#[test]
+fn info_headline_shows_first_problem() {
+    for (case, code) in [
+        ("BR-54-migration-left-a-broker", "migration-left-broker"),
+        ("BR-39-reserved-directory-ids/b-level-19", "lost-directory"),
+        ("BR-52-migration-that-waits", "migration-waits"),
+        ("BR-30-flapping-registration", "flapping-node"),
+    ] {
+        let ran = kraftlens(["info", &format!("tests/cases/{case}")]);
+        let head = ran.out.split("\n\n").next().unwrap();
+        let head = head.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert_eq!(ran.status, 0, "{}", ran.err);
+        let cluster = only_cluster(&["info", &format!("tests/cases/{case}")]);
+        let first = problems(&cluster)[0];
+        assert_eq!(first["code"], code);
+        assert!(shows(&head, &first["summary"]), "{head}");
+        assert_eq!(head.contains("broker-1b.example"), code == "flapping-node", "{head}");
+    }
+}
+
+/// Nearly every text file reads as properties.
+#[test]
+fn server_properties_needs_kafka_configs() {
+    let temp = tempfile::tempdir().unwrap();
+    let file = temp.path().join("passwd");
+    std::fs::write(&file, "root:x:0:0:root:/root:/bin/bash\n").unwrap();
+    let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
+    let disks = "sample-snapshots/kafka-4.4.0-dynamic/broker-1/d1";
+    for args in [&["preflight", path, "4.4"][..], &["audit", path], &["verify", disks]] {
+        let mut args = args.to_vec();
+        args.extend(["--server-properties", arg(&file)]);
+        let ran = kraftlens(&args);
+        assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{args:?}");
+        assert!(has_facts(&ran.err, &[arg(&file), "server.properties"]), "{}", ran.err);
+    }
+}
+
+/// Nobody writes to it, so that a reader would wait for ever.
+#[cfg(unix)]
+#[test]
+fn named_pipe_is_refused() {
+    let temp = tempfile::tempdir().unwrap();
+    let pipe = temp.path().join("pipe");
+    let made = std::process::Command::new("mkfifo").arg(&pipe).status();
+    assert!(made.unwrap().success());
+    let ran = kraftlens(["info", arg(&pipe)]);
+    assert_eq!((ran.status, ran.out.as_str()), (2, ""));
+    assert!(ran.err.contains("a pipe"), "{}", ran.err);
+}
+
+/// Words that people know from elsewhere lead to what they mean, and errors to the help that helps.
+#[test]
+fn near_misses_get_suggestions() {
+    let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
+    for (args, status, expected) in [
+        (&["find", path, "brokers"][..], 2, " /image/cluster/brokers\n"),
+        (&["find", path, "orders"], 0, "/image/topics/byName/orders/0\n"),
+        (&["find", path, "order"], 2, " /image/topics/byName/orders\n"),
+        (&["find", path, "_"], 2, "'/image/topics/byName/*_*'\n"),
+        (&["diff", path], 2, "`kraftlens diff --help`"),
+        (&["info", path, "--nope"], 2, "`kraftlens info --help`"),
+        (&["cat", path, "/image/features/metadata.version"], 0, "4.4-IV2"),
+        (&["cat", path, "/image/features/group.version"], 0, "group.version"),
+        (&["history", path, "metadata.version"], 0, "feature metadata.version"),
+        (&["history", path, "/image/features/metadataVersion"], 0, "feature metadata.version"),
+    ] {
+        let ran = kraftlens(args);
+        let output = ran.out + &ran.err;
+        assert_eq!(ran.status, status, "{args:?}: {output}");
+        assert!(output.contains(expected), "{args:?}: {output}");
+        assert!(!output.contains("//"), "{args:?}: {output}");
+    }
+}
+
+/// The table of the case's right answer, with what is only in the log after the newest snapshot.
+#[test]
+fn effective_configs_are_listed() {
+    let case = "tests/cases/BR-43-effective-broker-config";
+    let list_args = ["list", "effective-configs", case, "--where", "name = num.io.threads"];
+    let columns = ["--columns", "broker,value,source,originOffset,afterSnapshot"];
+    let ran = kraftlens(list_args.iter().chain(&columns));
+    assert_eq!(
+        ran.out,
+        "broker  value  source           originOffset  afterSnapshot\n     \
+         1  4      cluster-default            70  yes\n     \
+         2  6      broker                     59  no\n     \
+         3  4      cluster-default            70  yes\n"
+    );
+}

@@ -1,0 +1,158 @@
+//! What the command line says of itself.
+
+use crate::support::project;
+use kraftlens::internal::base::problem::Code;
+use kraftlens::internal::diagnosis::audit::RULES;
+use kraftlens::internal::model::{Field, FieldType, Kind};
+use serde_json::{Value, json};
+use std::fmt::Write as _;
+
+/// `docs/cli.md` is made of the help texts; KRAFTLENS_REWRITE=1 writes it again.
+#[test]
+fn cli_reference_is_current() {
+    let mut page = String::from(
+        "# Command reference\n\nEvery command and option, generated from `--help`. For JSON see [json.md](json.md).\n",
+    );
+    for (command, help) in kraftlens::internal::cli::help_pages() {
+        let lines: Vec<&str> = help.lines().map(str::trim_end).collect();
+        let _ = write!(page, "\n## {command}\n\n```text\n{}\n```\n", lines.join("\n").trim_end());
+    }
+    check_generated("docs/cli.md", &page);
+}
+
+/// `docs/audit-rules.md` is made of the rules themselves; KRAFTLENS_REWRITE=1 writes it again.
+#[test]
+fn rule_reference_is_current() {
+    let mut page = String::from(
+        "# Problem codes\n\nWhat does this code mean, and what should I do? Generated from the rules; \
+         `kraftlens explain CODE` prints the same.\n`audit --rule` and `--ignore` take these codes.\n\n\
+         | code | severity | finds |\n|---|---|---|\n",
+    );
+    for rule in RULES {
+        let (id, severity, title) = (rule.code.id, rule.code.severity, rule.title);
+        let _ = writeln!(page, "| [`{id}`](#{id}) | {severity} | {title} |");
+    }
+    for rule in RULES {
+        let (id, severity, title) = (rule.code.id, rule.code.severity, rule.title);
+        let _ = write!(
+            page,
+            "\n## {id}\n\n**{title}** ({severity})\n\n{}\n\nWhat to do: {}\n\nKafka: {}\n",
+            rule.meaning, rule.advice, rule.kafka
+        );
+    }
+    page.push_str(
+        "\n## Problems in the files\n\n`audit` also reports damage, and records that are unknown or cannot be \
+         applied.\n\n| code | severity | meaning |\n|---|---|---|\n",
+    );
+    for code in Code::ALL {
+        let _ = writeln!(page, "| `{code}` | {} | {} |", code.severity(), code.meaning());
+    }
+    check_generated("docs/audit-rules.md", &page);
+}
+
+/// `docs/fields.md` is made of the object model; KRAFTLENS_REWRITE=1 writes it again.
+#[test]
+fn field_reference_is_current() {
+    let mut page = String::from(
+        "# Objects and their fields\n\nWhich fields can I filter, sort and print? \
+         Generated from the object model.\n\nThe names are the same in `list`, `cat`, \
+         `tree`, `diff`, `history`, JSON and the browser. Any value may be null. Fields with a star are printed as text \
+         without `--columns`.\n",
+    );
+    let table = "\n| field | type | unit | meaning |\n|---|---|---|---|\n";
+    let line = |field: &Field| {
+        let star = if field.usual { "*" } else { "" };
+        let about = field.description.replace('|', "\\|");
+        format!("| `{}`{star} | {} | {} | {about} |\n", field.name, field.value_type, field.unit)
+    };
+    let is_origin = |field: &&Field| field.name.starts_with("origin") || field.name == "afterSnapshot";
+    for kind in Kind::ALL {
+        let fields = kind.fields().filter(|field| !is_origin(field)).map(line);
+        let _ = write!(page, "\n## {}\n\n{}\n{table}{}", kind.plural(), kind.about(), fields.collect::<String>());
+    }
+    let origin = Kind::Topic.fields().filter(is_origin).map(line).collect::<String>();
+    let _ = write!(
+        page,
+        "\n## The record that last set an object\n\nAll but provenance, files and problems have these.\n{table}{origin}"
+    );
+    check_generated("docs/fields.md", &page);
+}
+
+/// `docs/schema/tables.json` is made of the object model; KRAFTLENS_REWRITE=1 writes it again.
+#[test]
+fn table_schema_is_current() {
+    let counts = json!({
+        "description": "With --count-by: a value under the name of the field, and how many rows have it.",
+        "type": "array",
+        "items": {"type": "object", "properties": {"count": {"type": "integer"}}, "required": ["count"]},
+    });
+    let mut page = format!(
+        r#"{{
+"$schema": "https://json-schema.org/draft/2020-12/schema",
+"title": "kraftlens list with --format json",
+"description": "With --format jsonl each line is one of the rows or counts. A row has all fields, or those of --columns.",
+"type": "object",
+"properties": {{
+  "version": {{"const": 2}},
+  "kind": {{"type": "string"}},
+  "rows": {{"type": "array"}},
+  "counts": {counts}
+}},
+"required": ["version", "kind"],
+"additionalProperties": false,
+"anyOf": [
+"#
+    );
+    let kind_schema = |kind: &Kind| {
+        let row = format!("#/$defs/{kind}");
+        let properties = json!({"kind": {"const": kind.plural()}, "rows": {"items": {"$ref": row}}});
+        format!("  {}", json!({ "properties": properties }))
+    };
+    page.push_str(&Kind::ALL.iter().map(kind_schema).collect::<Vec<_>>().join(",\n"));
+    page.push_str("\n],\n\"$defs\": {\n");
+    let definition = |kind: &Kind| {
+        let property = |field: &Field| {
+            let mut schema = json_type(field.value_type);
+            schema["description"] = field.description.into();
+            format!("    {:?}: {schema}", field.name)
+        };
+        let properties: Vec<String> = kind.fields().map(property).collect();
+        let about = json!(kind.about());
+        format!(
+            "  \"{kind}\": {{\"description\": {about}, \"type\": \"object\", \"additionalProperties\": false, \
+             \"properties\": {{\n{}\n  }}}}",
+            properties.join(",\n")
+        )
+    };
+    page.push_str(&Kind::ALL.iter().map(definition).collect::<Vec<_>>().join(",\n"));
+    page.push_str("\n}\n}\n");
+    check_generated("docs/schema/tables.json", &page);
+}
+
+/// What the values of a type are in JSON.
+fn json_type(kind: FieldType) -> Value {
+    let levels = json!({"type": "object", "properties": {"min": {"type": "integer"}, "max": {"type": "integer"}}});
+    let list = |element: &str| json!({"type": ["array", "null"], "items": {"type": element}});
+    match kind {
+        FieldType::Number | FieldType::Size => json!({"type": ["integer", "null"]}),
+        // NaN and infinities are texts.
+        FieldType::Real => json!({"type": ["number", "string", "null"]}),
+        FieldType::Bool => json!({"type": ["boolean", "null"]}),
+        FieldType::Text | FieldType::Time | FieldType::Id => json!({"type": ["string", "null"]}),
+        FieldType::Numbers => list("integer"),
+        FieldType::Texts | FieldType::Ids => list("string"),
+        FieldType::Range => json!({"anyOf": [levels, {"type": "null"}]}),
+        FieldType::Endpoints | FieldType::Ranges => json!({"type": "object"}),
+        FieldType::Fields => json!({"type": ["object", "array", "null"]}),
+    }
+}
+
+/// Holds a page of the docs against what it is made of, or writes it.
+fn check_generated(name: &str, page: &str) {
+    let path = project().join(name);
+    if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
+        std::fs::write(&path, page).unwrap();
+    }
+    let written = std::fs::read_to_string(&path).unwrap_or_default();
+    assert!(written == page, "{name} is stale: KRAFTLENS_REWRITE=1 writes it again");
+}

@@ -1,0 +1,179 @@
+//! Archives as PATH: the answers are those of the directories that they were made of.
+
+use crate::cli::{arg, kraftlens};
+use crate::support::{is_large, samples, walk};
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::log::writer::BatchWriter;
+use kraftlens::internal::log::{Log, LogOptions};
+use std::path::{Path, PathBuf};
+
+/// The directory and its archives have names of one length, so that columns stay where they are.
+const DIR: &str = "copy.dir";
+const ARCHIVES: [&str; 5] = ["copy.tar", "copy.tgz", "copy.tar.zst", "copy.zip", "kept.zip"];
+
+pub(crate) fn write_tar(dir: &Path, out: impl std::io::Write) {
+    let mut tar = tar::Builder::new(out);
+    tar.append_dir_all(".", dir).unwrap();
+    tar.finish().unwrap();
+}
+
+fn write_zip(dir: &Path, path: &Path, deflate: bool) {
+    let named = |file: &Path| (file.strip_prefix(dir).unwrap().display().to_string(), std::fs::read(file).unwrap());
+    std::fs::write(path, crate::zip::zip(walk(dir).iter().map(|file| named(file)), deflate)).unwrap();
+}
+
+/// Copies a directory and makes an archive of it.
+fn pack(sample: &Path, into: &Path, archive: &str) {
+    let dir = into.join(DIR);
+    for file in walk(sample) {
+        let copy = dir.join(file.strip_prefix(sample).unwrap());
+        std::fs::create_dir_all(copy.parent().unwrap()).unwrap();
+        std::fs::copy(&file, &copy).unwrap();
+    }
+    let path = into.join(archive);
+    let create = || std::fs::File::create(&path).unwrap();
+    match archive {
+        "copy.tar" => write_tar(&dir, create()),
+        "copy.tgz" => write_tar(&dir, GzEncoder::new(create(), Compression::fast())),
+        "copy.tar.zst" => write_tar(&dir, zstd::Encoder::new(create(), 1).unwrap().auto_finish()),
+        _ => write_zip(&dir, &path, archive == "copy.zip"),
+    }
+}
+
+/// What a command says on both streams, and its status, with the directory's name for the archive's.
+fn answer(args: &[&str], name: &str) -> (i32, String, String) {
+    let output = kraftlens(args);
+    let named = |text: String| text.replace(name, DIR);
+    (output.status, named(output.out), named(output.err))
+}
+
+/// The directories of samples that a command takes as one state.
+fn states() -> Vec<PathBuf> {
+    let is_metadata = |dir: &Path| dir.ends_with("__cluster_metadata-0");
+    let mut dirs: Vec<PathBuf> = walk(&samples())
+        .iter()
+        .filter(|file| {
+            let name = file.file_name().unwrap().to_str().unwrap();
+            name.ends_with(".log") || name.ends_with(".checkpoint")
+        })
+        .map(|file| file.parent().unwrap())
+        // Below the directory of a node other topics have directories too.
+        .filter(|dir| is_metadata(dir) || !dir.to_str().unwrap().contains("/broker-"))
+        .map(|dir| match dir.parent() {
+            // The node's identity lies beside its metadata directory.
+            Some(node) if is_metadata(dir) => node.into(),
+            _ => dir.into(),
+        })
+        .collect();
+    dirs.dedup();
+    assert!(dirs.len() > 20, "{}", dirs.len());
+    dirs
+}
+
+#[test]
+fn archives_give_same_output_as_dirs() {
+    const COMMANDS: &[&[&str]] = &[
+        &["info", "--format", "json"],
+        &["verify", "--format", "json"],
+        &["tree", "/"],
+        &["records", "--format", "dump-log"],
+    ];
+    // Each sample is read in one form, and the forms take turns.
+    for (sample, archive) in states().into_iter().filter(|sample| !is_large(sample)).zip(ARCHIVES.iter().cycle()) {
+        let place = tempfile::tempdir().unwrap();
+        pack(&sample, place.path(), archive);
+        let path = |name: &str| place.path().join(name);
+        for command in COMMANDS {
+            let ask = |name: &str| {
+                let path = path(name);
+                let (first, rest) = command.split_first().unwrap();
+                let args = [&[*first, arg(&path)], rest].concat();
+                answer(&args, name)
+            };
+            let expected = ask(DIR);
+            assert!(expected.0 < 2, "{command:?} of {}: {}", sample.display(), expected.2);
+            let what = || format!("{command:?} of {archive} of {}", sample.display());
+            assert!(ask(archive) == expected, "{}", what());
+        }
+        let dir = path(DIR);
+        let same = answer(&["diff", arg(&sample), arg(&dir)], DIR);
+        let with = answer(&["diff", arg(&sample), arg(&path(archive))], archive);
+        assert!(with == same, "{archive} of {}: {with:?}", sample.display());
+    }
+}
+
+/// A tar may end between two members, or in what fills up the last one.
+#[test]
+fn truncated_tar_is_not_reported_as_missing_log() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut complete = Vec::new();
+    write_tar(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &mut complete);
+    let path = dir.path().join("cut.tar");
+    for end in (512..6000).step_by(300) {
+        std::fs::write(&path, &complete[..end]).unwrap();
+        let output = kraftlens(["info", arg(&path), "-o", "json"]);
+        assert!(output.status == 2 || output.out.contains("\"bad-archive\""), "{end}: {}", output.out);
+    }
+}
+
+#[test]
+fn truncated_zip_and_zstd_are_reported_as_truncated() {
+    let dir = tempfile::tempdir().unwrap();
+    for archive in ["copy.zip", "copy.tar.zst"] {
+        pack(&samples().join("kafka-4.4.0-dynamic/controller-3001"), dir.path(), archive);
+        let path = dir.path().join(archive);
+        let bytes = std::fs::read(&path).unwrap();
+        std::fs::write(&path, &bytes[..bytes.len() - 30]).unwrap();
+        let output = kraftlens(["audit", arg(&path)]);
+        assert!(
+            output.status > 0 && (output.out.clone() + &output.err).contains("truncated"),
+            "{}{}",
+            output.out,
+            output.err
+        );
+    }
+}
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut gzip = GzEncoder::new(Vec::new(), Compression::default());
+    std::io::Write::write_all(&mut gzip, bytes).unwrap();
+    gzip.finish().unwrap()
+}
+
+/// How many batches can be read from an archive with these bytes.
+fn batches_in(name: &str, bytes: &[u8]) -> usize {
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join(name), bytes).unwrap();
+    Log::open(&dir.path().join(name), &LogOptions::default()).unwrap().batch_count()
+}
+
+#[test]
+fn truncated_gzip_yields_earlier_batches() {
+    let segment = "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000000.log";
+    let complete = gzip(&std::fs::read(samples().join(segment)).unwrap());
+    let name = "00000000000000000000.log.gz";
+    assert!((1..batches_in(name, &complete)).contains(&batches_in(name, &complete[..complete.len() / 2])));
+}
+
+#[test]
+fn discarded_topic_data_leaves_room_for_the_metadata() {
+    let mut data = Vec::new();
+    for offset in 0..64 {
+        BatchWriter::new(Offset(offset), Epoch(0), Timestamp(0)).record(None, Some(&[b'x'; 954])).write(&mut data);
+    }
+    data.resize(64 << 10, 0);
+    // Gzip members may follow each other, so the data is compressed only once.
+    let (packed, mut archive, mut metadata) = (gzip(&data), Vec::new(), Vec::new());
+    for partition in 0..800 {
+        let mut header = tar::Header::new_gnu();
+        header.set_path(format!("orders-{partition}/00000000000000000000.log")).unwrap();
+        header.set_size(data.len() as u64);
+        header.set_cksum();
+        archive.extend([&gzip(header.as_bytes())[..], &packed].concat());
+    }
+    write_tar(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &mut metadata);
+    archive.extend(gzip(&metadata));
+    assert_eq!(batches_in("node.tgz", &archive), batches_in("node.tar", &metadata));
+}

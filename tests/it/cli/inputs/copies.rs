@@ -1,0 +1,281 @@
+//! Several copies below one path: what is read of them, what they are to each other, and what to do.
+
+use crate::cli::{arg, case, codes, copy_dir, items, kraftlens, only_cluster, problems, run_json, start_order, steps};
+use crate::support::samples;
+use serde_json::{Value, json};
+use std::path::Path;
+
+/// A log directory with the log of another one, and an identity of its own.
+fn node(from: &Path, to: &Path, node: i32, directory: &str) {
+    copy_dir(&from.join("__cluster_metadata-0"), &to.join("__cluster_metadata-0"));
+    let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\ndirectory.id={directory}\n");
+    std::fs::write(to.join("meta.properties"), text).unwrap();
+}
+
+/// Of 4.4.0 dynamic node 3001 goes furthest.
+#[test]
+fn single_state_commands_read_newest_copy() {
+    let all = samples().join("kafka-4.4.0-dynamic");
+    let newest = all.join("controller-3001/__cluster_metadata-0");
+    for (command, more) in [
+        ("list topics", ""),
+        ("ls", "/image/topics"),
+        ("records", "-o jsonl"),
+        ("history", "topic:orders"),
+        ("list brokers", "--at 100"),
+        ("find", "/image/cluster"),
+    ] {
+        let run = |path: &Path| {
+            let more = more.split_whitespace();
+            kraftlens(command.split(' ').chain([arg(path)]).chain(more))
+        };
+        let (of_all, of_one) = (run(&all), run(&newest));
+        assert_eq!((of_all.status, &of_all.out), (of_one.status, &of_one.out), "{command}: {}", of_all.err);
+        assert!(of_all.err.contains("node 3001") && of_all.err.contains(arg(&newest)), "{command}: {}", of_all.err);
+    }
+    for args in
+        [&["whatif"][..], &["preflight", "4.4"], &["growth"], &["info", "--at", "100"], &["diff", "--from", "100"]]
+    {
+        let ran = kraftlens([args[0], arg(&all)].into_iter().chain(args[1..].iter().copied()));
+        assert!(ran.status < 2 && ran.err.contains("node 3001"), "{args:?}: {}", ran.err);
+    }
+}
+
+/// BR-17: two quorums with one past, and a third log. NB-01: two clusters.
+#[test]
+fn diverged_copies_are_listed_as_choices() {
+    let split = tempfile::tempdir().unwrap();
+    for name in ["controller-1", "controller-2"] {
+        copy_dir(&case("BR-17-two-histories").join(name), &split.path().join(name));
+    }
+    let clusters = case("NB-01-static-voters-gone-from-the-file");
+    for (path, choices) in
+        [(split.path(), ["controller-1", "controller-2"]), (clusters.as_path(), ["controller-0", "dynamic-0"])]
+    {
+        for command in ["ls", "history", "whatif"] {
+            let ran = kraftlens([command, arg(path)]);
+            assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{command}: {}", ran.err);
+            for choice in choices {
+                assert!(ran.err.contains(choice), "{command}: {}", ran.err);
+            }
+        }
+    }
+}
+
+/// NB-12: each copy is sound, and the cluster is not safe.
+#[test]
+fn diagnosis_uses_all_copies() {
+    let path = case("NB-12-an-empty-disk-beside-a-lagging-one");
+    for command in ["info", "audit", "verify", "compare"] {
+        let cluster = only_cluster(&[command, arg(&path)]);
+        let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
+        assert!(problem["code"] == "records-at-risk" && problem["lostFrom"] == 640 && problem["lostTo"] == 899);
+        assert_eq!(start_order(&cluster), [vec![1, 2], vec![3]], "{command}");
+        let failed = kraftlens([command, arg(&path), "--fail-on", "error"]);
+        assert_eq!(failed.status, 1, "{command}: {}", failed.out);
+        assert!(failed.out.contains("640 to 899"), "{command}: {}", failed.out);
+    }
+    // A copy that ends earlier says nothing of the cluster as it is: broker 2 was down then.
+    let dir = tempfile::tempdir().unwrap();
+    let sound = case("RF-01-cluster-that-was-stopped/three-nodes-stopped");
+    copy_dir(&sound, &dir.path().join("a"));
+    assert_eq!(kraftlens(["audit", arg(dir.path())]).status, 0);
+}
+
+/// Twenty copies of a cluster that is well, and behind them one that is not.
+#[test]
+fn last_of_many_copies_is_checked() {
+    let dir = tempfile::tempdir().unwrap();
+    let sound = case("RF-01-cluster-that-was-stopped/one-node-stopped");
+    for n in 10..30 {
+        copy_dir(&sound, &dir.path().join(format!("c{n}")));
+    }
+    copy_dir(&case("BR-42-leaderless-partitions"), &dir.path().join("c30"));
+    let ran = kraftlens(["info", arg(dir.path()), "--fail-on", "error"]);
+    assert_eq!(ran.status, 1, "{}", ran.out);
+    let first = ran.out.lines().next().unwrap();
+    assert!(first.contains("2 clusters") && first.contains("c30"), "{first}");
+    let answer = run_json(&["info", arg(dir.path())]);
+    assert_eq!(items(&answer["clusters"]).iter().map(|cluster| items(&cluster["nodes"]).len()).sum::<usize>(), 21);
+}
+
+#[cfg(unix)]
+#[test]
+fn same_dir_under_two_names_counts_once() {
+    use std::os::unix::fs::symlink;
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path();
+    copy_dir(&case("RF-01-cluster-that-was-stopped/one-node-stopped"), &path.join("kafka"));
+    symlink(path.join("kafka"), path.join("current")).unwrap();
+    symlink(path, path.join("kafka/loop")).unwrap();
+    symlink(path, path.join("loop")).unwrap();
+    let cluster = only_cluster(&["info", arg(path)]);
+    let copies = items(&cluster["nodes"]);
+    assert_eq!(copies.len(), 1, "{copies:?}");
+    assert!(copies[0]["path"].as_str().unwrap().ends_with("kafka/__cluster_metadata-0"));
+    let (one, other) = (path.join("kafka"), path.join("current"));
+    for twice in [[&one, &one], [&one, &other]] {
+        assert_eq!(kraftlens(["compare", arg(twice[0]), arg(twice[1])]).status, 2);
+    }
+}
+
+/// Nothing that is advised may depend on which copy is named first.
+#[test]
+fn path_order_does_not_change_answer() {
+    for (parent, copies) in [
+        ("BR-17-two-histories", ["controller-1", "controller-2"]),
+        ("KF-03-one-unknown-record-among-good-ones", ["unknown-type", "unknown-tag"]),
+        ("KF-04-level-too-old-for-the-software", ["level-6", "level-7"]),
+        ("RF-04-epochs-below-the-log-start", ["entry-lost", "trimmed"]),
+        ("RF-13-strangers-with-one-cluster-id/one-quorum-torn", ["n1", "n2"]),
+    ] {
+        let [one, other] = copies.map(|copy| case(parent).join(copy));
+        let forth = kraftlens(["compare", arg(&one), arg(&other)]);
+        let back = kraftlens(["compare", arg(&other), arg(&one)]);
+        assert_eq!((forth.status, forth.out), (back.status, back.out), "{parent}");
+    }
+}
+
+/// The voters of BR-32, and their disks.
+const DISKS: [&str; 3] = ["pwCWj9KqQ1CAoT9D8-Vljg", "GqcoogSoSzCcX2Da49Wxmw", "wS_S5kcDTxSOH_wJ8OE27Q"];
+
+/// Only brokers are left of BR-32: new disks take the places of two voters, with their ids and those of their disks.
+#[test]
+fn lost_voters_are_restored_from_surviving_copy() {
+    let from = case("BR-32-static-or-dynamic-quorum/dynamic/data");
+    let dir = tempfile::tempdir().unwrap();
+    node(&from, &dir.path().join("a"), 21, "9pdhK8_9R9KrO5bCDxGHiQ");
+    node(&from, &dir.path().join("b"), 22, "DtBkuyoGR9q7-5R7re3L_w");
+    let cluster = only_cluster(&["compare", arg(dir.path())]);
+    let replaced = steps(&cluster, "replace-voter");
+    assert_eq!(replaced.len(), 2, "{cluster}");
+    for ((id, disk), step) in (1..).zip(DISKS).zip(replaced) {
+        assert!(step["action"]["voter"] == id && step["action"]["directoryId"] == disk, "{step}");
+        assert_eq!(step["onlyIf"], json!({"kind": "voters-lost", "voters": [1, 2, 3]}));
+    }
+}
+
+/// The third disk of BR-32 was formatted again: it has no vote until it is a voter once more. The command needs a leader.
+#[test]
+fn voter_on_new_disk_is_removed_and_added() {
+    let from = case("BR-32-static-or-dynamic-quorum/dynamic/data");
+    let dir = tempfile::tempdir().unwrap();
+    for (id, disk) in (1..).zip([DISKS[0], DISKS[1], "9pdhK8_9R9KrO5bCDxGHiQ"]) {
+        node(&from, &dir.path().join(id.to_string()), id, disk);
+    }
+    let cluster = only_cluster(&["compare", arg(dir.path())]);
+    assert_eq!(codes(&cluster), ["replaced-voter-directory"]);
+    let command = |step: &Value| step["action"]["fix"]["command"].to_string();
+    let position = |word| steps(&cluster, "fix").into_iter().position(|step| command(step).contains(word));
+    let (remove, add) = position("remove-controller").zip(position("add-controller")).expect("both commands");
+    let fix = &steps(&cluster, "fix")[remove]["action"]["fix"];
+    let arguments = json!(["--controller-id", "3", "--controller-directory-id", DISKS[2]]);
+    assert!(remove < add && items(&fix["command"]["argv"]).ends_with(items(&arguments)), "{fix}");
+    assert_eq!(fix["command"]["needsLeader"], true);
+}
+
+/// Controller 3003 of 4.4.0 was removed while it was stopped.
+#[test]
+fn removed_controller_stays_off() {
+    let cluster = only_cluster(&["compare", arg(&samples().join("kafka-4.4.0-dynamic"))]);
+    assert_eq!(start_order(&cluster), [[1, 3001, 3002]]);
+}
+
+/// The log of the sample ends at 06:05:09, and topic doomed was deleted at 06:04:51.
+#[test]
+fn relative_times_use_chosen_copy() {
+    let path = "sample-snapshots/kafka-4.4.0-dynamic";
+    for (from, deletions) in [("yesterday", 1), ("-20s", 1), ("-15s", 0)] {
+        let ran = kraftlens(["history", path, "--from", from, "-o", "jsonl"]);
+        assert_eq!((ran.status, ran.out.matches("topic-deleted").count()), (0, deletions), "{from}: {}", ran.err);
+    }
+}
+
+/// NB-11, in a directory whose name needs quotes.
+#[test]
+fn older_metadata_dir_is_moved_away() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("with space");
+    copy_dir(&case("NB-11-two-metadata-folders-in-one-node"), &path);
+    let (cluster, text) = (only_cluster(&["compare", arg(&path)]), kraftlens(["compare", arg(&path)]).out);
+    let older = path.join("node-1/disk-a/__cluster_metadata-0");
+    assert_eq!(steps(&cluster, "edit")[0]["action"]["edit"], json!({"kind": "move-away", "paths": [older]}));
+    assert!(text.contains(&format!(" '{}' ", older.display())), "{text}");
+    assert!(text.contains(&format!(" {}/node-1/disk-b\n", path.display())), "{text}");
+}
+
+const SEGMENT: &str = "__cluster_metadata-0/00000000000000000000.log";
+
+fn overwrite(file: &Path, position: usize, with: &[u8]) {
+    let mut bytes = std::fs::read(file).unwrap();
+    bytes[position..position + with.len()].copy_from_slice(with);
+    std::fs::write(file, bytes).unwrap();
+}
+
+/// No CRC covers a batch's offset and epoch. The last batch of node 3002 begins at byte 17691, the one before at 17578,
+/// an earlier one at 15871. Node 3001 has them all.
+#[test]
+fn damaged_offset_or_epoch_does_not_make_log_newer() {
+    let dir = tempfile::tempdir().unwrap();
+    copy_dir(&samples().join("kafka-4.4.0-dynamic"), dir.path());
+    let file = dir.path().join("controller-3002").join(SEGMENT);
+    let intact = std::fs::read(&file).unwrap();
+    let compare = || only_cluster(&["compare", arg(dir.path())]);
+    let single = [15871 + 4, 15871 + 12, 17691 + 4, 17691 + 12].map(|position| vec![position]);
+    for positions in single.into_iter().chain([vec![17578 + 12, 17691 + 12]]) {
+        for wrong in [b"XXXX", &[0; 4]] {
+            std::fs::write(&file, &intact).unwrap();
+            positions.iter().for_each(|&position| overwrite(&file, position, wrong));
+            let cluster = compare();
+            assert_eq!(codes(&cluster), ["damaged-header"], "{positions:?}");
+            let [step] = steps(&cluster, "edit")[..] else { panic!("{cluster}") };
+            let edit = &step["action"]["edit"];
+            assert!(edit["kind"] == "copy-log" && cluster["plan"]["safety"] == "safe", "{cluster}");
+            assert_eq!(edit["from"], arg(&dir.path().join("controller-3001/__cluster_metadata-0")));
+            assert_eq!(edit["to"], arg(file.parent().unwrap()));
+        }
+    }
+    // Near misses: a batch is really missing; the records are damaged as well.
+    std::fs::write(&file, [&intact[..17578], &intact[17691..]].concat()).unwrap();
+    assert!(!codes(&compare()).contains(&"damaged-header"));
+    std::fs::write(&file, &intact).unwrap();
+    overwrite(&file, 15871 + 12, b"XXXX");
+    overwrite(&file, 16000, b"XXXX");
+    assert!(!codes(&compare()).contains(&"damaged-header"));
+}
+
+#[test]
+fn backup_without_log_is_not_good() {
+    let dir = tempfile::tempdir().unwrap();
+    copy_dir(&samples().join("kafka-4.4.0-dynamic"), dir.path());
+    let node = dir.path().join("controller-3001");
+    let verified = || [dir.path(), &node].map(|path| kraftlens(["verify", arg(path)]).status);
+    assert_eq!(verified(), [0, 0]);
+    std::fs::remove_dir_all(node.join("__cluster_metadata-0")).unwrap();
+    assert_eq!(verified(), [1, 1]);
+    std::fs::write(node.join("meta.properties"), "version=0\nbroker.id=7\n").unwrap();
+    assert_eq!(verified()[1], 0, "a broker in ZooKeeper mode");
+}
+
+#[test]
+fn baseline_accepts_damage_per_node() {
+    let dir = tempfile::tempdir().unwrap();
+    copy_dir(&samples().join("kafka-4.4.0-dynamic"), dir.path());
+    let [one, other, baseline] = ["controller-3001", "controller-3002", "baseline"].map(|name| dir.path().join(name));
+    for node in [&one, &other] {
+        overwrite(&node.join(SEGMENT), 16000, b"XXXX");
+    }
+    kraftlens(["audit", arg(&one), "--write-baseline", arg(&baseline)]);
+    assert_eq!([one, other].map(|node| kraftlens(["audit", arg(&node), "--baseline", arg(&baseline)]).status), [0, 1]);
+}
+
+#[test]
+fn disk_in_wrong_machine_is_not_absent() {
+    let dir = tempfile::tempdir().unwrap();
+    copy_dir(&case("KF-09-disks-in-the-wrong-machines"), dir.path());
+    let [wiped, five, six] = [4, 5, 6].map(|id| dir.path().join(format!("controller-{id}")));
+    std::fs::remove_dir_all(wiped.join("__cluster_metadata-0")).unwrap();
+    let absent = |nodes: &[&str]| only_cluster(&[&["compare"], nodes].concat())["absentVoters"].take();
+    assert_eq!(absent(&[arg(&wiped), arg(&five), arg(&six)]), json!([]));
+    assert_eq!(absent(&[arg(&wiped), arg(&five)]), json!([6]), "the machine that was not looked at");
+}

@@ -1,0 +1,9 @@
+//! The ways in which files arrive: archives, stdin, several copies, missing permissions.
+
+pub(crate) mod archives;
+pub(crate) mod copies;
+#[cfg(unix)]
+pub(crate) mod permissions;
+pub(crate) mod stdin;
+pub(crate) mod truncated_while_mapped;
+pub(crate) mod unstartable_nodes;

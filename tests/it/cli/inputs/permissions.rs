@@ -1,0 +1,186 @@
+//! What the user who asks may not read. Modes do not bind root: where the tests run as root, the program runs as
+//! another user, and else as the one that runs them, to whom a mode of 0 is as closed.
+
+use crate::cli::{RunOutput, arg, copy_dir};
+use crate::support::samples;
+use std::fs::{self, Permissions};
+use std::io::ErrorKind;
+use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+
+/// A directory that others may look into. What is closed in it is opened again, so that it can be removed.
+struct PublicDir {
+    temp: tempfile::TempDir,
+    denied: Vec<PathBuf>,
+}
+
+impl PublicDir {
+    fn new() -> Self {
+        let temp = tempfile::tempdir().unwrap();
+        fs::set_permissions(temp.path(), Permissions::from_mode(0o755)).unwrap();
+        let denied = Vec::new();
+        Self { temp, denied }
+    }
+
+    /// Copies a log dir of a sample, which has a metadata log.
+    fn node(&self, name: &str, sample: &str) -> PathBuf {
+        copy_dir(&samples().join(sample), &self.temp.path().join(name));
+        self.temp.path().join(name)
+    }
+
+    fn deny(&mut self, path: PathBuf) {
+        fs::set_permissions(&path, Permissions::from_mode(0o0)).unwrap();
+        self.denied.push(path);
+    }
+}
+
+impl Drop for PublicDir {
+    fn drop(&mut self) {
+        for path in &self.denied {
+            let _ = fs::set_permissions(path, Permissions::from_mode(0o755));
+        }
+    }
+}
+
+/// Runs the program as a user whom modes bind.
+fn run_unprivileged(args: &[&str]) -> RunOutput {
+    let shared = tempfile::tempdir().unwrap();
+    let probe = shared.path().join("probe");
+    fs::write(&probe, "").unwrap();
+    fs::set_permissions(&probe, Permissions::from_mode(0o0)).unwrap();
+    let is_free = fs::read(&probe).is_ok();
+    let run = |program: &Path| {
+        let mut command = Command::new(program);
+        command.env_clear().current_dir("/").args(args);
+        if is_free {
+            command.uid(65534).gid(65534);
+        }
+        command.output()
+    };
+    let program = Path::new(env!("CARGO_BIN_EXE_kraftlens"));
+    let Output { status, stdout, stderr } = match run(program) {
+        // The other user may not look into the directory where it was built.
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+            fs::set_permissions(shared.path(), Permissions::from_mode(0o755)).unwrap();
+            let own = shared.path().join("kraftlens");
+            fs::copy(program, &own).unwrap();
+            run(&own).unwrap()
+        }
+        ran => ran.unwrap(),
+    };
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    RunOutput { status: status.code().unwrap(), out: text(stdout), err: text(stderr) }
+}
+
+/// Words with one blank between them, for lines that are wrapped.
+fn unwrap_lines(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+const CONTROLLER: &str = "kafka-4.4.0-dynamic/controller-3001";
+const METADATA: &str = "__cluster_metadata-0";
+
+/// Kafka makes snapshots that their owner alone may read, beside segments that all may.
+#[test]
+fn unreadable_required_file_fails() {
+    for file in ["00000000000000000158-0000000001.checkpoint", "00000000000000000000.log", ""] {
+        let mut shared = PublicDir::new();
+        let node = shared.node("node", CONTROLLER);
+        let denied = node.join(METADATA).join(file);
+        shared.deny(denied);
+        let node = arg(&node);
+        for args in [
+            &["info", node][..],
+            &["list", "topics", node],
+            &["verify", node],
+            &["audit", node],
+            &["preflight", node, "4.4"],
+            &["ls", node],
+            &["compare", node, node],
+        ] {
+            let ran = run_unprivileged(args);
+            assert_eq!((ran.status, &*ran.out), (2, ""), "{args:?} {}", ran.err);
+            assert!(ran.err.contains(file), "{args:?} {}", ran.err);
+            assert!(ran.err.contains("permission denied"), "{args:?} {}", ran.err);
+            assert!(ran.err.contains("mode 0000"), "{args:?} {}", ran.err);
+            assert!(ran.err.contains("hint: run kraftlens as"), "{}", ran.err);
+        }
+    }
+}
+
+#[test]
+fn unreadable_older_snapshot_is_info() {
+    let mut shared = PublicDir::new();
+    let node = shared.node("node", CONTROLLER);
+    let before = run_unprivileged(&["list", "topics", arg(&node)]);
+    let older = "00000000000000000080-0000000001.checkpoint";
+    shared.deny(node.join(METADATA).join(older));
+    let after = run_unprivileged(&["list", "topics", arg(&node)]);
+    assert_eq!((after.status, after.out), (0, before.out), "{}", after.err);
+    assert_eq!(after.err, before.err);
+    // Of the bytes it is a check that was not made.
+    let verified = unwrap_lines(&run_unprivileged(&["verify", "-v", arg(&node)]).out);
+    let message = format!("{older} is not read: permission denied");
+    assert!(verified.contains(&message), "{verified}");
+}
+
+#[test]
+fn denied_files_do_not_block_kafka_start() {
+    let mut shared = PublicDir::new();
+    let node = shared.node("node", CONTROLLER);
+    shared.deny(node.join("meta.properties"));
+    for file in ["quorum-state", "partition.metadata", "leader-epoch-checkpoint"] {
+        shared.deny(node.join(METADATA).join(file));
+    }
+    for command in [&["info", "-v"][..], &["verify"]] {
+        let ran = run_unprivileged(&[command, &[arg(&node)]].concat());
+        let all = unwrap_lines(&(ran.out + &ran.err));
+        for wrong in ["refuses to start", "write it again", "move it away", "delete it"] {
+            assert!(!all.contains(wrong), "{command:?}: {wrong}: {all}");
+        }
+        assert!(all.contains("permission denied"), "{command:?}: {all}");
+    }
+    let info = unwrap_lines(&run_unprivileged(&["info", "-v", arg(&node)]).out);
+    for message in ["meta.properties is not read: permission denied", "quorum-state is not read"] {
+        assert!(info.contains(message), "{message}: {info}");
+    }
+}
+
+#[test]
+fn denied_nodes_are_named_and_no_best_copy_is_chosen() {
+    let mut shared = PublicDir::new();
+    shared.node("node-1", CONTROLLER);
+    shared.node("node-2", "kafka-4.4.0-dynamic/controller-3002");
+    let denied = shared.node("node-3", "kafka-4.4.0-dynamic/controller-3003");
+    shared.deny(denied);
+    let path = shared.temp.path().to_owned();
+    let compared = run_unprivileged(&["compare", arg(&path)]);
+    let text = unwrap_lines(&compared.out);
+    assert_eq!(compared.status, 2, "{text}");
+    assert!(text.contains("node-3: permission denied"), "{text}");
+    assert!(!text.contains("copies agree") && !text.contains("start all"), "{text}");
+    let info = unwrap_lines(&run_unprivileged(&["info", arg(&path)]).out);
+    assert!(info.contains("node-3: permission denied"), "{info}");
+    // One that is left alone is not taken for the only one.
+    shared.deny(path.join("node-2"));
+    let listed = run_unprivileged(&["list", "topics", arg(&path)]);
+    assert!(listed.err.contains("node-3"), "{}", listed.err);
+    assert!(listed.err.contains("permission denied"), "{}", listed.err);
+}
+
+#[test]
+fn denied_log_dir_reports_no_missing_replicas() {
+    let mut shared = PublicDir::new();
+    let broker = shared.node("broker", "kafka-4.4.0-dynamic/broker-1");
+    shared.deny(broker.join("d2"));
+    let ran = run_unprivileged(&["verify", arg(&broker)]);
+    assert_eq!(ran.status, 2, "{}", ran.err);
+    for wrong in ["absent-directory", "missing-replica", "refuses"] {
+        assert!(!ran.out.contains(wrong), "{wrong}: {}", ran.out);
+    }
+    assert!(ran.err.contains("d2: permission denied"), "{}", ran.err);
+    let message = unwrap_lines(&ran.out);
+    assert!(message.contains("d2: permission denied"), "{message}");
+}

@@ -1,0 +1,117 @@
+//! Standard input as PATH: the answers are those of what it was made of.
+
+use super::archives::write_tar;
+use crate::cli::{RunOutput, arg, command, kraftlens};
+use crate::support::samples;
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::log::writer::BatchWriter;
+use std::io::{Read, Write as _};
+use std::path::Path;
+use std::process::{Output, Stdio};
+
+/// Runs a command that gets so much on standard input.
+pub(crate) fn run_with_stdin(args: &[&str], mut input: impl Read + Send) -> RunOutput {
+    let mut command = command();
+    command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = command.spawn().unwrap();
+    let mut stdin = child.stdin.take().unwrap();
+    let Output { status, stdout, stderr } = std::thread::scope(|scope| {
+        // It may end before it took everything.
+        scope.spawn(move || std::io::copy(&mut input, &mut stdin));
+        child.wait_with_output().unwrap()
+    });
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    RunOutput { status: status.code().expect("it ends by itself"), out: text(stdout), err: text(stderr) }
+}
+
+fn tar(dir: &Path) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    write_tar(dir, &mut bytes);
+    bytes
+}
+
+#[test]
+fn tar_on_stdin_gives_same_output_as_dir() {
+    let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let tar = tar(&node);
+    let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    gzip.write_all(&tar).unwrap();
+    let gzip = gzip.finish().unwrap();
+    // Two frames, as parallel compressors write them.
+    let zstd: Vec<u8> = tar.chunks(tar.len() / 2 + 1).flat_map(|half| zstd::encode_all(half, 1).unwrap()).collect();
+    for (name, rest) in [("tree", &["/image"][..]), ("verify", &[]), ("diff", &["--from", "1"])] {
+        let dir = kraftlens([&[name, arg(&node)], rest].concat());
+        let args = [&[name, "-"], rest].concat();
+        for stream in [&tar, &gzip, &zstd] {
+            let stream = run_with_stdin(&args, stream.as_slice());
+            let expected = (dir.status, dir.out.replace(arg(&node), "-"));
+            assert_eq!((stream.status, stream.out), expected, "{args:?}: {}", stream.err);
+        }
+    }
+    let same = run_with_stdin(&["diff", arg(&node), "-"], tar.as_slice());
+    assert_eq!(same.status, 0, "{}{}", same.out, same.err);
+}
+
+#[test]
+fn single_file_is_read_from_stdin() {
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    let files = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+    let is_state = |path: &std::path::PathBuf| {
+        let extension = path.extension().unwrap_or_default();
+        extension == "log" || extension == "checkpoint"
+    };
+    for file in files.filter(is_state) {
+        let expected = kraftlens(["tree", arg(&file), "/image/topics"]);
+        let stream = run_with_stdin(&["tree", "-", "/image/topics"], std::fs::File::open(&file).unwrap());
+        assert_eq!((stream.status, stream.out), (expected.status, expected.out), "{}", file.display());
+    }
+}
+
+#[test]
+fn topic_data_is_skipped() {
+    let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let mut data = Vec::new();
+    for offset in 0..64 {
+        BatchWriter::new(Offset(offset), Epoch(0), Timestamp(1_700_000_000_000))
+            .record(None, Some(&[b'x'; 16 << 10]))
+            .write(&mut data);
+    }
+    let mut tar = tar::Builder::new(Vec::new());
+    let mut header = tar::Header::new_gnu();
+    header.set_size(data.len() as u64);
+    let segment = "orders-0/00000000000000000000.log";
+    tar.append_data(&mut header, segment, data.as_slice()).unwrap();
+    tar.append_dir_all(".", &node).unwrap();
+    let tar = tar.into_inner().unwrap();
+    let dir = kraftlens(["list", "brokers", arg(&node), "--columns", "id,rack,epoch"]);
+    let stream = run_with_stdin(&["list", "brokers", "-", "--columns", "id,rack,epoch"], tar.as_slice());
+    assert_eq!((stream.status, stream.out), (0, dir.out), "{}", stream.err);
+    // What was kept would be read, and told by its content.
+    let skipped = run_with_stdin(&["records", "--", &format!("-/{segment}")], tar.as_slice());
+    assert!(skipped.status == 2 && skipped.err.contains("it holds a topic's data"), "{}", skipped.err);
+}
+
+#[test]
+fn non_metadata_input_is_refused() {
+    let tar = tar(&samples().join("kafka-4.4.0-dynamic/controller-3001"));
+    let refused = |input: &mut (dyn Read + Send), expected: &str| {
+        let ran = run_with_stdin(&["info", "-"], input);
+        assert_eq!(ran.status, 2, "{expected}: {}{}", ran.out, ran.err);
+        assert!(ran.err.contains(expected), "no {expected:?} in {}", ran.err);
+    };
+    refused(&mut std::io::empty(), "standard input is empty");
+    refused(&mut [0; 10240].as_slice(), "without a metadata directory");
+    refused(&mut "tar: /var/lib/kafka: Cannot open\n".as_bytes(), "a text file");
+    refused(&mut &b"\xfd7zXZ\0\0\x04\xe6\xd6\xb4\x46\x02\0\x21\x01\x16\0\0\0"[..], "xz -dc ");
+    // Streams that never end.
+    refused(&mut std::io::repeat(b'y'), "a text file");
+    refused(&mut std::io::repeat(0), "without a metadata directory");
+    let ended = run_with_stdin(&["info", "-"], tar.chain(std::io::repeat(b'y')));
+    assert_eq!(ended.status, 0, "{}", ended.err);
+    let cut = run_with_stdin(&["verify", "-"], tar.get(..tar.len() / 2).unwrap());
+    assert!(cut.status == 1 && cut.out.contains("bad-archive"), "{}{}", cut.out, cut.err);
+    // The files of the node may be whole.
+    let cut = run_with_stdin(&["info", "-", "-o", "json"], tar.get(..tar.len() / 2).unwrap());
+    let cut: serde_json::Value = serde_json::from_str(&cut.out).unwrap();
+    assert_eq!(crate::cli::codes(&cut["clusters"][0])[0], "bad-archive", "{cut}");
+}

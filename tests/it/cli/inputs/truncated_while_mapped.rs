@@ -1,0 +1,88 @@
+//! An input that is cut while it is mapped.
+
+use crate::cli::{arg, write_raw_segment};
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::record::record;
+use std::io::Read as _;
+use std::path::Path;
+use std::process::{Child, Stdio};
+
+/// Many topics, so that the segment is above what is mapped and the answer above what a pipe holds.
+pub(crate) fn write_large_log(dir: &Path) {
+    let topic = record("TopicRecord", 0).set("Name", "x".repeat(204)).set("TopicId", Uuid([1; 16])).to_bytes().unwrap();
+    // The number goes at the start of the name and the end of the id.
+    let numbered =
+        |n: u32| [&topic[..5], format!("{n:04}").as_bytes(), &topic[9..221], &n.to_be_bytes(), &topic[225..]].concat();
+    let values: Vec<Vec<u8>> = (0..6000).map(numbered).collect();
+    write_raw_segment(dir, &values);
+}
+
+/// Starts an answer that reads the mapped bytes while it is written, and cuts the file once the first
+/// of it has come: the rest waits for room in the pipe.
+fn start_and_truncate(dir: &Path, more: &[&str]) -> (Child, Vec<u8>) {
+    let mut child = crate::cli::command()
+        .args(["tree", arg(dir), "/image/topics", "--format", "jsonl"])
+        .args(more)
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut first = vec![0; 64];
+    child.stdout.as_mut().unwrap().read_exact(&mut first).unwrap();
+    truncate_files(dir);
+    (child, first)
+}
+
+pub(crate) fn truncate_files(dir: &Path) {
+    let file = dir.join("00000000000000000000.log");
+    let file = std::fs::OpenOptions::new().write(true).open(file).unwrap();
+    file.set_len(100).unwrap();
+}
+
+pub(crate) const EXPECTED_TERMS: [&str; 2] = ["truncated", "--no-mmap"];
+
+#[test]
+fn truncation_is_reported() {
+    let temp = tempfile::tempdir().unwrap();
+    write_large_log(temp.path());
+    let (child, _) = start_and_truncate(temp.path(), &[]);
+    let ended = child.wait_with_output().unwrap();
+    assert_eq!(ended.status.code(), Some(2), "{:?}", ended.status);
+    let stderr = String::from_utf8_lossy(&ended.stderr);
+    assert!(stderr.lines().count() == 2 && EXPECTED_TERMS.iter().all(|word| stderr.contains(word)), "{stderr}");
+}
+
+#[test]
+fn no_mmap_survives_truncation() {
+    let temp = tempfile::tempdir().unwrap();
+    write_large_log(temp.path());
+    let (child, first) = start_and_truncate(temp.path(), &["--no-mmap"]);
+    let ended = child.wait_with_output().unwrap();
+    let stderr = String::from_utf8_lossy(&ended.stderr);
+    assert_eq!(ended.status.code(), Some(0), "{stderr}");
+    let all = [first, ended.stdout].concat();
+    // Each topic by name and by id, with its name and id, and the three directories above.
+    assert_eq!(std::str::from_utf8(&all).unwrap().lines().count(), 2 * 3 * 6000 + 3);
+}
+
+/// `records` reads while it prints, so what is cut is met in the middle of a line of it.
+#[test]
+fn records_reports_truncation() {
+    let temp = tempfile::tempdir().unwrap();
+    write_large_log(temp.path());
+    let mut child = crate::cli::command()
+        .args(["records", arg(temp.path()), "--format", "jsonl"])
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut first = [0; 64];
+    let out = child.stdout.as_mut().unwrap();
+    out.read_exact(&mut first).unwrap();
+    truncate_files(temp.path());
+    let ended = child.wait_with_output().unwrap();
+    let stderr = String::from_utf8_lossy(&ended.stderr);
+    assert_eq!(ended.status.code(), Some(2), "{stderr}");
+    let last: Vec<_> = stderr.lines().rev().take(2).collect();
+    assert!(last[1].contains(EXPECTED_TERMS[0]) && last[0].contains(EXPECTED_TERMS[1]), "{stderr}");
+}

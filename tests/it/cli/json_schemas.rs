@@ -1,0 +1,378 @@
+//! JSON answers have the documented shapes.
+
+use super::{arg, kraftlens};
+use crate::support::{project, samples, small_trees, walk};
+use serde_json::Value;
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::sync::Mutex;
+
+/// A compiled schema: the part of JSON Schema that ours use, and a panic at any other.
+struct Schema(Vec<Rule>);
+
+enum Rule {
+    /// A file and a pointer into it, compiled on first use because definitions may be recursive.
+    Ref(String, String, OnceCell<Schema>),
+    Const(Value),
+    Enum(Vec<Value>),
+    Type(Vec<String>),
+    AllOf(Vec<Schema>),
+    Tuple(Vec<Schema>),
+    AnyOf(Vec<Schema>),
+    Properties(BTreeMap<String, Schema>, ExtraKeys),
+    Required(Vec<String>),
+    Items(Schema),
+}
+
+/// What holds for properties that are not listed.
+enum ExtraKeys {
+    Allowed,
+    Forbidden,
+    Fit(Schema),
+}
+
+/// Where a value does not fit, and the keyword that it breaks.
+type Violation = (String, &'static str);
+
+impl Schema {
+    fn read(file: &str) -> Self {
+        Self::from_pointer(file, "")
+    }
+
+    fn from_pointer(file: &str, pointer: &str) -> Self {
+        static READ: Mutex<BTreeMap<String, Value>> = Mutex::new(BTreeMap::new());
+        let mut read = READ.lock().unwrap();
+        let document = read.entry(file.to_owned()).or_insert_with(|| {
+            let path = project().join("docs/schema").join(file);
+            serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
+        });
+        Self::compile(file, document.pointer(pointer).expect(pointer))
+    }
+
+    fn compile(file: &str, schema: &Value) -> Self {
+        let compile = |schema: &Value| Self::compile(file, schema);
+        let mut rules = Vec::new();
+        for (key, rule) in schema.as_object().unwrap() {
+            let list = rule.as_array().map_or(std::slice::from_ref(rule), Vec::as_slice);
+            let names = || list.iter().map(|name| name.as_str().unwrap().to_owned()).collect();
+            rules.push(match key.as_str() {
+                "$schema" | "$defs" | "title" | "description" => continue,
+                "$ref" => {
+                    let (other, pointer) = rule.as_str().unwrap().split_once('#').unwrap();
+                    Rule::Ref(if other.is_empty() { file } else { other }.into(), pointer.into(), OnceCell::new())
+                }
+                "const" => Rule::Const(rule.clone()),
+                "enum" => Rule::Enum(list.to_vec()),
+                "type" => Rule::Type(names()),
+                "allOf" => Rule::AllOf(list.iter().map(compile).collect()),
+                "anyOf" | "oneOf" => Rule::AnyOf(list.iter().map(compile).collect()),
+                "additionalProperties" if schema.get("properties").is_some() => continue,
+                "properties" | "additionalProperties" => {
+                    let listed = schema["properties"].as_object().into_iter().flatten();
+                    let others = match &schema["additionalProperties"] {
+                        Value::Null | Value::Bool(true) => ExtraKeys::Allowed,
+                        Value::Bool(false) => ExtraKeys::Forbidden,
+                        others => ExtraKeys::Fit(compile(others)),
+                    };
+                    Rule::Properties(listed.map(|(name, rule)| (name.clone(), compile(rule))).collect(), others)
+                }
+                "required" => Rule::Required(names()),
+                "prefixItems" => Rule::Tuple(list.iter().map(compile).collect()),
+                "items" => Rule::Items(compile(rule)),
+                other => panic!("the schema uses {other}"),
+            });
+        }
+        Self(rules)
+    }
+
+    fn check(&self, value: &Value) -> Result<(), Violation> {
+        let holds = |fits: bool, keyword| if fits { Ok(()) } else { Err((String::new(), keyword)) };
+        let below = |name: &dyn Display, checked: Result<(), Violation>| {
+            checked.map_err(|(location, keyword)| (format!("/{name}{location}"), keyword))
+        };
+        for rule in &self.0 {
+            match rule {
+                Rule::Ref(file, pointer, schema) => {
+                    schema.get_or_init(|| Self::from_pointer(file, pointer)).check(value)?
+                }
+                Rule::Const(constant) => holds(constant == value, "const")?,
+                Rule::Enum(values) => holds(values.contains(value), "enum")?,
+                Rule::Type(types) => holds(types.iter().any(|name| name == type_of(value)), "type")?,
+                Rule::AllOf(all) => all.iter().try_for_each(|one| one.check(value))?,
+                Rule::AnyOf(all) => holds(all.iter().any(|one| one.check(value).is_ok()), "anyOf")?,
+                Rule::Properties(listed, others) => {
+                    for (name, value) in value.as_object().into_iter().flatten() {
+                        match (listed.get(name), others) {
+                            (Some(schema), _) | (None, ExtraKeys::Fit(schema)) => below(name, schema.check(value))?,
+                            (None, ExtraKeys::Forbidden) => return Err((format!("/{name}"), "additionalProperties")),
+                            (None, ExtraKeys::Allowed) => {}
+                        }
+                    }
+                }
+                Rule::Required(names) => {
+                    for name in names {
+                        below(name, holds(value.get(name).is_some(), "required"))?;
+                    }
+                }
+                Rule::Tuple(schemas) => {
+                    for (n, (schema, item)) in schemas.iter().zip(value.as_array().into_iter().flatten()).enumerate() {
+                        below(&n, schema.check(item))?;
+                    }
+                }
+                Rule::Items(schema) => {
+                    for (n, item) in value.as_array().into_iter().flatten().enumerate() {
+                        below(&n, schema.check(item))?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn type_of(value: &Value) -> &'static str {
+    match value {
+        Value::Null => "null",
+        Value::Bool(_) => "boolean",
+        Value::Number(n) if n.is_f64() => "number",
+        Value::Number(_) => "integer",
+        Value::String(_) => "string",
+        Value::Array(_) => "array",
+        Value::Object(_) => "object",
+    }
+}
+
+#[test]
+fn histories_fit_their_schema() {
+    let schema = Schema::read("history.json");
+    let mut events = 0;
+    for golden in small_trees() {
+        // Without an object it is the story of the cluster.
+        for object in ["", "broker:1", "topic:orders", "voters", "epoch-leaders", "static-configs"] {
+            let path = arg(&golden.sample);
+            let history = |format| {
+                let args = ["history", path, "--format", format].into_iter();
+                kraftlens(args.chain(Some(object).filter(|object| !object.is_empty()))).out
+            };
+            let document: Value = serde_json::from_str(&history("json")).unwrap();
+            schema.check(&document).unwrap();
+            events += document["events"].as_array().unwrap().len();
+            let lines = history("jsonl");
+            let lines: Vec<Value> = lines.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
+            assert_eq!(document["events"], Value::Array(lines), "{path} {object}");
+        }
+    }
+    assert!(events > 100, "{events} events");
+}
+
+#[test]
+fn answers_fit_their_schemas() {
+    let (nodes, audit) = (Schema::read("nodes.json"), Schema::read("audit.json"));
+    let growth = Schema::read("growth.json");
+    let mut dirs: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
+    dirs.push(samples().join("every-record"));
+    dirs.push(project().join("tests/cases/BR-29-checkpoint-lost-controllers/level-16"));
+    for dir in &dirs {
+        let path = arg(dir);
+        for (schema, args) in [
+            (&growth, vec!["growth", path]),
+            (&audit, vec!["audit", path]),
+            (&nodes, vec!["ls", path, "/", "/*", "/*/*"]),
+            (&nodes, vec!["cat", path, "/*/*/*", "/problems/*"]),
+            (&nodes, vec!["cat", path, "/nope"]),
+            (&nodes, vec!["find", path]),
+            (&nodes, vec!["tree", path, "/"]),
+        ] {
+            let mut args = args;
+            args.extend(["--format", "json"]);
+            let ran = kraftlens(&args);
+            let answer: Value = serde_json::from_str(&ran.out).unwrap();
+            let checked = schema.check(&answer);
+            assert_eq!(checked, Ok(()), "{args:?}");
+        }
+    }
+}
+
+#[test]
+fn diagnoses_of_all_cases_fit_their_schema() {
+    let schema = Schema::read("audit.json");
+    let cases = std::fs::read_dir(project().join("tests/cases")).unwrap().map(|entry| entry.unwrap().path());
+    let clusters = ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"].map(|name| samples().join(name));
+    for (path, command) in
+        cases.filter(|path| path.is_dir()).chain(clusters).zip(["audit", "info", "verify"].iter().cycle())
+    {
+        assert_eq!(schema.check(&super::run_json(&[command, arg(&path)])), Ok(()), "{command} {}", path.display());
+    }
+    let compared = super::run_json(&["compare", "tests/cases/BR-08-log-starts-above-zero"]);
+    assert_eq!(schema.check(&compared), Ok(()));
+}
+
+#[test]
+fn preflights_fit_their_schema() {
+    let schema = Schema::read("preflight.json");
+    let mut dirs: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
+    dirs.push(project().join("tests/cases/BR-25-controllers-that-block-an-upgrade"));
+    dirs.push(project().join("tests/cases/BR-27-brokers-that-are-gone"));
+    for dir in &dirs {
+        for tokens in [
+            &["4.4"][..],
+            &["3.3", "--downgrade"],
+            &["4.2", "--decommission", "3000", "--unregister", "1"],
+            &["group.version=-1", "no.such=1", "--voters", "1,2"],
+        ] {
+            let mut args = vec!["preflight", arg(dir), "--format", "json"];
+            args.extend(tokens);
+            let ran = kraftlens(&args);
+            let answer: Value = serde_json::from_str(&ran.out).unwrap();
+            assert_eq!(schema.check(&answer), Ok(()), "{args:?}");
+        }
+    }
+}
+
+#[test]
+fn clusters_without_parts_fit_their_schema() {
+    let schema = Schema::read("whatif.json");
+    for golden in small_trees() {
+        let path = arg(&golden.sample);
+        let brokers = kraftlens(["list", "brokers", path, "--columns", "id", "--format", "jsonl"]).out;
+        for line in brokers.lines() {
+            let id = serde_json::from_str::<Value>(line).unwrap()["id"].to_string();
+            let ran = kraftlens(["whatif", path, &id, "--format", "json"]);
+            let answer: Value = serde_json::from_str(&ran.out).unwrap();
+            assert_eq!(schema.check(&answer), Ok(()), "{path} without {id}");
+        }
+        let answer: Value = serde_json::from_str(&kraftlens(["whatif", path, "--format", "json"]).out).unwrap();
+        assert_eq!(schema.check(&answer), Ok(()), "{path}");
+        assert!(answer["answers"].as_array().unwrap().len() >= brokers.lines().count(), "{path}");
+    }
+}
+
+#[test]
+fn tables_fit_their_schema() {
+    let schema = Schema::read("tables.json");
+    for sample in ["every-record", "static-configs", "kafka-4.4.0-dynamic/controller-3001"] {
+        let path = samples().join(sample);
+        for kind in kraftlens::internal::model::Kind::ALL {
+            let list = |more: &[&str]| {
+                let mut args = vec!["list", kind.plural(), arg(&path)];
+                args.extend(more);
+                kraftlens(&args).out
+            };
+            let document: Value = serde_json::from_str(&list(&["--format", "json"])).unwrap();
+            assert_eq!(schema.check(&document), Ok(()), "{sample} {kind}");
+            // A line is a row of the document, with every field.
+            let mut names: Vec<&str> = kind.fields().map(|field| field.name).collect();
+            names.sort_unstable();
+            let lines = list(&["--format", "jsonl"]);
+            let mut rows = document["rows"].as_array().unwrap().iter();
+            for line in lines.lines() {
+                let line: Value = serde_json::from_str(line).unwrap();
+                assert_eq!(Some(&line), rows.next());
+                let mut keys: Vec<&str> = line.as_object().unwrap().keys().map(|k| &**k).collect();
+                keys.sort_unstable();
+                assert_eq!(keys, names);
+            }
+            assert_eq!(rows.next(), None);
+            let first = kind.fields().next().unwrap().name;
+            let counts = list(&["--count-by", first, "--format", "json"]);
+            let counts: Value = serde_json::from_str(&counts).unwrap();
+            assert_eq!(schema.check(&counts), Ok(()), "{sample} {kind}");
+        }
+    }
+}
+
+#[test]
+fn lines_of_records_fit_their_schema() {
+    let schema = Schema::read("records.json");
+    let (mut lines, mut shapes) = (BTreeMap::new(), BTreeMap::new());
+    for dir in [samples(), project().join("tests/dump-log")] {
+        let files = walk(&dir).into_iter().filter(|file| {
+            let name = file.to_str().unwrap();
+            !crate::support::is_large(file) && (name.ends_with(".log") || name.ends_with(".checkpoint"))
+        });
+        for file in files {
+            let ran = kraftlens(["records", arg(&file), "--format", "jsonl"]);
+            let raw = kraftlens(["records", arg(&file), "--format", "jsonl", "--raw"]);
+            for line in raw.out.lines().chain(ran.out.lines()) {
+                let line: Value = serde_json::from_str(line).unwrap();
+                let kind = line["kind"].as_str().unwrap().to_owned();
+                *lines.entry(kind).or_insert(0) += 1;
+                // Thousands are alike.
+                let keys: Vec<String> = line.as_object().unwrap().keys().cloned().collect();
+                let alike = shapes.entry((keys, line["type"].to_string(), line["data"]["version"].to_string()));
+                let alike = alike.or_insert(0);
+                *alike += 1;
+                if *alike < 10 {
+                    assert_eq!(schema.check(&line), Ok(()), "{}", file.display());
+                }
+            }
+        }
+    }
+    // Every kind of line was there, faults and problems in the odd logs.
+    assert_eq!(lines.len(), 4);
+    assert!(lines["record"] > 5000 && lines["fault"] > 5, "{lines:?}");
+}
+
+#[test]
+fn jsonl_lines_equal_json_nodes() {
+    let sample = samples().join("static-configs");
+    let document = kraftlens(["tree", arg(&sample), "/", "--format", "json"]).out;
+    let document: Value = serde_json::from_str(&document).unwrap();
+    let lines = kraftlens(["tree", arg(&sample), "/", "--format", "jsonl"]).out;
+    let lines: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    assert!(lines.len() > 900);
+    assert_eq!(document["nodes"].as_array().unwrap(), &lines);
+}
+
+/// The checker itself finds what does not fit.
+#[test]
+fn schema_violations_are_detected() {
+    let schema = Schema::read("nodes.json");
+    for (answer, location, keyword) in [
+        (r#"{"version":1,"nodes":[]}"#, "/version", "const"),
+        (r#"{"version":2}"#, "/nodes", "required"),
+        (r#"{"version":2,"nodes":[],"more":0}"#, "/more", "additionalProperties"),
+        (r#"{"version":2,"nodes":[{"path":1,"kind":"root","directory":true}]}"#, "/nodes/0/path", "type"),
+        (r#"{"version":2,"nodes":[{"path":"/","kind":"topic"}]}"#, "/nodes/0/directory", "required"),
+    ] {
+        let checked = schema.check(&serde_json::from_str(answer).unwrap());
+        assert_eq!(checked, Err((location.to_owned(), keyword)), "{answer}");
+    }
+}
+
+#[test]
+fn differences_fit_their_schema() {
+    let schema = Schema::read("diff.json");
+    let sample = |name: &str| samples().join(name);
+    let (dynamic, every) = (sample("kafka-4.4.0-dynamic/controller-3001"), sample("every-record"));
+    let static_configs = sample("static-configs");
+    let mut kinds = std::collections::BTreeSet::new();
+    let marked = sample("marked-controllers");
+    let (unmarked, marked) = (marked.join("option-g"), marked.join("option-a-and-g"));
+    for (before, after) in [(&dynamic, &every), (&every, &static_configs), (&unmarked, &marked)] {
+        for more in [&[][..], &["--exact"], &["--risk"], &["--only", "image"]] {
+            let diff = |format: &str| {
+                let mut args = vec!["diff", arg(before), arg(after), "--format", format];
+                args.extend(more);
+                kraftlens(&args)
+            };
+            let document = diff("json");
+            assert_eq!(document.status, if [before, after].contains(&&every) { 2 } else { 1 }, "{}", document.err);
+            let document: Value = serde_json::from_str(&document.out).unwrap();
+            assert_eq!(schema.check(&document), Ok(()), "{more:?}");
+            let changes = document["changes"].as_array().unwrap();
+            assert_eq!(document["total"], changes.len());
+            let lines = diff("jsonl").out;
+            let lines: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+            assert_eq!(&lines, changes);
+            for line in &lines {
+                kinds.insert(line["kind"].as_str().unwrap().to_owned());
+            }
+        }
+    }
+    let all = kraftlens::internal::model::Kind::ALL.iter().filter(|kind| kind.is_compared());
+    let missing: Vec<_> = all.map(|kind| kind.name()).filter(|kind| !kinds.contains(*kind)).collect();
+    // No sample holds a token.
+    assert_eq!(missing, ["token"]);
+}

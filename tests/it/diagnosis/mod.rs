@@ -1,0 +1,5 @@
+//! The problems that are found in a cluster, and their causes.
+
+pub(crate) mod expected_answers;
+pub(crate) mod invariants;
+pub(crate) mod rules;

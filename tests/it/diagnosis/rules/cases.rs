@@ -1,0 +1,121 @@
+//! The answers of rules on the cases and samples that say what is right (`expect.md` beside the cases, the
+//! README of the samples).
+
+use super::reported_objects;
+use kraftlens::internal::diagnosis::audit::{AuditOptions, audit};
+use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions};
+use std::path::Path;
+use std::sync::Arc;
+
+/// Of a directory, rules with the objects that each names. Rules with none find nothing there.
+type Expectation = (&'static str, &'static [(&'static str, &'static [&'static str])]);
+
+const EXPECTED: &[Expectation] = &[
+    (
+        "tests/cases/BR-41-elr-and-min-isr/after-both",
+        &[("elr-min-isr", &["config min.insync.replicas of broker 0: 1 cluster default 2"])],
+    ),
+    (
+        "tests/cases/BR-43-effective-broker-config",
+        &[
+            ("static-config-drift", &[]),
+            ("static-config-by-release", &[]),
+            ("shadowed-static-config", &["static config num.io.threads of broker 1: 2 4 dynamic default"]),
+        ],
+    ),
+    (
+        "tests/cases/BR-46-acls-and-every-record-type/acls",
+        &[("wide-acl", &[]), ("shadowed-acl", &[]), ("dangling-acl", &[]), ("unmatched-acl-host", &[])],
+    ),
+    ("tests/cases/BR-46-acls-and-every-record-type/every-type", &[("unsupported-feature", &[]), ("producer-ids", &[])]),
+    (
+        "tests/cases/BR-49-tokens-and-secrets",
+        &[
+            ("stillborn-token", &["token tok-b: 2026-01-01 01:00:00 2026-01-01 00:00:00"]),
+            ("dropped-config", &["config remote.store.password of topic orders:"]),
+        ],
+    ),
+    (
+        "tests/cases/BR-50-idle-cluster-growth",
+        &[("missing-snapshot", &[]), ("fast-growth", &[]), ("silent-quorum", &[])],
+    ),
+    (
+        "tests/cases/BR-52-migration-that-waits",
+        &[("migration-waits", &["ZooKeeper migration: PRE_MIGRATION 2026-01-01 00:00:00 3s 750ms 7"])],
+    ),
+    (
+        "tests/cases/BR-54-migration-left-a-broker",
+        &[("migration-left-broker", &["broker 2: 2026-01-01 00:00:00 2026-01-01 00:00:02"])],
+    ),
+    (
+        "sample-snapshots/marked-controllers/bare-mark",
+        &[("decommissioned-no-ranges", &["controller 3000: decommissioned 2026-01-01 00:00:05"])],
+    ),
+    (
+        "sample-snapshots/marked-controllers/option-a",
+        &[
+            ("decommissioned-no-ranges", &[]),
+            ("open-ranges", &[]),
+            ("decommissioned-controller", &["controller 3000: decommissioned 2026-01-01 00:00:05"]),
+        ],
+    ),
+    ("sample-snapshots/marked-controllers/option-a-and-g", &[("decommissioned-no-ranges", &[]), ("open-ranges", &[])]),
+    (
+        "sample-snapshots/marked-controllers/static-quorum-log",
+        &[
+            (
+                "decommissioned-static-voter",
+                &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 static voter"],
+            ),
+            (
+                "returned-controller",
+                &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 cleared 2026-01-01 00:00:01"],
+            ),
+            ("decommissioned-twice", &[]),
+            ("early-decommission", &[]),
+            ("decommissioned-leader", &[]),
+            ("decommissioned-while-leading", &[]),
+        ],
+    ),
+    (
+        "sample-snapshots/static-configs",
+        &[
+            (
+                "static-config-drift",
+                &[
+                    "static config background.threads of broker 2: 5 3 10",
+                    "static config num.network.threads of broker 3: 6 3 3",
+                ],
+            ),
+            (
+                "shadowed-static-config",
+                &[
+                    "static config min.insync.replicas of broker 4: 1 2 dynamic default",
+                    "static config num.io.threads of broker 3: 4 16 dynamic",
+                ],
+            ),
+            ("client-push-policy", &["broker 4: 3 org.example.PolicyÜ"]),
+            ("client-push-size", &["broker 1: 65536 2 131072"]),
+            ("no-static-configs", &["broker 5: metadata.version 4.5-IV0 34"]),
+            ("orphan-broker-config", &["config num.io.threads of broker 9: 9"]),
+        ],
+    ),
+];
+
+#[test]
+fn rules_match_expectations_of_cases_and_samples() {
+    let mut wrong = String::new();
+    for (dir, rules) in EXPECTED {
+        let options = LogOptions { base: BaseSnapshot::Earliest, ..LogOptions::default() };
+        let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join(dir);
+        let log = Arc::new(Log::open(&dir, &options).unwrap());
+        let audit = audit(&log, &AuditOptions::default());
+        for (rule, expected) in *rules {
+            let found = reported_objects(rule, &audit);
+            if found != *expected {
+                wrong += &format!("{}: {rule} tells {found:#?}\n", dir.display());
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong}");
+}

@@ -1,0 +1,217 @@
+//! Rules on configs, of files and dynamic ones.
+
+use super::Example;
+use crate::made::*;
+use kraftlens::internal::record::RecordBuilder;
+
+type Configs<'a> = &'a [(&'a str, Option<&'a str>)];
+
+/// Three brokers that report these configs, the last of a release that supports this level.
+fn brokers(level: i16, configs: [Configs<'_>; 3]) -> Vec<RecordBuilder> {
+    let levels = [33, 33, level];
+    let all = (1..).zip(levels).zip(configs);
+    all.map(|((id, level), configs)| broker(id, 3, level, "a", configs)).collect()
+}
+
+fn and(mut records: Vec<RecordBuilder>, more: Vec<RecordBuilder>) -> Vec<RecordBuilder> {
+    records.extend(more);
+    records
+}
+
+const THREADS: &str = "num.io.threads";
+const POLICY: &str = "client.configs.policy.class.name";
+const SIZE: &str = "client.configs.max.bytes";
+
+pub(super) fn examples() -> Vec<Example> {
+    let eight: Configs<'_> = &[(THREADS, Some("8")), ("node.id", Some("1"))];
+    let four: Configs<'_> = &[(THREADS, Some("4")), ("node.id", Some("3"))];
+    let secret: Configs<'_> = &[("my.password", Some("hunter2"))];
+    let other_secret: Configs<'_> = &[("my.password", Some("hunter3"))];
+    let push = |policy, size| [(POLICY, policy), (SIZE, Some(size))];
+    vec![
+        Example {
+            rule: "static-config-drift",
+            violating: brokers(33, [eight, four, eight]),
+            expected: &["static config num.io.threads of broker 2: 4 2 8"],
+            // node.id differs by nature, the threads with the release.
+            near_miss: brokers(30, [eight, eight, four]),
+        },
+        Example {
+            rule: "static-config-drift",
+            violating: brokers(
+                33,
+                [&[("a", None), ("b", Some("x"))], &[("a", Some("")), ("b", Some("x"))], &[("a", None)]],
+            ),
+            expected: &["static config a of broker 2: empty 2", "static config b of broker 3: 2 x"],
+            // A dynamic config is in force on the one that differs.
+            near_miss: and(brokers(33, [eight, four, eight]), vec![config(4, "2", THREADS, Some("8"))]),
+        },
+        Example {
+            rule: "static-config-drift",
+            violating: brokers(33, [secret, secret, other_secret]),
+            expected: &["static config my.password of broker 3: [redacted] 2 [redacted]"],
+            near_miss: and(brokers(33, [eight, four, eight]), vec![config(4, "", THREADS, Some("8"))]),
+        },
+        Example {
+            rule: "static-config-by-release",
+            violating: brokers(30, [eight, eight, four]),
+            expected: &["static config num.io.threads of broker 1: 4 4.3-IV0 30 8 4.4-IV2 33"],
+            // The older release does not know the key.
+            near_miss: brokers(30, [eight, eight, &[]]),
+        },
+        Example {
+            rule: "shadowed-static-config",
+            violating: and(
+                brokers(33, [eight, four, eight]),
+                vec![config(4, "2", THREADS, Some("16")), config(4, "", THREADS, Some("9"))],
+            ),
+            expected: &["static config num.io.threads of broker 2: 4 16 dynamic"],
+            // 8 is Kafka's default, and broker 2 has in its file what is in force.
+            near_miss: and(
+                brokers(33, [eight, four, eight]),
+                vec![config(4, "2", THREADS, Some("4")), config(4, "", THREADS, Some("9"))],
+            ),
+        },
+        Example {
+            rule: "shadowed-static-config",
+            violating: and(brokers(33, [secret, &[], &[]]), vec![config(4, "", "my.password", Some("hunter3"))]),
+            expected: &["static config my.password of broker 1: [redacted] [redacted] dynamic default"],
+            near_miss: brokers(33, [secret, &[], &[]]),
+        },
+        Example {
+            rule: "reported-secret",
+            violating: brokers(33, [eight, &[("ssl.key.password", Some("hunter2"))], eight]),
+            expected: &["static config ssl.key.password of broker 2:"],
+            // This is how a broker reports a sensitive config.
+            near_miss: brokers(33, [eight, &[("ssl.key.password", None)], eight]),
+        },
+        Example {
+            rule: "no-static-configs",
+            violating: brokers(30, [eight, eight, &[]]),
+            expected: &["broker 3: metadata.version 4.3-IV0 30"],
+            // Nobody does.
+            near_miss: brokers(33, [&[], &[], &[]]),
+        },
+        Example {
+            rule: "client-push-policy",
+            violating: brokers(
+                33,
+                [&push(Some("org.example.Policy"), "9"), &push(None, "9"), &push(Some("org.example.Policy"), "9")],
+            ),
+            expected: &["broker 2: 2 org.example.Policy"],
+            near_miss: brokers(33, [&push(None, "9"), &push(Some(""), "9"), &push(None, "9")]),
+        },
+        Example {
+            rule: "client-push-size",
+            violating: brokers(33, [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(Some("P"), "8")]),
+            expected: &["broker 3: 8 2 9"],
+            // Without a policy a broker takes nothing, whatever the size.
+            near_miss: brokers(33, [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(None, "8")]),
+        },
+        Example {
+            rule: "orphan-broker-config",
+            violating: vec![config(4, "9", THREADS, Some("16")), config(4, "nine", THREADS, Some("16"))],
+            expected: &["config num.io.threads of broker 9: 9", "config num.io.threads of broker nine:"],
+            // A controller has configs, too.
+            near_miss: vec![config(4, "3000", THREADS, Some("16")), config(4, "", THREADS, Some("16"))],
+        },
+        Example {
+            rule: "orphan-topic-config",
+            violating: vec![config(2, "gone", "retention.ms", Some("1"))],
+            expected: &["config retention.ms of topic gone:"],
+            near_miss: vec![
+                config(2, "gone", "retention.ms", Some("1")),
+                config(2, "gone", "retention.ms", None),
+                config(32, "a-group", "consumer.session.timeout.ms", Some("1")),
+            ],
+        },
+        Example {
+            rule: "refused-topic-config",
+            violating: vec![
+                config(2, "t", "segment.bytes", Some("16384")),
+                config(2, "t", "retention.ms", Some("forever")),
+            ],
+            expected: &[
+                "config retention.ms of topic t: forever 64",
+                "config segment.bytes of topic t: 16384 4.1 1048576 14",
+            ],
+            // Nobody reads the configs of a topic that is gone.
+            near_miss: vec![
+                config(2, "t", "segment.bytes", Some("1048576")),
+                config(2, "gone", "segment.bytes", Some("16384")),
+            ],
+        },
+        Example {
+            rule: "ignored-broker-config",
+            violating: vec![
+                config(4, "", "num.io.threads", Some("abc")),
+                config(4, "", "listeners", Some("PLAINTEXT://:9092")),
+                config(4, "1", "node.id", Some("7")),
+            ],
+            expected: &[
+                "config listeners of every broker: PLAINTEXT://:9092",
+                "config num.io.threads of every broker: abc 32",
+                "config node.id of broker 1: 7 file",
+            ],
+            near_miss: vec![
+                config(4, "", "num.io.threads", Some("12")),
+                config(4, "1", "listeners", Some("PLAINTEXT://:9092")),
+                config(4, "1", "some.plugin.key", Some("7")),
+            ],
+        },
+        Example {
+            rule: "dropped-config",
+            violating: vec![
+                config(2, "t", "message.format.version", Some("2.8")),
+                config(2, "t", "retention.msec", Some("1")),
+                config(8, "1", "kafka.server", Some("DEBUG")),
+            ],
+            expected: &[
+                "config message.format.version of topic t: gone 3.9.2",
+                "config retention.msec of topic t:",
+                "config kafka.server of broker logger 1:",
+            ],
+            // Of brokers every key is kept.
+            near_miss: vec![config(4, "1", "retention.msec", Some("1"))],
+        },
+        Example {
+            rule: "elr-min-isr",
+            violating: vec![
+                feature("eligible.leader.replicas.version", 1),
+                config(4, "", "min.insync.replicas", Some("2")),
+                config(4, "1", "min.insync.replicas", Some("1")),
+            ],
+            expected: &["config min.insync.replicas of broker 1: 1 cluster default 2"],
+            near_miss: vec![config(4, "1", "min.insync.replicas", Some("1"))],
+        },
+        Example {
+            rule: "elr-min-isr",
+            violating: vec![feature("eligible.leader.replicas.version", 1)],
+            expected: &["config min.insync.replicas of every broker: every"],
+            near_miss: vec![
+                feature("eligible.leader.replicas.version", 1),
+                config(4, "", "min.insync.replicas", Some("2")),
+            ],
+        },
+        Example {
+            rule: "elr-without-feature",
+            violating: vec![partition_change(0).set("Isr", vec![1]).set("EligibleLeaderReplicas", vec![2])],
+            expected: &["t-0: [2] []"],
+            near_miss: vec![
+                feature("eligible.leader.replicas.version", 1),
+                partition_change(0).set("Isr", vec![1]).set("EligibleLeaderReplicas", vec![2]),
+            ],
+        },
+        Example {
+            rule: "unsupported-feature",
+            violating: vec![broker(3, 3, 21, "c", &[]), controller(3000, 3, false), feature("metadata.version", 34)],
+            expected: &[
+                "broker 1: metadata.version 4.5-IV0 34 7 33",
+                "broker 2: metadata.version 4.5-IV0 34 7 33",
+                "broker 3: metadata.version 4.5-IV0 34 7 21 group.version 1",
+                "controller 3000: metadata.version 4.5-IV0 34 7 33",
+            ],
+            near_miss: vec![feature("metadata.version", 33)],
+        },
+    ]
+}

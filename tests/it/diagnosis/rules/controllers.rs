@@ -1,0 +1,144 @@
+//! Rules on marks of controllers that left for good. The cluster that the examples begin with is at
+//! metadata.version 29, and has controller 3001 marked.
+
+use super::{Example, audit_records, reported_objects};
+use crate::made::*;
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::diagnosis::audit::AuditOptions;
+use kraftlens::internal::predict::upgrade::{Overrides, VoterSource};
+use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
+
+const MARK: &str = "__decommissioned_controller";
+
+/// A registration that lists these ranges.
+fn registration(id: i32, features: &[(&str, i16, i16)]) -> RecordBuilder {
+    let features: Vec<Fields> = features
+        .iter()
+        .map(|(name, min, max)| {
+            fields().set("Name", *name).set("MinSupportedVersion", *min).set("MaxSupportedVersion", *max)
+        })
+        .collect();
+    record("RegisterControllerRecord", 0)
+        .set("ControllerId", id)
+        .set("IncarnationId", Uuid([8; 16]))
+        .set("Features", features)
+}
+
+/// The record with which an epoch begins.
+fn leader_change(id: i32, voters: &[i32]) -> RecordBuilder {
+    let voters: Vec<Fields> = voters.iter().map(|id| fields().set("VoterId", *id)).collect();
+    record("LeaderChangeMessage", 0).set("LeaderId", id).set("Voters", voters)
+}
+
+pub(super) fn examples() -> Vec<Example> {
+    vec![
+        Example {
+            rule: "decommissioned-controller",
+            violating: vec![leader_change(3000, &[]), controller(3003, 3, true)],
+            expected: &["controller 3003: decommissioned 2023-11-14 22:13:46 3000 1"],
+            // 3001 is a voter: that is an error of its own.
+            near_miss: vec![controller(3003, 3, true), controller(3003, 3, false)],
+        },
+        Example {
+            rule: "removable-controller",
+            violating: vec![feature("metadata.version", 33)],
+            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1"],
+            near_miss: vec![feature("metadata.version", 32)],
+        },
+        Example {
+            rule: "returned-controller",
+            violating: vec![controller(3001, 3, false)],
+            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 cleared 2023-11-14 22:13:45"],
+            // A removal is no return.
+            near_miss: vec![
+                feature("metadata.version", 33),
+                record("UnregisterControllerRecord", 0).set("ControllerId", 3001),
+            ],
+        },
+        Example {
+            rule: "decommissioned-leader",
+            violating: vec![leader_change(3001, &[]), leader_change(3000, &[]), leader_change(3001, &[])],
+            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 3001 1 1 2023-11-14 22:13:45"],
+            near_miss: vec![controller(3001, 3, false), leader_change(3001, &[])],
+        },
+        Example {
+            rule: "decommissioned-while-leading",
+            violating: vec![leader_change(3000, &[]), controller(3000, 3, true)],
+            expected: &["controller 3000: decommissioned 2023-11-14 22:13:46 3000 1"],
+            near_miss: vec![leader_change(3002, &[]), controller(3000, 3, true)],
+        },
+        Example {
+            rule: "early-decommission",
+            violating: vec![feature("metadata.version", 14), controller(3002, 3, true)],
+            expected: &["controller 3002: decommissioned 2023-11-14 22:13:46 1 3.6-IV2 14"],
+            near_miss: vec![feature("metadata.version", 15), controller(3002, 3, true)],
+        },
+        Example {
+            rule: "decommissioned-twice",
+            violating: vec![controller(3001, 3, true)],
+            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 2023-11-14 22:13:45"],
+            near_miss: vec![controller(3001, 3, false), controller(3001, 3, true)],
+        },
+        Example {
+            rule: "decommissioned-no-ranges",
+            violating: vec![registration(3002, &[(MARK, 1, 1)])],
+            expected: &["controller 3002: decommissioned 2023-11-14 22:13:45 1"],
+            near_miss: vec![registration(3002, &[("metadata.version", 7, 25), (MARK, 1, 1)])],
+        },
+        Example {
+            rule: "open-ranges",
+            violating: vec![registration(3002, &[("metadata.version", 7, i16::MAX)])],
+            expected: &["controller 3002: metadata.version 7 32767"],
+            near_miss: vec![registration(3002, &[("metadata.version", 7, i16::MAX), (MARK, 1, 1)])],
+        },
+        Example {
+            rule: "unknown-controller-tag",
+            violating: vec![controller(3000, 3, false).tag(0, [1, 2])],
+            expected: &["controller 3000: 0 2"],
+            near_miss: vec![controller(3000, 3, false).tag(0, [1, 2]), controller(3000, 3, false)],
+        },
+        Example {
+            rule: "repeated-feature",
+            violating: vec![
+                registration(3000, &[("a", 0, 1), ("a", 0, 2)]),
+                registration(3001, &[(MARK, 1, 1), (MARK, 1, 1)]),
+            ],
+            expected: &["controller 3000: a", "controller 3001: __decommissioned_controller"],
+            near_miss: vec![registration(3000, &[("a", 0, 1), ("b", 0, 2)])],
+        },
+    ]
+}
+
+/// The rules that hold a log against the voters of a file.
+#[test]
+fn static_voters_are_compared_with_log() {
+    let parameters = |ids: &[i32]| AuditOptions {
+        overrides: Overrides { voters: Some((ids.to_vec(), VoterSource::Named)), ..Overrides::default() },
+        ..AuditOptions::default()
+    };
+    let kraft = |level: i16| record("KRaftVersionRecord", 0).set("KRaftVersion", level);
+    let cluster = [
+        feature("metadata.version", 29),
+        leader_change(3000, &[3000, 3001]),
+        controller(3000, 3, false),
+        controller(3001, 3, true),
+    ];
+    let find = |rule: &str, ids: &[i32], more: &[RecordBuilder]| {
+        let records = cluster.iter().chain(more).cloned();
+        reported_objects(rule, &audit_records(&(0..).zip(records).collect::<Vec<_>>(), &parameters(ids)))
+    };
+    let (marked, voters_differ) = ("decommissioned-static-voter", "static-voters");
+    assert_eq!(
+        find(marked, &[3000, 3001], &[]),
+        ["controller 3001: decommissioned 2023-11-14 22:13:23 3000 1 static voter"]
+    );
+    assert_eq!(find(marked, &[3000], &[]), [""; 0]);
+
+    assert_eq!(find(voters_differ, &[3000, 3001], &[]), [""; 0]);
+    assert_eq!(find(voters_differ, &[3000, 3009], &[]), ["voter 3009: blocks", "voter 3001: voter",]);
+    let dynamic = [kraft(1), voters(&[(3000, 1, "c0"), (3001, 2, "c1")])];
+    assert_eq!(
+        find(voters_differ, &[3000, 3001], &dynamic),
+        ["feature kraft.version: dynamic controller.quorum.voters"]
+    );
+}

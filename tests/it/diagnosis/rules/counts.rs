@@ -1,0 +1,40 @@
+//! The audit's counts of partitions against those of the state, on random histories.
+
+use crate::random_history::History;
+use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, audit};
+use kraftlens::internal::log::{Log, LogOptions};
+use kraftlens::internal::model::analysis::PartitionCounts;
+use std::path::Path;
+use std::sync::Arc;
+
+const HISTORIES: u64 = 270;
+
+#[test]
+fn every_offline_partition_is_reported() {
+    for seed in 20_000..20_000 + HISTORIES {
+        let temp = tempfile::tempdir().unwrap();
+        let path = temp.path().join(seed.to_string());
+        History::new(seed).write(&path);
+        let log = Arc::new(Log::open(&path, &LogOptions::default()).unwrap());
+        assert_matches_counts(&audit(&log, &AuditOptions::default()), &path);
+    }
+}
+
+/// The audit reports every offline partition, under one cause or several, and invents none of any kind.
+fn assert_matches_counts(audit: &Audit, path: &Path) {
+    let found = |rule: &str| {
+        let problem = audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule);
+        problem.and_then(|problem| problem.affected.as_ref()).map_or(0, |evidence| evidence.count)
+    };
+    let counts = PartitionCounts::new(audit.effective_state().image());
+    let causes = audit.rule_problems.iter().flat_map(|problem| &problem.consequences);
+    let caused: u64 = causes
+        .filter(|consequence| consequence.kind.label() == "offline")
+        .map(|consequence| consequence.partitions)
+        .sum();
+    let own = found("offline-partition");
+    assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());
+    assert!(found("under-replicated-partition") <= counts.under_replicated, "{}", path.display());
+    assert!(found("under-min-isr") <= counts.under_min_isr, "{}", path.display());
+    assert_eq!(found("unavailable-partition"), counts.leader_not_live, "{}", path.display());
+}

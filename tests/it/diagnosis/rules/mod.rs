@@ -1,0 +1,240 @@
+//! Each rule of an audit by what breaks it and by what nearly does.
+
+mod brokers;
+mod cases;
+mod commands;
+mod configs;
+mod controllers;
+mod counts;
+mod outages;
+mod partitions;
+mod quorum_and_migration;
+mod safe_advice;
+mod security;
+mod shutdowns;
+
+use crate::large;
+use crate::made::{cluster, write};
+use crate::support::project;
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::base::problem::{Problem, Severity};
+use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, RULES, audit};
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::log::{Log, LogOptions};
+use kraftlens::internal::record::RecordBuilder;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// What a rule is to find, and what it is to leave alone. Records are appended to those of
+/// [`cluster`], one a second.
+struct Example {
+    rule: &'static str,
+    violating: Vec<RecordBuilder>,
+    /// The objects that it names, as an [`ReportedObject`] is compared.
+    expected: &'static [&'static str],
+    /// Does not break it, by little.
+    near_miss: Vec<RecordBuilder>,
+}
+
+/// An object that a rule reports, and what it says about it.
+#[derive(Debug, PartialEq)]
+struct ReportedObject {
+    object: String,
+    detail: String,
+}
+
+/// Compares with `OBJECT: FACT FACT ...`. The facts must appear in order and include every number, whatever the wording.
+impl PartialEq<&str> for ReportedObject {
+    fn eq(&self, expected: &&str) -> bool {
+        fn tokens(text: &str) -> impl Iterator<Item = &str> {
+            text.split([' ', ',', ';', ':', '(', ')']).filter(|token| !token.is_empty())
+        }
+        let Some(facts) = expected.strip_prefix(&format!("{}:", self.object)) else { return false };
+        let is_number = |token: &&str| token.contains(|c: char| c.is_ascii_digit());
+        let mut found = tokens(&self.detail);
+        tokens(facts).all(|fact| found.any(|token| token == fact))
+            && tokens(facts).filter(is_number).eq(tokens(&self.detail).filter(is_number))
+    }
+}
+
+fn examples() -> Vec<Example> {
+    [
+        partitions::examples(),
+        brokers::examples(),
+        controllers::examples(),
+        configs::examples(),
+        security::examples(),
+        quorum_and_migration::examples(),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
+}
+
+/// Audits records that are appended at these times, in seconds.
+fn audit_records(records: &[(i64, RecordBuilder)], parameters: &AuditOptions) -> Audit {
+    let mut bytes = Vec::new();
+    for (offset, (second, record)) in (0..).zip(records) {
+        let value = record.to_bytes().unwrap();
+        let time = Timestamp(1_700_000_000_000 + second * 1000);
+        let batch = BatchWriter::new(Offset(offset), Epoch(1), time);
+        let batch = match record.key().unwrap() {
+            Some(key) => batch.control().record(Some(&key), Some(&value)),
+            None => batch.record(None, Some(&value)),
+        };
+        batch.write(&mut bytes);
+    }
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
+    // So small a file is read into memory: the directory may go.
+    let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
+    audit(&log, parameters)
+}
+
+/// The directory of a case, by its number and the path below it: `KF-11/all-crashed`.
+fn case(name: &str) -> PathBuf {
+    let (number, below) = name.split_once('/').unwrap();
+    let mut cases = std::fs::read_dir(project().join("tests/cases")).unwrap().map(Result::unwrap);
+    cases.find(|case| case.file_name().to_string_lossy().starts_with(number)).unwrap().path().join(below)
+}
+
+fn open(path: &Path) -> Arc<Log> {
+    Arc::new(Log::open(path, &LogOptions::default()).unwrap())
+}
+
+fn audit_case(name: &str) -> Audit {
+    audit(&open(&case(name)), &AuditOptions::default())
+}
+
+/// The errors and warnings, worst first.
+fn alarms(audit: &Audit) -> Vec<(Severity, &'static str)> {
+    let all = audit.problems().into_iter().filter(|problem| problem.severity > Severity::Info);
+    all.map(|problem| (problem.severity, problem.code.as_str())).collect()
+}
+
+/// Checks the errors and warnings of cases.
+fn assert_alarms(cases: &[(&str, &[(Severity, &str)])]) {
+    let found = cases.iter().map(|(name, expected)| (name, alarms(&audit_case(name)), expected));
+    let wrong: Vec<_> = found.filter(|(_, found, expected)| found != *expected).collect();
+    assert!(wrong.is_empty(), "case, found, expected: {wrong:#?}");
+}
+
+fn problem<'a>(audit: &'a Audit, code: &str) -> &'a Problem {
+    audit.problems().into_iter().find(|problem| problem.code.as_str() == code).unwrap_or_else(|| panic!("no {code}"))
+}
+
+/// All fixes of a problem as one text.
+fn fixes(problem: &Problem) -> String {
+    problem.fixes.iter().map(|fix| format!("{}\n", fix.action)).collect()
+}
+
+/// What a rule says of the cluster with more records, one a second.
+fn reported(rule: &str, more: &[RecordBuilder]) -> Vec<ReportedObject> {
+    let records: Vec<_> = (0..).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
+    reported_objects(rule, &audit_records(&records, &AuditOptions::default()))
+}
+
+fn reported_objects(rule: &str, audit: &Audit) -> Vec<ReportedObject> {
+    let found = audit.rule_problems.iter().filter(|f| f.code.as_str() == rule);
+    let objects = found.flat_map(|problem| problem.affected.iter().flat_map(|e| &e.objects));
+    objects.map(|o| ReportedObject { object: o.name.to_string(), detail: o.description.to_string() }).collect()
+}
+
+/// The same, without what it says of the cluster as it is.
+fn newly_reported(rule: &str, more: &[RecordBuilder]) -> Vec<ReportedObject> {
+    let before = reported(rule, &[]);
+    let mut reported = reported(rule, more);
+    reported.retain(|object| !before.contains(object));
+    reported
+}
+
+#[test]
+fn rules_report_violations_and_ignore_near_misses() {
+    let mut wrong = String::new();
+    for example in examples() {
+        let rule = example.rule;
+        let reported = newly_reported(rule, &example.violating);
+        let near_miss = newly_reported(rule, &example.near_miss);
+        if reported != example.expected {
+            wrong += &format!("{rule} tells {reported:#?}\nand not {:#?}\n", example.expected);
+        }
+        if !near_miss.is_empty() {
+            wrong += &format!("{rule} tells of a near miss {near_miss:#?}\n");
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong}");
+}
+
+/// Rules that need more than records one a second: their tests stand beside the examples, or their cases in
+/// tests/it/diagnosis.rs.
+const TESTED_ELSEWHERE: &[&str] = &[
+    "old-metadata-version",
+    "server-properties",
+    "failed-elections",
+    "failed-starts",
+    "refused-thread-count",
+    "connection-limit",
+    "shared-node-id",
+    "uncreated-user",
+    "unusable-scram",
+    "lost-majority",
+    "unfollowed-leader",
+    "nobody-registered",
+    "foreign-log-directory",
+    "replaced-log",
+    "gone-broker",
+    "frequent-elections",
+    "skipped-migration",
+    "reserved-topic",
+    "unreplicated-offsets",
+    "stuck-shutdown",
+    "replaced-voter-directory",
+    "removed-controller",
+    "decommissioned-static-voter",
+    "static-voters",
+    "missing-snapshot",
+    "fast-growth",
+    "silent-quorum",
+];
+
+#[test]
+fn every_rule_has_example() {
+    let examples = examples();
+    for rule in RULES {
+        let id = rule.code.id;
+        let has_one = examples.iter().any(|example| example.rule == id);
+        assert!(has_one || TESTED_ELSEWHERE.contains(&id), "{id}");
+    }
+}
+
+#[test]
+fn replaced_voter_directory_is_reported() {
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), &cluster());
+    let reported = |directory: u8| {
+        let id = Uuid([directory; 16]);
+        let identity = format!("version=1\nnode.id=3000\ncluster.id=c\ndirectory.id={id}\n");
+        std::fs::write(dir.path().join("meta.properties"), identity).unwrap();
+        let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
+        reported_objects("replaced-voter-directory", &audit(&log, &AuditOptions::default()))
+    };
+    assert_eq!(reported(1), [""; 0]);
+    assert_eq!(reported(9), ["voter 3000: directory.id CQkJCQkJCQkJCQkJCQkJCQ AQEBAQEBAQEBAQEBAQEBAQ"]);
+}
+
+/// Each core passes some of the topics, and what all of them find is put together in the order of names.
+#[test]
+fn result_is_independent_of_thread_count() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = large::write_snapshot_with_shrunk_isr(dir.path(), 300, 4, 250);
+    let log = Arc::new(Log::open(&path, &LogOptions::default()).unwrap());
+    let found = |threads| {
+        let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build().unwrap();
+        pool.install(|| audit(&log, &AuditOptions::default())).rule_problems
+    };
+    let one = found(1);
+    let count = |id| one.iter().find(|problem| problem.code.as_str() == id)?.affected.as_ref().map(|all| all.count);
+    assert_eq!(count("unavailable-partition"), Some(1200));
+    assert_eq!(count("unregistered-broker"), Some(100));
+    assert_eq!(found(8), one);
+}

@@ -1,0 +1,158 @@
+//! Rules on partitions.
+
+use super::Example;
+use super::brokers::{fence, registration};
+use crate::made::*;
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::record::{RecordBuilder, record};
+
+/// Puts partition 0 on these, in these directories.
+fn moved(replicas: [i32; 3], directories: [Uuid; 3]) -> RecordBuilder {
+    partition_change(0).set("Replicas", replicas.to_vec()).set("Directories", directories.to_vec())
+}
+
+/// Elects a leader that lacked records.
+fn unclean() -> RecordBuilder {
+    partition_change(0).set("Leader", 3).set("Isr", vec![3]).set("LeaderRecoveryState", 1i8)
+}
+
+fn recovered() -> RecordBuilder {
+    partition_change(0).set("LeaderRecoveryState", 0i8)
+}
+
+pub(super) fn examples() -> Vec<Example> {
+    let offline = |isr: &[i32]| partition_change(0).set("Leader", -1).set("Isr", isr.to_vec());
+    let mut all = vec![
+        Example {
+            rule: "offline-partition",
+            violating: vec![offline(&[])],
+            expected: &["t-0: 1 2 3"],
+            // It waits for a broker that is down, which is the problem.
+            near_miss: vec![fence(1), offline(&[1])],
+        },
+        Example {
+            rule: "offline-partition",
+            violating: vec![config(2, "t", "unclean.leader.election.enable", Some("true")), fence(1), offline(&[1])],
+            expected: &["t-0: active 2 unclean.leader.election.enable 1 fenced lost"],
+            near_miss: vec![],
+        },
+        Example {
+            rule: "unavailable-partition",
+            violating: vec![fence(1)],
+            expected: &["t-0: 1 fenced"],
+            near_miss: vec![partition_change(0).set("Leader", 2), fence(1)],
+        },
+        Example {
+            rule: "under-min-isr",
+            violating: vec![partition_change(0).set("Isr", vec![1])],
+            expected: &["t-0: 1 3 2"],
+            near_miss: vec![partition_change(0).set("Isr", vec![1, 2])],
+        },
+        Example {
+            rule: "at-min-isr",
+            violating: vec![partition_change(0).set("Isr", vec![1, 2])],
+            expected: &["t-0: 2 3 2"],
+            near_miss: vec![offline(&[1, 2])],
+        },
+        Example {
+            rule: "under-replicated-partition",
+            violating: vec![partition_change(0).set("Isr", vec![1, 2])],
+            expected: &["t-0: 2 3 3"],
+            // What a reassignment adds is not missed yet.
+            near_miss: vec![moved([1, 2, 3], [D1; 3]).set("Isr", vec![1, 2]).set("AddingReplicas", vec![3])],
+        },
+        Example {
+            rule: "recovering-partition",
+            violating: vec![unclean()],
+            expected: &["t-0: 3"],
+            near_miss: vec![unclean(), recovered()],
+        },
+        Example {
+            rule: "unclean-election",
+            violating: vec![unclean(), recovered()],
+            expected: &["t-0: 3 2023-11-14 22:13:45"],
+            near_miss: vec![partition_change(0).set("Leader", 3).set("Isr", vec![3]), recovered()],
+        },
+        Example {
+            rule: "falling-epoch",
+            violating: vec![partition_change(0).set("Leader", 2), partition(T, 0, &[1, 2, 3])],
+            expected: &["t-0: 0 1 0 1 2023-11-14 22:13:46"],
+            near_miss: vec![partition(T, 0, &[1, 2, 3])],
+        },
+        Example {
+            rule: "reassigned-partition",
+            violating: vec![
+                registration(4, 1),
+                fence(4),
+                partition_change(0)
+                    .set("Replicas", vec![1, 2, 3, 4])
+                    .set("Directories", vec![D1; 4])
+                    .set("AddingReplicas", vec![4])
+                    .set("RemovingReplicas", vec![1]),
+            ],
+            expected: &["t-0: adds 4 fenced removes 1 4 fenced"],
+            near_miss: vec![moved([3, 2, 1], [D1; 3])],
+        },
+        Example {
+            rule: "broken-partition",
+            violating: vec![partition_change(0).set("Isr", vec![2, 9])],
+            expected: &["t-0: ISR outside ISR"],
+            near_miss: vec![partition_change(0).set("Isr", vec![2, 1])],
+        },
+    ];
+    all.extend(directories());
+    all
+}
+
+/// Broker 4 has a directory of its own.
+fn directories() -> Vec<Example> {
+    const D4: Uuid = Uuid([0x34; 16]);
+    let with =
+        |directory: Uuid| vec![registration(4, 1).set("LogDirs", vec![D4]), moved([1, 2, 4], [D1, D2, directory])];
+    vec![
+        Example {
+            rule: "lost-directory",
+            violating: with(Uuid::LOST),
+            expected: &["t-0: lost 4"],
+            near_miss: with(D4),
+        },
+        Example {
+            rule: "unassigned-directory",
+            violating: with(Uuid::UNASSIGNED),
+            expected: &["t-0: unassigned 4"],
+            near_miss: with(Uuid::LOST),
+        },
+        Example {
+            rule: "removed-directory",
+            violating: with(Uuid([0x99; 16])),
+            expected: &["t-0: 4"],
+            near_miss: with(D4),
+        },
+        Example {
+            rule: "foreign-directory",
+            violating: with(D2),
+            expected: &["t-0: 4"],
+            near_miss: with(Uuid([0x99; 16])),
+        },
+    ]
+}
+
+/// Each differs in one thing from the usual partition, which is not examined any further.
+#[test]
+fn invalid_partition_is_reported_despite_full_isr() {
+    let on = |replicas: &[i32]| partition(T, 7, replicas);
+    let found = |record| super::reported("broken-partition", &[record]).len();
+    assert_eq!([found(on(&[1, 2])), found(on(&[1, 65]))], [0, 0]);
+    let broken = [
+        on(&[1, 1]),
+        on(&[1, -5]),
+        on(&[1, 2]).set("Leader", 3),
+        on(&[1, 2]).set("Isr", vec![1, 3]),
+        on(&[1, 2]).set("Isr", vec![1, 2, 3]),
+        on(&[1, 2]).set("AddingReplicas", vec![3]),
+        on(&[1, 2]).set("RemovingReplicas", vec![3]),
+        on(&[1, 2]).set("EligibleLeaderReplicas", vec![2]),
+        record("PartitionRecord", 0).set("PartitionId", 7).set("TopicId", T).set("Leader", -1),
+    ];
+    assert_eq!(broken.map(found), [1; 9]);
+}

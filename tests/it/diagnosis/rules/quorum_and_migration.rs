@@ -1,0 +1,153 @@
+//! Rules on the quorum over time, on how the log grows, and on the way from ZooKeeper.
+
+use super::{Example, audit_records, reported_objects};
+use crate::made::*;
+use kraftlens::internal::diagnosis::audit::AuditOptions;
+use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
+
+fn migration(state: i8) -> RecordBuilder {
+    record("ZkMigrationStateRecord", 0).set("ZkMigrationState", state)
+}
+
+fn leader_change(id: i32) -> RecordBuilder {
+    record("LeaderChangeMessage", 0).set("LeaderId", id)
+}
+
+/// Voters as a LeaderChangeMessage names them.
+fn ids(all: &[i32]) -> Vec<Fields> {
+    let all = all.iter();
+    all.map(|id| fields().set("VoterId", *id)).collect()
+}
+
+/// A broker that registers in ZooKeeper mode.
+fn migrating(id: i32) -> RecordBuilder {
+    broker(id, 3, 21, "a", &[]).set("IsMigratingZkBroker", true)
+}
+
+pub(super) fn examples() -> Vec<Example> {
+    vec![
+        Example {
+            rule: "migration-waits",
+            violating: vec![
+                feature("metadata.version", 19),
+                controller(3001, 3, false).set("ZkMigrationReady", true),
+                migrating(2),
+                migration(2),
+            ],
+            expected: &["ZooKeeper migration: PRE_MIGRATION 2023-11-14 22:13:48 0ms 3000 ZooKeeper 2"],
+            near_miss: vec![feature("metadata.version", 19), migration(2), migration(3)],
+        },
+        Example {
+            rule: "migration-waits",
+            violating: vec![
+                feature("metadata.version", 19),
+                migration(2),
+                record("BeginTransactionRecord", 0).set("Name", "ZK Migration"),
+            ],
+            expected: &[
+                "ZooKeeper migration: PRE_MIGRATION 2023-11-14 22:13:46 0ms ZooKeeper ZK Migration 2023-11-14 \
+                 22:13:47 3000 3001",
+            ],
+            near_miss: vec![feature("metadata.version", 19), migration(1)],
+        },
+        Example {
+            rule: "migration-dual-write",
+            violating: vec![
+                feature("metadata.version", 19),
+                controller(3000, 3, false).set("ZkMigrationReady", true),
+                controller(3001, 3, false).set("ZkMigrationReady", true),
+                migration(1),
+            ],
+            expected: &["ZooKeeper migration: MIGRATION 2023-11-14 22:13:48 0ms"],
+            near_miss: vec![feature("metadata.version", 19), migration(2)],
+        },
+        Example {
+            rule: "migration-never-began",
+            violating: vec![feature("metadata.version", 19), migration(0), migrating(2)],
+            expected: &["broker 2: ZooKeeper 2023-11-14 22:13:47 NONE 2023-11-14 22:13:46 1"],
+            near_miss: vec![feature("metadata.version", 19), migration(2), migrating(2)],
+        },
+        Example {
+            rule: "migration-left-broker",
+            // No migration: another rule tells what is to be done then, and it is the opposite.
+            violating: vec![migrating(3), migration(3)],
+            expected: &["broker 3: 2023-11-14 22:13:45 2023-11-14 22:13:46 2"],
+            near_miss: vec![migrating(3), migration(0)],
+        },
+        Example {
+            rule: "leader-without-vote",
+            violating: vec![leader_change(9).set("Voters", ids(&[3000, 3001]))],
+            expected: &["leader of epoch 1: 9 3000 3001"],
+            near_miss: vec![leader_change(3001).set("Voters", ids(&[3000, 3001]))],
+        },
+        Example {
+            rule: "replaced-voters",
+            violating: vec![voters(&[(3005, 5, "c5"), (3006, 6, "c6"), (3002, 3, "c2")])],
+            expected: &[
+                "voter 3000: 2023-11-14 22:13:45 AQEBAQEBAQEBAQEBAQEBAQ",
+                "voter 3001: 2023-11-14 22:13:45 AgICAgICAgICAgICAgICAg",
+                "voter 3005: 2023-11-14 22:13:45 BQUFBQUFBQUFBQUFBQUFBQ",
+                "voter 3006: 2023-11-14 22:13:45 BgYGBgYGBgYGBgYGBgYGBg",
+            ],
+            // Kafka tolerates that one went and one came.
+            near_miss: vec![voters(&[(3005, 5, "c5"), (3001, 2, "c1"), (3002, 3, "c2")])],
+        },
+        Example {
+            rule: "migration-left-broker",
+            violating: vec![migrating(2), migration(3)],
+            expected: &["broker 2: 2023-11-14 22:13:45 2023-11-14 22:13:46 2"],
+            near_miss: vec![migrating(2), migration(3), broker(2, 3, 21, "a", &[])],
+        },
+    ]
+}
+
+/// What a rule says of records that come at a pace, in seconds, from a level that has snapshots by time.
+fn audit_paced(rule: &str, count: i64, pace: i64, record: &RecordBuilder) -> Vec<super::ReportedObject> {
+    let level = (0, feature("metadata.version", 33));
+    let rest = (1..count).map(|n| (n * pace, record.clone()));
+    let records: Vec<_> = std::iter::once(level).chain(rest).collect();
+    reported_objects(rule, &audit_records(&records, &AuditOptions::default()))
+}
+
+#[test]
+fn overdue_snapshot_is_reported() {
+    let rule = "missing-snapshot";
+    let idle = record("NoOpRecord", 0);
+    assert_eq!(audit_paced(rule, 242, 30, &idle), ["file 00000000000000000000.log: 17.0 KiB 2h"]);
+    // Two hours are not more than twice an hour; and nobody writes to the other.
+    assert_eq!(audit_paced(rule, 241, 30, &idle), [""; 0]);
+    assert_eq!(audit_paced(rule, 10, 3000, &idle), [""; 0]);
+}
+
+#[test]
+fn fast_growth_is_reported() {
+    let rule = "fast-growth";
+    let big = config(2, "t", "note", Some(&"x".repeat(32_000)));
+    assert_eq!(audit_paced(rule, 1802, 2, &big), ["file 00000000000000000000.log: 1.3 GiB 1h 100 % ConfigRecord",]);
+    assert_eq!(audit_paced(rule, 1202, 3, &big), [""; 0]);
+}
+
+#[test]
+fn minute_without_records_is_reported() {
+    let find = |silence: i64| {
+        let idle = (0..200).map(|n| (if n < 100 { n } else { n + silence }, record("NoOpRecord", 0)));
+        let records: Vec<_> = idle.collect();
+        reported_objects("silent-quorum", &audit_records(&records, &AuditOptions::default()))
+    };
+    assert_eq!(find(59), ["file 00000000000000000000.log: 99 2023-11-14 22:14:59 2023-11-14 22:15:59 1m",]);
+    assert_eq!(find(58), [""; 0]);
+}
+
+/// Elections at a pace of ten minutes, and not those beside a start of a controller.
+#[test]
+fn frequent_elections_are_reported_unless_restarts_explain_them() {
+    let find = |count: i64, restarts: bool| {
+        let mut records: Vec<_> = (0..).zip(cluster()).collect();
+        for n in 1..=count {
+            records.push((n * 600, leader_change(3000 + i32::try_from(n % 2).unwrap())));
+            records.extend(restarts.then(|| (n * 600 + 1, controller(3000, 3, false))));
+        }
+        reported_objects("frequent-elections", &audit_records(&records, &AuditOptions::default())).len()
+    };
+    assert_eq!([find(6, false), find(5, false), find(6, true)], [1, 0, 0]);
+}

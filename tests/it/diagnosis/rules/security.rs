@@ -1,0 +1,208 @@
+//! Rules on ACLs, credentials and tokens. The cluster that the examples begin with lets alice read topic t,
+//! and forbids bob to write to what begins with pay.
+
+use super::{Example, audit_records, reported_objects};
+use crate::made::*;
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::diagnosis::audit::AuditOptions;
+use kraftlens::internal::record::RecordBuilder;
+
+const ANY: (&str, i8) = ("*", 3);
+const READ: i8 = 3;
+const WRITE: i8 = 4;
+const DESCRIBE: i8 = 8;
+const ALL: i8 = 2;
+const ALLOWS: i8 = 3;
+const DENIES: i8 = 2;
+
+fn id(byte: u8) -> Uuid {
+    Uuid([byte; 16])
+}
+
+fn times(id: &str, issued: i64, max: i64, expiry: i64) -> RecordBuilder {
+    token(id, "User:carol").set("IssueTimestamp", issued).set("MaxTimestamp", max).set("ExpirationTimestamp", expiry)
+}
+
+pub(super) fn examples() -> Vec<Example> {
+    let alice = ("User:alice", "*");
+    let everyone = ("User:*", "*");
+    vec![
+        Example {
+            rule: "duplicate-acl",
+            violating: vec![acl(id(1), ("t", 3), alice, READ, ALLOWS)],
+            expected: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ t QkJCQkJCQkJCQkJCQkJCQg"],
+            near_miss: vec![
+                acl(id(1), ("t", 4), alice, READ, ALLOWS),
+                acl(id(2), ("t", 3), ("User:alice", "10.0.0.1"), READ, ALLOWS),
+                acl(id(3), ("t", 3), alice, READ, DENIES),
+            ],
+        },
+        Example {
+            rule: "shadowed-acl",
+            // By every topic, by a prefix of a prefix, by what implies it, by what denies it.
+            violating: vec![
+                acl(id(1), ANY, everyone, READ, ALLOWS),
+                acl(id(2), ("pa", 4), ("User:bob", "*"), ALL, DENIES),
+                acl(id(3), ("pay", 3), ("User:bob", "10.0.0.1"), READ, ALLOWS),
+                acl(id(4), ("t", 3), alice, DESCRIBE, ALLOWS),
+            ],
+            expected: &[
+                "ACL QUFBQUFBQUFBQUFBQUFBQQ: denies User:bob WRITE pay AgICAgICAgICAgICAgICAg denies User:bob ALL pa",
+                "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:bob 10.0.0.1 READ pay AgICAgICAgICAgICAgICAg denies User:bob \
+                 ALL pa",
+                "ACL QkJCQkJCQkJCQkJCQkJCQg: allows User:alice READ t AQEBAQEBAQEBAQEBAQEBAQ allows everyone READ \
+                 every",
+                "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:alice DESCRIBE t AQEBAQEBAQEBAQEBAQEBAQ allows everyone READ \
+                 every",
+            ],
+            // Each is narrower than what is there, or about something else.
+            near_miss: vec![
+                acl(id(1), ("t", 3), ("User:alice", "10.0.0.1"), WRITE, ALLOWS),
+                acl(id(2), ("paid", 4), ("User:bob", "*"), WRITE, DENIES),
+                acl(id(3), ("pay", 3), ("User:bob", "*"), READ, ALLOWS),
+                acl(id(4), ("t2", 3), alice, READ, ALLOWS),
+                acl(id(5), ("t", 3), alice, READ, ALLOWS),
+                acl(id(6), ("t", 3), alice, READ, ALLOWS).set("ResourceType", 3i8),
+            ],
+        },
+        Example {
+            rule: "dangling-acl",
+            violating: vec![
+                acl(id(1), ("gone", 3), alice, READ, ALLOWS),
+                acl(id(2), ("gone", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 6i8),
+            ],
+            expected: &[
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ gone",
+                "ACL AgICAgICAgICAgICAgICAg: allows User:alice DESCRIBE gone",
+            ],
+            // Groups leave no trace here, and a prefix is there for what is to come.
+            near_miss: vec![
+                acl(id(1), ("gone", 4), alice, READ, ALLOWS),
+                acl(id(2), ("gone", 3), alice, READ, ALLOWS).set("ResourceType", 3i8),
+                acl(id(3), ANY, alice, READ, ALLOWS),
+                acl(id(4), ("old", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 6i8),
+            ],
+        },
+        Example {
+            rule: "wide-acl",
+            violating: vec![
+                acl(id(1), ANY, everyone, READ, ALLOWS),
+                acl(id(2), ("kafka-cluster", 3), everyone, 7, ALLOWS).set("ResourceType", 4i8),
+            ],
+            expected: &[
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows everyone READ every",
+                "ACL AgICAgICAgICAgICAgICAg: allows everyone ALTER cluster",
+            ],
+            near_miss: vec![
+                acl(id(1), ANY, everyone, DESCRIBE, ALLOWS),
+                acl(id(2), ANY, everyone, READ, DENIES),
+                acl(id(3), ("t", 3), everyone, READ, ALLOWS),
+                acl(id(4), ANY, ("User:*", "10.0.0.1"), READ, ALLOWS),
+                acl(id(5), ANY, alice, ALL, ALLOWS),
+            ],
+        },
+        Example {
+            rule: "untyped-principal",
+            violating: vec![acl(id(1), ("t", 3), ("alice", "*"), READ, ALLOWS)],
+            expected: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows alice READ t"],
+            near_miss: vec![acl(id(1), ("t", 3), ("Group:a:b", "*"), READ, ALLOWS)],
+        },
+        Example {
+            rule: "denied-to-everyone",
+            violating: vec![
+                acl(id(1), ANY, everyone, ALL, DENIES),
+                acl(id(2), ("kafka-cluster", 3), everyone, ALL, DENIES).set("ResourceType", 4i8),
+            ],
+            expected: &[
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: denies everyone ALL every",
+                "ACL AgICAgICAgICAgICAgICAg: denies everyone ALL cluster",
+            ],
+            near_miss: vec![
+                acl(id(1), ANY, everyone, WRITE, DENIES),
+                acl(id(2), ("t", 3), everyone, ALL, DENIES),
+                acl(id(3), ANY, alice, ALL, DENIES),
+                acl(id(4), ANY, everyone, ALL, ALLOWS),
+            ],
+        },
+        Example {
+            rule: "misnamed-cluster-acl",
+            violating: vec![acl(id(1), ("my-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8)],
+            expected: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice DESCRIBE cluster my-cluster"],
+            near_miss: vec![
+                acl(id(1), ("kafka-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
+                acl(id(2), ("kafka-", 4), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
+                acl(id(3), ANY, alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
+            ],
+        },
+        Example {
+            rule: "unmatched-acl-host",
+            violating: vec![
+                acl(id(1), ("t", 3), ("User:a", "10.0.0.0/8"), READ, ALLOWS),
+                acl(id(2), ("t", 3), ("User:b", "host.example"), READ, DENIES),
+                acl(id(3), ("t", 3), ("User:c", "::1"), READ, ALLOWS),
+                acl(id(4), ("t", 3), ("User:d", "10.0.0.0/33"), READ, ALLOWS),
+            ],
+            expected: &[
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:a 10.0.0.0/8 READ t metadata.version 4.2-IV1 29",
+                "ACL AgICAgICAgICAgICAgICAg: denies User:b host.example READ t address",
+                "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:c ::1 READ t address 0:0:0:0:0:0:0:1",
+                "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:d 10.0.0.0/33 READ t range",
+            ],
+            near_miss: vec![
+                feature("metadata.version", 32),
+                acl(id(1), ("t", 3), ("User:a", "10.0.0.0/8"), READ, ALLOWS),
+                acl(id(2), ("t", 3), ("User:b", "10.0.0.1"), READ, DENIES),
+                acl(id(3), ("t", 3), ("User:c", "0:0:0:0:0:0:0:1"), READ, ALLOWS),
+            ],
+        },
+        Example {
+            rule: "weak-scram",
+            violating: vec![scram("bob", 1, 1, 4095)],
+            expected: &["SCRAM-SHA-256 credential of user bob: 4095"],
+            near_miss: vec![scram("bob", 1, 1, 4096)],
+        },
+        Example {
+            rule: "ip-quota-by-name",
+            violating: vec![quota(&[("ip", Some("host.example"))], "connection_creation_rate", Some(5.0))],
+            expected: &["quota connection_creation_rate of ip=host.example: host.example address"],
+            near_miss: vec![
+                quota(&[("ip", Some("10.0.0.1"))], "connection_creation_rate", Some(5.0)),
+                quota(&[("ip", Some("::1"))], "connection_creation_rate", Some(5.0)),
+                quota(&[("ip", None)], "connection_creation_rate", Some(5.0)),
+            ],
+        },
+        Example {
+            rule: "unknown-scram-mechanism",
+            violating: vec![scram("bob", 3, 1, 8192)],
+            expected: &["unknown (3) credential of user bob: 3"],
+            near_miss: vec![scram("bob", 2, 1, 8192)],
+        },
+        Example {
+            rule: "stillborn-token",
+            violating: vec![times("a", 2_000, 9_000, 1_000)],
+            expected: &["token a: 1970-01-01 00:00:02 1970-01-01 00:00:01"],
+            near_miss: vec![times("a", 2_000, 9_000, 2_001)],
+        },
+        Example {
+            rule: "producer-ids",
+            violating: vec![producer_ids(5000), producer_ids(5500)],
+            expected: &["producer ids: 5000 5500"],
+            near_miss: vec![producer_ids(6000), producer_ids(8000)],
+        },
+    ]
+}
+
+/// ACLs are held against those that may cover them, and not against all: each prefix covers the next.
+#[test]
+fn acl_rules_scale_to_thousands_of_prefixes() {
+    let all = (0..20_000u32).map(|n| {
+        let mut id = [7; 16];
+        id[..4].copy_from_slice(&n.to_be_bytes());
+        let name = format!("{}{n}", "t".repeat(n as usize % 200));
+        let user = format!("User:{}", n % 1000);
+        (0, acl(Uuid(id), (&name, 4), (&user, "*"), READ, ALLOWS))
+    });
+    let records: Vec<_> = all.collect();
+    let audit = audit_records(&records, &AuditOptions::default());
+    assert_eq!(reported_objects("duplicate-acl", &audit), [""; 0]);
+}

@@ -1,0 +1,351 @@
+//! `diff`: its exit status, its words on stderr, and its text.
+
+use crate::cli::{arg, kraftlens, run_json, write_raw_segment};
+use crate::support::{has_facts, project, samples};
+use kraftlens::internal::record::record;
+
+fn sample() -> String {
+    let path = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    arg(&path).to_owned()
+}
+
+#[test]
+fn exit_status_follows_diff_convention() {
+    let dir = tempfile::tempdir().unwrap();
+    let level =
+        record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16).to_bytes().unwrap();
+    let intact = dir.path().join("whole");
+    write_raw_segment(&intact, std::slice::from_ref(&level));
+    // The bytes behind its one good record are damaged, so that nothing differs in what can be read.
+    let damaged = dir.path().join("damaged");
+    write_raw_segment(&damaged, &[level.clone(), level]);
+    let file = damaged.join("00000000000000000000.log");
+    let mut bytes = std::fs::read(&file).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    std::fs::write(&file, bytes).unwrap();
+    let (path, intact, damaged) = (sample(), arg(&intact), arg(&damaged));
+    for (args, status, expected) in [
+        (vec![intact, intact], 0, ""),
+        (vec![intact, damaged], 2, "unreadable"),
+        (vec![&path, damaged], 2, "crc-mismatch"),
+        (vec![&path, "--from", "100", "--to", "200"], 1, ""),
+        (vec![&path, "--from", "100", "--to", "200", "--only", "token"], 0, ""),
+        (vec![&path], 2, "--from"),
+        (vec![&path, "--to", "100"], 2, "--from"),
+        (vec![&path, &path, "--at", "100"], 2, "'--at'"),
+        (vec![&path, &path, "--only", "topcs"], 2, " topics?"),
+        // Partitions 3 and 4 are added to payments at 105 and 106.
+        (vec![&path, "--from", "104", "--to", "107", "--only", "topics,configs,acls"], 1, ""),
+        (vec![&path, "--from", "104", "--to", "107", "--only", "topic:pay*"], 1, ""),
+        (vec![&path, "--from", "104", "--to", "107", "--ignore", "topic:pay*"], 0, ""),
+        (
+            vec![&path, "--from", "104", "--to", "107", "--only", "topic:orders,topic:absent*,/image/delegationToken"],
+            0,
+            "",
+        ),
+        (vec![&path, &path, "--ignore", "topic:absent"], 0, ""),
+        (vec![&path, &path, "--only", "topic:paymnets"], 2, "topic:payments?"),
+        (vec![&path, &path, "--only", "/image/topics/byName/paymnets"], 2, "nothing matches"),
+        (vec![&path, &path, "--only", "partition:orders-6"], 2, "nothing matches"),
+        (vec![&path, &path, "--only", "config:TOPIC"], 2, "config:TOPIC:*"),
+        (vec![&path, &path, "--only", ""], 2, "empty"),
+        (vec![&path, &path, "--ignore", "/image/topcs"], 2, "/image/topcs"),
+        (vec![&path, "--from", "06:04:51", "--to", "06:04:51"], 0, ""),
+        (vec![&path, "no/such/path"], 2, "no/such/path"),
+    ] {
+        let mut all = vec!["diff"];
+        all.extend(&args);
+        let ran = kraftlens(&all);
+        assert_eq!(ran.status, status, "{args:?}: {}", ran.err);
+        assert!(ran.err.contains(expected), "{args:?}: {}", ran.err);
+        if status == 0 {
+            assert_eq!((ran.out.as_str(), ran.err.as_str()), ("", ""), "{args:?}");
+        }
+    }
+}
+
+#[test]
+fn verbose_text_marks_each_line() {
+    let path = sample();
+    let ran = kraftlens([
+        "diff",
+        &path,
+        "--from",
+        "100",
+        "--to",
+        "200",
+        "--only",
+        "topic:doomed,controller,/image/cluster/brokers/1",
+        "-v",
+    ]);
+    let text = ran.out.replace(&*project().to_string_lossy(), "");
+    insta::assert_snapshot!("diff", text);
+    let total = run_json(&["diff", &path, "--from", "100"])["total"].as_u64().unwrap();
+    let few = kraftlens(["diff", &path, "--from", "100", "--limit", "2", "-v"]).out;
+    assert!(has_facts(&few, &[&(total - 2).to_string(), "more"]), "{few}");
+    let all = kraftlens(["diff", &path, "--from", "100", "--only", "/image/cluster/brokers/1", "-vv"]);
+    assert!(has_facts(&all.out, &["before", "offset 79", "epoch 1"]), "{}", all.out);
+}
+
+#[test]
+fn changed_secrets_are_masked() {
+    let every = samples().join("every-record");
+    let dynamic = sample();
+    for format in ["text", "json", "jsonl", "csv"] {
+        let diff = |more: &[&str]| {
+            let mut args = vec!["diff", &dynamic, arg(&every), "--exact", "--format", format];
+            args.extend(more);
+            kraftlens(&args).out
+        };
+        let (masked, revealed) = (diff(&[]), diff(&["--reveal"]));
+        assert!(masked.contains("[redacted]"), "{format}");
+        assert!(!revealed.contains("[redacted]"), "{format}");
+    }
+}
+
+/// In the 4.4.0 sample `doomed` was created again, voter 3003 removed and all brokers shut down. `--at 100` is
+/// before all of it.
+#[test]
+fn risks_are_sorted_by_level_with_reasons() {
+    let path = sample();
+    let diff = |more: &[&str]| {
+        let mut args = vec!["diff", &path, "--from", "100", "--risk"];
+        args.extend(more);
+        kraftlens(&args)
+    };
+    let text = diff(&[]).out;
+    let danger =
+        |line: &str| ["  high  ", "  medium  ", "  low  ", ""].iter().position(|expected| line.contains(expected));
+    let rows = text.lines().filter(|line| line.starts_with(['+', '-', '~', '!']));
+    let mut dangers: Vec<usize> = rows.filter_map(danger).collect();
+    dangers.dedup();
+    assert_eq!(dangers, [0, 1, 2, 3], "{text}");
+    let answer = run_json(&["diff", &path, "--from", "100"]);
+    for (object, codes) in [
+        ("topic:doomed", &["topic-recreated"][..]),
+        ("voter:3003", &["voter-removed"]),
+        ("partition:orders-0", &["partition-offline", "isr-shrunk"]),
+        ("broker:1", &["broker-fenced"]),
+        ("acl:w9P2GP9zSYOlUlZ1Nyc9Ig", &["acl-closed"]),
+    ] {
+        let change =
+            answer["changes"].as_array().unwrap().iter().find(|change| change["object"] == object).expect(object);
+        assert_eq!(change["risks"].as_array().unwrap().iter().map(|risk| &risk["code"]).collect::<Vec<_>>(), codes);
+        assert!(text.contains(codes[0]), "{text}");
+    }
+    // The worst that fit. Every layout has the same count.
+    let few = diff(&["--limit", "1"]).out;
+    assert!(few.contains("topic-recreated") && !few.contains("voter-removed"), "{few}");
+    for layout in [&[][..], &["--limit", "1"], &["-v"], &["--stat"]] {
+        assert!(diff(layout).out.contains(&format!("\n{} changes ", answer["total"])), "{layout:?}");
+    }
+    let summary = diff(&["--stat"]).out;
+    let normalize = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+    let rows: Vec<String> = summary.lines().map(normalize).collect();
+    let row = "medium broker-fenced 3".to_owned();
+    assert!(rows.contains(&row), "{summary}");
+    let lines = diff(&["--format", "jsonl"]).out;
+    let danger = |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["risks"][0]["danger"].clone();
+    let mut dangers: Vec<_> = lines.lines().map(danger).collect();
+    assert_eq!(answer["total"], dangers.len());
+    dangers.dedup();
+    assert_eq!(serde_json::json!(dangers), serde_json::json!(["high", "medium", "low", null]));
+}
+
+#[test]
+fn script_for_two_clusters_is_guarded() {
+    let other = samples().join("kafka-4.3.1-dynamic/controller-3001");
+    let (path, other) = (sample(), arg(&other).to_owned());
+    let ids = [&other, &path].map(|path| run_json(&["info", path])["clusters"][0]["id"].take());
+    let ids = ids.each_ref().map(|id| id.as_str().unwrap());
+    let ran = kraftlens(["diff", &other, &path, "--format", "commands"]);
+    assert!(has_facts(&ran.err, &ids), "{}", ran.err);
+    let guard = r#"if [ "${OTHER_CLUSTER:-}" != yes ]"#;
+    let (guard_index, first) = (ran.out.find(guard), ran.out.find("\nkafka-"));
+    assert!(guard_index.is_some() && guard_index < first, "{}", ran.out);
+    let ran = kraftlens(["diff", &path, &path, "--from", "0", "--format", "commands"]);
+    assert!(!ran.err.contains(ids[1]) && !ran.out.contains(guard));
+    assert!(ran.out.contains("before the first data record"));
+}
+
+/// Facts of the 4.4.0 sample, as kafka-dump-log prints its records: `doomed` is created again at 140, partitions are added
+/// to `payments`, `orders` stays.
+#[test]
+fn summary_groups_changes_by_object() {
+    let path = sample();
+    let ran = kraftlens(["diff", &path, "--from", "100", "--to", "158"]);
+    assert_eq!(ran.status, 1, "{}", ran.err);
+    insta::assert_snapshot!("by_object", ran.out);
+}
+
+/// The topic is created and loses its only replica within these seconds.
+#[test]
+fn offline_partition_of_new_topic_is_named() {
+    let ran = kraftlens(["diff", &sample(), "--from", "06:04:51", "--to", "06:04:58"]);
+    let line = ran.out.lines().find(|line| line.contains("__transaction_state-1")).expect(&ran.out);
+    assert!(has_facts(line, &["high", "offline"]), "{line}");
+}
+
+/// KF-20: after a recovery, a later state can have a lower offset.
+#[test]
+fn reverse_order_needs_time_to_agree() {
+    let path = |name| format!("tests/cases/KF-20-a-later-state-with-a-lower-offset/{name}");
+    for (second, is_reversed) in [("friday", false), ("vm-image", true)] {
+        let ran = kraftlens(["diff", &path("thursday"), &path(second)]);
+        assert_eq!((ran.out + &ran.err).contains("Swap"), is_reversed, "{second}");
+    }
+}
+
+#[test]
+fn fail_on_sets_minimum_risk() {
+    // Brokers were fenced, which is medium, and an ACL was removed, which is low.
+    for (only, statuses) in
+        [("topics", [1, 1, 1]), ("brokers", [0, 1, 1]), ("acls", [0, 0, 1]), ("producer-ids", [0, 0, 0])]
+    {
+        let status =
+            |risk| kraftlens(["diff", &sample(), "--from", "100", "--only", only, "--fail-on", risk, "-q"]).status;
+        assert_eq!(["high", "medium", "low"].map(status), statuses, "{only}");
+        assert_eq!(["any", "never"].map(status), [1, 0], "{only}");
+    }
+}
+
+#[test]
+fn truncated_snapshot_is_damage_not_deletion() {
+    let temp = tempfile::tempdir().unwrap();
+    let snapshot = |end: i64| format!("{}/{end:020}-0000000001.checkpoint", sample());
+    let (old, cut) = (snapshot(80), temp.path().join("tuesday.checkpoint"));
+    std::fs::write(&cut, &std::fs::read(snapshot(158)).unwrap()[..3000]).unwrap();
+    for (first, second, side) in [(&*old, arg(&cut), "after"), (arg(&cut), &*old, "before")] {
+        let answer = run_json(&["diff", first, second]);
+        assert_eq!((&answer["damage"][0]["state"], &answer["damage"][0]["code"]), (&side.into(), &"no-footer".into()));
+        assert!(answer["total"] == 0 && answer["differs"].is_null() && answer["withheld"] != 0, "{answer}");
+        assert_ne!(run_json(&["diff", first, second, "--untrusted"])["total"], 0);
+        for more in [&[][..], &["--untrusted"], &["--fail-on", "never"], &["--only", "topic:orders", "-q"]] {
+            assert_eq!(kraftlens([&["diff", first, second], more].concat()).status, 2, "{more:?}");
+        }
+    }
+    let lines = kraftlens(["tree", arg(&cut), "-o", "lines"]);
+    assert_eq!((lines.status, lines.out.as_str()), (2, ""));
+
+    // An intact one may have any name, and still has the time in its header.
+    let renamed = temp.path().join("monday.checkpoint");
+    std::fs::write(&renamed, std::fs::read(&old).unwrap()).unwrap();
+    let answer = run_json(&["diff", &old, arg(&renamed)]);
+    assert!(answer["differs"] == false && answer["after"]["time"].is_string(), "{answer}");
+    assert_eq!(answer["after"]["time"], answer["before"]["time"]);
+}
+
+#[test]
+fn lost_record_is_not_reported_as_change() {
+    use crate::made::{cluster, config, write};
+    let temp = tempfile::tempdir().unwrap();
+    let [intact, damaged] = ["intact", "damaged"].map(|name| temp.path().join(name));
+    let set = |key, value| config(2, "t", key, Some(value));
+    let records =
+        [cluster(), vec![set("flush.ms", "1"), set("retention.ms", "424242"), set("segment.ms", "2")]].concat();
+    write(&intact, &records);
+    write(&damaged, &records);
+    let segment = damaged.join("00000000000000000000.log");
+    let mut bytes = std::fs::read(&segment).unwrap();
+    let position = bytes.windows(6).position(|window| window == b"424242").unwrap();
+    bytes[position] ^= 1;
+    std::fs::write(&segment, bytes).unwrap();
+    let answer = run_json(&["diff", arg(&intact), arg(&damaged)]);
+    assert!(answer["total"] == 0 && answer["withheld"] == 1, "{answer}");
+    // What happened around the lost record is real.
+    let answer = run_json(&["diff", arg(&damaged), "--from", &(cluster().len() - 1).to_string()]);
+    assert!(
+        answer["total"] == 2 && answer["withheld"] == 0 && answer["damage"][0]["code"] == "crc-mismatch",
+        "{answer}"
+    );
+}
+
+#[test]
+fn csv_matches_jsonl_rows() {
+    let path = sample();
+    for args in [
+        &["whatif", &path, "2", "--at", "157"][..],
+        &["growth", &path],
+        &["diff", &path, "--from", "79", "--only", "configs"],
+    ] {
+        let [csv, jsonl] = ["csv", "jsonl"].map(|format| kraftlens([args, &["-o", format]].concat()).out);
+        assert!(!jsonl.is_empty() && csv.lines().count() == jsonl.lines().count() + 1, "{csv}{jsonl}");
+    }
+    let csv = kraftlens(["diff", &path, "--from", "9", "--to", "11", "--only", "configs", "-o", "csv"]).out;
+    assert_eq!(
+        csv.lines().nth(1),
+        Some("added,,,config,config:BROKER:/min.insync.replicas,,,,BROKER,,min.insync.replicas,value,,1")
+    );
+    let csv = kraftlens(["records", &path, "--from", "104", "--to", "104", "-o", "csv"]).out;
+    assert!(csv.lines().nth(1).unwrap().starts_with("104,1,") && csv.contains(",topic:doomed,"), "{csv}");
+}
+
+#[test]
+fn two_clusters_are_compared_by_name() {
+    use crate::made::{D1, D2, T, U, broker, config, feature, partition, topic, write};
+    let build = |topic_id, directory, retention: &str| {
+        let dir = tempfile::tempdir().unwrap();
+        let records = [
+            feature("metadata.version", 25),
+            broker(1, 3, 25, "a", &[]).set("IncarnationId", directory).set("LogDirs", vec![directory]),
+            topic("orders", topic_id),
+            partition(topic_id, 0, &[1]),
+            config(2, "orders", "retention.ms", Some(retention)),
+        ];
+        write(dir.path(), &records);
+        dir
+    };
+    let (one, other, longer) = (build(T, D1, "1000"), build(U, D2, "1000"), build(U, D2, "2000"));
+    let diff = |a: &tempfile::TempDir, b: &tempfile::TempDir, more: &[&str]| {
+        let mut args = vec!["diff", arg(a.path()), arg(b.path()), "--format", "json"];
+        args.extend(more);
+        let ran = kraftlens(&args);
+        let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
+        (ran.status, answer["byName"] == true, answer["total"].as_u64().unwrap())
+    };
+    assert_eq!(diff(&one, &other, &[]), (0, true, 0));
+    assert_eq!(diff(&one, &longer, &[]), (1, true, 1));
+    let (status, by_name, total) = diff(&one, &other, &["--exact"]);
+    assert!(status == 1 && !by_name && total > 0);
+    // Of one cluster everything counts.
+    assert_eq!(diff(&other, &longer, &[]), (1, false, 1));
+}
+
+/// Broker 2 goes down at offset 6 with the only replica of a partition.
+#[test]
+fn last_healthy_state_is_found() {
+    use crate::made::{T, U, broker, config, feature, partition, partition_change, topic, write};
+    let dir = tempfile::tempdir().unwrap();
+    let fence = record("BrokerRegistrationChangeRecord", 0).set("BrokerId", 2).set("BrokerEpoch", 10i64);
+    let mut records = vec![
+        feature("metadata.version", 25),
+        broker(1, 3, 25, "a", &[]),
+        // Its own directory: two brokers with one are an error.
+        broker(2, 3, 25, "a", &[]).set("LogDirs", vec![U]),
+        topic("orders", T),
+        partition(T, 0, &[2]).set("Directories", vec![U]),
+        config(2, "orders", "retention.ms", Some("1000")),
+        fence.set("Fenced", 1i8),
+        partition_change(0).set("Leader", -1).set("Isr", Vec::<i32>::new()),
+    ];
+    records.extend((0..20).map(|n| config(2, "orders", "retention.ms", Some(&n.to_string()))));
+    write(dir.path(), &records);
+    let ran = kraftlens(["diff", arg(dir.path()), "--from", "last-healthy", "--format", "json"]);
+    let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
+    assert_eq!(answer["before"]["offset"], 5);
+    let ran = kraftlens(["history", arg(dir.path()), "--from", "last-healthy", "--format", "jsonl"]);
+    let first: serde_json::Value = serde_json::from_str(ran.out.lines().next().unwrap()).unwrap();
+    assert_eq!((&first["event"], &first["object"]), (&"broker-down".into(), &"broker:2".into()));
+}
+
+/// BR-27: brokers 1002 and 1003 are fenced at 12 and 13, which is no error.
+#[test]
+fn last_healthy_precedes_warnings_too() {
+    let build = |case: &str| {
+        let path = project().join(case);
+        kraftlens(["diff", arg(&path), "--from", "last-healthy", "--format", "json"])
+    };
+    let ran = build("tests/cases/BR-27-brokers-that-are-gone");
+    let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
+    assert_eq!(answer["before"]["offset"], 11);
+}

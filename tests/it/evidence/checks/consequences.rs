@@ -1,0 +1,276 @@
+//! What follows from what: records that cannot apply because of damage before them, what a start does not
+//! come to, and whether the rest would load.
+
+use super::inputs::{MetadataDir, assert_codes, level, topic};
+use super::{Report, describe, report, serious_problems};
+use crate::support::{has_facts, project};
+use kraftlens::internal::base::ids::{Offset, Uuid};
+use kraftlens::internal::base::problem::{Code, Defect, Severity, StartupEffect};
+use kraftlens::internal::record::record;
+
+const ERROR: Severity = Severity::Error;
+const WARNING: Severity = Severity::Warning;
+
+fn partition(topic: u8) -> Vec<u8> {
+    record("PartitionRecord", 0)
+        .set("PartitionId", 0)
+        .set("TopicId", Uuid([topic; 16]))
+        .set("Replicas", vec![1])
+        .set("Isr", vec![1])
+        .set("Leader", 1)
+        .to_bytes()
+        .unwrap()
+}
+
+fn find_problem(report: &Report, code: Code) -> &Defect {
+    let mut all = report.problems.stored().iter();
+    all.find(|f| f.code == code).unwrap_or_else(|| panic!("{code}:\n{}", describe(report)))
+}
+
+/// The topic stands in a batch with a wrong CRC: the batch is named as the cause, and weighs most.
+#[test]
+fn symptoms_of_skipped_batch_point_to_it() {
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    let bad = dir.segment.len();
+    dir.data(1, &[topic("orders", 7)]);
+    let flipped = dir.segment.len() - 3;
+    dir.data(1, &[partition(7)]);
+    dir.data(1, &[partition(9)]);
+    dir.segment[flipped] ^= 1;
+    let report = dir.report();
+    // The last byte of the id was hit, so the first partition finds nothing that was meant for it either.
+    assert_codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic), (WARNING, Code::UnknownTopic)]);
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    dir.data(1, &[topic("orders", 7)]);
+    dir.segment[bad + 73] ^= 1; // in the name
+    dir.data(1, &[partition(7)]);
+    let report = dir.report();
+    assert_codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic)]);
+    let follow = find_problem(&report, Code::UnknownTopic);
+    let (location, why) = follow.because.as_ref().unwrap();
+    assert_eq!(location.position.map(|p| p.0), Some(bad as u64));
+    assert_eq!(location.offset, Some(Offset(2)));
+    assert!(why.contains("TopicRecord"), "{why}");
+    // A start cuts the log at the bad batch, so a controller does not come to the partition.
+    assert_eq!(follow.rest_loads, None);
+    let message = follow.kafka.as_deref().unwrap();
+    assert!(message.contains("never reaches"), "{message}");
+    let effects = report.effects();
+    assert_eq!(effects, [StartupEffect::Truncates]);
+}
+
+#[test]
+fn symptoms_of_gap_or_unknown_record_point_to_it() {
+    // The batch of the topic is missing.
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    let from = dir.segment.len();
+    dir.data(1, &[topic("orders", 7)]);
+    dir.segment.truncate(from);
+    dir.data(1, &[partition(7)]);
+    let report = dir.report();
+    assert_codes(&report, &[(ERROR, Code::OffsetGap), (WARNING, Code::UnknownTopic)]);
+    let (_, why) = find_problem(&report, Code::UnknownTopic).because.as_ref().unwrap();
+    assert!(why.contains("of offset 2"), "{why}");
+
+    // The topic is there in a version that nobody knows.
+    let mut later = topic("orders", 7);
+    later[2] = 9;
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level(), later, partition(7)]);
+    let report = dir.report();
+    assert_codes(&report, &[(WARNING, Code::UnknownRecordVersion), (WARNING, Code::UnknownTopic)]);
+    let (location, _) = find_problem(&report, Code::UnknownTopic).because.as_ref().unwrap();
+    assert_eq!(location.offset, Some(Offset(2)));
+
+    // Another type that is not known explains nothing.
+    let mut dir = MetadataDir::new();
+    let broker = vec![1, 0, 9, 0];
+    dir.data(1, &[level(), broker, partition(7)]);
+    let report = dir.report();
+    assert_codes(&report, &[(WARNING, Code::UnknownRecordVersion), (ERROR, Code::UnknownTopic)]);
+    assert_eq!(find_problem(&report, Code::UnknownTopic).because, None);
+
+    // Damage behind a record does not explain it.
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level(), partition(7)]);
+    dir.data(1, &[topic("orders", 7)]);
+    let end = dir.segment.len() - 3;
+    dir.segment[end] ^= 1;
+    let report = dir.report();
+    assert_codes(&report, &[(ERROR, Code::CrcMismatch), (ERROR, Code::UnknownTopic)]);
+    assert_eq!(find_problem(&report, Code::UnknownTopic).because, None);
+}
+
+/// By the inputs of the cases: without each record, does all after it load?
+#[test]
+fn each_bad_record_reports_whether_rest_loads() {
+    for (case, expected) in [
+        ("BR-16-broker-epoch-mismatch/a-change", &[(9_915_570, true)][..]),
+        ("BR-16-broker-epoch-mismatch/b-fence-unfence", &[(5, false), (6, true)]),
+        ("BR-16-broker-epoch-mismatch/c-never-registered", &[(5, false), (6, false), (7, true)]),
+        // The partition at 164 needs the topic that is refused at 163.
+        ("BR-17-two-histories/one-log", &[(163, false)]),
+        ("BR-21-old-archives/b-preview-2-8", &[(1, false), (2, false), (3, true)]),
+        ("BR-21-old-archives/c-withdrawn-records", &[(2, false), (3, false), (4, false), (5, true)]),
+        ("BR-23-open-and-broken-transactions/d-second-begin", &[(11, true)]),
+        ("BR-23-open-and-broken-transactions/e-end-without-begin", &[(10, true)]),
+        ("BR-23-open-and-broken-transactions/f-abort-and-more-in-one-batch", &[]),
+        ("BR-24-very-large-batches", &[(6, false), (7, false), (8, false), (9, true)]),
+    ] {
+        let path = project().join("tests/cases").join(case).join("__cluster_metadata-0");
+        let report = report(&path);
+        let all = report.problems.stored().iter();
+        let found: Vec<_> = all.filter_map(|f| Some((f.location.offset?.0, f.rest_loads?))).collect();
+        assert_eq!(found, expected, "{case}:\n{}", describe(&report));
+        let step = report
+            .at_start
+            .iter()
+            .find(|s| matches!(s.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsReading));
+        assert_eq!(
+            step.and_then(|s| s.location.offset).map(|o| o.0),
+            expected.first().map(|e| e.0),
+            "{case}: a node stops at the first of them"
+        );
+    }
+}
+
+/// What KafkaRaftLog of 4.4.0 did with logs damaged in these ways, and its Raft reader after it.
+#[test]
+fn damaged_log_predicts_startup_effect() {
+    let made = |damage: &dyn Fn(&mut MetadataDir, usize)| {
+        let mut dir = MetadataDir::new();
+        dir.data(1, &[level()]);
+        let position = dir.segment.len();
+        dir.data(1, &[topic("orders", 7)]);
+        dir.data(1, &[topic("audit", 8)]);
+        damage(&mut dir, position);
+        dir
+    };
+    let patched = |position: usize, bytes: &'static [u8]| {
+        move |dir: &mut MetadataDir, batch: usize| {
+            let location = batch + position;
+            dir.segment[location..location + bytes.len()].copy_from_slice(bytes);
+            let size = &dir.segment[batch + 8..batch + 12];
+            let size = i32::from_be_bytes(size.try_into().unwrap());
+            let end = batch + 12 + usize::try_from(size).unwrap();
+            kraftlens::internal::log::writer::update_crc(&mut dir.segment[batch..end]);
+        }
+    };
+    let rows: [(&str, MetadataDir, &[StartupEffect]); 9] = [
+        ("sound", made(&|_, _| {}), &[]),
+        ("an epoch that falls", made(&patched(12, &[0, 0, 0, 0])), &[]),
+        ("more offsets than records", made(&patched(23, &[0, 0, 0, 5])), &[]),
+        ("fewer records than counted", made(&patched(57, &[0, 0, 0, 2])), &[StartupEffect::FailsReading]),
+        ("more records than counted", made(&patched(57, &[0, 0, 0, 0])), &[StartupEffect::FailsReading]),
+        ("gzip that is none", made(&patched(21, &[0, 1])), &[StartupEffect::FailsReading]),
+        ("codec 7", made(&patched(21, &[0, 7])), &[StartupEffect::FailsReading]),
+        ("a flipped bit", made(&|dir, position| dir.segment[position + 65] ^= 1), &[StartupEffect::Truncates]),
+        (
+            "a cut",
+            made(&|dir, _| {
+                let end = dir.segment.len() - 1;
+                dir.segment.truncate(end);
+            }),
+            &[StartupEffect::Truncates],
+        ),
+    ];
+    for (what, dir, expected) in rows {
+        let report = dir.report();
+        let effects = report.effects();
+        assert_eq!(effects, expected, "{what}: {}", describe(&report));
+        assert_eq!(serious_problems(&report).is_empty(), what == "sound", "{what}: {}", describe(&report));
+    }
+    // Magic 3 has no part in the CRC: recovery keeps the batch, and the reader stops at it.
+    let dir = made(&|dir, position| dir.segment[position + 16] = 3);
+    let effects = dir.report().effects();
+    assert_eq!(effects, [StartupEffect::FailsReading]);
+    // Small files that do not read.
+    for (name, text) in [
+        ("quorum-state", "{\"leaderId\":"),
+        ("leader-epoch-checkpoint", "0\n3\n1 0\n"),
+        ("partition.metadata", "garbage"),
+        ("partition.metadata", "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg"),
+    ] {
+        let dir = made(&|_, _| {});
+        dir.write_file(name, text);
+        let report = dir.report();
+        let effects = report.effects();
+        assert_eq!(effects, [StartupEffect::Refuses], "{name}: {}", describe(&report));
+    }
+}
+
+/// What KafkaRaftLog of 4.4.0 kept of three segments, the first of which is damaged: with the index that
+/// it has on a node, and without, as in many a copy.
+#[test]
+fn truncation_deletes_later_segments() {
+    let mut damaged = MetadataDir::new();
+    damaged.data(1, &[level()]);
+    let position = damaged.segment.len();
+    damaged.data(1, &[topic("orders", 7)]);
+    let intact = damaged.segment.clone();
+    let later = |dir: &mut MetadataDir| {
+        dir.segment.clear();
+        dir.data(1, &[topic("audit", 8)]);
+        dir.data(1, &[topic("payments", 9)]);
+        std::mem::take(&mut dir.segment)
+    };
+    let segment = later(&mut damaged);
+    damaged.write_file("00000000000000000003.log", segment);
+    let lost = |report: &Report| {
+        let [step] = &report.at_start[..] else {
+            panic!("{}", describe(report));
+        };
+        assert_eq!(step.effect, StartupEffect::Truncates);
+        let offsets = step.lost.as_ref().and_then(|lost| lost.offsets);
+        (offsets.map(|(from, to)| (from.0, to.0)), step.description.clone())
+    };
+    let mut flipped = intact.clone();
+    flipped[position + 65] ^= 1;
+    let zeros = [&intact[..], &[0; 40]].concat();
+    for (bytes, gone) in [(intact[..intact.len() - 3].to_vec(), (2, 4)), (flipped, (2, 4)), (zeros, (3, 4))] {
+        damaged.segment = bytes;
+        let (offsets, message) = lost(&damaged.report());
+        assert_eq!(offsets, Some(gone), "{message}");
+        assert!(has_facts(&message, &["deletes", "later"]), "{message}");
+        assert!(has_facts(&message, &["00000000000000000000.index", "as here"]), "{message}");
+    }
+    damaged.write_file("00000000000000000000.index", "");
+    let (_, message) = lost(&damaged.report());
+    assert!(!message.contains("as here"), "{message}");
+}
+
+/// Batches that only a search finds are cut off like others.
+#[test]
+fn truncation_loses_salvageable_batches() {
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    let position = dir.segment.len();
+    dir.data(1, &[topic("orders", 7)]);
+    dir.data(1, &[topic("audit", 8)]);
+    dir.segment[position + 8] = 0x7f; // a length that leads nowhere
+    let report = dir.report();
+    assert_codes(&report, &[(ERROR, Code::NotABatch)]);
+    let lost = report.at_start[0].lost.as_ref().unwrap();
+    // Both topics: the log ends before the damaged batch.
+    assert_eq!(lost.offsets, Some((Offset(2), Offset(3))));
+}
+
+#[test]
+fn recreated_topic_loses_its_partitions() {
+    for (name, rest_loads, topics) in [("orders", Some(true), &["orders"][..]), ("audit", None, &["audit", "orders"])] {
+        let mut dir = MetadataDir::new();
+        dir.data(1, &[level(), topic("orders", 7), partition(7)]);
+        dir.data(1, &[topic(name, 7)]);
+        let report = dir.report();
+        assert_codes(&report, &[(ERROR, Code::DuplicateTopicId)]);
+        let problem = find_problem(&report, Code::DuplicateTopicId);
+        assert_eq!(problem.rest_loads, rest_loads, "{name}");
+        let named =
+            problem.summary.split(|c: char| !c.is_alphabetic()).filter(|word| ["orders", "audit"].contains(word));
+        assert_eq!(named.collect::<Vec<_>>(), topics, "{}", problem.summary);
+        assert!(problem.summary.contains("1 partition "), "{}", problem.summary);
+    }
+}

@@ -1,0 +1,197 @@
+//! Snapshots held against the log that they stand for.
+
+use super::inputs::{MetadataDir, TIME, level, topic};
+use super::{describe, report};
+use crate::assessed::{assess_path, case};
+use crate::support::{has_facts, samples};
+use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
+use kraftlens::internal::base::problem::{Code, Problem, Severity};
+use kraftlens::internal::evidence::checks::check_snapshot;
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::writer::SnapshotWriter;
+use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions};
+use kraftlens::internal::record::record;
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
+
+/// What the diagnosis finds between a directory's newest snapshot and its log.
+fn differences(path: &Path) -> Vec<Problem> {
+    let answer = assess_path(path);
+    let all = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
+    all.filter(|problem| problem.code == Code::SnapshotDiffers).cloned().collect()
+}
+
+/// Snapshots of 3.3.2, 3.9.2, 4.3.1 and 4.4.0 beside the log that their nodes wrote them from.
+#[test]
+fn real_snapshots_match_their_logs() {
+    for (node, unproven) in [
+        ("kafka-3.3.2-static/broker-1/d1", 0),
+        ("kafka-3.3.2-static/controller-3001", 0),
+        ("kafka-3.9.2-static/before-upgrade-controller-3001", 0),
+        ("kafka-3.9.2-static/broker-1/d1", 0),
+        ("kafka-3.9.2-static/controller-3001", 0),
+        ("kafka-3.9.2-static/controller-3002", 0),
+        // The log before the first of its three is gone.
+        ("kafka-4.3.1-dynamic/controller-3001", 1),
+        ("kafka-4.4.0-dynamic/broker-1", 0),
+        ("kafka-4.4.0-dynamic/controller-3001", 0),
+        ("kafka-4.4.0-dynamic/controller-3002", 0),
+        ("kafka-4.4.0-dynamic/controller-3003", 0),
+    ] {
+        let log = Log::open(&samples().join(node), &LogOptions::default()).unwrap();
+        // Every snapshot of the directory but those that `format` wrote.
+        let ends =
+            log.snapshot_paths().filter_map(|path| path.file_name()?.to_str()?.get(..20)?.parse().ok().map(Offset));
+        let ends: Vec<_> = ends.filter(|end| end.0 > 0).collect();
+        let mut compared = 0;
+        for end in &ends {
+            let open = |base| Arc::new(log.reopen(Some(end.plus(-1)), base).unwrap());
+            let (earliest, newest) = (open(BaseSnapshot::Earliest), open(BaseSnapshot::Newest));
+            assert_eq!(newest.apply_from(), *end, "{node}");
+            compared += usize::from(earliest.apply_from() < *end);
+            let problems = check_snapshot(&State::read(earliest), &State::read(newest));
+            assert!(problems.is_empty(), "{node}: {problems:?}");
+        }
+        assert!(compared > 0 && compared + unproven == ends.len(), "{node}: {compared} of {ends:?}");
+    }
+}
+
+#[test]
+fn controllers_missing_from_snapshot_are_named() {
+    // A snapshot of level 14 cannot hold them.
+    for (dir, severity) in [("level-16", Severity::Warning), ("level-14", Severity::Info)] {
+        let path = case("BR-29-checkpoint-lost-controllers").join(dir);
+        let found = differences(&path);
+        assert_eq!(found.len(), 3, "{dir}: {found:?}");
+        for (controller, found) in (1..=3).zip(found) {
+            assert!(has_facts(&found.summary, &["controller", &controller.to_string()]), "{}", found.summary);
+            assert_eq!(found.severity, severity);
+            let (location, _) = found.conflict.as_ref().unwrap();
+            assert_eq!(location.offset.unwrap().0, 4 + controller);
+        }
+        // Nothing says that the log is damaged.
+        assert!(report(&path).is_sound());
+    }
+}
+
+fn feature(name: &str, level: i16) -> Vec<u8> {
+    let record = record("FeatureLevelRecord", 0);
+    let record = record.set("Name", name).set("FeatureLevel", level);
+    record.to_bytes().unwrap()
+}
+
+fn config(key: &str, value: &str) -> Vec<u8> {
+    record("ConfigRecord", 0)
+        .set("ResourceType", 2i8)
+        .set("ResourceName", "orders")
+        .set("Name", key)
+        .set("Value", value)
+        .to_bytes()
+        .unwrap()
+}
+
+fn partition(isr: Vec<i32>, elr: Option<Vec<i32>>) -> Vec<u8> {
+    let record = record("PartitionRecord", 2)
+        .set("PartitionId", 0)
+        .set("TopicId", Uuid([7; 16]))
+        .set("Replicas", vec![1, 2])
+        .set("Isr", isr)
+        .set("Leader", 1)
+        .set("Directories", vec![Uuid([8; 16]), Uuid([9; 16])]);
+    let record = match elr {
+        Some(elr) => record.set("EligibleLeaderReplicas", elr),
+        None => record,
+    };
+    record.to_bytes().unwrap()
+}
+
+/// A log of these values after its level, and a snapshot of those.
+fn dir(log: &[Vec<u8>], snapshot: &[Vec<u8>]) -> MetadataDir {
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    dir.data(1, log);
+    let end = 2 + log.len();
+    dir.data(1, &[topic("late", 99)]);
+    let mut writer = SnapshotWriter::new(Epoch(1), TIME, TIME, &[]);
+    writer.push(&level());
+    for value in snapshot {
+        writer.push(value);
+    }
+    dir.write_file(&format!("{end:020}-0000000001.checkpoint"), writer.finish());
+    let all = dir.report();
+    assert!(all.is_sound(), "{}", describe(&all));
+    dir
+}
+
+/// What differs, and whether that has a cause: `PartitionRegistration.toRecord` leaves ELR out while the
+/// feature is off, and Kafka since 4.2 keeps no config keys that it does not know.
+#[test]
+fn expected_snapshot_omissions_are_only_info() {
+    let orders = || topic("orders", 7);
+    let with_elr = || partition(vec![1], Some(vec![2]));
+    let without = || partition(vec![1], None);
+    let elr_on = || feature("eligible.leader.replicas.version", 1);
+    let object = "orders-0";
+    for (log, snapshot, expected) in [
+        (vec![orders(), with_elr()], vec![orders(), with_elr()], None),
+        (vec![orders(), with_elr()], vec![orders(), without()], Some((Severity::Info, object, "elr 2", "elr none"))),
+        (
+            vec![elr_on(), orders(), with_elr()],
+            vec![elr_on(), orders(), without()],
+            Some((Severity::Error, object, "elr 2", "elr none")),
+        ),
+        // The other way round nothing explains it.
+        (
+            vec![orders(), without()],
+            vec![orders(), partition(vec![1, 2], None)],
+            Some((Severity::Error, object, "isr 1", "isr 1, 2")),
+        ),
+        (
+            vec![orders(), config("message.format.version", "3.0-IV1")],
+            vec![orders()],
+            Some((Severity::Info, "message.format.version", "", "")),
+        ),
+        (
+            vec![orders(), config("retention.ms", "1000")],
+            vec![orders()],
+            Some((Severity::Error, "retention.ms", "", "")),
+        ),
+        (
+            vec![orders(), config("retention.ms", "1000")],
+            vec![orders(), config("retention.ms", "2000")],
+            Some((Severity::Error, "retention.ms", "1000", "2000")),
+        ),
+    ] {
+        let dir = dir(&log, &snapshot);
+        let all = differences(&dir.path());
+        let message = format!("{all:?}");
+        assert_eq!(all.len(), usize::from(expected.is_some()), "{message}");
+        let (Some((severity, object, before, after)), Some(found)) = (expected, all.first()) else { continue };
+        assert_eq!(found.severity, severity, "{message}");
+        assert!(found.summary.contains(object), "{message}");
+        let contains_text = |text: &Option<String>, part: &str| {
+            assert!(text.as_deref().unwrap_or_default().contains(part), "{message}");
+        };
+        contains_text(&found.expected, before);
+        contains_text(&found.found, after);
+    }
+}
+
+#[test]
+fn incomparable_snapshot_reports_no_difference() {
+    let log = [topic("orders", 7)];
+    // The snapshot by itself, and beyond the end of its log.
+    let intact = dir(&log, &log);
+    let name = format!("{:020}-0000000001.checkpoint", 3);
+    let file = intact.path().join(&name);
+    assert_eq!(differences(&file), []);
+    fs::rename(&file, intact.path().join(name.replace('3', "9"))).unwrap();
+    assert_eq!(differences(&intact.path()), []);
+    // A damaged log may lack what the snapshot has.
+    let damaged = dir(&log, &log);
+    let mut bytes = damaged.segment.clone();
+    bytes[damaged.segment.len() - 150] ^= 1;
+    fs::write(damaged.path().join("00000000000000000000.log"), bytes).unwrap();
+    assert_eq!(differences(&damaged.path()), []);
+}

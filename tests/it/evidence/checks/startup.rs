@@ -1,0 +1,271 @@
+//! Directories of three segments and two snapshots, damaged in many ways. What is expected is what a controller of
+//! 4.4.0 did with each: whether it came up, and where its log went on.
+
+use super::inputs::{TIME, leader_change, level, topic};
+use super::{Report, describe, report};
+use kraftlens::internal::base::ids::{Epoch, Offset};
+use kraftlens::internal::base::problem::{Code, StartupEffect};
+use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, control_key, segment_name};
+use kraftlens::internal::log::{Log, LogOptions, Trust};
+use std::fs;
+use std::path::PathBuf;
+
+/// The log: a leader and a level, three topics in two batches, and one topic in the last segment.
+const SEGMENTS: [&str; 3] = ["00000000000000000000.log", "00000000000000000002.log", "00000000000000000005.log"];
+const OLDER: &str = "00000000000000000002-0000000001.checkpoint";
+const NEWEST: &str = "00000000000000000005-0000000001.checkpoint";
+
+struct Node(tempfile::TempDir);
+
+fn batch(base: i64, epoch: i32, values: &[Vec<u8>]) -> Vec<u8> {
+    let writer = BatchWriter::new(Offset(base), Epoch(epoch), TIME);
+    let mut bytes = Vec::new();
+    let all = values.iter();
+    all.fold(writer, |b, value| b.record(None, Some(value))).write(&mut bytes);
+    bytes
+}
+
+fn snapshot(values: &[Vec<u8>]) -> Vec<u8> {
+    let mut writer = SnapshotWriter::new(Epoch(1), TIME, TIME, &[]);
+    values.iter().for_each(|value| writer.push(value));
+    writer.finish()
+}
+
+impl Node {
+    fn new() -> Self {
+        let node = Self(tempfile::tempdir().unwrap());
+        fs::create_dir(node.path("")).unwrap();
+        let mut first = Vec::new();
+        BatchWriter::new(Offset(0), Epoch(1), TIME)
+            .control()
+            .record(Some(&control_key(2)), Some(&leader_change(1)))
+            .write(&mut first);
+        first.extend(batch(1, 1, &[level()]));
+        let mut second = batch(2, 1, &[topic("a", 1), topic("b", 2)]);
+        second.extend(batch(4, 1, &[topic("c", 3)]));
+        let third = batch(5, 1, &[topic("d", 4)]);
+        for (name, bytes) in SEGMENTS.iter().zip([first, second, third]) {
+            node.write(name, bytes);
+        }
+        node.write(OLDER, snapshot(&[level()]));
+        let all = [level(), topic("a", 1), topic("b", 2), topic("c", 3)];
+        node.write(NEWEST, snapshot(&all));
+        node
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join("__cluster_metadata-0").join(name)
+    }
+
+    fn write(&self, name: &str, bytes: impl AsRef<[u8]>) {
+        fs::write(self.path(name), bytes).unwrap();
+    }
+
+    fn edit(&self, name: &str, edit: impl FnOnce(&mut Vec<u8>)) {
+        let mut bytes = fs::read(self.path(name)).unwrap();
+        edit(&mut bytes);
+        self.write(name, bytes);
+    }
+
+    fn rename(&self, from: &str, to: &str) {
+        fs::rename(self.path(from), self.path(to)).unwrap();
+    }
+
+    /// The offset at which the log goes on after a start.
+    fn log_end(&self) -> i64 {
+        let options = LogOptions { trust: Trust::AsKafka, ..LogOptions::default() };
+        let log = Log::open(&self.path(""), &options).unwrap();
+        log.end().unwrap().0
+    }
+}
+
+/// How long the batch is that begins a file, or follows that many bytes.
+fn length(bytes: &[u8], position: usize) -> usize {
+    let size = &bytes[position + 8..position + 12];
+    12 + usize::try_from(i32::from_be_bytes(size.try_into().unwrap())).unwrap()
+}
+
+#[track_caller]
+fn expect(damage: impl FnOnce(&Node), expected: &[StartupEffect], log_end: i64) -> Report {
+    let node = Node::new();
+    damage(&node);
+    let report = report(&node.path(""));
+    assert_eq!(report.effects(), expected, "{}", describe(&report));
+    assert_eq!(node.log_end(), log_end, "{}", describe(&report));
+    report
+}
+
+#[test]
+fn intact_dir_starts() {
+    let report = expect(|_| {}, &[], 6);
+    assert!(report.problems.is_empty(), "{}", describe(&report));
+}
+
+/// "Unknown metadata version for FeaturesImage": the newest snapshot is loaded although the log would do.
+#[test]
+fn snapshot_without_first_data_batch_stops_node() {
+    for keep in [0, 30] {
+        let cut = |node: &Node| {
+            node.edit(NEWEST, |bytes| {
+                let header = length(bytes, 0);
+                bytes.truncate(header + keep);
+            });
+        };
+        expect(cut, &[StartupEffect::FailsLoading], 6);
+    }
+    // Without its footer alone it has all of the state.
+    let cut = |node: &Node| {
+        node.edit(NEWEST, |bytes| {
+            let header = length(bytes, 0);
+            bytes.truncate(header + length(bytes, header));
+        });
+    };
+    expect(cut, &[StartupEffect::LoadsPartialSnapshot], 6);
+}
+
+/// Fewer bytes than the offset and the size of a batch, or than a batch announces, are the end of a snapshot.
+#[test]
+fn short_tail_after_snapshot_is_ignored() {
+    for (tail, expected) in [
+        (vec![0; 11], &[][..]),
+        (vec![0; 12], &[StartupEffect::FailsLoading]),
+        (vec![1; 17], &[]),
+        // A magic that is none.
+        (vec![3; 17], &[StartupEffect::FailsLoading]),
+        (vec![0xff; 17], &[StartupEffect::FailsLoading]),
+    ] {
+        expect(|node| node.edit(NEWEST, |bytes| bytes.extend(&tail)), expected, 6);
+    }
+}
+
+#[test]
+fn only_newest_snapshot_stops_node() {
+    let twice = |name: &'static str| {
+        move |node: &Node| {
+            let all = [level(), topic("a", 1), topic("b", 2), topic("c", 3), topic("a", 1)];
+            node.write(name, snapshot(&all));
+        }
+    };
+    expect(twice(OLDER), &[], 6);
+    expect(twice(NEWEST), &[StartupEffect::FailsAtRecord], 6);
+}
+
+/// "First control record is not a snapshot header".
+#[test]
+fn segment_named_as_snapshot_is_rejected() {
+    let damage = |node: &Node| {
+        fs::copy(node.path(SEGMENTS[0]), node.path(NEWEST)).unwrap();
+    };
+    expect(damage, &[StartupEffect::FailsLoading], 6);
+}
+
+#[test]
+fn invalid_segment_ends_log() {
+    let report =
+        expect(|node| node.write(SEGMENTS[1], "1\n0\n1 0\n"), &[StartupEffect::Truncates, StartupEffect::DropsLog], 5);
+    // The snapshot has what was before.
+    let lost = report.at_start[0].lost.as_ref().unwrap();
+    assert_eq!(lost.offsets, Some((Offset(5), Offset(5))));
+}
+
+/// Offsets of batches are not under their CRC. Kafka reads the log from the segment on that the snapshot leads to.
+#[test]
+fn misnumbered_batch_before_snapshot_is_not_read() {
+    let damage = |node: &Node| {
+        node.edit(SEGMENTS[1], |bytes| {
+            bytes[..8].copy_from_slice(&70i64.to_be_bytes());
+        });
+    };
+    let report = expect(damage, &[], 6);
+    let mut all = report.problems.stored().iter();
+    assert!(all.any(|f| f.code == Code::MisnumberedBatch));
+}
+
+/// `KRaftControlRecordStateMachine` asked for offset 4 for ever.
+#[test]
+fn segment_with_lower_last_offset_is_read_in_loop() {
+    let damage = |node: &Node| {
+        fs::remove_file(node.path(OLDER)).unwrap();
+        fs::remove_file(node.path(NEWEST)).unwrap();
+        node.edit(SEGMENTS[1], |bytes| {
+            let first = length(bytes, 0);
+            bytes.rotate_left(first);
+        });
+    };
+    expect(damage, &[StartupEffect::FailsReading], 6);
+}
+
+/// "Can't create a new in-memory snapshot at epoch 8 because there is already a snapshot with epoch 40".
+#[test]
+fn snapshot_ahead_of_newer_epoch_prevents_leading() {
+    let damage = |node: &Node| {
+        node.rename(NEWEST, "00000000000000000040-0000000001.checkpoint");
+        node.write(SEGMENTS[2], batch(5, 2, &[topic("d", 4)]));
+    };
+    let report = expect(damage, &[StartupEffect::FailsAfterLoading], 40);
+    let message = describe(&report);
+    assert!(!message.contains("by its name"), "{message}");
+}
+
+/// "Unknown metadata version for FeaturesImage".
+#[test]
+fn log_without_beginning_stops_node() {
+    let damage = |node: &Node| {
+        fs::remove_file(node.path(OLDER)).unwrap();
+        fs::remove_file(node.path(NEWEST)).unwrap();
+        node.write(SEGMENTS[0], "");
+    };
+    expect(damage, &[StartupEffect::FailsAtRecord], 6);
+}
+
+/// Epochs of batches are not under their CRC. The log kept its latest one, and was not dropped.
+#[test]
+fn batch_with_earlier_epoch_keeps_log() {
+    let damage = |node: &Node| node.write(SEGMENTS[2], batch(5, 0, &[topic("d", 4)]));
+    expect(damage, &[], 6);
+}
+
+/// The index of a segment takes the last offsets of batches.
+#[test]
+fn segment_name_may_be_any_offset_of_first_batch() {
+    for (to, expected) in [(3, &[][..]), (4, &[StartupEffect::Refuses])] {
+        expect(|node| node.rename(SEGMENTS[1], &segment_name(Offset(to))), expected, 6);
+    }
+}
+
+/// The swap file was there instead of the segment afterwards, unless one was being cleaned before it.
+#[test]
+fn swap_segment_replaces_others() {
+    let swap = |node: &Node| node.write("00000000000000000002.log.swap", batch(2, 1, &[topic("e", 5)]));
+    expect(swap, &[StartupEffect::SwapsSegment], 6);
+    let cleaned = |node: &Node| {
+        swap(node);
+        node.write("00000000000000000002.log.cleaned", "");
+    };
+    expect(cleaned, &[], 6);
+}
+
+/// "No readable meta.properties files found". Copies often lack it, so other files have to tell of a whole log dir.
+#[test]
+fn log_dir_without_meta_properties_does_not_start() {
+    let beside = |node: &Node, name: &str| fs::write(node.0.path().join(name), "").unwrap();
+    expect(|node| beside(node, ".lock"), &[StartupEffect::Refuses], 6);
+    let both = |node: &Node| {
+        beside(node, ".lock");
+        let identity = "version=1\nnode.id=1\ncluster.id=c\n";
+        fs::write(node.0.path().join("meta.properties"), identity).unwrap();
+    };
+    expect(both, &[], 6);
+}
+
+#[test]
+fn truncated_bad_record_does_not_stop_node() {
+    for is_cut_off in [true, false] {
+        let node = Node::new();
+        node.edit(SEGMENTS[2], |bytes| {
+            *bytes.last_mut().unwrap() ^= u8::from(is_cut_off);
+            bytes.extend(batch(6, 1, &[vec![1, 99, 0, 0]]));
+        });
+        assert_eq!(report(&node.path("")).effects().contains(&StartupEffect::FailsReading), !is_cut_off);
+    }
+}

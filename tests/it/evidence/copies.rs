@@ -1,0 +1,596 @@
+//! Copies of one log: the samples that real nodes left, the split quorum of the cases, and logs built to
+//! part in one way each.
+
+use crate::assessed::{alarms, assess_all, assess_changed, assess_paths, case, codes, describe, edits, evidence, find};
+use crate::assessed::{ids, starts};
+use crate::support::{has_facts, project, samples, walk};
+use kraftlens::internal::base::ids::{Epoch, NodeId, Offset, Timestamp};
+use kraftlens::internal::base::problem::Severity;
+use kraftlens::internal::diagnosis::DiagnoseOptions;
+use kraftlens::internal::evidence::{Cluster, CommitProof, Evidence, ForkKind, Relation, compare_snapshots, overlap};
+use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, control_key, segment_name, snapshot_name};
+use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety};
+use kraftlens::internal::predict::Election;
+use std::path::{Path, PathBuf};
+
+fn paths_below(root: &Path, dirs: &[&str]) -> Vec<PathBuf> {
+    dirs.iter().map(|dir| root.join(dir)).collect()
+}
+
+fn collect_case(name: &str, dirs: &[&str]) -> Evidence {
+    evidence(&paths_below(&case(name), dirs), &[])
+}
+
+#[track_caller]
+fn assess_case(name: &str, dirs: &[&str]) -> Assessment {
+    assess_paths(&paths_below(&case(name), dirs))
+}
+
+/// The answer for nodes that were built here. They are so small that their files may go afterwards.
+#[track_caller]
+fn assess(nodes: impl IntoIterator<Item = NodeBuilder>) -> Assessment {
+    let nodes: Vec<NodeBuilder> = nodes.into_iter().collect();
+    assess_paths(&nodes.iter().map(NodeBuilder::write).collect::<Vec<_>>())
+}
+
+fn forks(cluster: &Cluster) -> Vec<ForkKind> {
+    cluster.forks.iter().map(|fork| fork.kind).collect()
+}
+
+/// The node ids of each history, the newest log first.
+fn histories(cluster: &Cluster) -> Vec<Vec<i32>> {
+    cluster.histories.iter().map(|history| ids(cluster, &history.nodes)).collect()
+}
+
+/// The node id of the copy to keep.
+fn best(cluster: &Cluster) -> i32 {
+    ids(cluster, &[cluster.best])[0]
+}
+
+/// Below which offset the newest history is committed, and why.
+fn committed(cluster: &Cluster) -> (i64, Option<CommitProof>) {
+    (cluster.histories[0].committed_below.0, cluster.histories[0].commit_proof)
+}
+
+/// The last offset and epoch that each other log of the newest history shares with the newest one.
+fn last_common(cluster: &Cluster) -> Vec<(i64, i32)> {
+    let logs: Vec<_> = cluster.histories[0].nodes.iter().map(|&node| &cluster.nodes[node].log).collect();
+    let last = logs[1..].iter().map(|log| overlap(logs[0], log).last_common.unwrap());
+    last.map(|(offset, epoch)| (offset.0, epoch.0)).collect()
+}
+
+/// The first and last offset that a careless start could lose.
+fn offsets_at_risk(answer: &Assessment) -> Option<(i64, i64)> {
+    let (first, last) = find(answer, "records-at-risk")?.lost.as_ref()?.offsets?;
+    Some((first.0, last.0))
+}
+
+/// The voters whose files the plan asks for before it starts a node.
+fn requested_voters(answer: &Assessment) -> Option<Vec<i32>> {
+    let mut steps = answer.plan.steps.iter().take_while(|step| !matches!(step.action, Action::Start { .. }));
+    steps.find_map(|step| match &step.action {
+        Action::Inspect { voters } => Some(voters.iter().map(|id| id.0).collect()),
+        _ => None,
+    })
+}
+
+/// A node's directory in the making: a log of batches, meta.properties, snapshots.
+struct NodeBuilder {
+    dir: tempfile::TempDir,
+    log: Vec<u8>,
+    next: Offset,
+}
+
+impl NodeBuilder {
+    fn new(id: i32) -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        let text = format!("version=1\nnode.id={id}\ncluster.id=oOvQ5XjpT86iArlF57tUuw\n");
+        std::fs::write(dir.path().join("meta.properties"), text).unwrap();
+        std::fs::create_dir(dir.path().join("__cluster_metadata-0")).unwrap();
+        Self { dir, log: Vec::new(), next: Offset(0) }
+    }
+
+    fn batch(&self, epoch: i32) -> BatchWriter {
+        BatchWriter::new(self.next, Epoch(epoch), Timestamp(1_767_225_600_000 + self.next.0))
+    }
+
+    fn add(&mut self, batch: &BatchWriter) {
+        batch.write(&mut self.log);
+        self.next = batch.next_offset();
+    }
+
+    /// A LeaderChange, by hand: version, leader, voters, granting voters, no tags.
+    fn leader(mut self, epoch: i32, leader: i32, voters: &[i32], granting: &[i32]) -> Self {
+        let mut value = vec![0, 0];
+        value.extend(leader.to_be_bytes());
+        for nodes in [voters, granting] {
+            value.push(u8::try_from(nodes.len()).unwrap() + 1);
+            for node in nodes {
+                value.extend(node.to_be_bytes());
+                value.push(0);
+            }
+        }
+        value.push(0);
+        let batch = self.batch(epoch).control();
+        let batch = batch.record(Some(&control_key(2)), Some(&value));
+        self.add(&batch);
+        self
+    }
+
+    /// So many batches of one NoOpRecord: frame version 1, apiKey 20, version 0, no tags.
+    fn noops(mut self, epoch: i32, count: usize) -> Self {
+        for _ in 0..count {
+            let batch = self.batch(epoch).record(None, Some(&[1, 20, 0, 0]));
+            self.add(&batch);
+        }
+        self
+    }
+
+    /// A FeatureLevelRecord of metadata.version, which makes a record unlike a NoOp.
+    fn level(mut self, epoch: i32, level: u8) -> Self {
+        let mut value = vec![1, 12, 0, 17];
+        value.extend(b"metadata.version");
+        value.extend([0, level, 0]);
+        let batch = self.batch(epoch).record(None, Some(&value));
+        self.add(&batch);
+        self
+    }
+
+    fn snapshot(self, end: i64, epoch: i32) -> Self {
+        let time = Timestamp(1_767_225_600_000);
+        let writer = SnapshotWriter::new(Epoch(epoch), time, time, &[]);
+        let path = self.dir.path().join("__cluster_metadata-0");
+        let name = snapshot_name(Offset(end), Epoch(epoch));
+        std::fs::write(path.join(name), writer.finish()).unwrap();
+        self
+    }
+
+    /// Flips a bit this many bytes before the end of the log.
+    fn damaged(mut self, from_end: usize) -> Self {
+        let position = self.log.len() - from_end;
+        self.log[position] ^= 1;
+        self
+    }
+
+    /// Writes the log, and returns the log directory.
+    fn write(&self) -> PathBuf {
+        let path = self.dir.path().join("__cluster_metadata-0");
+        std::fs::write(path.join(segment_name(Offset(0))), &self.log).unwrap();
+        self.dir.path().to_owned()
+    }
+}
+
+const VOTERS: [i32; 3] = [1, 2, 3];
+const FIVE_VOTERS: [i32; 5] = [1, 2, 3, 4, 5];
+const STOPPED_IN_TURN: &str = "RF-11-last-election-on-one-node/stopped-in-turn";
+const EMPTY_AND_LAGGING: &str = "NB-12-an-empty-disk-beside-a-lagging-one";
+const NODES: [&str; 3] = ["n1", "n2", "n3"];
+const CONTROLLERS: [&str; 3] = ["controller-1", "controller-2", "controller-3"];
+
+/// Offsets 0 to 3 of epoch 1, which node 1 leads with the vote of node 2.
+fn shared(id: i32) -> NodeBuilder {
+    NodeBuilder::new(id).leader(1, 1, &VOTERS, &[1, 2]).noops(1, 3)
+}
+
+/// Only the election of node 1, at offset 0.
+fn short(id: i32, voters: &[i32]) -> NodeBuilder {
+    NodeBuilder::new(id).leader(1, 1, voters, voters)
+}
+
+/// The same, and a change at offset 1.
+fn long(id: i32, voters: &[i32]) -> NodeBuilder {
+    short(id, voters).level(1, 21)
+}
+
+// Kafka's records of the four logs end at 232, 235, 233 and 186; the voters record of the newest says
+// that 3001 and 3002 are the voters.
+#[test]
+fn dynamic_sample_is_one_history_with_tails() {
+    let cluster = assess_paths(&[samples().join("kafka-4.4.0-dynamic")]).cluster;
+    assert_eq!(histories(&cluster), [[3001, 3002, 1, 3003]]);
+    assert_eq!(last_common(&cluster), [(233, 1), (232, 1), (186, 1)]);
+    assert_eq!((committed(&cluster), best(&cluster)), ((234, Some(CommitProof::Majority)), 3001));
+}
+
+// Kafka's records end at 164 (before the upgrade), 278, 279 and 278; the last epochs are 1, 2, 3 and 2.
+#[test]
+fn static_sample_is_one_history_with_duplicate_disk() {
+    let cluster = assess_paths(&[samples().join("kafka-3.9.2-static")]).cluster;
+    assert_eq!(histories(&cluster), [[3001, 1, 3002, 3001]]);
+    assert_eq!(last_common(&cluster), [(278, 2), (278, 2), (164, 1)]);
+    assert!(!cluster.current_nodes().contains(&cluster.histories[0].nodes[3]));
+    // 279 is the only record of epoch 3, and one of two voters has it; both have all before it.
+    assert_eq!(committed(&cluster).0, 279);
+}
+
+#[test]
+fn disjoint_votes_prove_split_brain() {
+    let answer = assess_case("BR-17-two-histories", &CONTROLLERS[..2]);
+    let [fork] = answer.cluster.forks.as_slice() else { panic!("{}", describe(&answer)) };
+    assert_eq!((fork.kind, codes(&answer)[0]), (ForkKind::SplitBrain, "split-brain"));
+    assert_eq!(ids(&answer.cluster, &fork.nodes), [2, 1]);
+    assert_eq!((fork.last_common, fork.offset), (Some(Offset(39)), Offset(40)));
+    // The leader, its epoch, and its only vote.
+    assert!(has_facts(&fork.reasons[0], &["leader 2", "epoch 4", "only from 2"]), "{:?}", fork.reasons);
+}
+
+#[test]
+fn uncommitted_tail_is_no_split_brain() {
+    let new = |id, count| shared(id).leader(2, 2, &VOTERS, &[2, 3]).noops(2, count);
+    let answer = assess([shared(1).level(1, 20).noops(1, 1), new(2, 5), new(3, 4)]);
+    let cluster = &answer.cluster;
+    assert_eq!((forks(cluster), cluster.forks[0].last_common), (vec![ForkKind::UncommittedTail], Some(Offset(3))));
+    assert_eq!((histories(cluster), best(cluster)), (vec![vec![2, 3], vec![1]], 2));
+    // Offsets 0 to 8 are on 2 and 3, which are two of three voters.
+    assert_eq!(committed(cluster).0, 9);
+    assert!(answer.plan.safety == Safety::Safe && edits(&answer).is_empty(), "{}", describe(&answer));
+}
+
+#[test]
+fn different_records_in_one_epoch_are_split_brain() {
+    assert_eq!(forks(&assess([shared(1).level(1, 20), shared(2).level(1, 21)]).cluster), [ForkKind::SplitBrain]);
+}
+
+// Three controllers of 4.4.0 were started on such copies: the furthest cut its log to the length of the others, and
+// kept the records that they do not have.
+#[test]
+fn majority_history_wins_within_one_epoch() {
+    let answer = assess([shared(1).level(1, 20).noops(1, 5), shared(2).level(1, 21), shared(3).level(1, 21)]);
+    assert_eq!(best(&answer.cluster), 2);
+    assert!(matches!(edits(&answer)[..], [(1, FileEdit::MoveAway { .. })]), "{}", describe(&answer));
+}
+
+#[test]
+fn snapshot_after_fork_proves_commit() {
+    let old = || shared(1).level(1, 20).noops(1, 2);
+    let new = || shared(2).leader(2, 2, &VOTERS, &[2, 3]).noops(2, 5);
+    for (nodes, kind) in [
+        // The records before the fork are in it, and no more.
+        ([old().snapshot(4, 1), new()], ForkKind::UncommittedTail),
+        ([old().snapshot(6, 1), new()], ForkKind::SplitBrain),
+        ([old(), new().snapshot(7, 2)], ForkKind::UncommittedTail),
+    ] {
+        assert_eq!(forks(&assess(nodes).cluster), [kind]);
+    }
+}
+
+// Kafka never compares them.
+#[test]
+fn snapshots_with_same_id_must_match() {
+    let node = |id, level: u8, epoch| {
+        let node = NodeBuilder::new(id).leader(1, 1, &[1, 2], &[1, 2]).noops(1, 5);
+        let time = Timestamp(1_767_225_600_000);
+        let mut writer = SnapshotWriter::new(Epoch(epoch), time, time, &[]);
+        writer.push(&[&[1, 12, 0, 17][..], b"metadata.version", &[0, level, 0]].concat());
+        let path = node.dir.path().join("__cluster_metadata-0").join(snapshot_name(Offset(4), Epoch(epoch)));
+        std::fs::write(path, writer.finish()).unwrap();
+        node
+    };
+    let differing = |one: NodeBuilder, other: NodeBuilder| {
+        let answer = assess_paths(&[one.write(), other.write()]);
+        let found = compare_snapshots(&answer.cluster);
+        assert_eq!(find(&answer, "snapshots-disagree").is_some(), !found.is_empty());
+        found.into_iter().map(|found| (found.objects, found.paths)).collect::<Vec<_>>()
+    };
+    assert_eq!(differing(node(1, 20, 1), node(2, 21, 1)), [(1, vec!["/image/features/metadataVersion".to_owned()])]);
+    assert_eq!(differing(node(1, 20, 1), node(2, 20, 1)), []);
+    // Another epoch is another id.
+    assert_eq!(differing(node(1, 20, 1), node(2, 21, 0)), []);
+}
+
+#[test]
+fn damage_is_no_fork() {
+    let node = |id| NodeBuilder::new(id).leader(1, 1, &[1], &[1]).noops(1, 6);
+    // In the third batch from the end.
+    let cluster = assess([node(1).damaged(160), node(2)]).cluster;
+    assert_eq!((cluster.histories.len(), best(&cluster)), (1, 2));
+    assert_eq!(overlap(&cluster.nodes[0].log, &cluster.nodes[1].log).common_records, 6);
+}
+
+#[test]
+fn copy_ending_before_fork_joins_newest_history() {
+    let cluster = assess([shared(3), shared(1).level(1, 20), shared(2).leader(2, 2, &VOTERS, &[2, 3])]).cluster;
+    assert_eq!(histories(&cluster), [vec![2, 3], vec![1]]);
+    // Node 1 holds offsets 0 to 3 of the furthest history too: all three voters do.
+    assert_eq!(committed(&cluster).0, 4);
+}
+
+#[test]
+fn copies_of_two_clusters_are_separated() {
+    let nodes = [4, 1].map(|id| NodeBuilder::new(id).leader(1, id, &[id], &[id]).noops(1, 3));
+    let identity = "version=1\nnode.id=1\ncluster.id=kWFjDzksQ8Ww1lUMWb1n0A\n";
+    std::fs::write(nodes[1].dir.path().join("meta.properties"), identity).unwrap();
+    let found = evidence(&nodes.each_ref().map(NodeBuilder::write), &[]);
+    let ids: Vec<_> = found.clusters.iter().map(Cluster::id).collect();
+    assert_eq!(ids, [Some("kWFjDzksQ8Ww1lUMWb1n0A"), Some("oOvQ5XjpT86iArlF57tUuw")]);
+}
+
+#[test]
+fn single_voter_needs_no_other() {
+    let node = |count| NodeBuilder::new(1).leader(1, 1, &[1], &[1]).noops(1, count);
+    assert_eq!(committed(&assess([node(4), node(2)]).cluster), (5, Some(CommitProof::Majority)));
+}
+
+// KAFKA-14205: node 1 has a new disk; with node 2 it could elect a leader that lacks what 1 and 3 had.
+#[test]
+fn empty_voter_must_not_start_first() {
+    let answer = assess([NodeBuilder::new(1), short(2, &VOTERS), long(3, &VOTERS)]);
+    assert_eq!((offsets_at_risk(&answer), starts(&answer)), (Some((1, 1)), vec![vec![2, 3], vec![1]]));
+    // The other one goes as far.
+    assert_eq!(offsets_at_risk(&assess([NodeBuilder::new(1), long(2, &VOTERS), long(3, &VOTERS)])), None);
+}
+
+/// Nodes 2 and 3 committed offsets 3 and 4 in epoch 2, while node 1 wrote on alone in epoch 1.
+#[test]
+fn long_tail_of_older_epoch_lacks_newer_records() {
+    let old = |id| short(id, &VOTERS).noops(1, 2);
+    let new = |id| old(id).leader(2, 2, &VOTERS, &[2, 3]).level(2, 21);
+    let with = |third: NodeBuilder| offsets_at_risk(&assess([old(1).noops(1, 9), new(2), third]));
+    assert_eq!([with(NodeBuilder::new(3)), with(new(3))], [Some((3, 4)), None]);
+}
+
+#[test]
+fn records_only_on_observer_are_at_risk() {
+    let from = |other| {
+        let nodes = [long(1, &VOTERS).noops(1, 1), short(2, &VOTERS), short(3, &VOTERS), long(other, &VOTERS)];
+        offsets_at_risk(&assess(nodes)).map(|(first, _)| first)
+    };
+    assert_eq!([7, 2].map(from), [Some(1), None]);
+}
+
+/// Those of three voters were tried with Kafka 4.4.0: nodes 1 and 3 elect nobody in the first, and nodes 1 and 2 lose a
+/// record in the second.
+#[test]
+fn first_started_voters_are_majority_with_records() {
+    let five = |third: NodeBuilder| {
+        let [long, short] = [long, short].map(|node| move |id| node(id, &FIVE_VOTERS));
+        vec![long(1).noops(1, 1), long(2), third, short(4), short(5)]
+    };
+    let [long3, short3] = [long, short].map(|node| move |id| node(id, &VOTERS));
+    for (nodes, first) in [
+        (vec![NodeBuilder::new(1), NodeBuilder::new(2), long3(3)], Some(vec![1, 2, 3])),
+        (vec![short3(1), short3(2), long3(3), long3(4).noops(1, 1)], Some(vec![1, 3])),
+        (vec![short3(1), long3(2), long3(3), long3(4).noops(1, 1)], None),
+        (five(short(3, &FIVE_VOTERS)), Some(vec![1, 2, 3])),
+        // Any three of these four include a node that has the record.
+        (five(NodeBuilder::new(3)), Some(vec![1, 2, 4, 5])),
+        (five(long(3, &FIVE_VOTERS)), None),
+    ] {
+        let answer = assess(nodes);
+        assert_eq!(offsets_at_risk(&answer).map(|_| starts(&answer).remove(0)), first, "{}", describe(&answer));
+        // An empty voter is among the first only with a copy of the log.
+        let is_empty = |id: &i32| !answer.cluster.nodes[usize::try_from(*id).unwrap() - 1].has_records();
+        let gets_copy =
+            |id: &i32| edits(&answer).iter().any(|edit| matches!(edit, (own, FileEdit::CopyLog { .. }) if own == id));
+        assert!(first.iter().flatten().all(|id| !is_empty(id) || gets_copy(id)), "{}", describe(&answer));
+    }
+}
+
+// A snapshot that was given the name of another end promises records that its copy does not have.
+#[test]
+fn renamed_snapshot_does_not_make_copy_best() {
+    let node = |id| NodeBuilder::new(id).leader(1, 1, &[1, 2], &[1]).noops(1, 5);
+    assert_eq!(best(&assess([node(1).snapshot(300, 1), node(2)]).cluster), 2);
+    assert_eq!(best(&assess([node(1).noops(1, 1), node(2)]).cluster), 1);
+}
+
+#[test]
+fn longer_damaged_history_is_not_best() {
+    let led_by = |id| NodeBuilder::new(id).leader(1, id, &[1, 2], &[id]).noops(1, 5);
+    assert_eq!(best(&assess([led_by(1).noops(1, 5), led_by(2)]).cluster), 1);
+    assert_eq!(best(&assess([led_by(1).noops(1, 5).damaged(380), led_by(2)]).cluster), 2);
+}
+
+/// A node that was started alone with other voters in its configuration: it elected itself, and has the later
+/// epoch. The voters that all had before tell that no majority chose it.
+#[test]
+fn minority_leader_history_is_not_best() {
+    let continued = |id| shared(id).level(1, 7).noops(1, 9);
+    let rejected = |cluster: &Cluster| ids(cluster, cluster.forks[0].rejected.as_slice());
+    for others in [&[1, 2][..], &[1]] {
+        let alone = shared(3).leader(2, 3, &[3], &[3]).noops(2, 1);
+        let cluster = assess(others.iter().copied().map(continued).chain([alone])).cluster;
+        assert_eq!((forks(&cluster), rejected(&cluster), best(&cluster)), (vec![ForkKind::SplitBrain], vec![3], 1));
+    }
+    // One that two of three chose overrules a tail of one.
+    let cluster = assess([continued(1), shared(3).leader(2, 3, &VOTERS, &[2, 3]).noops(2, 1)]).cluster;
+    assert_eq!((rejected(&cluster), best(&cluster)), (vec![], 3));
+}
+
+/// RF-12, RF-13, RF-14: one cluster.id is no proof of one cluster.
+#[test]
+fn records_distinguish_clusters() {
+    for (name, dirs, relation) in [
+        ("RF-12-old-copy-beside-its-successors", &["old", "n1", "n2", "n3"][..], Relation::Replaced),
+        ("RF-13-strangers-with-one-cluster-id", &["shop", "office"], Relation::Strangers),
+        ("RF-14-node-formatted-anew", &["january", "february", "march"], Relation::FormattedAgain),
+    ] {
+        let found = collect_case(name, dirs);
+        let [collision] = found.collisions.as_slice() else { panic!("{name}: {:?}", found.collisions) };
+        assert_eq!(collision.relation, relation, "{name}");
+        let newer = &found.clusters[collision.newer];
+        let paths: Vec<_> = newer.nodes.iter().map(|node| node.path().to_owned()).collect();
+        assert_eq!((paths, forks(newer)), (paths_below(&case(name), &dirs[1..]), vec![]), "{name}");
+    }
+    let torn = assess_case("RF-13-strangers-with-one-cluster-id/one-quorum-torn", &NODES[..2]).cluster;
+    // Nothing on the disks says which side is right.
+    assert_eq!((forks(&torn), torn.forks[0].rejected), (vec![ForkKind::SplitBrain], None));
+}
+
+/// RF-02, RF-03, RF-18, KF-03, KF-04, BR-32: node 1 goes on in both, with the same disk. No quorum was split there.
+#[test]
+fn node_in_two_histories_is_a_clone() {
+    for (name, dirs) in [
+        ("RF-02-only-broker-is-stopped-not-gone", ["gone-for-days", "stopped"]),
+        ("RF-03-pause-without-a-snapshot", ["off-for-three-hours", "five-hours-on"]),
+        ("RF-18-brokers-at-one-address", ["one-address", "one-host-three-ports"]),
+        ("KF-03-one-unknown-record-among-good-ones", ["unknown-tag", "unknown-type"]),
+        ("KF-04-level-too-old-for-the-software", ["level-6", "level-7"]),
+        ("BR-32-static-or-dynamic-quorum", ["dynamic/data", "static/data"]),
+    ] {
+        let found = collect_case(name, &dirs);
+        let relations: Vec<_> = found.collisions.iter().map(|pair| pair.relation).collect();
+        assert_eq!((found.clusters.len(), relations), (2, vec![Relation::Cloned]), "{name}");
+    }
+}
+
+/// All copies below each case, as they are found and in reverse: the same clusters, problems and plans.
+#[test]
+fn answer_is_independent_of_path_order() {
+    let mut compared = 0;
+    let cases = std::fs::read_dir(project().join("tests/cases")).unwrap().map(|entry| entry.unwrap().path());
+    for case in cases.filter(|path| path.is_dir()) {
+        let logs =
+            walk(&case).into_iter().filter(|path| path.extension().is_some_and(|e| e == "log" || e == "checkpoint"));
+        let mut dirs: Vec<_> = logs.filter_map(|path| Some(path.parent()?.to_owned())).collect();
+        dirs.dedup();
+        dirs.retain(|dir| dir.ends_with("__cluster_metadata-0"));
+        dirs.truncate(8);
+        if dirs.len() < 2 {
+            continue;
+        }
+        let answers = |dirs: &[PathBuf]| -> Vec<_> {
+            let found = kraftlens::internal::evidence::collect(dirs, &[], &Default::default());
+            let answers = assess_all(found, &DiagnoseOptions::default()).into_iter();
+            answers.map(|answer| (answer.cluster.best_node().path().to_owned(), alarms(&answer), answer.plan)).collect()
+        };
+        let wanted = answers(&dirs);
+        dirs.reverse();
+        assert_eq!(answers(&dirs), wanted, "{}", case.display());
+        compared += 1;
+    }
+    assert!(compared > 30, "only {compared} cases");
+}
+
+/// RF-17: how an id is written does not make another cluster.
+#[test]
+fn one_cluster_may_have_two_ids() {
+    let cluster = assess_case("RF-17-odd-cluster-ids", &["plain", "wrapped", "other"]).cluster;
+    assert_eq!((cluster.nodes.len(), forks(&cluster)), (3, vec![]));
+    assert!(cluster.best_node().path().ends_with("wrapped"));
+}
+
+/// RF-11, NB-12: what is safe, and who has to start first.
+#[test]
+fn records_that_all_voters_hold_are_safe() {
+    let in_turn = assess_case(STOPPED_IN_TURN, &NODES);
+    assert_eq!((committed(&in_turn.cluster), offsets_at_risk(&in_turn)), ((400, Some(CommitProof::AllVoters)), None));
+    let more = assess_case("RF-11-last-election-on-one-node/one-has-more", &NODES);
+    assert!(committed(&more.cluster).0 == 400 && offsets_at_risk(&more).is_some(), "{}", describe(&more));
+    let lagging = assess_case(EMPTY_AND_LAGGING, &CONTROLLERS);
+    assert_eq!((best(&lagging.cluster), offsets_at_risk(&lagging)), (1, Some((640, 899))));
+    // In a static quorum a new disk has the vote of its node.
+    assert_eq!(committed(&lagging.cluster).1, Some(CommitProof::Majority));
+}
+
+/// Kafka cuts a log at its first damage, and a node votes with what is left.
+#[test]
+fn damaged_log_counts_up_to_damage() {
+    let damaged = |nodes: &[&str]| {
+        assess_changed(&case(STOPPED_IN_TURN), |all| {
+            for node in nodes {
+                let log = all.join(node).join("__cluster_metadata-0").join(segment_name(Offset(0)));
+                let mut bytes = std::fs::read(&log).unwrap();
+                bytes[700] ^= 0xff;
+                std::fs::write(&log, bytes).unwrap();
+            }
+        })
+    };
+    assert_eq!(offsets_at_risk(&damaged(&["n1", "n2"])).map(|(_, last)| last), Some(399));
+    // One damaged log of three is copied again from the others.
+    assert_eq!(offsets_at_risk(&damaged(&["n1"])), None);
+}
+
+/// A wiped voter may have been part of the majority that committed a record, together with the absent ones.
+#[test]
+fn absent_voters_are_inspected_before_wiped_voter_starts() {
+    let [long, short] = [long, short].map(|node| move |id| node(id, &FIVE_VOTERS));
+    for (answer, voters) in [
+        // Voter 1 has what the others lack.
+        (assess_case(EMPTY_AND_LAGGING, &CONTROLLERS[1..]), Some(vec![1])),
+        (assess_case(STOPPED_IN_TURN, &NODES[..2]), None),
+        (assess([long(1), NodeBuilder::new(2), NodeBuilder::new(3), NodeBuilder::new(4)]), Some(vec![5])),
+        (assess([long(1), NodeBuilder::new(2)]), Some(vec![3, 4, 5])),
+        (assess([long(1), short(2), short(3), short(4)]), None),
+    ] {
+        assert_eq!(requested_voters(&answer), voters, "{}", describe(&answer));
+    }
+    assert_eq!(codes(&assess([long(1), short(2)])), [""; 0]);
+}
+
+/// NB-03, NB-04: a voter is an id and a directory.
+#[test]
+fn votes_are_counted_by_disks() {
+    let burnt = assess_case("NB-03-one-voter-left-of-three", &["controller-1", "controller-4", "controller-5"]);
+    let replaced = assess_case("NB-04-two-of-three-run-and-none-leads", &["node-0", "node-2"]);
+    for (answer, voter) in [(&burnt, 1), (&replaced, 2)] {
+        let election = Election::new(&answer.cluster);
+        assert_eq!((ids(&answer.cluster, &election.voting_nodes()), election.voters.majority()), (vec![voter], 2));
+        assert_eq!(find(answer, "too-few-voters").map(|problem| problem.severity), Some(Severity::Error));
+    }
+    assert_eq!(committed(&replaced.cluster).1, None);
+}
+
+/// NB-05: node 0 knows three voters and node 3 five. All voters of RF-11 know the same.
+#[test]
+fn static_voter_lists_may_differ() {
+    let scaled = assess_case("NB-05-a-static-quorum-that-was-scaled-out", &["node-0", "node-3"]);
+    assert_eq!(codes(&scaled)[0], "voter-lists-differ");
+    assert_eq!(scaled.cluster.nodes[0].voter_ids(), [0, 1, 2].map(NodeId));
+    assert_eq!(codes(&assess_case(STOPPED_IN_TURN, &NODES)), [""; 0]);
+}
+
+/// Whose disks these are is not known without meta.properties, and so not whether they elect a leader.
+#[test]
+fn copy_without_identity_may_be_any_voter() {
+    let copies = ["n1", "n2"].map(|node| {
+        let (bare, segment) = (tempfile::tempdir().unwrap(), segment_name(Offset(0)));
+        let from = case(STOPPED_IN_TURN).join(node).join("__cluster_metadata-0").join(&segment);
+        std::fs::copy(from, bare.path().join(&segment)).unwrap();
+        bare
+    });
+    let answer = assess_paths(&copies.each_ref().map(|copy| copy.path().to_owned()));
+    assert!(codes(&answer).is_empty() && find(&answer, "too-few-voters").is_none(), "{}", describe(&answer));
+}
+
+/// KF-02: its next fetch begins inside a batch of the leader.
+#[test]
+fn copy_ending_inside_batch_cannot_follow() {
+    let answer = assess_case("KF-02-follower-that-ends-inside-a-batch", &NODES);
+    assert_eq!(codes(&answer), ["log-ends-inside-batch"], "{}", describe(&answer));
+    assert!(matches!(edits(&answer)[..], [(3, FileEdit::MoveAway { .. })]), "{}", describe(&answer));
+}
+
+/// NB-11: two directories of one node are no quorum, and nothing is lost by starting it.
+#[test]
+fn newest_of_two_metadata_dirs_is_best() {
+    let answer = assess_case("NB-11-two-metadata-folders-in-one-node/node-1", &["disk-a", "disk-b"]);
+    assert!(answer.cluster.best_node().path().ends_with("disk-b"));
+    assert_eq!(
+        (codes(&answer), answer.plan.safety),
+        (vec!["two-metadata-logs"], Safety::Safe),
+        "{}",
+        describe(&answer)
+    );
+}
+
+/// Without the damaged one of two voters there is no leader to copy from. It keeps what it has, or gets the other's log.
+#[test]
+fn needed_damaged_voter_is_not_emptied() {
+    let node = |id| long(id, &[1, 2]).level(1, 22).noops(1, 2);
+    let answer = assess([node(1), node(2).damaged(160)]);
+    assert_eq!((answer.plan.safety, starts(&answer)), (Safety::Safe, vec![vec![1, 2]]), "{}", describe(&answer));
+    assert!(edits(&answer).iter().all(|edit| matches!(edit, (2, FileEdit::CopyLog { .. }))), "{}", describe(&answer));
+}
+
+/// Three logs that are damaged at three places: Kafka keeps the longest beginning, and the copies have more.
+#[test]
+fn all_damaged_copies_are_backed_up_before_start() {
+    let node = |id| long(id, &VOTERS).level(1, 22).level(1, 23).level(1, 24);
+    let all = assess([node(1).damaged(20), node(2).damaged(110), node(3).damaged(200)]);
+    assert_eq!((all.plan.safety, &all.plan.loss.offsets[..]), (Safety::DoNotStart, &[(Offset(4), Offset(4))][..]));
+    assert!(all.plan.steps.iter().any(|step| matches!(&step.action, Action::Backup { paths } if paths.len() == 3)));
+    let one = assess([node(1).damaged(20), node(2), node(3)]);
+    assert_eq!((alarms(&one), one.plan.safety), (vec![(Severity::Error, "crc-mismatch")], Safety::Safe));
+    assert_eq!(alarms(&assess(VOTERS.map(node))), []);
+}

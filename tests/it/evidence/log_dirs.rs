@@ -1,0 +1,461 @@
+//! Log directories: the cases, the samples, and a small node whose disks are spoilt in one way each. What Kafka does
+//! at start was seen by starting Kafka 4.4.0 on disks that were spoilt so.
+
+use crate::assessed::{assess_changed, assess_only, assess_path, assess_paths, case, describe, evidence, find};
+use crate::made::{D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write};
+use crate::started::copy_dir;
+use crate::support::{has_facts, samples};
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::base::problem::{Problem, Severity, StartupEffect};
+use kraftlens::internal::diagnosis::{DiagnoseOptions, Scope};
+use kraftlens::internal::evidence::log_dirs::{Classification, ElectionRisk, ReplicaRecovery};
+use kraftlens::internal::log::ServerProperties;
+use kraftlens::internal::plan::Assessment;
+use kraftlens::internal::record::{RecordBuilder, record};
+use std::fs;
+
+/// The name and the judgement of each partition directory.
+fn classifications(answer: &Assessment) -> Vec<(&str, Classification)> {
+    let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.disks);
+    let dirs = nodes.flat_map(|(node, disks)| node.log_dirs.iter().zip(&disks.classifications));
+    let found = dirs.flat_map(|(dir, classifications)| dir.partitions.iter().zip(classifications));
+    found.map(|(found, judgement)| (&*found.name, *judgement)).collect()
+}
+
+/// The name and class of each partition directory, and what Kafka does with it.
+fn dirs(answer: &Assessment) -> Vec<[&str; 3]> {
+    classifications(answer).into_iter().map(|(name, own)| [name, own.class.name(), own.fate.name()]).collect()
+}
+
+/// The problems of the log directories, with those that they explain.
+fn problems(answer: &Assessment) -> impl Iterator<Item = &Problem> {
+    let causes = answer.diagnosis.causes.iter().filter(|cause| matches!(cause.scope, Scope::Node | Scope::Quorum));
+    causes.flat_map(|cause| cause.problems())
+}
+
+/// The severity and code of each of [`problems`], sorted.
+fn codes(answer: &Assessment) -> Vec<String> {
+    let mut all: Vec<String> =
+        problems(answer).map(|problem| format!("{} {}", problem.severity, problem.code)).collect();
+    all.sort();
+    all
+}
+
+fn can_start(answer: &Assessment) -> bool {
+    let mut all = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
+    all.all(|problem| problem.effect != Some(StartupEffect::Refuses))
+}
+
+#[test]
+fn dir_without_topic_id_is_only_problem() {
+    let answer = assess_path(&case("BR-35-partition-without-topic-id/data"));
+    assert_eq!(codes(&answer), ["warning no-topic-id"]);
+    assert_eq!(dirs(&answer), [["orders-0", "right", "opens"], ["orders-1", "no-topic-id", "puts-aside"]]);
+    // The id by its name is a guess, and told as one.
+    assert_eq!(classifications(&answer)[1].1.expected_id.unwrap().to_string(), "SLv6ZqGcT4a0qgAT-nhGQQ");
+    let summary = &find(&answer, "no-topic-id").unwrap().summary;
+    assert!(summary.contains("probably"), "{summary}");
+}
+
+#[test]
+fn seven_dirs_get_seven_classes() {
+    let answer = assess_path(&case("BR-36-disk-against-metadata/data"));
+    assert_eq!(
+        dirs(&answer),
+        [
+            ["billing-0", "not-a-replica", "puts-aside"],
+            ["gone-0", "unknown-topic", "puts-aside"],
+            ["orders-0.26c13a46b2188ad7f01d83e2bfe25a77-stray", "stray", "leaves"],
+            ["orders-1.099af53f601532dbd31e0ea99ffdeb64-delete", "delete", "deletes"],
+            ["orders-2.da907a1b8f74e6922d93b025eecfb852-future", "future", "takes-over"],
+            ["orders-3", "right", "opens"],
+            ["test-topic-3", "recreated", "puts-aside"],
+        ]
+    );
+    let missing = answer.diagnosis.disks[0].missing.iter();
+    let missing: Vec<String> = missing.map(|replica| format!("{}-{}", replica.topic, replica.partition)).collect();
+    assert_eq!(missing.join(" "), "orders-0 orders-1 orders-2 test-topic-0 test-topic-1 test-topic-2 test-topic-3");
+    let message = &find(&answer, "recreated-topic").unwrap().summary;
+    assert!(
+        has_facts(message, &["deleted", "20", "2026-01-01T00:00:01.250Z"])
+            && has_facts(message, &["created", "21", "2026-01-01T00:00:01.500Z"]),
+        "{message}"
+    );
+}
+
+/// Node 1001 has a disk of another cluster, node 1003 one directory.id twice, and 1389 is not registered.
+#[test]
+fn wrong_identities_are_reported_per_node() {
+    let answer = assess_path(&case("BR-38-identity-mismatch"));
+    let nodes_with = |code: &str| -> Vec<i32> {
+        let causes = answer.diagnosis.causes.iter().filter(|cause| cause.problem.code.as_str() == code);
+        causes.flat_map(|cause| crate::assessed::ids(&answer.cluster, &cause.nodes)).collect()
+    };
+    assert_eq!(nodes_with("identity-mismatch"), [1001, 1003], "{}", describe(&answer));
+    assert_eq!(nodes_with("unregistered-node"), [1389], "{}", describe(&answer));
+    assert_eq!(nodes_with("no-directory-id"), [1002, 1389], "{}", describe(&answer));
+    // The two that agree. The registration knows a third, but this copy has no partitions at all.
+    let two = assess_changed(&case("BR-38-identity-mismatch/node-1001"), |node| {
+        fs::remove_dir_all(node.join("disk-c")).unwrap();
+    });
+    assert!(codes(&two).is_empty() && can_start(&two), "{}", describe(&two));
+}
+
+/// Reserved ids stand for no directory that could be the wrong one.
+#[test]
+fn missing_replicas_keep_reserved_directory_id() {
+    // The directory of node 1 is registered, and is none of these.
+    for (node, directory) in [(1, None), (2, Some(Uuid::UNASSIGNED)), (3, Some(Uuid::LOST))] {
+        let answer = assess_changed(&case("BR-39-reserved-directory-ids/b-level-19"), |dir| {
+            let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\n");
+            fs::write(dir.join("meta.properties"), text).unwrap();
+        });
+        assert_eq!(answer.diagnosis.disks[0].missing.first().map(|replica| replica.directory), directory);
+    }
+}
+
+/// Also those of 3.3, which gave log dirs no ids.
+#[test]
+fn healthy_broker_has_no_problem() {
+    for (sample, right, delete) in
+        [("kafka-4.4.0-dynamic/broker-1", 15, 0), ("kafka-3.9.2-static/broker-1", 17, 1), ("kafka-3.3.2-static", 16, 1)]
+    {
+        let answer = assess_path(&samples().join(sample));
+        assert!(problems(&answer).all(|problem| problem.severity == Severity::Info), "{}", describe(&answer));
+        let all = dirs(&answer);
+        let count = |class: &str| all.iter().filter(|[_, of, _]| *of == class).count();
+        assert_eq!((count("right"), count("delete"), all.len()), (right, delete, right + delete), "{sample}");
+    }
+}
+
+/// A broker with two disks: `t` has partition 0 and 1 on the first, and a partition on broker 2.
+struct TestBroker(tempfile::TempDir);
+
+impl TestBroker {
+    fn new(more: &[RecordBuilder]) -> Self {
+        let disks = Self(tempfile::tempdir().unwrap());
+        let mut records = vec![
+            feature("metadata.version", 25),
+            broker(1, 3, 25, "a", &[]),
+            topic("t", T),
+            partition(T, 0, &[1]),
+            partition(T, 1, &[1, 2]),
+            partition(T, 2, &[2]),
+        ];
+        records.extend_from_slice(more);
+        let metadata = disks.path("d1/__cluster_metadata-0");
+        fs::create_dir_all(&metadata).unwrap();
+        write(&metadata, &records);
+        disks.identity("d1", 1, D1);
+        disks.identity("d2", 1, D2);
+        disks.partition("d1/t-0", T);
+        disks.partition("d1/t-1", T);
+        disks
+    }
+
+    fn path(&self, name: &str) -> std::path::PathBuf {
+        self.0.path().join(name)
+    }
+
+    fn identity(&self, dir: &str, node: i32, id: Uuid) {
+        fs::create_dir_all(self.path(dir)).unwrap();
+        let text = format!("version=1\nnode.id={node}\ncluster.id=c\ndirectory.id={id}\n");
+        fs::write(self.path(dir).join("meta.properties"), text).unwrap();
+    }
+
+    fn partition(&self, dir: &str, id: Uuid) {
+        fs::create_dir_all(self.path(dir)).unwrap();
+        let text = format!("version: 0\ntopic_id: {id}\n");
+        fs::write(self.path(dir).join("partition.metadata"), text).unwrap();
+    }
+
+    #[track_caller]
+    fn assess(&self) -> Assessment {
+        assess_path(self.0.path())
+    }
+
+    /// Codes, class of the directory of a name, what Kafka does with it, and whether it starts.
+    #[track_caller]
+    fn outcome(&self, name: &str) -> (Vec<String>, String, bool) {
+        let answer = self.assess();
+        let of_name = dirs(&answer).into_iter().find(|[own, ..]| *own == name);
+        let dir = of_name.map_or_else(String::new, |[_, class, does]| format!("{class} {does}"));
+        (codes(&answer), dir, can_start(&answer))
+    }
+}
+
+fn expected_outcome(codes: &[&str], dir: &str, can_start: bool) -> (Vec<String>, String, bool) {
+    let codes = codes.iter().map(|code| (*code).to_owned()).collect();
+    (codes, dir.to_owned(), can_start)
+}
+
+#[test]
+fn dirs_are_checked_against_assignments() {
+    let disks = TestBroker::new(&[]);
+    assert_eq!(disks.outcome("t-0"), expected_outcome(&[], "right opens", true));
+
+    // On the other disk of the broker.
+    fs::rename(disks.path("d1/t-0"), disks.path("d2/t-0")).unwrap();
+    let wrong = "wrong-directory opens";
+    assert_eq!(disks.outcome("t-0"), expected_outcome(&["info wrong-directory"], wrong, true));
+
+    // On both.
+    disks.partition("d1/t-0", T);
+    let twice = ["error duplicate-directory", "error duplicate-directory"];
+    assert_eq!(disks.outcome("t-0"), expected_outcome(&twice, "duplicate refuses", false));
+    fs::remove_dir_all(disks.path("d2/t-0")).unwrap();
+
+    // Of a partition that another broker has, and of one that nobody has.
+    disks.partition("d1/t-2", T);
+    let code = ["warning not-a-replica"];
+    assert_eq!(disks.outcome("t-2"), expected_outcome(&code, "not-a-replica puts-aside", true));
+    fs::rename(disks.path("d1/t-2"), disks.path("d1/t-9")).unwrap();
+    let code = ["warning orphan-directory"];
+    assert_eq!(disks.outcome("t-9"), expected_outcome(&code, "unknown-partition puts-aside", true));
+    // Put aside by a broker it is left as it is.
+    fs::rename(disks.path("d1/t-9"), disks.path("d1/t-9.ab-stray")).unwrap();
+    assert_eq!(disks.outcome("t-9.ab-stray"), expected_outcome(&["info stray-directory"], "stray leaves", true));
+    fs::remove_dir_all(disks.path("d1/t-9.ab-stray")).unwrap();
+
+    // A copy for a move to the other disk, before the controller knows of it.
+    disks.partition("d2/t-1.ab-future", T);
+    assert_eq!(disks.outcome("t-1.ab-future"), expected_outcome(&[], "future goes-on-copying", true));
+}
+
+#[test]
+fn misnamed_dir_is_not_the_replica() {
+    let disks = TestBroker::new(&[topic("u", U)]);
+    fs::rename(disks.path("d1/t-1"), disks.path("d1/u-1")).unwrap();
+    let codes = ["warning misnamed-directory", "warning missing-replica"];
+    assert_eq!(disks.outcome("u-1"), expected_outcome(&codes, "misnamed opens", true));
+}
+
+#[test]
+fn missing_last_in_sync_replica_is_error() {
+    let disks = TestBroker::new(&[]);
+    fs::remove_dir_all(disks.path("d1/t-1")).unwrap();
+    assert_eq!(disks.outcome(""), expected_outcome(&["warning missing-replica"], "", true));
+    disks.partition("d1/t-1", T);
+    fs::remove_dir_all(disks.path("d1/t-0")).unwrap();
+    assert_eq!(disks.outcome(""), expected_outcome(&["error missing-replica"], "", true));
+}
+
+/// Where nobody leads, it depends on the last shutdown whether the controller elects the empty replica. Kafka's
+/// own controller said so of each of these (`tests/oracle/run elections`).
+#[test]
+fn empty_replica_may_win_election() {
+    const ENABLE: &str = "unclean.leader.election.enable";
+    let nobody = |isr: Vec<i32>, elr: Vec<i32>| {
+        partition_change(1).set("Leader", -1).set("Isr", isr).set("EligibleLeaderReplicas", elr)
+    };
+    let elr = feature("eligible.leader.replicas.version", 1);
+    let both = [elr.clone(), nobody(vec![], vec![1, 2])];
+    let expected_outcome = |records: &[RecordBuilder], epoch: Option<i64>| {
+        let disks = TestBroker::new(records);
+        fs::remove_dir_all(disks.path("d1/t-1")).unwrap();
+        for dir in ["d1", "d2"] {
+            if let Some(epoch) = epoch {
+                let text = format!(r#"{{"version":0,"brokerEpoch":{epoch}}}"#);
+                fs::write(disks.path(dir).join(".kafka_cleanshutdown"), text).unwrap();
+            }
+        }
+        let answer = disks.assess();
+        (codes(&answer).join(", "), answer.diagnosis.disks[0].missing[0].refill.clone())
+    };
+    let [error, warning] = ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
+    let raced = |cause| (error.clone(), ReplicaRecovery::Raced(vec![2], cause));
+    let later = (warning.clone(), ReplicaRecovery::Later(vec![2]));
+    let last = (error.clone(), ReplicaRecovery::Lost);
+    assert_eq!(expected_outcome(&both, Some(10)), raced(ElectionRisk::CleanShutdown));
+    // Killed, or shut down in an earlier life: it leaves the ELR when it registers.
+    assert_eq!(expected_outcome(&both, None), later);
+    assert_eq!(expected_outcome(&both, Some(9)), later);
+    let alone = [elr, nobody(vec![], vec![1])];
+    assert_eq!(expected_outcome(&alone, Some(10)), last);
+    assert_eq!(expected_outcome(&alone, None), last);
+    // Without the ELR the last one in sync is it.
+    assert_eq!(expected_outcome(&[nobody(vec![1], vec![])], Some(10)), last);
+    assert_eq!(expected_outcome(&[nobody(vec![2], vec![])], Some(10)), later);
+    let unclean = config(2, "t", ENABLE, Some("true"));
+    assert_eq!(expected_outcome(&[nobody(vec![2], vec![]), unclean], None), raced(ElectionRisk::UncleanElection));
+    // Somebody leads.
+    let led = partition_change(1).set("Leader", 2).set("Isr", vec![2]);
+    assert_eq!(expected_outcome(&[led], Some(10)), (warning, ReplicaRecovery::Copied));
+}
+
+/// With the log dirs of two nodes in hand nobody can tell whether they are those of one, but by the metadata.
+#[test]
+fn other_brokers_directory_is_reported() {
+    let disks = TestBroker::new(&[broker(2, 3, 25, "a", &[]).set("LogDirs", vec![U])]);
+    disks.identity("d2", 2, D2);
+    let codes = codes(&disks.assess()).join(", ");
+    assert!(codes.contains("error foreign-log-directory") && !codes.contains("unregistered-directory"), "{codes}");
+}
+
+#[test]
+fn broker_startup_blockers_are_reported() {
+    let disks = TestBroker::new(&[]);
+    fs::create_dir(disks.path("d2/remote-log-index-cache")).unwrap();
+    fs::write(disks.path("d2/notes"), "a file is no folder").unwrap();
+    assert_eq!(disks.outcome(""), expected_outcome(&[], "", true));
+    fs::create_dir(disks.path("d2/lost+found")).unwrap();
+    assert_eq!(disks.outcome(""), expected_outcome(&["error unexpected-directory"], "", false));
+    fs::remove_dir(disks.path("d2/lost+found")).unwrap();
+
+    // NumberFormatException in a thread of LogManager, which ends the broker.
+    fs::write(disks.path("d1/t-1/backup.log"), "").unwrap();
+    assert_eq!(disks.outcome(""), expected_outcome(&["error misnamed-file"], "", false));
+    fs::remove_file(disks.path("d1/t-1/backup.log")).unwrap();
+    // NullPointerException there.
+    let id = fs::read(disks.path("d1/t-1/partition.metadata")).unwrap();
+    fs::write(disks.path("d1/t-1/partition.metadata"), "").unwrap();
+    let (found, _, starts) = disks.outcome("");
+    assert!(found == ["error bad-side-file"] && !starts, "{found:?}");
+    fs::write(disks.path("d1/t-1/partition.metadata"), id).unwrap();
+
+    // A second metadata log.
+    fs::create_dir(disks.path("d2/__cluster_metadata-0")).unwrap();
+    let mismatch = ["error identity-mismatch"];
+    let answer = disks.assess();
+    assert!(find(&answer, "two-metadata-logs").is_some() && !can_start(&answer), "{}", describe(&answer));
+    fs::remove_dir(disks.path("d2/__cluster_metadata-0")).unwrap();
+
+    // A reserved directory id, then one that the broker has not registered.
+    disks.identity("d2", 1, Uuid::LOST);
+    let (found, _, starts) = disks.outcome("");
+    assert!(found.contains(&mismatch[0].to_owned()) && !starts, "{found:?}");
+    disks.identity("d2", 1, U);
+    let new = ["warning absent-directory", "warning unregistered-directory"];
+    assert_eq!(disks.outcome(""), expected_outcome(&new, "", true));
+
+    fs::remove_file(disks.path("d2/meta.properties")).unwrap();
+    let answer = assess_paths(&["d1", "d2"].map(|dir| disks.path(dir)));
+    let unmounted = ["error no-identity", "warning absent-directory"];
+    assert!(codes(&answer) == unmounted && !can_start(&answer), "{}", describe(&answer));
+}
+
+/// A file that is damaged takes the whole disk with it; a link is told and not followed.
+#[test]
+fn unreadable_topic_ids_are_reported() {
+    let disks = TestBroker::new(&[]);
+    fs::write(disks.path("d1/t-0/partition.metadata"), "garbage\n").unwrap();
+    let code = ["error bad-side-file"];
+    assert_eq!(disks.outcome("t-0"), expected_outcome(&code, "bad-topic-id fails-directory", true));
+    assert_eq!(disks.outcome("t-1"), expected_outcome(&code, "right fails-directory", true));
+    #[cfg(unix)]
+    {
+        disks.partition("elsewhere/t-0", U);
+        fs::remove_dir_all(disks.path("d1/t-0")).unwrap();
+        std::os::unix::fs::symlink(disks.path("elsewhere/t-0"), disks.path("d1/t-0")).unwrap();
+        let linked = assess_paths(&["d1", "d2"].map(|dir| disks.path(dir)));
+        assert_eq!(codes(&linked), ["info unread-directory"]);
+        assert_eq!(dirs(&linked)[0], ["t-0", "unread", "unknown"]);
+    }
+}
+
+#[test]
+fn voter_with_other_directory_id_cannot_vote() {
+    const OWN: &str = "directory.id=JEXGHDFPRpeXXXnFhSEUpA";
+    // Without one, Kafka would make one up, and that is no voter's.
+    for (line, is_voter) in [(OWN.to_owned(), true), (format!("directory.id={U}"), false), (String::new(), false)] {
+        let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
+            let file = node.join("meta.properties");
+            fs::write(&file, fs::read_to_string(&file).unwrap().replace(OWN, &line)).unwrap();
+        });
+        let expected = Vec::from_iter((!is_voter).then_some((Severity::Error, "replaced-voter-directory")));
+        assert_eq!(crate::assessed::alarms(&answer), expected, "{line}");
+    }
+}
+
+/// Data of several topics under metadata that never had one of them: one alarm, and not one for each directory.
+#[test]
+fn foreign_metadata_is_reported_once() {
+    let disks = TestBroker::new(&[]);
+    let other = |byte| Uuid([byte; 16]);
+    for dir in ["d1/t-0", "d1/t-1"] {
+        fs::remove_dir_all(disks.path(dir)).unwrap();
+    }
+    disks.partition("d1/a-0", other(0x51));
+    disks.partition("d2/b-0", other(0x52));
+    let alarm = "error foreign-metadata".to_owned();
+    let (codes, ..) = disks.outcome("a-0");
+    assert!(codes.contains(&alarm), "{codes:?}");
+    assert!(!codes.contains(&"warning orphan-directory".to_owned()), "{codes:?}");
+    // With one directory that belongs here the others are leftovers.
+    disks.partition("d1/t-0", T);
+    let (codes, ..) = disks.outcome("a-0");
+    assert!(!codes.contains(&alarm), "{codes:?}");
+    assert!(codes.contains(&"warning orphan-directory".to_owned()), "{codes:?}");
+}
+
+/// The node of a configuration file is that of all disks.
+#[test]
+fn config_supplies_node_id() {
+    let (disks, elsewhere) = (TestBroker::new(&[]), tempfile::tempdir().unwrap());
+    let with = |id: i32| {
+        let file = elsewhere.path().join("server.properties");
+        fs::write(&file, format!("node.id={id}\n")).unwrap();
+        let found = evidence(&[disks.0.path().to_owned()], &[ServerProperties::read(&file).unwrap()]);
+        codes(&assess_only(found, &DiagnoseOptions::default()))
+    };
+    assert_eq!([with(1), with(2)], [vec![], vec!["error server-properties"]]);
+}
+
+/// Brokers that are gone hold nothing here.
+#[test]
+fn unregistered_broker_lacks_no_replica() {
+    let gone = record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64);
+    let disks = TestBroker::new(&[gone]);
+    assert_eq!(disks.assess().diagnosis.disks[0].missing, []);
+}
+
+#[test]
+fn last_copy_is_found_in_renamed_dir() {
+    // Others have payments-0 as well.
+    for (disk, name, is_last) in [("d1", "doomed-0", true), ("d2", "payments-0", false)] {
+        for suffix in ["delete", "stray"] {
+            let aside = format!("{name}.0123456789abcdef0123456789abcdef-{suffix}");
+            let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/broker-1"), |node| {
+                fs::rename(node.join(disk).join(name), node.join(disk).join(&aside)).unwrap();
+            });
+            let missing = problems(&answer).filter(|problem| problem.code.as_str() == "missing-replica");
+            let there =
+                missing.filter(|problem| problem.location.file.as_ref().is_some_and(|file| file.ends_with(&aside)));
+            let there: Vec<_> = there.map(|problem| problem.severity).collect();
+            assert_eq!(
+                there,
+                Vec::from_iter(is_last.then_some(Severity::Error)),
+                "{name} {suffix}{}",
+                describe(&answer)
+            );
+        }
+    }
+}
+
+#[test]
+fn replaced_disk_loses_only_last_copies() {
+    for (disk, severity) in [("d1", Severity::Error), ("d2", Severity::Warning)] {
+        let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic"), |all| {
+            let dir = all.join("broker-1").join(disk);
+            let identity = fs::read_to_string(dir.join("meta.properties")).unwrap();
+            let retained: Vec<&str> = identity.lines().filter(|line| !line.starts_with("directory.id")).collect();
+            fs::remove_dir_all(&dir).unwrap();
+            fs::create_dir(&dir).unwrap();
+            fs::write(dir.join("meta.properties"), format!("{}\ndirectory.id={U}\n", retained.join("\n"))).unwrap();
+        });
+        let absent = problems(&answer).filter(|problem| problem.code.as_str() == "absent-directory");
+        assert_eq!(absent.map(|problem| problem.severity).max(), Some(severity), "{disk}{}", describe(&answer));
+    }
+}
+
+/// Kafka 4.4.0 does not start as a broker with such a directory, and as a controller begins an empty log.
+#[test]
+fn renamed_metadata_dir_is_reported() {
+    let node = case("RF-16-nothing-uncommitted-on-a-single-voter/one-voter");
+    let names =
+        |node: &std::path::Path| ["__cluster_metadata-0", "__cluster_metadata-0.bak"].map(|name| node.join(name));
+    let renamed = assess_changed(&node, |node| fs::rename(&names(node)[0], &names(node)[1]).unwrap());
+    assert!(find(&renamed, "misnamed-file").is_some(), "{}", describe(&renamed));
+    let copied = assess_changed(&node, |node| copy_dir(&names(node)[0], &names(node)[1]));
+    assert!(find(&copied, "misnamed-file").is_none(), "{}", describe(&copied));
+}

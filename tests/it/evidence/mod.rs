@@ -1,0 +1,5 @@
+//! What is found on the disks: nodes, their files, and how their logs relate.
+
+pub(crate) mod checks;
+pub(crate) mod copies;
+pub(crate) mod log_dirs;

@@ -1,0 +1,402 @@
+//! The events and intervals of a cluster. Offsets of samples are those that kafka-dump-log prints.
+
+use crate::cli::{arg, kraftlens};
+use crate::made::{T, U, broker, config, controller, feature, partition, partition_change, topic};
+use crate::random_history::{History, LEVELS};
+use crate::support::samples;
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::history::{ClusterHistory, HistoryOptions, IntervalKind};
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions, Moment};
+use kraftlens::internal::record::{RecordBuilder, fields, record};
+use serde_json::{Value, json};
+use std::path::Path;
+use std::sync::Arc;
+use tempfile::TempDir;
+
+/// A log that is written batch by batch. It begins with brokers 1 to 3 up, `t-0` on all of them and `t-1` on broker 3
+/// alone, in offsets 0 to 6.
+struct LogScript {
+    bytes: Vec<u8>,
+    offset: i64,
+    epoch: i32,
+}
+
+impl LogScript {
+    fn new() -> Self {
+        let mut start = vec![feature("metadata.version", 25)];
+        start.extend([1, 2, 3].map(|id| registration(id, 1, &[]).set("Fenced", false)));
+        start.extend([topic("t", T), partition(T, 0, &[1, 2, 3]), partition(T, 1, &[3])]);
+        Self { bytes: Vec::new(), offset: 0, epoch: 1 }.batch_at(0, &start)
+    }
+
+    /// Appends a batch so many seconds into the log.
+    fn batch_at(mut self, seconds: i64, records: &[RecordBuilder]) -> Self {
+        let time = Timestamp(1_767_225_600_000 + seconds * 1000);
+        let mut batch = BatchWriter::new(Offset(self.offset), Epoch(self.epoch), time);
+        for record in records {
+            let key = record.key().unwrap();
+            batch = if key.is_some() { batch.control() } else { batch };
+            batch = batch.record(key.as_deref(), Some(&record.to_bytes().unwrap()));
+        }
+        batch.write(&mut self.bytes);
+        self.offset += records.len() as i64;
+        self
+    }
+
+    fn elect(mut self, seconds: i64, leader: i32, voters: &[i32]) -> Self {
+        self.epoch += 1;
+        let voters: Vec<_> = voters.iter().map(|id| fields().set("VoterId", *id)).collect();
+        self.batch_at(seconds, &[record("LeaderChangeMessage", 0).set("LeaderId", leader).set("Voters", voters)])
+    }
+
+    /// A controlled restart that takes a minute.
+    fn restart(self, seconds: i64, id: i32, effects: &[RecordBuilder], recovery: &[RecordBuilder]) -> Self {
+        self.batch_at(seconds, &[&[flag(id, "InControlledShutdown", 1)], effects].concat())
+            .batch_at(seconds + 5, &[flag(id, "Fenced", 1)])
+            .batch_at(seconds + 55, &[registration(id, 2, &[])])
+            .batch_at(seconds + 60, &[recovery, &[flag(id, "Fenced", -1)]].concat())
+    }
+
+    fn write(self) -> TempDir {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join(segment_name(Offset(0))), self.bytes).unwrap();
+        directory
+    }
+}
+
+fn registration(id: i32, process: u8, configs: &[(&str, Option<&str>)]) -> RecordBuilder {
+    let directory = Uuid([0x50 + u8::try_from(id).unwrap(); 16]);
+    let record = broker(id, 0, 25, "a", configs).set("LogDirs", vec![directory]);
+    record.set("IncarnationId", Uuid([process; 16])).set("Fenced", true)
+}
+
+fn flag(id: i32, name: &str, value: i8) -> RecordBuilder {
+    record("BrokerRegistrationChangeRecord", 1).set("BrokerId", id).set("BrokerEpoch", 10i64).set(name, value)
+}
+
+fn leader(partition: i32, leader: i32) -> RecordBuilder {
+    partition_change(partition).set("Leader", leader)
+}
+
+fn no_op() -> RecordBuilder {
+    record("NoOpRecord", 0)
+}
+
+fn open(path: &Path) -> Arc<Log> {
+    Arc::new(Log::open(path, &LogOptions { base: BaseSnapshot::History, ..LogOptions::default() }).unwrap())
+}
+
+fn read(path: &Path) -> ClusterHistory {
+    ClusterHistory::replay(&open(path), &HistoryOptions::default(), &()).unwrap()
+}
+
+/// `event object` of each line after the start of a [`LogScript`].
+fn lines(script: LogScript) -> Vec<String> {
+    let history = read(script.write().path());
+    let events = history.events.iter().filter(|event| event.start.offset.0 > 6);
+    events.map(|event| format!("{} {}", event.name(), event.notation().unwrap_or_default()).trim().to_owned()).collect()
+}
+
+/// The `columns` of each row of `history -o jsonl`.
+fn rows(path: &Path, args: &[&str], columns: &[&str]) -> Value {
+    let ran = kraftlens([&["history", arg(path), "-o", "jsonl"], args].concat());
+    assert!(ran.status < 2, "{}", ran.err);
+    let rows = ran.out.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    rows.map(|row| columns.iter().map(|column| row[column].clone()).collect::<Value>()).collect()
+}
+
+fn last_healthy(script: LogScript) -> Option<i64> {
+    kraftlens::internal::history::find_last_healthy(&open(script.write().path()), &()).map(|offset| offset.0)
+}
+
+#[test]
+fn real_shutdown_has_events_and_effects() {
+    let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    assert_eq!(
+        rows(&path, &["--from", "159"], &["offset", "event", "object", "moved", "offline"]),
+        json!([
+            [159, "broker-shutting-down", "broker:3", 4, 1],
+            [177, "broker-stopped", "broker:3", 0, 0],
+            [186, "voter-removed", "voter:3003", 0, 0],
+            [195, "controller-unregistered", "controller:3003", 0, 0],
+            [197, "broker-shutting-down", "broker:1", 4, 1],
+            [213, "broker-shutting-down", "broker:2", 0, 17],
+            [231, "broker-stopped", "broker:1", 0, 0],
+            [232, "broker-stopped", "broker:2", 0, 0],
+        ])
+    );
+    assert_eq!(kraftlens::internal::history::find_last_healthy(&open(&path), &()), Some(Offset(158)));
+}
+
+#[test]
+fn effects_within_one_second_go_to_right_broker() {
+    // Kafka writes the effects first, and large ones in batches of their own.
+    let script = LogScript::new()
+        .batch_at(10, &[leader(0, 2), flag(1, "Fenced", 1)])
+        .batch_at(10, &[leader(1, -1)])
+        .batch_at(10, &[flag(3, "Fenced", 1)])
+        .batch_at(70, &[leader(1, 3), flag(3, "Fenced", -1)])
+        .batch_at(100, &[no_op()]);
+    let columns = ["offset", "object", "moved", "offline", "online", "offlineMs", "durationMs", "ongoing"];
+    assert_eq!(
+        rows(script.write().path(), &["--from", "7"], &columns),
+        json!([
+            [7, "broker:1", 1, 0, 0, null, 90_000, true],
+            [9, "broker:3", 0, 1, 0, 60_000, 60_000, false],
+            [11, "broker:3", 0, 0, 1, null, null, false],
+        ])
+    );
+}
+
+#[test]
+fn unexplained_election_is_separate_event() {
+    let unrelated = LogScript::new().batch_at(10, &[leader(0, 2)]).batch_at(10, &[flag(3, "Fenced", 1)]);
+    assert_eq!(lines(unrelated), ["partitions-changed", "broker-down broker:3"]);
+    let too_early = LogScript::new().batch_at(10, &[leader(0, 2)]).batch_at(20, &[flag(1, "Fenced", 1)]);
+    assert_eq!(lines(too_early), ["partitions-changed", "broker-down broker:1"]);
+}
+
+#[test]
+fn rolling_restart_folds_into_one_event() {
+    let script = || {
+        LogScript::new().restart(100, 1, &[leader(0, 2)], &[]).batch_at(400, &[leader(0, 1)]).restart(
+            500,
+            3,
+            &[leader(1, -1)],
+            &[leader(1, 3)],
+        )
+    };
+    assert_eq!(lines(script()), ["rolling-restart"]);
+    let history = read(script().write().path());
+    let rolling = history.events.last().unwrap();
+    assert_eq!(rolling.duration.unwrap().ms, 460_000);
+    assert_eq!(rolling.effects.offline_names, ["t-1"]);
+    assert_eq!(rolling.effects.offline_duration.unwrap().ms, 60_000);
+    assert_eq!(Vec::from_iter(rolling.children.iter().map(|child| child.children.len())), [4, 0, 4]);
+
+    let crash = script()
+        .batch_at(600, &[flag(2, "Fenced", 1)])
+        .batch_at(610, &[registration(2, 2, &[]), flag(2, "Fenced", -1)]);
+    assert_eq!(lines(crash)[..2], ["rolling-restart", "broker-down broker:2"]);
+    let hours_apart = LogScript::new().restart(100, 1, &[], &[]).restart(10_000, 2, &[], &[]);
+    assert_eq!(lines(hours_apart), ["restart broker:1", "restart broker:2"]);
+}
+
+#[test]
+fn node_events_keep_order_within_one_second() {
+    let (down, up) = (|id| flag(id, "Fenced", 1), |id| flag(id, "Fenced", -1));
+    let flapping = LogScript::new().batch_at(10, &[down(2), up(2), down(2)]);
+    assert_eq!(lines(flapping), ["broker-down broker:2", "broker-up-again broker:2", "broker-down broker:2"]);
+    assert_eq!(lines(LogScript::new().batch_at(10, &[down(1), down(2), up(1), up(2)])), ["group", "group"]);
+    let history = read(&samples().join("marked-controllers/static-quorum-log"));
+    let last: Vec<_> = history.events.iter().rev().take(3).map(|event| event.name()).collect();
+    assert_eq!(last, ["controller-decommissioned", "controller-returned", "controller-decommissioned"]);
+}
+
+/// A broker that leads nothing stops with a single record, like one that crashes.
+#[test]
+fn clean_shutdown_file_distinguishes_stop_from_crash() {
+    let case = crate::support::project().join("tests/cases/RF-22-shutdown-that-did-not-finish/clean-without-topics");
+    assert_eq!(read(&case).events.last().unwrap().name(), "broker-stopped");
+}
+
+#[test]
+fn controller_lifecycle_has_every_event() {
+    let unregister = |id: i32| record("UnregisterControllerRecord", 0).set("ControllerId", id);
+    let script = LogScript::new()
+        .elect(1, 7, &[7])
+        .batch_at(10, &[controller(8, 0, false)])
+        .elect(100, 7, &[7, 8])
+        .elect(200, 7, &[7])
+        .batch_at(300, &[controller(8, 0, true), controller(8, 0, true), controller(8, 0, false), unregister(8)])
+        .batch_at(400, &[unregister(8), controller(8, 0, true)]);
+    let mut life = lines(script);
+    life.retain(|line| line.ends_with(":8"));
+    let expected = [
+        "controller-registered",
+        "voter-added",
+        "voter-removed",
+        "controller-decommissioned",
+        "controller-returned",
+        "controller-unregistered",
+        "controller-unregistered-unknown",
+        "controller-decommissioned",
+    ];
+    assert_eq!(Vec::from_iter(life.iter().map(|line| line.split(' ').next().unwrap())), expected);
+}
+
+#[test]
+fn restart_shows_changed_static_configs() {
+    let configs = |threads, password| [("num.io.threads", Some(threads)), ("ssl.key.password", Some(password))];
+    let script = LogScript::new()
+        .batch_at(10, &[registration(1, 2, &configs("8", "hush-1"))])
+        .batch_at(20, &[registration(1, 3, &configs("8", "hush-1"))])
+        .batch_at(30, &[registration(1, 4, &configs("2", "hush-2"))]);
+    assert_eq!(
+        rows(
+            script.write().path(),
+            &["--from", "8", "--only", "static-configs"],
+            &["offset", "object", "before", "after"]
+        ),
+        json!([
+            [9, "broker:1", null, null],
+            [9, "static-config:1/num.io.threads", "8", "2"],
+            [9, "static-config:1/ssl.key.password", "[redacted]", "[redacted]"],
+        ])
+    );
+    // In the demo the brokers begin to report at 11:05, which is neither a restart nor a change.
+    let demo = samples().join("demo/controller-3001");
+    assert_eq!(rows(&demo, &["--to", "12:00", "--only", "brokers"], &["event"]), json!([]));
+}
+
+#[test]
+fn selection_keeps_causes_of_selected_objects() {
+    let script = LogScript::new()
+        .batch_at(5, &[topic("u", U), config(2, "u", "retention.ms", Some("1")), partition(U, 0, &[2])])
+        .batch_at(10, &[leader(1, -1), flag(3, "Fenced", 1)])
+        .batch_at(20, &[leader(0, -1).set("TopicId", U), flag(2, "Fenced", 1)])
+        .batch_at(30, &[record("RemoveTopicRecord", 0).set("TopicId", U)])
+        .write();
+    let select = |args: &[&str]| rows(script.path(), &[&["--from", "7"], args].concat(), &["event", "offline"]);
+    let of_u = json!([
+        ["topic-created", 0],
+        ["config-added", 0],
+        ["broker-down", 1],
+        ["topic-deleted", 0],
+        ["config-removed", 0]
+    ]);
+    assert_eq!(select(&["--only", "topic:u"]), of_u);
+    assert_eq!(select(&["--only", "broker:3"]), json!([["broker-down", 1]]));
+    assert_eq!(select(&["--ignore", "topic:u"]), json!([["broker-down", 1], ["broker-down", 0]]));
+    assert_eq!(kraftlens(["history", arg(script.path()), "--only", "topic:v"]).status, 2);
+}
+
+#[test]
+fn csv_matches_json_rows() {
+    let demo = samples().join("demo/controller-3001");
+    for (args, first) in [(&[][..], "time"), (&["--intervals"], "start"), (&["topic:invoices"], "time")] {
+        let csv = kraftlens([&["history", arg(&demo), "-o", "csv"], args].concat()).out;
+        let header: Vec<&str> = csv.lines().next().unwrap().split(',').collect();
+        let json = rows(&demo, args, &header);
+        let times = json.as_array().unwrap().iter().map(|row| row[0].as_str().unwrap_or_default());
+        assert!(csv.lines().map(|line| line.split(',').next().unwrap()).eq([first].into_iter().chain(times)));
+        let is_filled = |column: usize| json.as_array().unwrap().iter().any(|row| !row[column].is_null());
+        assert!((0..header.len()).all(is_filled), "{header:?}");
+    }
+}
+
+#[test]
+fn silence_and_missing_records_are_unknown_intervals() {
+    let mut script =
+        LogScript::new().elect(1, 7, &[7]).batch_at(2, &[no_op()]).elect(5, 8, &[7]).batch_at(6, &[no_op()]);
+    script = script.elect(1006, 7, &[7]);
+    script.offset += 10;
+    let directory = script.batch_at(1100, &[no_op()]).write();
+    assert_eq!(
+        rows(directory.path(), &["--intervals", "--from", "8", "--only", "epoch-leaders"], &["interval", "durationMs"]),
+        json!([
+            ["leader", 1000],
+            ["no-leader", 3000],
+            ["leader", 1000],
+            ["no-leader", 1_000_000],
+            ["unknown", 1_000_000],
+            ["leader", 94_000],
+            ["unknown", 94_000]
+        ])
+    );
+}
+
+#[test]
+fn last_healthy_precedes_final_problems() {
+    let (down, up) = (|id| flag(id, "Fenced", 1), |id| flag(id, "Fenced", -1));
+    assert_eq!(last_healthy(LogScript::new().batch_at(10, &[down(1), up(1)])), Some(8));
+    let later_outage =
+        LogScript::new().batch_at(10, &[down(1), up(1), no_op()]).batch_at(20, &[leader(1, -1), down(3)]);
+    assert_eq!(last_healthy(later_outage), Some(9));
+    let overlapping = LogScript::new().batch_at(10, &[down(1)]).batch_at(20, &[down(2)]).batch_at(30, &[up(1)]);
+    assert_eq!(last_healthy(overlapping), Some(6));
+    let slow_follower =
+        || LogScript::new().batch_at(5, &[no_op()]).batch_at(10, &[partition_change(0).set("Isr", vec![1, 3])]);
+    assert_eq!(last_healthy(slow_follower()), Some(7));
+    assert_eq!(last_healthy(slow_follower().batch_at(9000, &[leader(1, -1), down(3)])), Some(8));
+    let never_up =
+        LogScript { bytes: Vec::new(), offset: 0, epoch: 1 }.batch_at(0, &[no_op(), registration(1, 1, &[])]);
+    assert_eq!(last_healthy(never_up), None);
+}
+
+#[test]
+fn ongoing_intervals_match_final_state() {
+    let (directory, mut checked) = (tempfile::tempdir().unwrap(), 0);
+    for seed in 0..LEVELS.count() as u64 {
+        let path = directory.path().join(seed.to_string());
+        History::new(seed).write(&path);
+        let (log, history) = (open(&path), read(&path));
+        let image = State::read(Arc::clone(&log)).image().clone();
+        assert_eq!(
+            history.offline_counts.last().map_or(0, |(_, count)| *count),
+            image.topics().partition_counts().offline as u64,
+            "{seed}"
+        );
+        let open = || history.intervals.iter().filter(|interval| interval.ongoing);
+        assert_eq!(open().any(|one| one.name() == "offline"), image.topics().partition_counts().offline > 0, "{seed}");
+        assert_eq!(
+            open().any(|one| one.name() == "out-of-sync"),
+            image.topics().partition_counts().under_replicated > 0,
+            "{seed}"
+        );
+        for (id, broker) in image.cluster().brokers() {
+            let own = open().filter(|one| matches!(one.kind, IntervalKind::Broker { id: its, .. } if its == *id));
+            let is_up = !broker.fenced && !broker.in_controlled_shutdown;
+            assert_eq!(Vec::from_iter(own.map(|one| one.name() == "broker-up")), [is_up], "{seed}");
+            checked += 1;
+        }
+        assert!(history.intervals.iter().all(|one| one.start.offset <= one.end.offset), "{seed}");
+    }
+    assert!(checked > 50, "{checked}");
+}
+
+/// A copy of a real directory whose log begins at 4635, and whose `*.deleted` files go back to offset 0.
+pub(crate) fn copy_of_retained_log(keep: impl Fn(&str) -> bool) -> TempDir {
+    let copy = tempfile::tempdir().unwrap();
+    let original = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
+    for entry in std::fs::read_dir(original).unwrap().map(Result::unwrap) {
+        if keep(entry.file_name().to_str().unwrap()) {
+            std::fs::copy(entry.path(), copy.path().join(entry.file_name())).unwrap();
+        }
+    }
+    copy
+}
+
+#[test]
+fn deleted_files_are_used_where_they_connect() {
+    let begins = |copy: &TempDir| read(copy.path()).range.unwrap().0.offset.0;
+    let all = copy_of_retained_log(|_| true);
+    assert_eq!(begins(&all), 0);
+    assert_eq!(begins(&copy_of_retained_log(|name| !name.contains("2478.log"))), 3531);
+    assert_eq!(begins(&copy_of_retained_log(|name| !name.ends_with(".log.deleted"))), 4835);
+    let none = copy_of_retained_log(|name| !name.ends_with(".deleted"));
+    assert_eq!(begins(&none), 6489);
+    assert!(kraftlens(["history", arg(all.path())]).err.contains("*.deleted"));
+    assert!(!kraftlens(["history", arg(none.path())]).err.contains("*.deleted"));
+
+    // The state at an offset is that of the snapshot which Kafka took there.
+    let snapshot = all.path().join("00000000000000002278-0000000001.checkpoint.deleted");
+    let ran = kraftlens(["diff", arg(&snapshot), arg(all.path()), "--to", "2277"]);
+    assert_eq!(ran.status, 0, "{}{}", ran.out, ran.err);
+    let at = |offset| LogOptions { at: Some(Moment::Offset(Offset(offset))), ..LogOptions::default() };
+    assert!(Log::open(all.path(), &at(7000)).unwrap().deleted_files_note().is_none());
+    assert!(Log::open(none.path(), &at(2277)).is_err());
+
+    // Broker 3 was down before the live files begin, which does not hide the shutdown of the others.
+    let healthy = |copy: &TempDir| kraftlens::internal::history::find_last_healthy(&open(copy.path()), &()).unwrap().0;
+    assert!(healthy(&all) < 6489 && healthy(&none) > 6489);
+
+    let damaged = all.path().join("00000000000000001224.log.deleted");
+    let mut bytes = std::fs::read(&damaged).unwrap();
+    bytes[50_000] ^= 1;
+    std::fs::write(damaged, bytes).unwrap();
+    assert_eq!(begins(&all), 2928);
+    assert!(open(all.path()).defects().stored().is_empty());
+}

@@ -1,0 +1,136 @@
+//! The random histories themselves: repeatable, and sound as kraftlens sees them. What Kafka makes of them
+//! is compared by the target `oracle`.
+
+use crate::random_history::{History, LEVELS};
+use crate::support;
+use kraftlens::internal::base::problem::Severity;
+use kraftlens::internal::history::{HistoryBounds, ObjectEvent, ObjectHistory as Events};
+use kraftlens::internal::image::{BrokerList, State};
+use kraftlens::internal::log::{Log, LogOptions};
+use kraftlens::internal::model::{Kind, Selector};
+use std::path::Path;
+use std::sync::Arc;
+
+#[test]
+fn same_seed_gives_same_bytes() {
+    for seed in 0..LEVELS.count() as u64 {
+        assert_eq!(History::new(seed), History::new(seed));
+    }
+    assert_ne!(History::new(0).segments, History::new(27).segments);
+}
+
+#[test]
+fn valid_histories_have_no_problems_to_act_on() {
+    let dir = tempfile::tempdir().unwrap();
+    for seed in 0..2 * LEVELS.count() as u64 {
+        let path = dir.path().join(seed.to_string());
+        let history = History::new(seed);
+        history.write(&path);
+        let log = Log::open(&path, &LogOptions::default()).unwrap();
+        let state = State::read(Arc::new(log));
+        let wrong: Vec<_> =
+            state.defects().stored().iter().filter(|problem| problem.severity > Severity::Info).collect();
+        assert!(wrong.is_empty(), "seed {seed}: {wrong:#?}");
+        let end = *history.ends.last().unwrap();
+        // Of a batch in which a transaction begins, what stands before it is published too.
+        assert!(state.image().provenance().offset.0 + 1 >= end, "seed {seed}");
+    }
+}
+
+/// The changes of an object, told by a pass whose image has all partitions, or only those asked for.
+fn history_lines(log: &Arc<Log>, query: &Selector, alone: bool) -> (Vec<String>, usize) {
+    let mut lines = Vec::new();
+    let sink = |event: &ObjectEvent<'_>| lines.push(format!("{event:?}"));
+    let events = Events::new(log, query.clone(), HistoryBounds::default(), sink);
+    let events = if alone { events.skip_unselected_partitions() } else { events };
+    let (state, _) = events.read(log, &()).unwrap();
+    (lines, state.image().topics().partition_count())
+}
+
+#[test]
+fn filtered_history_matches_full_history() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut of_partitions, mut fewer) = (0, 0);
+    for seed in 0..27 {
+        let path = dir.path().join(seed.to_string());
+        History::new(seed).write(&path);
+        let log = Arc::new(Log::open(&path, &LogOptions::default()).unwrap());
+        let state = State::read(log.clone());
+        let topics = state.image().topics().iter().take(4);
+        let asked = topics.flat_map(|topic| {
+            let (name, id) = (topic.name().to_string(), topic.id().to_string());
+            [
+                Selector::Partition(name.clone().into(), 0),
+                Selector::Partition(id.into(), 1),
+                Selector::Named(Kind::Topic, name.into()),
+            ]
+        });
+        for query in asked.chain([Selector::Kind(Kind::Broker), Selector::All]) {
+            let (full, all) = history_lines(&log, &query, false);
+            let (alone, retained) = history_lines(&log, &query, true);
+            assert_eq!(alone, full, "seed {seed}: {query:?}");
+            let partitions = alone.iter().filter(|event| event.contains("Partition"));
+            of_partitions += partitions.count();
+            fewer += all - retained;
+        }
+    }
+    assert!(of_partitions > 100 && fewer > 100, "{of_partitions} {fewer}");
+}
+
+/// Whoever listens has the records of partitions applied one by one, as `Image::apply` does it.
+#[test]
+fn bulk_replay_matches_record_by_record_replay() {
+    let dump = |state: &State| {
+        let (image, problems) = (state.image(), state.defects());
+        let topics: Vec<_> = image.topics().sorted_by_name().collect();
+        let types: Vec<_> = state.log_tally().metadata().chain(state.snapshot_tally().metadata()).collect();
+        format!("{topics:?} {:?} {:?} {problems:?} {types:?}", image.topics().partition_counts(), image.provenance())
+    };
+    let mut partitions = 0;
+    let mut check = |path: &Path| {
+        let log = Arc::new(Log::open(path, &LogOptions::default()).unwrap());
+        let state = State::read(Arc::clone(&log));
+        assert_eq!(dump(&state), dump(&State::read_with_changes(log, &mut |_, _| {})), "{}", path.display());
+        // What a partition keeps about its lists is what its records say.
+        for partition in state.image().topics().iter().flat_map(|topic| topic.partitions()) {
+            let (records, view) = (state.image().records(), state.image().partition(partition));
+            assert_eq!(partition.has_preferred_leader(), view.replicas.first().unwrap_or(-1) == partition.leader().0);
+            assert_eq!(partition.replica_count(), view.replicas.len());
+            for (list, broker) in (0..4).flat_map(|id| [(BrokerList::Replicas, id), (BrokerList::Isr, id)]) {
+                assert_eq!(records.has_broker(partition, list, broker), view.list(list).contains(&broker));
+            }
+            partitions += 1;
+        }
+    };
+    support::files("dump.txt").iter().for_each(|golden| check(&golden.sample));
+    support::trees().iter().for_each(|golden| check(&golden.sample));
+    let dir = tempfile::tempdir().unwrap();
+    for seed in 0..2 * LEVELS.count() as u64 {
+        let path = dir.path().join(seed.to_string());
+        History::new(seed).write(&path);
+        check(&path);
+    }
+    // Enough changes to be split among threads, some of them for topics and partitions that do not exist.
+    crate::large::write_snapshot(dir.path(), 150, 20);
+    crate::large::write_partition_changes(dir.path(), &Vec::from_iter((0..153).map(crate::large::topic_id)), 21, 3);
+    check(dir.path());
+    assert!(partitions > 3500, "{partitions}");
+}
+
+#[test]
+fn history_stops_at_batch_where_output_fails() {
+    let dir = tempfile::tempdir().unwrap();
+    crate::large::write_snapshot(dir.path(), 1, 20);
+    crate::large::write_partition_changes(dir.path(), &[crate::large::topic_id(0)], 20, 1);
+    let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
+    let events = |fails: bool| {
+        let (failed, mut count) = (std::cell::OnceCell::<std::io::Error>::new(), 0);
+        let sink = |_: &ObjectEvent<'_>| {
+            count += 1;
+            fails.then(|| failed.set(std::io::ErrorKind::BrokenPipe.into()));
+        };
+        Events::new(&log, Selector::Kind(Kind::Partition), HistoryBounds::default(), sink).read(&log, &failed);
+        count
+    };
+    assert_eq!([true, false].map(events), [20, 40]);
+}

@@ -1,0 +1,165 @@
+//! A timeline: whatever way one takes to a moment, its state is that of `LogOptions::at`.
+
+use crate::support::samples;
+use kraftlens::internal::base::error::Result;
+use kraftlens::internal::base::ids::{Offset, Timestamp};
+use kraftlens::internal::diff::{Selection, diff};
+use kraftlens::internal::image::{Change, State, Stride, Timeline, TimelinePoint};
+use kraftlens::internal::log::{Log, LogOptions, Moment};
+use std::path::Path;
+use std::sync::Arc;
+
+const DYNAMIC: &str = "kafka-4.4.0-dynamic/controller-3001";
+
+fn open(sample: &str) -> (Timeline, TimelinePoint) {
+    Timeline::open(&samples().join(sample), LogOptions::default(), &()).unwrap()
+}
+
+fn fresh(path: &Path, offset: Offset) -> Result<State> {
+    let options = LogOptions { at: Some(Moment::Offset(offset)), ..LogOptions::default() };
+    Ok(State::read(Arc::new(Log::open(path, &options)?)))
+}
+
+/// What differs between two states, epochs and provenance too.
+fn differences(a: &State, b: &State) -> Vec<String> {
+    let selection = Selection { include_volatile: true, ..Selection::default() };
+    let mut found = Vec::new();
+    diff::<()>(a, b, &selection, &mut |difference| {
+        found.push(format!("{difference:?}"));
+        Ok(())
+    })
+    .unwrap();
+    found
+}
+
+fn visit(timeline: &mut Timeline, offset: i64) -> TimelinePoint {
+    let stop = timeline.state_at(Offset(offset), Stride::Record, &());
+    stop.unwrap().unwrap()
+}
+
+#[test]
+fn visits_in_any_order_match_fresh_read() {
+    // The first has its log from offset 0 on, the second begins with a snapshot.
+    for (sample, first, last) in [(DYNAMIC, 0, 235), ("kafka-4.3.1-dynamic/controller-3001", 6488, 9016)] {
+        let path = samples().join(sample);
+        let (mut timeline, end) = open(sample);
+        assert_eq!((end.offset, end.is_end), (Offset(last), true));
+        let mut number = 7u64;
+        for _ in 0..25 {
+            number = number.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            let offset = first + ((number >> 33) as i64) % (last - first + 1);
+            let stop = visit(&mut timeline, offset);
+            let fresh = fresh(&path, Offset(offset)).unwrap();
+            assert_eq!(differences(&fresh, &stop.state), [""; 0], "{sample} at {offset}");
+        }
+    }
+}
+
+/// Each stop is a record that says something, and what it did is told.
+#[test]
+fn record_steps_visit_every_change_in_both_directions() {
+    let (mut timeline, end) = open(DYNAMIC);
+    let mut current = end.offset;
+    let mut back = vec![current];
+    while let Some(before) = timeline.step(current, Stride::Record, false, &()) {
+        assert!(before < current);
+        back.push(before);
+        current = before;
+    }
+    back.reverse();
+    let mut forth = vec![current];
+    while let Some(after) = timeline.step(current, Stride::Record, true, &()) {
+        forth.push(after);
+        current = after;
+    }
+    assert_eq!(back, forth);
+    let (mut changes, mut total) = (0, 0);
+    let options = LogOptions { base: kraftlens::internal::log::BaseSnapshot::Earliest, ..LogOptions::default() };
+    let log = Arc::new(Log::open(&samples().join(DYNAMIC), &options).unwrap());
+    State::read_with_changes(log, &mut |_, change| total += usize::from(!matches!(change, Change::None)));
+    for offset in forth {
+        let stop = visit(&mut timeline, offset.0);
+        let reported = stop.changes.first.iter().filter(|(_, change)| !matches!(change, Change::None));
+        changes += reported.count();
+    }
+    assert_eq!(changes, total);
+}
+
+#[test]
+fn batch_step_reports_all_its_records() {
+    let (mut timeline, end) = open(DYNAMIC);
+    let mut current = end.offset;
+    let mut largest = 0;
+    while let Some(before) = timeline.step(current, Stride::Batch, false, &()) {
+        let stop = timeline.state_at(before, Stride::Batch, &()).unwrap().unwrap();
+        largest = largest.max(stop.changes.total);
+        current = before;
+    }
+    // The topic with its partitions came in one batch.
+    assert!(largest > 5, "{largest}");
+}
+
+#[test]
+fn snapshot_steps_stop_at_snapshots_and_ends() {
+    let (timeline, end) = open(DYNAMIC);
+    let mut current = end.offset;
+    let mut stops = Vec::new();
+    while let Some(before) = timeline.step(current, Stride::Snapshot, false, &()) {
+        stops.push(before.0);
+        current = before;
+    }
+    assert_eq!(stops, [157, 79, 0]);
+    assert_eq!(timeline.step(Offset(157), Stride::Snapshot, true, &()), Some(end.offset));
+    assert_eq!(timeline.step(end.offset, Stride::Record, true, &()), None);
+}
+
+#[test]
+fn moments_resolve_like_log_open() {
+    let path = samples().join(DYNAMIC);
+    let (timeline, end) = open(DYNAMIC);
+    let time = |offset| fresh(&path, Offset(offset)).unwrap().image().provenance().time;
+    for offset in [80, 150, 235] {
+        let moment = Moment::Time(time(offset));
+        let options = LogOptions { at: Some(moment), ..LogOptions::default() };
+        let opened = Log::open(&path, &options).unwrap();
+        assert_eq!(Some(timeline.resolve(moment).unwrap()), opened.until());
+    }
+    assert_eq!(timeline.resolve(Moment::Offset(Offset(9999))).unwrap(), end.offset);
+    let early = timeline.resolve(Moment::Time(Timestamp(0))).unwrap_err();
+    assert!(early.to_string().contains("offset 0, 2026-"), "{early}");
+}
+
+/// A log that is followed tells all that changed since the last look, and goes back as any other.
+#[test]
+fn followed_log_reports_new_changes() {
+    let dir = tempfile::tempdir().unwrap();
+    let segment = "00000000000000000000.log";
+    let sample = samples().join(DYNAMIC).join("__cluster_metadata-0").join(segment);
+    let bytes = std::fs::read(sample).unwrap();
+    let path = dir.path().join(segment);
+    std::fs::write(&path, &bytes[..3000]).unwrap();
+    let (mut timeline, _) = Timeline::open(dir.path(), LogOptions::default(), &()).unwrap();
+    assert!(timeline.poll(&()).unwrap().is_none());
+    let begun = timeline.follow().unwrap();
+    assert!(begun.is_end && timeline.is_following());
+    assert!(timeline.poll(&()).unwrap().is_none());
+    let (mut current, mut reported) = (begun.offset, 0);
+    for end in [9000, 9001, bytes.len()] {
+        std::fs::write(&path, &bytes[..end]).unwrap();
+        if let Some((stop, other)) = timeline.poll(&()).unwrap() {
+            assert!(stop.offset > current && stop.is_end && other.is_none());
+            (current, reported) = (stop.offset, reported + stop.changes.total);
+        }
+    }
+    assert_eq!(current, Offset(235));
+    let mut all = 0;
+    while let Some(next) = timeline.step(current, Stride::Record, false, &()) {
+        current = next;
+        all += visit(&mut timeline, current.0).changes.total;
+    }
+    let after = |offset: Offset| offset > begun.offset;
+    assert!(reported > 0 && reported < all, "{reported} of {all}");
+    assert!(!after(current));
+    let fresh = fresh(dir.path(), Offset(100)).unwrap();
+    assert_eq!(differences(&fresh, &visit(&mut timeline, 100).state), [""; 0]);
+}

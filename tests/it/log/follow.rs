@@ -1,0 +1,278 @@
+//! Following: a log that a writer appends to, in whatever pieces, is the log that it comes to be.
+
+use crate::support::samples;
+use kraftlens::internal::base::ids::Offset;
+use kraftlens::internal::base::problem::Code;
+use kraftlens::internal::image::{Change, LiveState, LiveUpdate, Observer, State};
+use kraftlens::internal::log::writer::segment_name;
+use kraftlens::internal::log::{Divergence, Log, LogOptions};
+use kraftlens::internal::query::tree::{Secrets, Tree};
+use kraftlens::internal::source::RecordRef;
+use std::convert::Infallible;
+use std::fs::OpenOptions;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+fn lines(state: &State) -> Vec<String> {
+    let mut lines = Vec::new();
+    Tree::new(state, Secrets::Revealed)
+        .kafka_lines(&mut |line| {
+            lines.push(line.to_string());
+            Ok::<_, Infallible>(())
+        })
+        .unwrap();
+    lines.sort();
+    lines
+}
+
+/// What is known of a state besides its image.
+fn summary(state: &State) -> String {
+    let log = state.image().log();
+    let file = |file: &kraftlens::internal::log::LogFile| {
+        let origins = log.file_batches(file).map(|batch| batch.location().to_string());
+        (file.kind(), file.size(), origins.collect::<Vec<_>>())
+    };
+    let files: Vec<_> = log.segments().iter().map(file).collect();
+    let codes: Vec<_> = state.defects().counts().collect();
+    let records = state.log_tally().records();
+    let leaders = state.image().quorum().leaders().len();
+    format!("{files:?} {:?} {codes:?} {records} {leaders}", log.log_end())
+}
+
+fn assert_equals_fresh_read(followed: &LiveState, dir: &Path) {
+    let options = LogOptions { follow: true, ..LogOptions::default() };
+    let fresh = State::read(Arc::new(Log::open(dir, &options).unwrap()));
+    let state = followed.state();
+    assert_eq!(lines(&state), lines(&fresh));
+    assert_eq!(summary(&state), summary(&fresh));
+}
+
+fn append(path: &Path, bytes: &[u8]) {
+    let file = OpenOptions::new().append(true).create(true).open(path);
+    file.unwrap().write_all(bytes).unwrap();
+}
+
+/// A directory with the beginning of a real log, and the rest of it.
+fn partial_log(first: usize) -> (tempfile::TempDir, PathBuf, Vec<u8>) {
+    let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    let bytes = std::fs::read(sample.join(segment_name(Offset(0)))).unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join(segment_name(Offset(0)));
+    append(&path, &bytes[..first]);
+    (dir, path, bytes[first..].to_vec())
+}
+
+#[test]
+fn appends_of_any_length_give_same_state() {
+    for length in [61, 1000, 4099] {
+        let (dir, path, rest) = partial_log(2000);
+        let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+        let mut grown = 0;
+        for chunk in rest.chunks(length) {
+            append(&path, chunk);
+            let update = followed.advance().unwrap();
+            grown += u32::from(update.is_some());
+            assert!(!matches!(update, Some(LiveUpdate::Diverged(_))), "{update:?}");
+            // A batch that is not whole yet is no damage.
+            assert_eq!(followed.state().defects().stored(), []);
+        }
+        assert!(grown > 3, "{grown} steps of {length} bytes");
+        assert_eq!(followed.advance().unwrap(), None);
+        assert_equals_fresh_read(&followed, dir.path());
+    }
+}
+
+/// Batches of the log from a place on: as many as are wanted, each a byte range of the file.
+fn batches(bytes: &[u8]) -> Vec<&[u8]> {
+    let mut rest = bytes;
+    let mut found = Vec::new();
+    while let Some(size) = rest.get(8..12) {
+        let length = 12 + i32::from_be_bytes(size.try_into().unwrap()) as usize;
+        let (batch, remainder) = rest.split_at(length);
+        found.push(batch);
+        rest = remainder;
+    }
+    found
+}
+
+fn base(batch: &[u8]) -> Offset {
+    Offset(i64::from_be_bytes(batch[..8].try_into().unwrap()))
+}
+
+#[test]
+fn new_segments_and_snapshots_are_reported() {
+    let (dir, path, rest) = partial_log(0);
+    let all = batches(&rest);
+    append(&path, all[0]);
+    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+    let mut path = path;
+    for (n, batch) in all.iter().enumerate().skip(1) {
+        if n % 7 == 0 {
+            path = dir.path().join(segment_name(base(batch)));
+            // A new segment is there before it holds anything.
+            append(&path, b"");
+            if n % 2 == 0 {
+                followed.advance().unwrap();
+            }
+        }
+        append(&path, batch);
+        // Now and then several batches, and a segment with all of its own, come at once.
+        if n % 11 < 8 {
+            let update = followed.advance().unwrap();
+            assert!(matches!(update, Some(LiveUpdate::Appended { .. })), "{n}: {update:?}");
+        }
+    }
+    followed.advance().unwrap();
+    assert_equals_fresh_read(&followed, dir.path());
+    assert_eq!(followed.log().segments().len(), all.len().div_ceil(7));
+
+    let name = "00000000000000000080-0000000001.checkpoint";
+    let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
+    let Some(LiveUpdate::Appended { batches, snapshots }) = followed.advance().unwrap() else {
+        panic!("the snapshot is not told");
+    };
+    assert!(batches.is_empty());
+    let reported = &followed.log().ignored_files()[snapshots];
+    assert_eq!((reported.len(), reported[0].path.file_name().unwrap()), (1, name.as_ref()));
+    assert_eq!(followed.advance().unwrap(), None);
+
+    // Kafka deletes segments that a snapshot covers.
+    std::fs::remove_file(dir.path().join(segment_name(Offset(0)))).unwrap();
+    assert_eq!(followed.advance().unwrap(), None);
+}
+
+#[test]
+fn truncated_log_is_reopened() {
+    let (dir, path, rest) = partial_log(0);
+    let all = batches(&rest);
+    let total: usize = all.iter().map(|batch| batch.len()).sum();
+    append(&path, &rest[..total]);
+    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+    let (last, retained) = all.split_last().unwrap();
+    let offset = base(last);
+    let end = total - last.len();
+    let divergence = LiveUpdate::Diverged(Divergence { previous_end: Offset(offset.0 + 1), offset, new_start: None });
+
+    // To the same length, as when a record of another leader takes the place of one: the epoch differs.
+    let mut bytes = rest[..total].to_vec();
+    bytes[end + 12..end + 16].copy_from_slice(&99i32.to_be_bytes());
+    std::fs::write(&path, &bytes).unwrap();
+    assert_eq!(followed.advance().unwrap(), Some(divergence.clone()));
+    assert_equals_fresh_read(&followed, dir.path());
+
+    // Shorter.
+    std::fs::write(&path, &bytes[..end]).unwrap();
+    assert_eq!(followed.advance().unwrap(), Some(divergence));
+    assert_equals_fresh_read(&followed, dir.path());
+    assert_eq!(followed.log().batch_count(), retained.len());
+    assert_eq!(followed.advance().unwrap(), None);
+
+    // Another log in its place, which a snapshot covers that was fetched.
+    std::fs::remove_file(&path).unwrap();
+    let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    let name = "00000000000000000158-0000000001.checkpoint";
+    std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
+    append(&dir.path().join(segment_name(Offset(158))), b"");
+    let diverged =
+        |previous_end, offset, new_start| Some(LiveUpdate::Diverged(Divergence { previous_end, offset, new_start }));
+    let fetched = Offset(158);
+    assert_eq!(followed.advance().unwrap(), diverged(offset, fetched, None));
+    assert_equals_fresh_read(&followed, dir.path());
+
+    // And one that begins later than all that was known.
+    std::fs::remove_file(dir.path().join(segment_name(Offset(158)))).unwrap();
+    append(&dir.path().join(segment_name(Offset(500))), b"");
+    let update = followed.advance().unwrap();
+    assert_eq!(update, diverged(fetched, fetched, Some(Offset(500))));
+}
+
+/// What `format` wrote is state until the first leader writes, and then nothing of it is.
+#[test]
+fn new_cluster_is_followed_from_first_record() {
+    let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
+    let bytes = std::fs::read(sample.join(segment_name(Offset(0)))).unwrap();
+    let name = "00000000000000000000-0000000000.checkpoint";
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
+    let path = dir.path().join(segment_name(Offset(0)));
+    append(&path, b"");
+    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+    for batch in batches(&bytes) {
+        append(&path, batch);
+        match followed.advance().unwrap() {
+            Some(LiveUpdate::Diverged(diverged)) => assert!(!diverged.is_loss(), "{diverged:?}"),
+            update => assert!(update.is_some()),
+        }
+        assert_equals_fresh_read(&followed, dir.path());
+    }
+    assert_eq!(followed.log().snapshot().map(|file| file.kind()), None);
+}
+
+#[test]
+fn damage_is_reported_once_it_persists() {
+    let (dir, path, rest) = partial_log(0);
+    let all = batches(&rest);
+    append(&path, all[0]);
+    let mut followed = LiveState::open(dir.path(), LogOptions::default()).unwrap();
+    let mut bad = all[1].to_vec();
+    *bad.last_mut().unwrap() ^= 1;
+    append(&path, &bad);
+    // Its last bytes may be on their way.
+    assert_eq!(followed.advance().unwrap(), None);
+    assert!(followed.advance().unwrap().is_some());
+    let codes = |followed: &LiveState| -> Vec<Code> {
+        let found = followed.log().defects().stored();
+        found.iter().map(|problem| problem.code).collect()
+    };
+    assert_eq!(codes(&followed), [Code::CrcMismatch]);
+
+    // Half a batch is waited for until the log goes on elsewhere.
+    append(&path, &all[2][..all[2].len() / 2]);
+    assert_eq!(followed.advance().unwrap(), None);
+    let next = dir.path().join(segment_name(base(all[3])));
+    append(&next, all[3]);
+    assert!(followed.advance().unwrap().is_some());
+    assert_eq!(codes(&followed), [Code::CrcMismatch, Code::TruncatedBatch]);
+    assert_eq!(followed.log().log_end(), Some(base(all[4])));
+}
+
+#[test]
+fn changes_are_reported_once_and_after_commit() {
+    #[derive(Default)]
+    struct Counter(Vec<RecordRef>);
+    impl Observer for Counter {
+        fn change(&mut self, reference: RecordRef, _: &Change) {
+            self.0.push(reference);
+        }
+    }
+    let sample = samples().join("transactions").join(segment_name(Offset(0)));
+    let bytes = std::fs::read(sample).unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join(segment_name(Offset(0)));
+    append(&path, b"");
+    let mut followed = LiveState::new(dir.path(), LogOptions::default()).unwrap();
+    let mut reported = followed.read(Counter::default());
+    for batch in batches(&bytes) {
+        append(&path, batch);
+        assert!(followed.poll().unwrap().is_some());
+        reported = followed.read(reported);
+    }
+    let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
+    let mut expected = Vec::new();
+    State::read_with_changes(log, &mut |reference, _| expected.push(reference.position()));
+    let reported: Vec<_> = reported.0.iter().map(|reference| reference.position()).collect();
+    assert_eq!(reported, expected);
+}
+
+#[test]
+fn snapshot_cannot_be_followed() {
+    let rejection = |path: &str| {
+        let error = LiveState::open(&samples().join(path), LogOptions::default()).unwrap_err();
+        error.to_string()
+    };
+    let node = "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0";
+    let snapshot = format!("{node}/00000000000000000158-0000000001.checkpoint");
+    assert!(rejection(&snapshot).contains("a snapshot"));
+}

@@ -1,0 +1,93 @@
+//! What a node takes a config for.
+
+use crate::made::{broker, cluster, config, state};
+use crate::support::project;
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
+use kraftlens::internal::model::analysis::ConfigSource as S;
+use kraftlens::internal::model::analysis::{EffectiveConfigs, MinIsr};
+use std::sync::Arc;
+
+/// Where a config is set and what for, the strongest first.
+fn sources(settings: Vec<kraftlens::internal::model::analysis::Setting>) -> Vec<(S, Option<String>)> {
+    settings.into_iter().map(|s| (s.source, s.value)).collect()
+}
+
+fn set(source: S, value: &str) -> (S, Option<String>) {
+    (source, Some(value.to_owned()))
+}
+
+/// The table of the case's right answer.
+#[test]
+fn broker_config_follows_precedence() {
+    let case = project().join("tests/cases/BR-43-effective-broker-config");
+    let log = Log::open(&case, &LogOptions::default()).unwrap();
+    let state = State::read(Arc::new(log));
+    let configs = EffectiveConfigs::new(state.image(), None);
+    let settings_for = |broker| sources(configs.broker_settings(broker, "num.io.threads"));
+    let default = || set(S::Default, "8");
+    let cluster = || set(S::ClusterDefault, "4");
+    assert_eq!(settings_for(1), [cluster(), set(S::BrokerStatic, "2"), default()]);
+    assert_eq!(settings_for(2), [set(S::Broker, "6"), cluster(), set(S::BrokerStatic, "8"), default()]);
+    assert_eq!(settings_for(3), [cluster(), default()]);
+}
+
+#[test]
+fn topic_config_falls_back_to_leader() {
+    let mut records = cluster();
+    records.extend([
+        config(4, "2", "log.retention.ms", Some("300000")),
+        config(4, "", "log.retention.ms", Some("-1")),
+        // The broker ignores it, as in case KF-07.
+        config(4, "4", "log.retention.ms", Some("")),
+        broker(4, 3, 33, "d", &[("log.retention.hours", Some("2"))]),
+    ]);
+    let state = state(&records);
+    let configs = EffectiveConfigs::new(state.image(), None);
+    let settings_for = |topic, broker| sources(configs.topic_settings(topic, broker, "retention.ms"));
+    assert_eq!(settings_for("t", 2)[0], set(S::Topic, "86400000"));
+    let default = || set(S::Default, "604800000");
+    assert_eq!(settings_for("u", 2), [set(S::Broker, "300000"), set(S::ClusterDefault, "-1"), default()]);
+    assert_eq!(settings_for("u", 4), [set(S::ClusterDefault, "-1"), set(S::BrokerStatic, "7200000"), default()]);
+}
+
+#[test]
+fn server_properties_replace_unreported_configs() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("server.properties");
+    std::fs::write(&path, "min.insync.replicas=3\n").unwrap();
+    let file = ServerProperties::read(&path).unwrap();
+    // Broker 1 reports 2, broker 2 nothing, and broker 4 a file without the key.
+    let mut records = cluster();
+    records.push(broker(4, 3, 33, "d", &[("super.users", None)]));
+    let state = state(&records);
+    let settings_for = |id| MinIsr::from_configs(EffectiveConfigs::new(state.image(), Some(&file))).resolve(None, id);
+    assert_eq!(settings_for(1), (2, S::BrokerStatic));
+    assert_eq!(settings_for(2), (3, S::File));
+    assert_eq!(settings_for(4), (1, S::Default));
+}
+
+/// A null counts as not set: the next key that may give the default is asked.
+#[test]
+fn null_static_config_falls_back_to_synonym() {
+    let mut records = cluster();
+    records.extend([
+        broker(
+            4,
+            3,
+            33,
+            "d",
+            &[("log.retention.ms", None), ("log.retention.minutes", None), ("log.retention.hours", Some("2"))],
+        ),
+        broker(5, 3, 33, "d", &[("log.retention.ms", None)]),
+    ]);
+    let state = state(&records);
+    let configs = EffectiveConfigs::new(state.image(), None);
+    let default = set(S::Default, "604800000");
+    let settings_for = |broker| sources(configs.inherited_topic_settings(broker, "retention.ms"));
+    assert_eq!(settings_for(4), [set(S::BrokerStatic, "7200000"), default.clone()]);
+    assert_eq!(settings_for(5), [default]);
+    // What the broker itself has is null, and that is told.
+    let own = sources(configs.broker_settings(5, "log.retention.ms"));
+    assert_eq!(own[0], (S::BrokerStatic, None));
+}

@@ -1,0 +1,8 @@
+//! One answer for the whole cluster, and a plan that is safe.
+
+mod cases;
+mod fault_pairs;
+#[cfg(unix)]
+pub(crate) mod restore;
+#[cfg(feature = "cli")]
+mod same_answer;

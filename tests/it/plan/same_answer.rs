@@ -1,0 +1,97 @@
+//! The same files give the same problems and the same plan, however they are passed and whichever command is asked.
+
+use crate::cli::inputs::archives::write_tar;
+use crate::cli::inputs::stdin::run_with_stdin;
+use crate::cli::run_json;
+use crate::started::copy_dir;
+use crate::support::{project, samples};
+use serde_json::{Value, json};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+fn subdirs(dir: &Path) -> Vec<PathBuf> {
+    let mut all: Vec<PathBuf> = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()).collect();
+    all.retain(|path| path.is_dir());
+    all.sort();
+    all
+}
+
+fn is_node(dir: &Path) -> bool {
+    dir.join("meta.properties").exists() || dir.join("__cluster_metadata-0").exists()
+}
+
+/// Every log directory that stands alone, and every directory of several.
+fn inputs(dir: &Path) -> Vec<PathBuf> {
+    let below = subdirs(dir);
+    if is_node(dir) || !below.is_empty() && below.iter().all(|dir| is_node(dir)) {
+        return vec![dir.to_owned()];
+    }
+    below.iter().flat_map(|dir| inputs(dir)).collect()
+}
+
+fn items(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}
+
+/// For each cluster its problems and its plan, without anything that depends on how paths are spelled.
+fn conclusions(document: &Value) -> Vec<(Vec<Value>, Value)> {
+    let conclude = |cluster: &Value| {
+        let problems = items(&cluster["problems"])
+            .map(|cause| json!([cause["problem"]["code"], cause["problem"]["severity"], cause["nodes"]]));
+        let steps = items(&cluster["plan"]["steps"]).map(|step| {
+            let action = &step["action"];
+            json!([action["kind"], action["nodes"], action["node"], action["edit"]["kind"], step["onlyIf"]])
+        });
+        let plan = &cluster["plan"];
+        (problems.collect(), json!([plan["safety"], plan["loss"]["offsets"], steps.collect::<Vec<_>>()]))
+    };
+    items(&document["clusters"]).map(conclude).collect()
+}
+
+fn differences(input: &Path) -> Vec<&'static str> {
+    // A copy has no neighbors, which an archive could not have either.
+    let temp = tempfile::tempdir().unwrap();
+    let (dir, tar) = (temp.path().join("in/copy"), temp.path().join("copy.tar"));
+    copy_dir(input, &dir);
+    write_tar(&dir, fs::File::create(&tar).unwrap());
+    let ask = |command: &str, paths: &[PathBuf]| {
+        let paths = paths.iter().map(|path| path.to_str().unwrap());
+        conclusions(&run_json(&[command].into_iter().chain(paths).collect::<Vec<_>>()))
+    };
+    let as_one_dir = [dir.clone()];
+    let expected = ask("audit", &as_one_dir);
+    let from_stdin = run_with_stdin(&["audit", "-o", "json", "-"], fs::File::open(&tar).unwrap()).out;
+    let mut answers = vec![
+        ("tar", ask("audit", &[tar])),
+        ("stdin", conclusions(&serde_json::from_str(&from_stdin).unwrap())),
+        ("info", ask("info", &as_one_dir)),
+    ];
+    let mut selections = vec![("verify", ask("verify", &as_one_dir))];
+    if !is_node(&dir) {
+        let mut paths: Vec<PathBuf> = fs::read_dir(&dir).unwrap().map(|entry| entry.unwrap().path()).collect();
+        paths.retain(|path| path.is_dir() || path.ends_with("server.properties"));
+        paths.sort_by(|a, b| b.cmp(a));
+        answers.push(("separate paths", ask("audit", &paths)));
+    }
+    let document = run_json(&["audit", dir.to_str().unwrap()]);
+    if items(&document["clusters"]).flat_map(|cluster| items(&cluster["nodes"])).count() > 1 {
+        selections.push(("compare", ask("compare", &as_one_dir)));
+    }
+    let is_subset = |selected: &[(Vec<Value>, Value)]| {
+        let mut pairs = selected.iter().zip(&expected);
+        selected.len() == expected.len()
+            && pairs.all(|(some, all)| some.1 == all.1 && some.0.iter().all(|problem| all.0.contains(problem)))
+    };
+    let unequal = answers.into_iter().filter(|(_, answer)| *answer != expected);
+    unequal.chain(selections.into_iter().filter(|(_, answer)| !is_subset(answer))).map(|(how, _)| how).collect()
+}
+
+#[test]
+fn every_case_gets_one_answer() {
+    let mut all = inputs(&project().join("tests/cases"));
+    all.extend(inputs(&samples().join("demo")));
+    assert!(all.iter().any(|input| input.ends_with("NB-12-an-empty-disk-beside-a-lagging-one")));
+    let failures = all.iter().map(|input| (input, differences(input))).filter(|(_, how)| !how.is_empty());
+    let failures: Vec<String> = failures.map(|(input, how)| format!("{}: {how:?}", input.display())).collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}

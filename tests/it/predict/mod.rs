@@ -1,0 +1,6 @@
+//! Predictions of what Kafka would do, checked against what it did.
+
+pub(crate) mod outage;
+pub(crate) mod real_starts;
+#[cfg(feature = "cli")]
+pub(crate) mod upgrade;

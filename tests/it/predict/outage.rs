@@ -1,0 +1,302 @@
+//! A cluster without some of its parts: the samples tell what became of their partitions when brokers
+//! really went, and small clusters have each case and its near miss.
+
+use crate::made::{
+    D1, D2, T, broker, cluster, config, controller, feature, partition, partition_change, state, topic, voters,
+};
+use crate::support::{has_facts, samples};
+use kraftlens::internal::base::ids::{Offset, Uuid};
+use kraftlens::internal::image::State;
+use kraftlens::internal::log::{Log, LogOptions, Moment};
+use kraftlens::internal::model::analysis::EffectiveConfigs;
+use kraftlens::internal::predict::outage::{Component, FailedNodes, Impact, Outage};
+use kraftlens::internal::record::RecordBuilder;
+use std::sync::Arc;
+
+fn state_at(sample: &str, offset: i64) -> State {
+    let options = LogOptions { at: Some(Moment::Offset(Offset(offset))), ..LogOptions::default() };
+    State::read(Arc::new(Log::open(&samples().join(sample), &options).unwrap()))
+}
+
+fn resolve(state: &State, parts: &[&str]) -> Result<FailedNodes, String> {
+    let parts: Vec<Component> = parts.iter().map(|p| p.parse().unwrap()).collect();
+    FailedNodes::resolve(state.image(), &parts).map_err(|e| e.to_string())
+}
+
+fn simulate<'a>(state: &'a State, parts: &[&str]) -> Outage<'a> {
+    let image = state.image();
+    Outage::simulate(EffectiveConfigs::new(image, None), resolve(state, parts).unwrap())
+}
+
+/// Kafka's controller wrote the second state when the broker had left the first.
+#[test]
+fn predicted_leaders_match_kafka() {
+    let (dynamic, old) = ("kafka-4.4.0-dynamic/controller-3001", "kafka-3.9.2-static/controller-3001");
+    let (mut led, mut offline) = (0, 0);
+    for (sample, broker, before, after) in
+        [(dynamic, 3, 158, 177), (dynamic, 1, 196, 212), (old, 1, 115, 133), (old, 2, 223, 246)]
+    {
+        let (before, after) = (state_at(sample, before), state_at(sample, after));
+        let simulate = simulate(&before, &[&format!("broker:{broker}")]);
+        for topic in before.image().topics().iter() {
+            let later = after.image().topics().by_id(topic.id()).unwrap();
+            for partition in topic.partitions() {
+                let later = later.partition(partition.id()).unwrap();
+                let what = format!("{}-{} without {broker}", topic.name(), partition.id());
+                let outcome = simulate.predict_election(topic, partition);
+                let leader = match partition.leader().0 {
+                    leader if leader == broker => outcome.candidates.ready.first().copied(),
+                    leader => Some(leader),
+                };
+                assert_eq!(later.leader().0, leader.unwrap_or(-1), "{what}");
+                let mut isr: Vec<i32> = after.image().partition(later).isr.iter().collect();
+                isr.sort_unstable();
+                let mut left = outcome.isr;
+                left.sort_unstable();
+                // Without the ELR feature the last one in sync stays in the ISR, gone or not.
+                if leader.is_some() {
+                    assert_eq!(isr, left, "{what}");
+                }
+                *(if leader.is_some() { &mut led } else { &mut offline }) += 1;
+            }
+        }
+    }
+    assert!(led > 60 && offline > 5, "{led} led, {offline} not");
+}
+
+/// Two brokers in sync, a third that is not; min.insync.replicas of the topic is 2.
+fn small(more: &[RecordBuilder]) -> State {
+    let mut records = vec![
+        feature("metadata.version", 25),
+        broker(1, 3, 25, "a", &[]),
+        broker(2, 3, 25, "b", &[]),
+        broker(3, 3, 25, "b", &[]).set("LogDirs", vec![Uuid([0x33; 16])]),
+        topic("t", T),
+        config(2, "t", "min.insync.replicas", Some("2")),
+        partition(T, 0, &[1, 2, 3]),
+    ];
+    records.extend_from_slice(more);
+    state(&records)
+}
+
+fn impacts(simulate: &Outage<'_>) -> Vec<(i32, Impact)> {
+    let impacts = simulate.affected_partitions.iter();
+    impacts.map(|hit| (hit.partition.id(), hit.impact)).collect()
+}
+
+#[test]
+fn partitions_fall_under_min_isr_or_lose_their_leader() {
+    let isr = |ids: &[i32]| partition_change(0).set("Isr", ids.to_vec());
+    // Three in sync, and two are enough.
+    let healthy = small(&[]);
+    assert_eq!(impacts(&simulate(&healthy, &["1"])), []);
+    assert_eq!(impacts(&simulate(&healthy, &["2"])), []);
+    assert_eq!(simulate(&healthy, &["1"]).new_leaders_by_broker, [(2, 1)].into());
+    assert_eq!(impacts(&simulate(&healthy, &["1", "2"])), [(0, Impact::UnderMinIsr)]);
+    // Two in sync: one of them is missed, the third broker is not.
+    let two = small(&[isr(&[1, 2])]);
+    assert_eq!(impacts(&simulate(&two, &["2"])), [(0, Impact::UnderMinIsr)]);
+    assert_eq!(impacts(&simulate(&two, &["3"])), []);
+    assert_eq!(impacts(&simulate(&two, &["rack:a"])), [(0, Impact::UnderMinIsr)]);
+    let both = simulate(&two, &["1", "2"]);
+    assert_eq!(impacts(&both), [(0, Impact::NoLeader)]);
+    let candidates =
+        both.predict_election(both.affected_partitions[0].topic, both.affected_partitions[0].partition).candidates;
+    assert_eq!((candidates.ready, candidates.unclean), (vec![], vec![3]));
+    assert_eq!(candidates.inactive, [1, 2]);
+    // Under it before, and no worse without the other.
+    let one = small(&[isr(&[1])]);
+    assert_eq!(impacts(&simulate(&one, &["2"])), []);
+    assert_eq!(simulate(&one, &["2"]).touched, 1);
+}
+
+/// What has no leader as it is still waits for somebody.
+#[test]
+fn offline_partition_can_lose_last_copy() {
+    let state = small(&[partition_change(0).set("Isr", vec![3]).set("Leader", -1)]);
+    assert_eq!(impacts(&simulate(&state, &["3"])), [(0, Impact::LastCopy)]);
+    assert_eq!(impacts(&simulate(&state, &["1", "2"])), []);
+    assert_eq!(impacts(&simulate(&state, &["1", "2", "3"])), [(0, Impact::LastCopy)]);
+}
+
+/// From the ELR a broker may lead only where the feature is on.
+#[test]
+fn elr_members_lead_only_with_feature() {
+    let shrunk = partition_change(0).set("Isr", vec![1]).set("EligibleLeaderReplicas", vec![2]);
+    let elr = feature("eligible.leader.replicas.version", 1);
+    let off = small(std::slice::from_ref(&shrunk));
+    assert_eq!(impacts(&simulate(&off, &["1"])), [(0, Impact::NoLeader)]);
+    let on = small(&[elr.clone(), shrunk]);
+    let elected = simulate(&on, &["1"]);
+    assert_eq!(elected.new_leaders_by_broker, [(2, 1)].into());
+    // Who is elected is in sync with itself, which is as many as there were.
+    assert_eq!(impacts(&elected), []);
+    let topic = on.image().topics().by_name("t").unwrap();
+    assert_eq!(elected.predict_election(topic, topic.partition(0).unwrap()).isr, [2]);
+    // Who is in the ISR goes first, whatever the order of the replicas.
+    let both = partition_change(0).set("Isr", vec![2, 3]).set("Leader", 2).set("EligibleLeaderReplicas", vec![1]);
+    let both = small(&[elr, both]);
+    assert_eq!(simulate(&both, &["2"]).new_leaders_by_broker, [(3, 1)].into());
+}
+
+#[test]
+fn fenced_broker_does_not_take_over() {
+    let fenced = kraftlens::internal::record::record("FenceBrokerRecord", 0).set("Id", 2).set("Epoch", 10i64);
+    let state = small(&[fenced]);
+    assert_eq!(simulate(&state, &["1"]).new_leaders_by_broker, [(3, 1)].into());
+}
+
+/// A directory takes its replicas with it; the last one of a broker takes the broker.
+#[test]
+fn failed_directory_takes_its_replicas() {
+    let placed = partition_change(0).set("Directories", vec![D1, D2, Uuid([0x33; 16])]);
+    let state = small(&[placed, partition_change(0).set("Isr", vec![1, 2])]);
+    let first = format!("directory:{D1}");
+    assert_eq!(impacts(&simulate(&state, &[&first])), [(0, Impact::UnderMinIsr)]);
+    let third = format!("directory:{}", Uuid([0x33; 16]));
+    let third = simulate(&state, &[&third]);
+    assert_eq!((impacts(&third), third.failed.brokers.len()), (vec![], 1));
+}
+
+#[test]
+fn quorum_survives_with_majority() {
+    let state = state(&cluster());
+    let left = |parts: &[&str]| {
+        let voters = simulate(&state, parts).voters;
+        (voters.remaining.len(), voters.has_majority())
+    };
+    assert_eq!(left(&["controller:3000"]), (2, Some(true)));
+    assert_eq!(left(&["3000", "3002"]), (1, Some(false)));
+    assert_eq!(left(&["broker:1"]), (3, Some(true)));
+}
+
+/// The metadata has racks of brokers alone: combined nodes stand where their broker does, and of other controllers
+/// nobody knows.
+#[test]
+fn rack_failure_includes_combined_controllers() {
+    let quorum_after = |records: &[RecordBuilder], parts: &[&str]| {
+        let state = state(records);
+        let voters = simulate(&state, parts).voters;
+        let survive = voters.has_majority();
+        (voters.remaining, voters.unknown_rack, survive)
+    };
+    let with_voters = |ids: [i32; 3]| {
+        let voters = voters(&ids.map(|id| (id, 0x50 + id as u8, "c")));
+        let brokers = [(1, "a"), (2, "b"), (3, "b")];
+        let brokers = brokers.map(|(id, rack)| broker(id, 3, 25, rack, &[]));
+        [&[feature("metadata.version", 25)], &brokers[..], &[voters]].concat()
+    };
+    let combined = with_voters([1, 2, 3]);
+    assert_eq!(quorum_after(&combined, &["rack:a"]), (vec![2, 3], vec![], Some(true)));
+    assert_eq!(quorum_after(&combined, &["rack:b"]), (vec![1], vec![], Some(false)));
+    // One of three stands apart: the other two are enough, or one of them is not.
+    let mixed = with_voters([1, 2, 9]);
+    assert_eq!(quorum_after(&mixed, &["rack:a"]), (vec![2, 9], vec![9], None));
+    let apart = with_voters([7, 8, 9]);
+    assert_eq!(quorum_after(&apart, &["rack:b"]), (vec![7, 8, 9], vec![7, 8, 9], None));
+    assert_eq!(quorum_after(&apart, &["broker:2"]), (vec![7, 8, 9], vec![], Some(true)));
+    // Who names them knows it.
+    assert_eq!(quorum_after(&apart, &["rack:b", "7"]), (vec![8, 9], vec![], Some(true)));
+    // The log dir with the metadata of a combined node takes all of it.
+    let directory = format!("directory:{}", Uuid([0x51; 16]));
+    let state = state(&combined);
+    let resolve = resolve(&state, &[&directory]).unwrap();
+    assert_eq!((resolve.brokers, resolve.controllers), ([1].into(), [1].into()));
+}
+
+/// Kafka loses records where it is allowed to, rather than to wait.
+#[test]
+fn unclean_elections_lose_records() {
+    const ENABLE: &str = "unclean.leader.election.enable";
+    let isr = partition_change(0).set("Isr", vec![2]).set("Leader", 2);
+    let hit = |more: &[RecordBuilder]| {
+        let state = small(&[std::slice::from_ref(&isr), more].concat());
+        let simulate = simulate(&state, &["2"]);
+        let outcome =
+            simulate.predict_election(simulate.affected_partitions[0].topic, simulate.affected_partitions[0].partition);
+        (simulate.affected_partitions[0].impact, simulate.affected_partitions[0].leader, outcome.isr)
+    };
+    let (loss, waits) = ((Impact::Loss, Some(1), vec![1]), (Impact::NoLeader, None, vec![]));
+    assert_eq!(hit(&[]), waits);
+    assert_eq!(hit(&[config(2, "t", ENABLE, Some("true"))]), loss);
+    let default = config(4, "", ENABLE, Some("true"));
+    assert_eq!(hit(std::slice::from_ref(&default)), loss);
+    let topic_override = config(2, "t", ENABLE, Some("false"));
+    assert_eq!(hit(&[default.clone(), topic_override]), waits);
+    // That of a broker says nothing to the controller, unless it is both.
+    let node_override = config(4, "1", ENABLE, Some("true"));
+    assert_eq!(hit(std::slice::from_ref(&node_override)), waits);
+    let led_by = |id: i32| {
+        kraftlens::internal::record::record("LeaderChangeMessage", 0)
+            .set("LeaderId", id)
+            .set("Voters", Vec::<kraftlens::internal::record::Fields>::new())
+    };
+    assert_eq!(hit(&[node_override, led_by(1)]), loss);
+    // Releases before 3.9 never do it.
+    let old = controller(3000, 3, false).set(
+        "Features",
+        vec![
+            kraftlens::internal::record::fields()
+                .set("Name", "metadata.version")
+                .set("MinSupportedVersion", 7i16)
+                .set("MaxSupportedVersion", 20i16),
+        ],
+    );
+    assert_eq!(hit(&[default, old, led_by(3000)]), waits);
+}
+
+/// One pass over the partitions says of each broker what a pass for it alone says.
+#[test]
+fn single_pass_matches_separate_simulations() {
+    let state = state_at("kafka-4.4.0-dynamic/controller-3001", 158);
+    let all = Outage::simulate_each_broker(EffectiveConfigs::new(state.image(), None));
+    assert_eq!(all.keys().copied().collect::<Vec<_>>(), [1, 2, 3]);
+    for (id, combined) in &all {
+        let alone = simulate(&state, &[&id.to_string()]);
+        assert_eq!(
+            (impacts(combined), &combined.new_leaders_by_broker),
+            (impacts(&alone), &alone.new_leaders_by_broker),
+            "{id}"
+        );
+    }
+}
+
+#[test]
+fn unknown_component_is_error() {
+    let state = state(&cluster());
+    for (part, known) in [
+        ("broker:9", ["broker 9", "1, 2, 3"]),
+        ("controller:1", ["controller 1", "3000, 3001, 3002"]),
+        ("rack:z", ["rack z", "a, b, c"]),
+    ] {
+        let error = resolve(&state, &[part]).unwrap_err();
+        assert!(has_facts(&error, &known) && error.ends_with(known[1]), "{error}");
+    }
+}
+
+/// What the command answers in JSON, and its exit status.
+#[cfg(feature = "cli")]
+fn run_whatif(parts: &str, more: &[&str]) -> (serde_json::Value, i32) {
+    use crate::cli::{arg, kraftlens};
+    let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let args = ["whatif", arg(&path), parts, "--at", "158", "--format", "json"];
+    let ran = kraftlens([&args, more].concat());
+    let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{}", ran.err));
+    (answer["answers"][0].clone(), ran.status)
+}
+
+#[cfg(feature = "cli")]
+#[test]
+fn whatif_lists_candidates_and_sets_exit_status() {
+    let (answer, status) = run_whatif("rack:rack-1", &[]);
+    let counts = ["touched", "noLeader", "underMinIsr", "newLeader"].map(|key| answer[key].as_i64());
+    assert_eq!((counts, status), ([17, 2, 6, 8].map(Some), 1));
+    let first = &answer["partitions"][0];
+    assert_eq!(
+        (&first["topic"], &first["harm"], &first["complete"]),
+        (&"__transaction_state".into(), &"no-leader".into(), &serde_json::json!([3]))
+    );
+    let (answer, status) = run_whatif("controller:3001", &[]);
+    assert_eq!((&answer["voters"]["survive"], status), (&true.into(), 0));
+    assert_eq!(run_whatif("3001,3002", &[]).1, 1);
+}

@@ -1,0 +1,153 @@
+//! Log directories on which a real node of 4.4.0 was started: `tests/cases/starts.jsonl` has what came of it, and
+//! `tests/cases/damaged.jsonl` what came of samples that were damaged at random.
+
+use crate::assessed::{assess_only, describe};
+use crate::started::{RecordedStart, starts};
+use kraftlens::internal::base::problem::{Code, StartupEffect};
+use kraftlens::internal::diagnosis::{Cause, DiagnoseOptions};
+use kraftlens::internal::evidence::collect;
+use kraftlens::internal::log::{Log, LogOptions, recover};
+use kraftlens::internal::plan::{Action, Assessment, FileEdit, Step};
+use kraftlens::internal::predict::StartupEvent;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+const METADATA: &str = "__cluster_metadata-0";
+
+/// The metadata directory of a log directory, or of the first of several.
+fn metadata(path: &Path) -> PathBuf {
+    if path.ends_with(METADATA) {
+        return path.into();
+    }
+    let mut dirs: Vec<_> = std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()).collect();
+    dirs.sort();
+    dirs.insert(0, path.into());
+    dirs.into_iter().map(|dir| dir.join(METADATA)).find(|dir| dir.is_dir()).unwrap_or_else(|| path.join(METADATA))
+}
+
+#[test]
+fn log_recovery_matches_kafka() {
+    let mut wrong = Vec::new();
+    for start in starts() {
+        let dir = metadata(&start.path);
+        let recovery = match Log::open(&dir, &LogOptions::default()) {
+            Ok(log) => log.recovery().unwrap(),
+            Err(_) => recover(&dir, &LogOptions::default()).unwrap(),
+        };
+        let found = recovery.as_ref().ok().map(|log| {
+            let mut found = serde_json::json!({"start": log.start.0, "end": log.end.0, "epoch": log.epoch.0});
+            if let Some((end, epoch)) = log.snapshot {
+                found["snapshot"] = format!("{end}-{epoch}").into();
+            }
+            found
+        });
+        // With a foreign or empty identity or topic id Kafka does not come to the log.
+        let is_stopped_early = !start.kafka["damage"].is_null() || start.name.ends_with("/all-files-empty");
+        let is_opened = start.kafka.get("log").is_some() || !is_stopped_early;
+        if is_opened && found.as_ref() != start.kafka.get("log") {
+            wrong.push(format!("{}: {recovery:?}, Kafka {:?}", start.name, start.kafka.get("log")));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// What keeps these from coming up is not in the metadata: other directories and identities of the log directories,
+/// which the diagnosis reports, and a registration that the controllers refuse.
+const OUTSIDE_METADATA: &[&str] = &[
+    "cases/BR-02-wrong-file-given",
+    "cases/BR-38-identity-mismatch/node-1001",
+    "cases/KF-09-disks-in-the-wrong-machines/broker-21",
+    // Its level is in confluent.metadata.version, which only Confluent Server reads.
+    "cases/RF-25-tags-of-confluent-server/confluent",
+    // An ELR at a level that cannot hold it: the broker waits for ever to be caught up.
+    "cases/BR-19-level-raised-then-downgraded/b-newer-record/__cluster_metadata-0",
+];
+
+/// Lines of `damaged.jsonl` that are judged by role: without a metadata.version only controllers stop.
+const BROKER_ONLY: &[&str] = &["damaged.jsonl:124:"];
+
+/// Each directory with its answer. Shared between tests, because reading all of them takes seconds.
+static ASSESSED: LazyLock<Vec<(RecordedStart, Assessment)>> = LazyLock::new(|| {
+    let assess = |start: RecordedStart| {
+        let evidence = collect(std::slice::from_ref(&start.path), &[], &LogOptions::default());
+        // Kafka was started on one node, so the answer for several says nothing about that start.
+        let is_one = matches!(evidence.clusters.as_slice(), [cluster] if cluster.nodes.len() == 1);
+        is_one.then(|| (start, assess_only(evidence, &DiagnoseOptions::default())))
+    };
+    let all = starts();
+    let count = all.len();
+    let assessed: Vec<_> = all.into_iter().filter_map(assess).collect();
+    assert!(assessed.len() * 20 > count * 19, "only {} of {count} directories are one node", assessed.len());
+    assessed
+});
+
+#[test]
+fn nodes_come_up_as_predicted() {
+    use StartupEffect::{DropsLog, Hangs, LoadsPartialSnapshot, StartsEmpty, SwapsSegment, Truncates};
+    let mut wrong = Vec::new();
+    for (start, answer) in ASSESSED.iter() {
+        // Kafka was given an identity where a directory has none.
+        let is_given = |event: &StartupEvent| {
+            start.path.ends_with(METADATA)
+                && event.location.file.as_ref().is_some_and(|f| f.ends_with("meta.properties"))
+        };
+        let events = answer.diagnosis.startups[0].events.iter().filter(|event| !is_given(event));
+        let effects: Vec<StartupEffect> = events.map(|event| event.effect).collect();
+        let stops = |effect: &&StartupEffect| !matches!(effect, Truncates | SwapsSegment | DropsLog | StartsEmpty);
+        let found = match effects.iter().find(stops) {
+            None | Some(LoadsPartialSnapshot) => "up",
+            Some(Hangs) => "hangs",
+            Some(_) => "failed",
+        };
+        if found != start.kafka["start"]
+            && !OUTSIDE_METADATA.contains(&start.name.as_str())
+            && !BROKER_ONLY.iter().any(|line| start.name.starts_with(line))
+        {
+            wrong.push(format!(
+                "{}: {found}, Kafka {} {}; {effects:?}",
+                start.name, start.kafka["start"], start.kafka["fault"]
+            ));
+        }
+    }
+    assert!(wrong.is_empty(), "{} wrong\n{}", wrong.len(), wrong.join("\n"));
+}
+
+#[test]
+fn diagnosis_agrees_with_kafka() {
+    let mut wrong = Vec::new();
+    for (start, answer) in ASSESSED.iter() {
+        let (diagnosis, is_up) = (&answer.diagnosis, start.kafka["start"] == "up");
+        // Kafka was given an identity where a directory has none.
+        let refuses = |cause: &Cause| {
+            cause.problem.effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoIdentity
+        };
+        let fault = if diagnosis.worst_severity().is_none()
+            && diagnosis.caveat().is_none()
+            && !is_up
+            && !diagnosis.has_code(Code::CONFLUENT_SERVER)
+        {
+            "healthy, but Kafka does not come up"
+        } else if is_up && diagnosis.problems().any(refuses) {
+            "refused, but Kafka comes up"
+        } else if diagnosis.worst_severity().is_some() && answer.plan.steps.is_empty() {
+            "a problem without a step"
+        } else {
+            continue;
+        };
+        wrong.push(format!("{}: {fault}{}", start.name, describe(answer)));
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// One node's files never show that another node has its records.
+#[test]
+fn lone_node_drops_log_only_conditionally() {
+    for (start, answer) in ASSESSED.iter() {
+        let drops_log = |step: &&Step| {
+            matches!(&step.action, Action::Edit { edit: FileEdit::MoveAway { paths }, .. }
+                if paths.iter().any(|path| path.ends_with(METADATA)))
+        };
+        let mut steps = answer.plan.steps.iter().filter(drops_log);
+        assert!(steps.all(|step| step.only_if.is_some()), "{}{}", start.name, describe(answer));
+    }
+}

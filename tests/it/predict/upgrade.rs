@@ -1,0 +1,520 @@
+//! `preflight` on the samples and cases: what their READMEs promise, through the command.
+
+use crate::cli::{arg, kraftlens};
+use crate::made;
+use crate::support::{project, samples};
+use kraftlens::internal::record::{RecordBuilder, fields, record};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// What the command answers in JSON, which has to agree with its exit status.
+fn answer(path: &Path, request: &[&str]) -> Value {
+    let mut args = vec!["preflight", arg(path), "--format", "json"];
+    args.extend(request);
+    let ran = kraftlens(&args);
+    let answer: Value =
+        serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{args:?}: {e}: {}{}", ran.out, ran.err));
+    let refused = i32::from(answer["accepted"] != true || answer["safe"] != true);
+    assert_eq!(ran.status, refused, "{args:?}: {}", ran.err);
+    answer
+}
+
+/// Whether stock and patched Kafka accept.
+fn accepted_by_variant(answer: &Value) -> (bool, bool) {
+    let extract = |n: usize, name: &str| {
+        let reading = &answer["readings"][n];
+        assert_eq!(reading["reading"], name);
+        reading["accepted"].as_bool().unwrap()
+    };
+    (extract(0, "stock"), extract(1, "patched"))
+}
+
+/// Who is in the way of the first change for one reader: role, id and maximum.
+fn blockers(answer: &Value, reading: usize) -> Vec<(String, i64, i64)> {
+    let refusals = &answer["readings"][reading]["changes"][0]["refusals"];
+    let extract = |refusal: &Value| {
+        let node = &refusal["node"];
+        // A voter without a registration is named by its id alone.
+        let (role, id) =
+            if node.is_null() { ("controller", &refusal["id"]) } else { (node["role"].as_str().unwrap(), &node["id"]) };
+        let max = refusal["range"][1].as_i64().unwrap_or(-1);
+        (role.to_owned(), id.as_i64().unwrap(), max)
+    };
+    refusals.as_array().unwrap().iter().map(extract).collect()
+}
+
+/// The commands that help, without the words that say how the cluster is reached.
+fn commands(answer: &Value, reading: usize) -> Vec<String> {
+    let fixes = answer["readings"][reading]["fixes"].as_array().unwrap();
+    fixes.iter().filter_map(|fix| without_bootstrap(&fix["command"])).collect()
+}
+
+fn without_bootstrap(command: &Value) -> Option<String> {
+    let mut args: Vec<_> = command["argv"].as_array()?.iter().map(|arg_text| arg_text.as_str().unwrap()).collect();
+    let index = args.iter().position(|arg_text| arg_text.starts_with("--bootstrap-")).unwrap();
+    args.drain(index..index + 2);
+    Some(args.join(" "))
+}
+
+fn case(name: &str) -> PathBuf {
+    project().join("tests/cases").join(name)
+}
+
+#[test]
+fn stock_and_patched_match_sample_readme() {
+    let marked = samples().join("marked-controllers");
+    for (sample, stock, patched) in [
+        ("stale-unmarked", false, false),
+        ("option-a", false, true),
+        ("option-g", true, true),
+        ("option-a-and-g", true, true),
+        ("bare-mark", false, true),
+        // Its kept range stops at 25; the hole that the rule leaves is a remark.
+        ("marked-live-voter", false, true),
+    ] {
+        let answer = answer(&marked.join(sample), &["metadata.version=26"]);
+        assert_eq!(accepted_by_variant(&answer), (stock, patched), "{sample}");
+        let notes: Vec<&str> =
+            answer["notes"].as_array().unwrap().iter().map(|r| r["name"].as_str().unwrap()).collect();
+        let expected: &[&str] = match sample {
+            "option-g" => &["open-ranges"],
+            "bare-mark" => &["decommissioned-without-levels"],
+            "marked-live-voter" => &["decommissioned-voter"],
+            _ => &[],
+        };
+        assert_eq!(notes, expected, "{sample}");
+    }
+    let stale = answer(&marked.join("stale-unmarked"), &["metadata.version=26"]);
+    let blocker = ("controller".to_owned(), 3000, 25);
+    assert_eq!(blockers(&stale, 0), std::slice::from_ref(&blocker));
+    assert_eq!(blockers(&stale, 1), [blocker]);
+    assert_eq!(commands(&stale, 1), ["kafka-cluster.sh decommission-controller --controller-id 3000"]);
+    let option_a = answer(&marked.join("option-a"), &["metadata.version=26"]);
+    let skipped = &option_a["readings"][1]["skipped"];
+    assert_eq!(*skipped, json!([3000]));
+    let without_bootstrap = answer(&marked.join("bare-mark"), &["metadata.version=26"]);
+    let blocker = &without_bootstrap["readings"][0]["blockers"][0];
+    assert_eq!((&blocker["node"]["id"], &blocker["range"]), (&json!(3000), &Value::Null));
+}
+
+#[test]
+fn decommissioned_static_voter_blocks_only_patched() {
+    let marked = samples().join("marked-controllers");
+    // Static voters by the LeaderChange records: 3001, 3002, 3003.
+    let log = answer(&marked.join("static-quorum-log"), &["metadata.version=22"]);
+    assert_eq!(accepted_by_variant(&log), (true, false));
+    assert_eq!(log["cluster"]["staticVoters"]["ids"], json!([3001, 3002, 3003]));
+    assert_eq!(log["cluster"]["staticVoters"]["source"], "leader-change");
+    assert_eq!(log["cluster"]["activeController"]["leader"]["id"], 3002);
+    assert_eq!(blockers(&log, 1), [("controller".to_owned(), 3003, -1)]);
+    let action = &log["readings"][1]["remedy"]["actions"][0];
+    assert_eq!(action["action"], "leave-static-voters");
+    // Before it was marked again, its registration counted: the first mark stood from 7 to 11.
+    let clear = answer(&marked.join("static-quorum-log"), &["metadata.version=22", "--at", "11"]);
+    assert_eq!(clear["readings"][1]["skipped"], json!([]));
+    // Also for the recommended form, when flags put the id back.
+    let both = marked.join("option-a-and-g");
+    for flags in [["--voters", "3000,3001"], ["--voters", "3000@a:9093,3001@b:9093"]] {
+        let answer = answer(&both, &[&["metadata.version=26"][..], &flags[..]].concat());
+        assert_eq!(accepted_by_variant(&answer), (true, false));
+        assert_eq!(answer["cluster"]["staticVoters"]["source"], "named");
+    }
+    let temp = tempfile::tempdir().unwrap();
+    let config = temp.path().join("server.properties");
+    std::fs::write(&config, "controller.quorum.voters=3000@a:9093,77@b:9093\n").unwrap();
+    let configured = answer(&both, &["metadata.version=26", "--server-properties", arg(&config)]);
+    assert_eq!(accepted_by_variant(&configured), (false, false));
+    assert_eq!(blockers(&configured, 0), [("controller".to_owned(), 77, -1)]);
+    assert_eq!(blockers(&configured, 1).len(), 2);
+    let none = answer(&marked.join("static-quorum-log"), &["metadata.version=22", "--voters", "none"]);
+    assert_eq!(accepted_by_variant(&none), (true, true));
+}
+
+// BR-25: blocked by controllers 3, 4, 5 and nothing else; brokers 0-2 and controllers 90-92 allow 21.
+#[test]
+fn only_former_controllers_block() {
+    let case = case("BR-25-controllers-that-block-an-upgrade");
+    for level in ["21", "3.9-IV0", "3.9", "20"] {
+        let answer = answer(&case, &[&format!("metadata.version={level}")]);
+        let expected: Vec<_> = [3, 4, 5].map(|id| ("controller".to_owned(), id, 19)).into();
+        assert_eq!(blockers(&answer, 0), expected);
+        assert_eq!(blockers(&answer, 1), expected);
+        let first = &answer["readings"][0]["blockers"][0];
+        assert_eq!(first["registered"], json!({"offset": 4, "time": "2024-01-01T00:00:00.500Z", "isExact": true}));
+        assert_eq!(first["endpoints"][0], "ctl-3.example:9093");
+        assert_eq!(first["status"], "not-a-voter");
+        // Below 33 no record removes a registration: only newer software changes it.
+        assert!(commands(&answer, 0).is_empty());
+        let actions = &answer["readings"][0]["remedy"]["actions"];
+        assert_eq!(actions.as_array().unwrap().len(), 3);
+        assert_eq!(actions[0]["action"], "run-release");
+    }
+    let same = answer(&case, &["metadata.version=19"]);
+    assert_eq!(accepted_by_variant(&same), (true, true));
+}
+
+// BR-27: blocked by brokers 1002 and 1003, whatever their fencing; 1002 is safe to unregister, 1003 holds
+// two replicas.
+#[test]
+fn fenced_old_brokers_block() {
+    let case = case("BR-27-brokers-that-are-gone");
+    let answer = answer(&case, &["3.7"]);
+    let expected: Vec<_> = [1002, 1003].map(|id| ("broker".to_owned(), id, 14)).into();
+    assert_eq!(blockers(&answer, 0), expected);
+    assert_eq!(answer["notes"][0]["name"], "controllers-not-checked");
+    assert_eq!(
+        commands(&answer, 0),
+        ["kafka-cluster.sh unregister --id 1002", "kafka-cluster.sh unregister --id 1003"]
+    );
+    let action = |n: usize| answer["readings"][0]["fixes"][n]["action"].as_str().unwrap();
+    assert!(action(0).contains("no replica"), "{}", action(0));
+    assert!(action(1).contains("2 replicas"), "{}", action(1));
+}
+
+/// All brokers of a cluster that was stopped are fenced, and are to come back.
+#[test]
+fn stopped_cluster_gets_no_unregister_advice() {
+    let sample = samples().join("kafka-4.3.1-dynamic/controller-3001");
+    let answer = answer(&sample, &["4.4"]);
+    assert_eq!(accepted_by_variant(&answer), (false, false));
+    let actions = answer["readings"][0]["remedy"]["actions"].as_array().unwrap();
+    let actions: Vec<_> = actions.iter().map(|a| a["action"].as_str().unwrap()).collect();
+    assert_eq!(actions, ["run-release"; 6]);
+}
+
+// BR-19: raised from 19 to 20, which changed no record: the way back is open, for a downgrade.
+#[test]
+fn level_without_metadata_change_can_be_downgraded() {
+    for input in ["a-as-reported", "b-newer-record"] {
+        let case = case("BR-19-level-raised-then-downgraded").join(input);
+        let upgrade = answer(&case, &["metadata.version=19"]);
+        assert_eq!(accepted_by_variant(&upgrade), (false, false));
+        let refusal = &upgrade["readings"][0]["changes"][0]["refusals"][0];
+        assert_eq!(refusal["reason"], "lowers");
+        assert_eq!(upgrade["readings"][0]["remedy"]["actions"][0]["action"], "ask-as");
+        // No downgrade command before the operator has seen the losses.
+        assert_eq!(upgrade["readings"][0]["commands"], json!([]));
+        assert!(upgrade["readings"][0]["fixes"][0]["action"].as_str().unwrap().contains("--downgrade"));
+        let downgrade = answer(&case, &["metadata.version=19", "--downgrade"]);
+        assert_eq!(accepted_by_variant(&downgrade), (true, true));
+        // Level 20 brought nothing.
+        let loss = &downgrade["losses"][0];
+        assert_eq!(loss["feature"], "metadata.version");
+        assert_eq!(loss["brought"], json!([]));
+        let far = answer(&case, &["metadata.version=16", "--downgrade", "--unsafe"]);
+        let refusal = &far["readings"][0]["changes"][0]["refusals"][0];
+        assert_eq!(refusal["reason"], "crosses-change");
+        assert_eq!(refusal["level"], 17);
+        assert_eq!(far["readings"][0]["remedy"]["actions"], json!([]));
+    }
+}
+
+// BR-52 and BR-54: ZooKeeper migration decides nothing since 4.0; registrations do.
+#[test]
+fn migration_state_does_not_block_3x_levels() {
+    let waits = answer(&case("BR-52-migration-that-waits"), &["metadata.version=19"]);
+    assert_eq!(accepted_by_variant(&waits), (true, true));
+    assert_eq!(waits["notes"], json!([]));
+    let left = answer(&case("BR-54-migration-left-a-broker"), &["metadata.version=14"]);
+    assert_eq!(accepted_by_variant(&left), (true, true));
+    assert_eq!(left["notes"][0]["name"], "controllers-not-checked");
+}
+
+/// BR-52 waits for its migration to begin, and Kafka 4 cannot finish one. The sample never had one.
+#[test]
+fn migration_must_finish_before_kafka_4() {
+    let first = |path: &Path| {
+        let answer = answer(path, &["4.0"]);
+        answer["readings"][0]["remedy"]["actions"][0]["action"].clone()
+    };
+    assert_eq!(first(&case("BR-52-migration-that-waits")), "finish-migration");
+    assert_eq!(first(&samples().join("kafka-3.9.2-static/controller-3001")), "run-release");
+}
+
+/// Kafka 3.9 says that it raised kraft.version, and does not.
+#[test]
+fn ineffective_kraft_upgrade_is_not_accepted() {
+    let conditions = |sample: &str| {
+        let answer = answer(&samples().join(sample), &["kraft.version=1"]);
+        (answer["accepted"].clone(), answer["readings"][0]["changes"][0]["conditions"][0].clone())
+    };
+    assert_eq!(conditions("kafka-3.9.2-static/controller-3001"), (false.into(), "no-effect".into()));
+    assert_eq!(conditions("kafka-4.3.1-dynamic/controller-3001"), (true.into(), Value::Null));
+}
+
+#[test]
+fn answer_names_source_of_active_controller_release() {
+    let four = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let registered = answer(&four, &["4.4"]);
+    assert_eq!(registered["cluster"]["activeController"]["source"], "registration");
+    assert_eq!(registered["cluster"]["activeController"]["release"], "4.4");
+    let given = answer(&four, &["4.4", "--release", "4.3"]);
+    assert_eq!(given["cluster"]["activeController"]["source"], "given");
+    let blocker = &given["readings"][0]["changes"][0]["refusals"][0];
+    assert_eq!(blocker["node"]["role"], "active-controller");
+    let lone = samples().join("marked-controllers/option-a");
+    let newest = answer(&lone, &["metadata.version=25"]);
+    assert_eq!(newest["cluster"]["activeController"]["source"], "controllers");
+    assert_eq!(newest["cluster"]["activeController"]["leader"]["id"], Value::Null);
+    let stock = answer(&lone, &["metadata.version=26", "--reading", "patched"]);
+    assert_eq!(stock["accepted"], true);
+    assert_eq!(stock["readings"].as_array().unwrap().len(), 1);
+}
+
+// KF-04: 4.0 and later read levels from 7 on. NB-08: the only node registered levels 1 to 19, which is 3.7.
+#[test]
+fn old_cluster_upgrades_in_steps() {
+    let actions = |answer: &Value| {
+        let actions = answer["readings"][0]["remedy"]["actions"].as_array().unwrap().iter();
+        actions.map(|action| action["action"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
+    };
+    let old = case("KF-04-level-too-old-for-the-software");
+    let four = answer(&old.join("level-6"), &["4.0"]);
+    assert_eq!(actions(&four)[0], "raise-first");
+    assert_eq!(commands(&four, 0), ["kafka-features.sh upgrade --metadata 3.9"]);
+    assert!(!actions(&answer(&old.join("level-7"), &["4.0"])).contains(&"raise-first".to_owned()));
+    let scram = answer(&case("NB-08-scram-below-its-level").join("too-old"), &["3.7"]);
+    assert_eq!((&scram["accepted"], &scram["cluster"]["activeController"]["release"]), (&true.into(), &"3.7".into()));
+    assert_eq!(scram["cluster"]["activeController"]["source"], "brokers");
+    assert_eq!(
+        without_bootstrap(&scram["readings"][0]["commands"][0]).unwrap(),
+        "kafka-features.sh upgrade --metadata 3.7"
+    );
+}
+
+#[test]
+fn invalid_arguments_are_refused() {
+    let sample = samples().join("marked-controllers/option-a");
+    for request in [
+        &["4.4", "--release", "9.9"][..],
+        &["nine"],
+        &["4.4", "group.version=1"],
+        &["group.version=1", "group.version=0"],
+        &["4.4", "--unsafe"],
+        &["4.4", "--voters", "a"],
+        &["4.4", "--server-properties", "no-such-file"],
+        &[],
+    ] {
+        let mut args = vec!["preflight", arg(&sample)];
+        args.extend(request);
+        let ran = kraftlens(&args);
+        assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{request:?}");
+        assert!(!ran.err.is_empty());
+    }
+}
+
+#[test]
+fn answer_fits_one_screen() {
+    let marked = samples().join("marked-controllers");
+    let text = |sample: &str, request: &[&str]| {
+        let path = marked.join(sample);
+        let mut args = vec!["preflight", arg(&path)];
+        args.extend(request);
+        let out = kraftlens(&args).out;
+        assert!(request.contains(&"-v") || out.lines().count() <= 15, "{out}");
+        out
+    };
+    insta::assert_snapshot!("stale", text("stale-unmarked", &["metadata.version=26"]));
+    insta::assert_snapshot!("differs", text("option-a", &["metadata.version=26"]));
+    insta::assert_snapshot!("static", text("static-quorum-log", &["4.1", "-v"]));
+    insta::assert_snapshot!("down", text("static-quorum-log", &["3.7", "--downgrade"]));
+}
+
+#[test]
+fn thousand_old_brokers_are_summarized() {
+    let temp = tempfile::tempdir().unwrap();
+    let mut records = vec![made::feature("metadata.version", 25)];
+    records.extend((1..=1000).map(|id| made::broker(id, 3, 25, "a", &[])));
+    made::write(temp.path(), &records);
+    for asked in ["metadata.version=33", "4.4"] {
+        let ran = kraftlens(["preflight", arg(temp.path()), asked]);
+        assert!(ran.out.lines().next().unwrap().contains("1,000 brokers"), "{}", ran.out);
+        assert!(ran.out.lines().count() < 15, "{}", ran.out);
+    }
+}
+
+/// Brokers of 4.1 and later do not start with what 3.9 allowed.
+#[test]
+fn upgrade_to_4_notes_refused_topic_configs() {
+    use made::{T, broker, config, feature, partition, topic, write};
+    let notes = |bytes: &str, level: &str| {
+        let dir = tempfile::tempdir().unwrap();
+        let records = [
+            feature("metadata.version", 20),
+            broker(1, 3, 27, "a", &[]),
+            topic("t", T),
+            partition(T, 0, &[1]),
+            config(2, "t", "segment.bytes", Some(bytes)),
+        ];
+        write(dir.path(), &records);
+        let answer = answer(dir.path(), &[level]);
+        let notes = answer["notes"].as_array().unwrap();
+        let names = notes.iter().map(|remark| remark["name"].to_string());
+        names.collect::<Vec<_>>().join(" ")
+    };
+    let has_note = |names: String| names.contains("refused-topic-config");
+    assert!(has_note(notes("16384", "metadata.version=27")));
+    assert!(!has_note(notes("1048576", "metadata.version=27")));
+    assert!(!has_note(notes("16384", "metadata.version=21")));
+}
+
+#[test]
+fn unreleased_version_notes_other_levels() {
+    let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let open = |args: &[&str]| {
+        let answer = answer(&path, args);
+        let notes = answer["notes"].as_array().unwrap().clone();
+        let open = notes.into_iter().find(|remark| remark["name"] == "level-open");
+        (
+            answer["readings"][0]["changes"][0]["level"].clone(),
+            open.map(|remark| remark["message"].as_str().unwrap().to_owned()),
+        )
+    };
+    let (to, others) = open(&["4.5", "--release", "4.5"]);
+    assert_eq!(to, 35);
+    let others = others.unwrap();
+    assert!(others.contains("4.4-IV2 (33)") && others.contains("4.5-IV0 (34)"), "{others}");
+    assert_eq!(open(&["4.5-IV0"]), (34.into(), None));
+    assert_eq!(open(&["4.4"]).1, None);
+}
+
+/// Registers with the ranges of Kafka 3.9 (level 21) or 4.0 (level 25).
+fn old_node(role: &str, id: i32, level: i16) -> RecordBuilder {
+    let release = kraftlens::internal::kafka::levels::first_release(level).unwrap();
+    let range =
+        |(name, min, max)| fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max);
+    let features: Vec<_> = kraftlens::internal::kafka::features::supported_ranges(release).map(range).collect();
+    let version = if role == "Broker" { 5 } else { 0 };
+    record(&format!("Register{role}Record"), version).set(&format!("{role}Id"), id).set("Features", features)
+}
+
+/// A static quorum of controller 1 at metadata.version 3.9-IV0, with these brokers.
+fn static_quorum(level: i16, brokers: Vec<RecordBuilder>) -> tempfile::TempDir {
+    let dir = tempfile::tempdir().unwrap();
+    let leader = record("LeaderChangeMessage", 0).set("LeaderId", 1).set("Voters", [fields().set("VoterId", 1)]);
+    let records = [leader, made::feature("metadata.version", 21), old_node("Controller", 1, level)];
+    made::write(dir.path(), &[&records[..], &brokers].concat());
+    dir
+}
+
+/// Kafka 4.0.1 accepts `upgrade --release-version 4.0` on a static quorum, and reaches 4.0-IV3.
+#[test]
+fn release_is_accepted_although_kraft_version_stays() {
+    let dir = static_quorum(25, vec![old_node("Broker", 2, 25)]);
+    let release = answer(dir.path(), &["4.0"]);
+    assert_eq!(release["accepted"], true);
+    assert_eq!(
+        without_bootstrap(&release["readings"][0]["commands"][0]).unwrap(),
+        "kafka-features.sh upgrade --release-version 4.0"
+    );
+    assert_eq!(answer(dir.path(), &["kraft.version=1"])["accepted"], false);
+}
+
+#[test]
+fn unknown_leader_gets_release_of_voters() {
+    let sample = samples().join("marked-controllers/option-a-and-g");
+    let answer = answer(&sample, &["mirror.version=1"]);
+    assert_eq!(answer["cluster"]["activeController"]["release"], "4.3");
+    assert!(!kraftlens(["preflight", arg(&sample), "mirror.version=1", "-v"]).out.contains("4.4"));
+}
+
+// KF-25
+#[test]
+fn dynamic_quorum_needs_4_1_on_every_voter() {
+    let case = case("KF-25-the-whole-way-to-a-dynamic-quorum");
+    for input in ["one-runs-3.7", "one-runs-3.9"] {
+        let actions = &answer(&case.join(input), &["kraft.version=1"])["readings"][0]["remedy"]["actions"];
+        let upgrade = json!({"action": "run-release", "node": {"role": "controller", "id": 9}, "release": "4.1"});
+        assert_eq!(*actions, json!([upgrade]), "{input}");
+    }
+    let ready = kraftlens(["preflight", arg(&case.join("all-run-4.2")), "kraft.version=1"]);
+    assert!(ready.status == 0 && ready.out.contains("controller.quorum.bootstrap.servers"), "{}", ready.out);
+}
+
+/// The node, key and value of each config problem of a kind.
+fn config_problems(answer: &Value, kind: &str) -> Value {
+    let problems = answer["configs"][kind].as_array().unwrap().iter();
+    problems.map(|problem| json!([problem["node"]["id"], problem["key"], problem["value"]])).collect()
+}
+
+#[test]
+fn reported_configs_are_checked_against_target_release() {
+    let broker = |id, segment: &str, max_id: &str| {
+        let config = |(name, value): (&str, &str)| fields().set("Name", name).set("Value", value);
+        let configs = [("log.segment.bytes", segment), ("reserved.broker.max.id", max_id)].map(config);
+        old_node("Broker", id, 21).set("StaticConfigs", configs)
+    };
+    let dir = static_quorum(21, vec![broker(2, "1000", "1000"), broker(3, "1048576", "5000")]);
+    let four = answer(dir.path(), &["4.0"]);
+    assert_eq!(config_problems(&four, "refused"), json!([[2, "log.segment.bytes", "1000"]]));
+    // 1000 was the default of the key that 4.0 dropped.
+    assert_eq!(config_problems(&four, "removed"), json!([[3, "reserved.broker.max.id", "5000"]]));
+    let same = answer(dir.path(), &["3.9"]);
+    assert_eq!((&same["safe"], config_problems(&same, "removed")), (&json!(true), json!([])));
+}
+
+#[test]
+fn files_are_checked_where_brokers_report_nothing() {
+    let dir = static_quorum(25, vec![old_node("Broker", 2, 21), old_node("Broker", 3, 21), old_node("Broker", 4, 21)]);
+    let files = tempfile::tempdir().unwrap();
+    let [two, three] = [
+        ("2", "node.id=2\nlog.segment.bytes=1000\npassword.encoder.secret=hunter2"),
+        ("3", "node.id=3\nlog.segment.bytes=${env:SEGMENT}\nssl.key.password=hunter2"),
+    ]
+    .map(|(name, text)| {
+        std::fs::write(files.path().join(name), text).unwrap();
+        files.path().join(name)
+    });
+    let args = ["4.0", "--server-properties", arg(&two), "--server-properties", arg(&three)];
+    let answer = answer(dir.path(), &args);
+    assert_eq!(config_problems(&answer, "refused"), json!([[2, "log.segment.bytes", "1000"]]));
+    assert_eq!(answer["configs"]["refused"][0]["file"], arg(&two));
+    assert_eq!(config_problems(&answer, "removed"), json!([[2, "password.encoder.secret", "[redacted]"]]));
+    assert_eq!(answer["configs"]["uncheckedBrokers"], json!([4]));
+    let text = kraftlens([&["preflight", arg(dir.path())], &args[..]].concat()).out;
+    assert!(text.lines().next().unwrap().contains("broker 2") && text.contains(arg(&two)), "{text}");
+}
+
+#[test]
+fn retirement_follows_stock_and_patched_rules() {
+    let marked = samples().join("marked-controllers");
+    let (demo, static_log) = (samples().join("demo"), marked.join("static-quorum-log"));
+    let before_registration = case("BR-27-brokers-that-are-gone");
+    for (path, request, outcome, accepted, safe) in [
+        // Below level 33.
+        (&marked.join("stale-unmarked"), "--decommission 3000", "decommissions", true, true),
+        (&marked.join("option-a"), "--decommission 3000", "unchanged", true, true),
+        (&marked.join("stale-unmarked"), "--decommission 7", "not-registered", false, true),
+        (&marked.join("stale-unmarked"), "--decommission 3003", "decommissions", true, false),
+        (&marked.join("stale-unmarked"), "--unregister 3000", "level-too-low", false, true),
+        (&static_log, "--decommission 3001", "static-voter", false, true),
+        (&static_log, "--decommission 3002", "active-controller", false, true),
+        (&before_registration, "--decommission 1", "level-too-low", false, true),
+        // From level 33 on.
+        (&demo, "--decommission 3000", "unregisters", true, true),
+        (&demo, "--unregister 3000", "unregisters", true, true),
+        (&demo, "--unregister 3002", "active-controller", false, true),
+        (&demo, "--unregister 3003", "unregisters", true, false),
+        (&demo, "--unregister 3000 --voters 3000", "unregisters", true, false),
+        (&demo, "--decommission 3000 --voters 3000", "static-voter", false, true),
+        (&demo, "--unregister 7", "not-registered", false, true),
+        (&demo, "--unregister 3000 --unregister 3000", "not-registered", false, true),
+    ] {
+        let answer = answer(path, &request.split(' ').collect::<Vec<_>>());
+        let last = answer["retirements"].as_array().unwrap().last().unwrap();
+        let found = json!([last["outcome"], answer["accepted"], answer["safe"]]);
+        assert_eq!(found, json!([outcome, accepted, safe]), "{} {request}", path.display());
+    }
+}
+
+#[test]
+fn target_is_checked_after_decommissioning() {
+    let stale = samples().join("marked-controllers/stale-unmarked");
+    assert_eq!(answer(&stale, &["4.2", "--reading", "patched"])["accepted"], false);
+    let after = answer(&stale, &["4.2", "--decommission", "3000"]);
+    assert_eq!((&after["accepted"], &after["readings"][0]["reading"]), (&json!(true), &json!("patched")));
+    // BR-25 has three controllers that block.
+    let three = case("BR-25-controllers-that-block-an-upgrade");
+    let one_left = answer(&three, &["3.9", "--decommission", "3", "--decommission", "4"]);
+    assert_eq!(blockers(&one_left, 0), [("controller".to_owned(), 5, 19)]);
+}

@@ -1,0 +1,11 @@
+//! Checks of the repository as a whole.
+
+#[cfg(feature = "cli")]
+pub(crate) mod demo_sample;
+pub(crate) mod doc_examples;
+pub(crate) mod fuzz;
+pub(crate) mod layers;
+pub(crate) mod module_list;
+pub(crate) mod samples;
+#[cfg(feature = "cli")]
+pub(crate) mod wording;

@@ -1,0 +1,3 @@
+//! The tree and the tables.
+
+pub(crate) mod kafka_tree;

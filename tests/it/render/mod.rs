@@ -1,0 +1,3 @@
+//! Pages, as the command line and the browser show them.
+
+pub(crate) mod details;

@@ -1,0 +1,7 @@
+//! The browser as its users have it: the built program on a real terminal.
+
+mod clipboard_and_color;
+mod pager;
+mod session;
+mod terminal;
+mod tour;

@@ -1,0 +1,226 @@
+//! Looking at real files: each sample opens, each view is reached, and keys lead where they should.
+
+use super::session::Session;
+use crate::support::trees;
+
+const SAMPLE: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
+
+/// The level is the one that Kafka's own tree of the same directory has.
+#[test]
+fn every_sample_opens() {
+    let samples = trees();
+    assert!(samples.len() > 15);
+    for golden in samples {
+        let text = golden.text();
+        let (_, level) =
+            text.split_once("/metadataVersion\",\"kind\":\"file\",\"text\":\"Optional[").expect("a metadata.version");
+        let (level, _) = level.split_once(']').unwrap();
+        let mut session = Session::browse(&golden.sample);
+        session.wait_for("1 Overview").press(":features<Enter>").wait_for("Features: ").wait_for(&format!("{level} ("));
+        session.press("<C-c>");
+        assert_eq!(session.wait_for_exit(), Ok(0), "{}", golden.name());
+    }
+}
+
+#[test]
+fn every_view_opens_by_key() {
+    let mut session = Session::browse(SAMPLE);
+    // What stands in it is what Kafka's shell says of these files.
+    for (key, heading, seen) in [
+        ("2", "Timeline: ", "controller 3003"),
+        ("3", "Topics: 7", "weird_name-1.2"),
+        ("4", "Brokers: 3", "localhost:19001"),
+        ("5", "Dynamic configs: 16", "cleanup.policy"),
+        ("6", "ACLs: 3", "User:carol"),
+        ("6", "SCRAM credentials: 1", "SCRAM-SHA-256"),
+        ("7", "Tree: ", "▸ clientQuotas"),
+        ("8", "Records: ", "broker registration change"),
+        ("9", "Problems: 0", "■ shut down"),
+        ("1", "Cluster", "MkU3OEVBNTcwNTJENDM2Qg"),
+        (":features<Enter>", "Features: ", "eligible.leader.replicas.version"),
+        (":partitions<Enter>", "Partitions: 19", "__transaction_state"),
+    ] {
+        session.press(key).wait_for(heading).wait_for(seen);
+    }
+    session.press("?").wait_for("Keys that work here").press("?").wait_for("All keys");
+    session.press("q").wait_for_absence("All keys").press("<C-c>");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+#[test]
+fn filter_prompt_and_drill_down_work() {
+    let mut session = Session::browse(SAMPLE);
+    session.press("3").wait_for("weird_name-1.2");
+    session.press("/pay").wait_for_absence("weird_name-1.2");
+    session.wait_for("payments").press("<Enter>").wait_for("? help");
+    session.press("<Enter>").wait_for("payments: 5 partitions");
+    session.wait_for("/image/topics/byName/payments/0").press("<Esc>");
+    session.wait_for_absence("payments: 5").press("<Esc>");
+    session.wait_for("weird_name-1.2").press(":partitions<Enter>/minIsr > 1 and topic = orders");
+    session.wait_for("6 found").press("<C-u>minIsr > ").wait_for("/minIsr >");
+    session.press("<Esc>").wait_for("? help");
+    session.press(":cd /image/topics/byName/ord<Tab><Enter>");
+    session.wait_for("Tree: ").wait_for("▾ orders").wait_for("/image/topics/byName/orders");
+    session.press("<C-c>");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+/// From a partition to the bytes that took its leader away, to that record in the log, and back.
+#[test]
+fn object_links_to_bytes_record_and_history() {
+    let mut session = Session::browse(SAMPLE);
+    session.press(":partitions<Enter>/orders-3").wait_for("1 found").press("<Enter>");
+    session.press("b").wait_for("Kw2VS5wuTUquOQK7Rq2PBQ");
+    // The list is there, and not only the record that is looked for.
+    session.press("<Enter>").wait_for("Records: ").wait_for("offset 221").wait_for("weird_name-1.2-0");
+    session.press("H").wait_for("History").wait_for("2 -> none");
+    session.press("<Esc>").wait_for("Records: ");
+    session.press(":offset 163").wait_for("partition change");
+    session.press("<Enter>").wait_for("offset 163").press("q");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+#[test]
+fn screen_follows_terminal_size() {
+    let mut session = Session::browse(SAMPLE);
+    session.press("3").wait_for("weird_name-1.2");
+    session
+        .resize(40, 10)
+        .wait_for("Topics: 7")
+        .wait_for_absence("weird_name-1.2")
+        // Only the program leaves out names: it has seen the new size, and not only the terminal.
+        .wait_for_absence("4 Nodes");
+    session.press("G").wait_for("weird_name-1.2");
+    session.resize(30, 5).wait_for("terminal too small");
+    session.resize(160, 50).wait_for("weird_name-1.2");
+    session.wait_until("lines longer than before", |screen| screen.rows(0, 160).any(|row| row.chars().count() > 100));
+    session.press("q");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+/// Both come at the same moment, and the one must not take the place of the other.
+#[test]
+fn key_during_resize_is_not_lost() {
+    let mut session = Session::browse(SAMPLE);
+    session.press("3").wait_for("weird_name-1.2");
+    for round in 0..20 {
+        for (rows, key, topic) in [(20, "G", "weird_name-1.2"), (30, "g", "__transaction_state")] {
+            session.resize(100, rows).press(key);
+            session.wait_until(&format!("round {round}: {key} and {rows} rows"), |screen| {
+                let lines: Vec<String> = screen.rows(0, 100).collect();
+                lines.last().is_some_and(|line| line.contains("? help"))
+                    && lines.iter().any(|l| l.contains(&format!("/image/topics/byName/{topic}")))
+            });
+        }
+    }
+    session.press("q");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+#[test]
+fn metadata_shell_commands_work_at_prompt() {
+    let mut session = Session::browse(SAMPLE);
+    session.wait_for("1 Overview").press(":ls /image/topics/byN<Tab>");
+    session.wait_for(":ls /image/topics/byName/").press("<Enter>");
+    session.wait_for("▾ byName").wait_for("weird_name-1.2").wait_for("? help");
+    session.press(":<Up>").wait_for(":ls /image/topics/byName/").press("<Esc>");
+    session.wait_for("? help").press(":cd /image/cluster<Enter>").wait_for("▸ brokers");
+    session.press(":cat brokers/1<Enter>").wait_for("rack-1");
+    session.press("<C-c>");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+/// What changed, when, and by whom: the offsets are those of the sample's log, the changes those that
+/// `kraftlens diff` tells of them.
+#[test]
+fn moments_can_be_marked_and_compared() {
+    let mut session = Session::browse(SAMPLE);
+    session.wait_for("1 Overview").press(":partitions<Enter>").wait_for("Partitions: 19");
+    session.press(":@163<Enter>").wait_for("(offset 163) · ");
+    session.wait_for("partition orders-2  leader 3 -> 2");
+    // The mark is for where the keys before it lead.
+    session.press("m").wait_for("mark at 163");
+    session.press(":@186<Enter>").wait_for("(offset 186) · ").press("D");
+    session.wait_for("Changes: ").wait_for("3003");
+    session.press("$").wait_for("--from 163 --to 186");
+    // Commands tell of the same moment.
+    session.press(":list voters<Enter>").wait_for("Voters: 2");
+    session.press("$").wait_for(&format!("list voters {SAMPLE} --at 186"));
+    session.press(":end<Enter>").wait_for("the end");
+    session.press("<C-c>");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+#[test]
+fn several_nodes_open_as_one_cluster() {
+    let mut session = Session::browse("sample-snapshots/kafka-4.4.0-dynamic");
+    session.wait_for("newest of 4").press("C").wait_for("copy 2 of 4").press("q");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+#[cfg(unix)]
+#[test]
+fn archive_on_stdin_takes_keys_from_terminal() {
+    let mut session = Session::start("sh", |command| {
+        command.args(["-c", &format!("tar c -C {SAMPLE} . | \"$0\" -"), env!("CARGO_BIN_EXE_kraftlens")]);
+    });
+    session
+        .wait_for("1 Overview")
+        .press("3")
+        .wait_for("weird_name-1.2")
+        .press(":@50<Enter>")
+        .wait_for("(offset 50)")
+        .press("q");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+/// Keys go to the rows that they are meant for, also when those have to be made first.
+#[test]
+fn keys_wait_for_rows() {
+    let dir = tempfile::tempdir().unwrap();
+    crate::cli::inputs::truncated_while_mapped::write_large_log(dir.path());
+    let mut session = Session::browse(dir.path());
+    session.press("3G").wait_for("Topics: 6,000").wait_for("5999xxx");
+    session.press("q");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+    let mut session = Session::browse("sample-snapshots/static-configs");
+    session.press("44c/log.roll.h").wait_for("Configs of broker 1: 1 of ");
+    // First what is typed is dropped, then the browser left.
+    session.press("<C-c>").wait_for_absence(": 1 of ");
+    session.press("<C-c>");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+#[test]
+fn open_switches_to_another_path() {
+    let mut session = Session::browse(SAMPLE);
+    session.press("4").wait_for("Brokers: 3");
+    session.press(":open nowhere<Enter>").wait_for("nowhere: ");
+    session.press(":open sample-snapshots/static-configs<Enter>").wait_for("Brokers: 5");
+    // Commands are over it too, and it is what is read again.
+    session.press(":ls /static-configs<Enter>").wait_for("▾ static-configs").press("$");
+    session.wait_for("kraftlens ls sample-snapshots/static-configs /static-configs");
+    session.press("R").wait_for("read sample-snapshots/static-configs").press("<C-c>");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+/// The other one is the old side.
+#[test]
+fn diff_treats_other_path_as_old() {
+    let mut session = Session::browse("sample-snapshots/static-configs");
+    session.wait_for("1 Overview");
+    session.press(&format!(":diff {SAMPLE}<Enter>")).wait_for("(old) to this one (new)").wait_for("4.4-IV2 -> 4.5-IV0");
+    session.press("<C-c>");
+    assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+/// A colleague who runs the line sees the same.
+#[test]
+fn command_line_includes_reading_flags() {
+    for flags in [["--as-kafka"].as_slice(), &["--untrusted", "--reveal"]] {
+        let mut session = Session::browse_with(SAMPLE, flags);
+        session.wait_for("1 Overview").press("$").wait_for(&format!("kraftlens info {SAMPLE} {}", flags[0]));
+        session.press("q");
+        assert_eq!(session.wait_for_exit(), Ok(0));
+    }
+}
