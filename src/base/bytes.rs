@@ -75,7 +75,7 @@ impl fmt::Display for CursorError {
 impl std::error::Error for CursorError {}
 
 /// The result of a read.
-pub type CursorResult<T> = Result<T, CursorError>;
+pub(crate) type CursorResult<T> = Result<T, CursorError>;
 
 /// A position in a slice. Copy it to look ahead.
 #[derive(Clone, Copy, Debug)]
@@ -87,35 +87,35 @@ pub struct Cursor<'a> {
 
 impl<'a> Cursor<'a> {
     /// A cursor at the start of a slice.
-    pub fn new(bytes: &'a [u8]) -> Self {
+    pub(crate) fn new(bytes: &'a [u8]) -> Self {
         Self { bytes, rest: bytes }
     }
 
     /// A cursor at position `at`, clamped to the end of the slice.
     #[inline]
-    pub fn at(bytes: &'a [u8], at: usize) -> Self {
+    pub(crate) fn at(bytes: &'a [u8], at: usize) -> Self {
         Self { bytes, rest: bytes.get(at..).unwrap_or_default() }
     }
 
     /// The current byte position, from the start of the slice.
     #[inline]
-    pub fn position(&self) -> usize {
+    pub(crate) fn position(&self) -> usize {
         self.bytes.len().saturating_sub(self.rest.len())
     }
 
     /// How many bytes remain.
-    pub fn remaining(&self) -> usize {
+    pub(crate) fn remaining(&self) -> usize {
         self.rest.len()
     }
 
     /// The bytes that remain.
-    pub fn rest(&self) -> &'a [u8] {
+    pub(crate) fn rest(&self) -> &'a [u8] {
         self.rest
     }
 
     /// The bytes from `start` up to the current position.
     #[inline]
-    pub fn bytes_since(&self, start: usize) -> &'a [u8] {
+    pub(crate) fn bytes_since(&self, start: usize) -> &'a [u8] {
         self.bytes.get(start..self.position()).unwrap_or_default()
     }
 
@@ -124,7 +124,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer remain.
     #[inline]
-    pub fn take(&mut self, n: usize) -> CursorResult<&'a [u8]> {
+    pub(crate) fn take(&mut self, n: usize) -> CursorResult<&'a [u8]> {
         match self.rest.split_at_checked(n) {
             Some((taken, rest)) => {
                 self.rest = rest;
@@ -136,7 +136,7 @@ impl<'a> Cursor<'a> {
 
     /// Creates an error at the current position.
     #[inline]
-    pub fn error(&self, kind: CursorErrorKind) -> CursorError {
+    pub(crate) fn error(&self, kind: CursorErrorKind) -> CursorError {
         CursorError { position: self.position(), kind }
     }
 
@@ -161,7 +161,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// At the end.
     #[inline]
-    pub fn u8(&mut self) -> CursorResult<u8> {
+    pub(crate) fn u8(&mut self) -> CursorResult<u8> {
         self.array().map(u8::from_be_bytes)
     }
 
@@ -170,7 +170,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// At the end.
     #[inline]
-    pub fn i8(&mut self) -> CursorResult<i8> {
+    pub(crate) fn i8(&mut self) -> CursorResult<i8> {
         self.array().map(i8::from_be_bytes)
     }
 
@@ -179,7 +179,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 2 bytes remain.
     #[inline]
-    pub fn i16(&mut self) -> CursorResult<i16> {
+    pub(crate) fn i16(&mut self) -> CursorResult<i16> {
         self.array().map(i16::from_be_bytes)
     }
 
@@ -188,7 +188,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 2 bytes remain.
     #[inline]
-    pub fn u16(&mut self) -> CursorResult<u16> {
+    pub(crate) fn u16(&mut self) -> CursorResult<u16> {
         self.array().map(u16::from_be_bytes)
     }
 
@@ -197,7 +197,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 4 bytes remain.
     #[inline]
-    pub fn i32(&mut self) -> CursorResult<i32> {
+    pub(crate) fn i32(&mut self) -> CursorResult<i32> {
         self.array().map(i32::from_be_bytes)
     }
 
@@ -206,7 +206,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 4 bytes remain.
     #[inline]
-    pub fn u32(&mut self) -> CursorResult<u32> {
+    pub(crate) fn u32(&mut self) -> CursorResult<u32> {
         self.array().map(u32::from_be_bytes)
     }
 
@@ -215,7 +215,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 8 bytes remain.
     #[inline]
-    pub fn i64(&mut self) -> CursorResult<i64> {
+    pub(crate) fn i64(&mut self) -> CursorResult<i64> {
         self.array().map(i64::from_be_bytes)
     }
 
@@ -224,7 +224,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 8 bytes remain.
     #[inline]
-    pub fn f64(&mut self) -> CursorResult<f64> {
+    pub(crate) fn f64(&mut self) -> CursorResult<f64> {
         self.array().map(f64::from_be_bytes)
     }
 
@@ -233,7 +233,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When fewer than 16 bytes remain.
     #[inline]
-    pub fn uuid(&mut self) -> CursorResult<Uuid> {
+    pub(crate) fn uuid(&mut self) -> CursorResult<Uuid> {
         self.array().map(Uuid)
     }
 
@@ -243,7 +243,7 @@ impl<'a> Cursor<'a> {
     /// When it has no end within 5 bytes or within the slice.
     // Kafka: ByteBufferAccessor drops the bits of the fifth byte above the low four; so do we.
     #[inline(always)]
-    pub fn uvarint(&mut self) -> CursorResult<u32> {
+    pub(crate) fn uvarint(&mut self) -> CursorResult<u32> {
         // Nearly all take one byte. The others get a copy of the cursor, so that this one can stay in registers.
         let (number, rest) = match self.rest {
             [low @ ..0x80, rest @ ..] => (u32::from(*low), rest),
@@ -272,7 +272,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When it has no end within 5 bytes or within the slice.
     #[inline]
-    pub fn varint(&mut self) -> CursorResult<i32> {
+    pub(crate) fn varint(&mut self) -> CursorResult<i32> {
         let raw = self.uvarint()?;
         Ok((raw >> 1) as i32 ^ ((raw & 1) as i32).wrapping_neg())
     }
@@ -282,7 +282,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// When it has no end within 10 bytes or within the slice.
     #[inline]
-    pub fn varlong(&mut self) -> CursorResult<i64> {
+    pub(crate) fn varlong(&mut self) -> CursorResult<i64> {
         if let [byte @ ..0x80, rest @ ..] = self.rest {
             self.rest = rest;
             return Ok(i64::from(byte >> 1) ^ i64::from(byte & 1).wrapping_neg());
@@ -305,7 +305,7 @@ impl<'a> Cursor<'a> {
 }
 
 /// Appends an unsigned varint.
-pub fn put_uvarint(out: &mut Vec<u8>, mut value: u32) {
+pub(crate) fn put_uvarint(out: &mut Vec<u8>, mut value: u32) {
     while value > 0x7f {
         out.push(value as u8 | 0x80);
         value >>= 7;
@@ -314,7 +314,7 @@ pub fn put_uvarint(out: &mut Vec<u8>, mut value: u32) {
 }
 
 /// Appends a zigzag varint, as records frame their lengths and deltas.
-pub fn put_varlong(out: &mut Vec<u8>, value: i64) {
+pub(crate) fn put_varlong(out: &mut Vec<u8>, value: i64) {
     let mut raw = (value.wrapping_shl(1) ^ (value >> 63)) as u64;
     while raw > 0x7f {
         out.push(raw as u8 | 0x80);
@@ -336,7 +336,7 @@ pub fn crc32c(bytes: &[u8]) -> u32 {
 }
 
 /// Extends the CRC-32C `before` with more bytes.
-pub fn crc32c_append(before: u32, bytes: &[u8]) -> u32 {
+pub(crate) fn crc32c_append(before: u32, bytes: &[u8]) -> u32 {
     crc32c::crc32c_append(before, bytes)
 }
 

@@ -84,14 +84,14 @@ impl Uuid {
     }
 
     /// The 22 characters of base64url that Kafka prints, written to a buffer.
-    pub fn encode(self, text: &mut [u8; 22]) -> &str {
+    pub(crate) fn encode(self, text: &mut [u8; 22]) -> &str {
         self.write(text);
         std::str::from_utf8(text).unwrap_or_default()
     }
 
     /// Like [`Self::encode`], but only fills the buffer.
     #[inline]
-    pub fn write(self, text: &mut [u8; 22]) {
+    pub(crate) fn write(self, text: &mut [u8; 22]) {
         /// Two characters for each value of twelve bits.
         static PAIRS: [[u8; 2]; 4096] = {
             let digits = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -110,7 +110,7 @@ impl Uuid {
 
     /// Whether the id is reserved, and so never identifies a real directory.
     // Kafka: DirectoryId.reserved, which compares the lower half as a signed number.
-    pub fn is_reserved(&self) -> bool {
+    pub(crate) fn is_reserved(&self) -> bool {
         let bits = i128::from_be_bytes(self.0);
         (bits >> 64) == 0 && (bits as i64) < 100
     }

@@ -5,14 +5,14 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
-pub mod args;
+pub(crate) mod args;
 pub mod commands;
 mod follow;
 mod in_process;
 #[cfg(test)]
 mod json_schemas;
 mod outcome;
-pub mod output;
+pub(crate) mod output;
 mod signal;
 mod usage_hints;
 

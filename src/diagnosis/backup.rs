@@ -51,7 +51,7 @@ impl BackupStatus {
         }
     }
 
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let mut parts = vec![
             self.complete_up_to
                 .map_or_else(|| "no complete state".to_owned(), |end| format!("complete up to offset {end}")),

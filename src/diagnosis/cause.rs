@@ -41,7 +41,7 @@ impl Cause {
     }
 
     /// Whether it is a warning or an error.
-    pub fn needs_action(&self) -> bool {
+    pub(crate) fn needs_action(&self) -> bool {
         self.problem.severity > Severity::Info
     }
 
@@ -51,7 +51,7 @@ impl Cause {
     }
 
     /// The summary, with the nodes that it is about if the cluster has others.
-    pub fn title(&self, cluster: &Cluster) -> String {
+    pub(crate) fn title(&self, cluster: &Cluster) -> String {
         let summary = &self.problem.summary;
         match self.nodes.as_slice() {
             _ if cluster.nodes.len() == 1 || matches!(self.scope, Scope::Quorum | Scope::State) => summary.clone(),
@@ -62,7 +62,7 @@ impl Cause {
 
     /// The title as a sentence, followed by the number of offline partitions if it causes any. `offline` counts them
     /// for all causes together.
-    pub fn describe(&self, cluster: &Cluster, offline: u64) -> String {
+    pub(crate) fn describe(&self, cluster: &Cluster, offline: u64) -> String {
         let mut text = sentence(&self.title(cluster));
         if let Some(own) = self.problem.consequence(ConsequenceKind::Offline) {
             let all = offline.max(own.partitions);

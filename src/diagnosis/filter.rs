@@ -9,7 +9,7 @@ use std::path::Path;
 
 /// Which causes to show. The default shows all.
 #[derive(Clone, Debug, Default)]
-pub struct Filter {
+pub(crate) struct Filter {
     /// Show only these scopes; empty means all.
     pub scopes: Vec<Scope>,
     /// Show only causes that have one of these codes, as their own or as that of a symptom; empty means all.
@@ -21,7 +21,7 @@ pub struct Filter {
 }
 
 impl Filter {
-    pub fn selects(&self, cause: &Cause, cluster: &Cluster) -> bool {
+    pub(crate) fn selects(&self, cause: &Cause, cluster: &Cluster) -> bool {
         let consequences = cause.problem.consequences.iter().filter_map(|consequence| symptom_code(consequence.kind));
         let mut codes = cause.problems().map(|problem| problem.code).chain(consequences);
         (self.scopes.is_empty() || self.scopes.contains(&cause.scope))
@@ -30,12 +30,12 @@ impl Filter {
     }
 
     /// Whether the user has said that they know of this cause.
-    pub fn dismisses(&self, cause: &Cause, cluster: &Cluster) -> bool {
+    pub(crate) fn dismisses(&self, cause: &Cause, cluster: &Cluster) -> bool {
         self.ignored.contains(cause.problem.code.as_str()) || self.accepts(cause, cluster)
     }
 
     /// Whether the baseline has the cause with all its symptoms.
-    pub fn accepts(&self, cause: &Cause, cluster: &Cluster) -> bool {
+    pub(crate) fn accepts(&self, cause: &Cause, cluster: &Cluster) -> bool {
         let is_listed =
             |problem: &Problem| self.baseline.contains(problem.code, &baseline_key(problem, cause, cluster));
         cause.problem.affected.is_none() && cause.problems().filter(|problem| problem.affected.is_none()).all(is_listed)
@@ -43,7 +43,7 @@ impl Filter {
 }
 
 /// Accepts these causes with their symptoms. The rules should list up to [`Baseline::NAMED`] objects each.
-pub fn to_baseline<'a>(causes: impl IntoIterator<Item = (&'a Cluster, &'a Cause)>) -> Baseline {
+pub(crate) fn to_baseline<'a>(causes: impl IntoIterator<Item = (&'a Cluster, &'a Cause)>) -> Baseline {
     let mut baseline = Baseline::default();
     for (cluster, cause) in causes {
         for problem in cause.problems() {

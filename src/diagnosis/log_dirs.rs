@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// A state with its deleted topics. Replays its log again only if one of the nodes has a topic that the state lacks.
-pub fn load_reference_state(state: &State, cluster: &Cluster) -> ReferenceState {
+pub(crate) fn load_reference_state(state: &State, cluster: &Cluster) -> ReferenceState {
     let image = state.image();
     let is_known = |partition_dir: &PartitionDir| match partition_dir.topic_id {
         TopicIdFile::Valid(id) => image.topics().by_id(id).is_some(),

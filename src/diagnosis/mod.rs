@@ -17,9 +17,9 @@ mod situation;
 
 pub use backup::BackupStatus;
 pub use cause::{Cause, Scope};
-pub use filter::{Filter, to_baseline};
-pub use log_dirs::load_reference_state;
-pub use quorum::name_voters;
+pub(crate) use filter::{Filter, to_baseline};
+pub(crate) use log_dirs::load_reference_state;
+pub(crate) use quorum::name_voters;
 pub use situation::Situation;
 
 use crate::base::ids::{Offset, Timestamp};
@@ -74,7 +74,7 @@ pub struct Diagnosis {
 /// Runs every check on a cluster. Returns `None` if `progress` cancels.
 ///
 /// The rules about the state run once, on the copy to keep: in the others it may be out of date.
-pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
+pub(crate) fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
     let best = cluster.best_node();
     let (mut audit, replayed) = audit_state(best, &parameters_for(best, options), progress)?;
     let election = Election::new(cluster);
@@ -298,7 +298,7 @@ impl Diagnosis {
     }
 
     /// The first line of an answer: the worst problem, or the situation.
-    pub fn headline(&self, cluster: &Cluster) -> String {
+    pub(crate) fn headline(&self, cluster: &Cluster) -> String {
         let situation = self.situation.describe();
         let Some(first) = self.problems().next() else {
             return match self.situation {

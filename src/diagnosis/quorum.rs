@@ -56,7 +56,7 @@ fn verb<'a>(nodes: &[NodeRef], one: &'a str, many: &'a str) -> &'a str {
 }
 
 /// `voter 3`, or `voters 4 and 5`.
-pub fn name_voters(ids: &[NodeId]) -> String {
+pub(crate) fn name_voters(ids: &[NodeId]) -> String {
     format!("{} {}", if ids.len() == 1 { "voter" } else { "voters" }, join_and(ids))
 }
 

@@ -117,7 +117,7 @@ impl Situation {
     }
 
     /// The heading for a list of problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
-    pub fn heading(&self, problems: usize) -> String {
+    pub(crate) fn heading(&self, problems: usize) -> String {
         let count = counted(problems, "problem", "problems");
         match self {
             Self::Running { last, .. } | Self::PartOfIt { last } => format!("{count} {}", format_time(last.time)),

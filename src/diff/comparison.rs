@@ -81,7 +81,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Also reports the differences that unreadable records may have caused.
-    pub fn include_doubtful(self) -> Self {
+    pub(crate) fn include_doubtful(self) -> Self {
         Self { losses: None, ..self }
     }
 
@@ -121,7 +121,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// The row of a single change, as in a summary without grouping.
-    pub fn row(&self, change: Change, reveal: bool) -> SummaryRow {
+    pub(crate) fn row(&self, change: Change, reveal: bool) -> SummaryRow {
         SummaryRow::from_change(change, self.describer(reveal))
     }
 

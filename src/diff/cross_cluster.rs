@@ -8,7 +8,7 @@ use std::collections::HashSet;
 
 /// Whether two states are from different clusters: their cluster ids differ, or both have topics but they share no
 /// topic, ACL, directory or incarnation id.
-pub fn are_different_clusters(before: &Image, after: &Image) -> bool {
+pub(crate) fn are_different_clusters(before: &Image, after: &Image) -> bool {
     let id = |image: &Image| image.log().side_files().cluster_id().map(str::to_owned);
     if id(before).zip(id(after)).is_some_and(|(one, other)| one != other) {
         return true;

@@ -249,7 +249,7 @@ pub(super) fn subject(kind: Kind, name: &str) -> String {
 }
 
 /// Describes a change in one sentence, without a full stop. Not for topics or partitions.
-pub fn describe_change(difference: &Difference, image: &Image, reveal: bool) -> String {
+pub(crate) fn describe_change(difference: &Difference, image: &Image, reveal: bool) -> String {
     let (name, message) = describe_object(difference, image, image, reveal);
     let subject = subject(difference.kind(), &name);
     match (difference.kind(), difference.action) {

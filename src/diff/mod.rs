@@ -14,14 +14,16 @@ mod selection;
 mod state_lines;
 mod summary;
 
-pub use comparison::{Change, Comparison, Totals};
-pub use cross_cluster::are_different_clusters;
-pub use damage::damage_problems;
-pub use describe::describe_change;
-pub use risk::{Risk, RiskAssessor, RiskCode, RiskLevel};
+pub use comparison::Comparison;
+pub(crate) use comparison::{Change, Totals};
+pub(crate) use cross_cluster::are_different_clusters;
+pub(crate) use damage::damage_problems;
+pub(crate) use describe::describe_change;
+pub(crate) use risk::Risk;
+pub use risk::{RiskAssessor, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
 pub use state_lines::write_state_lines;
-pub use summary::SummaryRow;
+pub(crate) use summary::SummaryRow;
 
 use crate::base::text::named;
 use crate::image::{self, Image, State};
@@ -78,7 +80,7 @@ impl Difference {
     }
 
     /// An unescaped description: `partition orders-3`.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         self.id.describe(self.topic.as_deref())
     }
 
@@ -89,7 +91,7 @@ impl Difference {
             || (self.action == Action::Changed && self.fields.iter().all(|field| field.is_volatile))
     }
 
-    pub fn field(&self, name: &str) -> Option<&FieldChange> {
+    pub(crate) fn field(&self, name: &str) -> Option<&FieldChange> {
         self.fields.iter().find(|field| field.name == name)
     }
 
@@ -146,12 +148,12 @@ fn for_each_difference<T: Send, E>(
 }
 
 /// Reports the differences that one record caused, excluding side effects. `after` is a resulting state.
-pub fn diff_change(change: &image::Change, after: &State, emit: &mut dyn FnMut(Difference)) {
+pub(crate) fn diff_change(change: &image::Change, after: &State, emit: &mut dyn FnMut(Difference)) {
     diff_change_in_image(change, after.image(), emit);
 }
 
 /// Like `differences_by`, but takes any image of the same log. With an empty image, topic names are unknown.
-pub fn diff_change_in_image(change: &image::Change, image: &Image, emit: &mut dyn FnMut(Difference)) {
+pub(crate) fn diff_change_in_image(change: &image::Change, image: &Image, emit: &mut dyn FnMut(Difference)) {
     for_each_change(change, image.records(), &mut |change| {
         if !change.is_side_effect {
             let removed_topic = match change.before {

@@ -138,25 +138,25 @@ impl Selection {
     }
 
     /// Whether it has no terms.
-    pub fn is_everything(&self) -> bool {
+    pub(crate) fn is_everything(&self) -> bool {
         self.only.is_empty() && self.ignore.is_empty()
     }
 
     /// Whether it can include anything of an object of this kind.
-    pub fn can_select(&self, kind: Kind) -> bool {
+    pub(crate) fn can_select(&self, kind: Kind) -> bool {
         (self.only.is_empty() || self.only.iter().any(|term| term.can_match(kind)))
             && !self.ignore.contains(&SelectionTerm::Objects(Selector::Kind(kind)))
     }
 
     /// Whether it includes the object itself. Fields are not considered: see [`Self::selects_field`].
-    pub fn selects(&self, about: &Subject<'_>) -> bool {
+    pub(crate) fn selects(&self, about: &Subject<'_>) -> bool {
         (self.only.is_empty() || self.only.iter().any(|term| term.covers(about)))
             && !self.ignore.iter().any(|term| term.covers(about))
     }
 
     /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's `replicas`, but not
     /// its `leader`.
-    pub fn selects_field(&self, about: &Subject<'_>, field: &FieldChange) -> bool {
+    pub(crate) fn selects_field(&self, about: &Subject<'_>, field: &FieldChange) -> bool {
         let covers =
             |term: &SelectionTerm| about.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers(about)));
         (self.only.is_empty() || self.only.iter().any(covers)) && !self.ignore.iter().any(covers)

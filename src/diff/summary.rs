@@ -27,7 +27,7 @@ pub struct SummaryRow {
 }
 
 impl SummaryRow {
-    pub fn risk_level(&self) -> Option<RiskLevel> {
+    pub(crate) fn risk_level(&self) -> Option<RiskLevel> {
         self.risk.map(RiskCode::danger)
     }
 

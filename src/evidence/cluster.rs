@@ -73,7 +73,7 @@ pub struct Voters {
 
 impl Voters {
     /// The voters according to one node.
-    pub fn from_node(node: &Node) -> Self {
+    pub(crate) fn from_node(node: &Node) -> Self {
         let voters = node.state().image().quorum().voters().into_iter().flat_map(|set| &set.voters);
         let directories = voters.filter(|voter| voter.directory != Uuid::ZERO).map(|voter| (voter.id, voter.directory));
         Self { ids: node.voter_ids(), directories: directories.collect() }
@@ -85,7 +85,7 @@ impl Voters {
     }
 
     /// Whether a node has a voter's id and, where that matters, its directory id.
-    pub fn contains(&self, node: &Node) -> bool {
+    pub(crate) fn contains(&self, node: &Node) -> bool {
         node.id().is_some_and(|id| {
             self.ids.contains(&id) && self.directories.get(&id).is_none_or(|dir| node.directory_id() == Some(*dir))
         })
@@ -94,7 +94,7 @@ impl Voters {
 
 impl Cluster {
     /// Compares the logs of a cluster's nodes, of which there must be at least one.
-    pub fn new(nodes: Vec<Arc<Node>>) -> Self {
+    pub(crate) fn new(nodes: Vec<Arc<Node>>) -> Self {
         let (histories, unconnected) = split_histories(&nodes);
         let history = |nodes| History { nodes, committed_below: Offset(0), commit_proof: None };
         let histories = histories.into_iter().map(history).collect();
@@ -120,7 +120,7 @@ impl Cluster {
         cluster
     }
 
-    pub fn node_refs(&self) -> std::ops::Range<NodeRef> {
+    pub(crate) fn node_refs(&self) -> std::ops::Range<NodeRef> {
         0..self.nodes.len()
     }
 
@@ -136,7 +136,7 @@ impl Cluster {
     }
 
     /// The voters, according to the copy to keep. If it does not know them, according to any node that does.
-    pub fn voters(&self) -> Voters {
+    pub(crate) fn voters(&self) -> Voters {
         let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
         nodes.map(Voters::from_node).find(|voters| !voters.ids.is_empty()).unwrap_or_default()
     }
@@ -159,24 +159,24 @@ impl Cluster {
     }
 
     /// The voters of which no disk is here. They are unknown, not lost.
-    pub fn absent_voters(&self) -> Vec<NodeId> {
+    pub(crate) fn absent_voters(&self) -> Vec<NodeId> {
         let mut ids = self.voters().ids;
         ids.retain(|id| self.nodes.iter().all(|node| node.id() != Some(*id)));
         ids
     }
 
     /// The history of a node.
-    pub fn history_of(&self, node: NodeRef) -> &History {
+    pub(crate) fn history_of(&self, node: NodeRef) -> &History {
         self.histories.iter().find(|history| history.nodes.contains(&node)).unwrap_or(&self.histories[0])
     }
 
     /// Whether a node's log differs from the copy to keep only in length.
-    pub fn agrees_with_best(&self, node: NodeRef) -> bool {
+    pub(crate) fn agrees_with_best(&self, node: NodeRef) -> bool {
         self.history_of(self.best).nodes.contains(&node)
     }
 
     /// Whether a node's files have errors, or another copy shows that they do.
-    pub fn is_damaged(&self, node: NodeRef) -> bool {
+    pub(crate) fn is_damaged(&self, node: NodeRef) -> bool {
         self.nodes[node].damage_counts().0 > 0 || self.damaged_headers.contains_key(&node)
     }
 

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct IncompleteState {
+pub(crate) struct IncompleteState {
     /// How many records could not be applied.
     records: u64,
     first_offset: Option<Offset>,
@@ -28,7 +28,7 @@ pub struct IncompleteState {
 
 impl IncompleteState {
     /// None for a complete state.
-    pub fn from_state(state: &State) -> Option<Self> {
+    pub(crate) fn from_state(state: &State) -> Option<Self> {
         const MAX_LISTED: usize = 3;
         let unapplied = state.unapplied();
         if unapplied.records == 0 {

@@ -6,17 +6,17 @@ use std::path::Path;
 
 impl Cluster {
     /// A node's path, without the directories that all nodes have in common.
-    pub fn label(&self, node: NodeRef) -> String {
+    pub(crate) fn label(&self, node: NodeRef) -> String {
         short_path(self.nodes[node].path(), self.nodes.iter().map(|node| node.path()))
     }
 
     /// `node 1`, or the label if the id is unknown or several copies have it.
-    pub fn name(&self, node: NodeRef) -> String {
+    pub(crate) fn name(&self, node: NodeRef) -> String {
         self.names(&[node])
     }
 
     /// `nodes 1 and 2`, or their labels if an id is unknown or several copies have it.
-    pub fn names(&self, nodes: &[NodeRef]) -> String {
+    pub(crate) fn names(&self, nodes: &[NodeRef]) -> String {
         let unique_id = |&node: &NodeRef| {
             let id = self.nodes[node].id()?;
             (self.nodes.iter().filter(|other| other.id() == Some(id)).count() == 1).then_some(id)
@@ -33,7 +33,7 @@ impl Cluster {
 }
 
 /// `path` without the leading directories that it shares with all of `others`, or in full if nothing would be left.
-pub fn short_path<'a>(path: &Path, others: impl Iterator<Item = &'a Path>) -> String {
+pub(crate) fn short_path<'a>(path: &Path, others: impl Iterator<Item = &'a Path>) -> String {
     let shared = |other: &Path| path.iter().zip(other).take_while(|(a, b)| a == b).count();
     let rest: std::path::PathBuf = path.iter().skip(others.map(shared).min().unwrap_or(0)).collect();
     if rest == Path::new("") { path } else { &rest }.to_string_lossy().into_owned()

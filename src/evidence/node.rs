@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 /// The epoch of a log's last record, and the offset after it. Raft compares logs in this order.
-pub type LogEnd = (Epoch, Offset);
+pub(crate) type LogEnd = (Epoch, Offset);
 
 /// One node's files at one time. Two backups of a node are two `Node`s.
 #[derive(Debug)]
@@ -46,7 +46,7 @@ impl Node {
     ///
     /// # Errors
     /// As [`Log::open`].
-    pub fn reload(&self, options: &LogOptions) -> Result<Self> {
+    pub(crate) fn reload(&self, options: &LogOptions) -> Result<Self> {
         let log_dirs = self.log_dirs.iter().map(|dir| LogDir::read(&dir.path, options)).collect::<Result<Vec<_>>>()?;
         let own = self.metadata_dir().or_else(|| Some(self.log.path().to_owned()));
         let exists = |path: &PathBuf| options.storage(path).is_ok_and(|files| files.is_dir(path));
@@ -69,13 +69,13 @@ impl Node {
     }
 
     /// Where its metadata log is, or would be. `None` for a single file, on which no node can start.
-    pub fn metadata_dir(&self) -> Option<PathBuf> {
+    pub(crate) fn metadata_dir(&self) -> Option<PathBuf> {
         let expected = || Some(self.log_dirs.first()?.path.join(METADATA_DIR));
         self.log.dir().map(Path::to_owned).or_else(expected)
     }
 
     /// The state that its newest complete snapshot and its log give. It is read on first use.
-    pub fn state(&self) -> &State {
+    pub(crate) fn state(&self) -> &State {
         self.state.get_or_init(|| {
             let mut state = State::read(Arc::clone(&self.log));
             state.add_defects(check_epochs(&state));
@@ -84,7 +84,7 @@ impl Node {
     }
 
     /// Supplies [`Node::state`], with the defects of `check_epochs`, from a replay that was needed anyway.
-    pub fn cache_state(&self, state: &State) {
+    pub(crate) fn cache_state(&self, state: &State) {
         self.state.get_or_init(|| state.clone());
     }
 
@@ -98,7 +98,7 @@ impl Node {
     }
 
     /// The `meta.properties` that belongs to its metadata.
-    pub fn meta_properties(&self) -> Option<&MetaProperties> {
+    pub(crate) fn meta_properties(&self) -> Option<&MetaProperties> {
         self.log.side_files().meta_properties.as_ref()
     }
 
@@ -107,21 +107,21 @@ impl Node {
         self.meta_properties().and_then(|file| file.node_id).or_else(|| self.config.as_ref()?.node_id().map(NodeId))
     }
 
-    pub fn cluster_id(&self) -> Option<&str> {
+    pub(crate) fn cluster_id(&self) -> Option<&str> {
         self.log.side_files().cluster_id()
     }
 
-    pub fn directory_id(&self) -> Option<Uuid> {
+    pub(crate) fn directory_id(&self) -> Option<Uuid> {
         self.meta_properties()?.directory_id
     }
 
     /// Whether it is a broker in ZooKeeper mode, which has no metadata log.
-    pub fn uses_zookeeper(&self) -> bool {
+    pub(crate) fn uses_zookeeper(&self) -> bool {
         self.meta_properties().is_some_and(|file| file.version == 0) && self.log.dir().is_none()
     }
 
     /// Whether its `server.properties` is here, and starts it in KRaft mode.
-    pub fn has_kraft_config(&self) -> bool {
+    pub(crate) fn has_kraft_config(&self) -> bool {
         self.config.as_ref().is_some_and(|file| file.get("process.roles").is_some())
     }
 
@@ -131,7 +131,7 @@ impl Node {
     }
 
     /// Whether it has neither records nor partitions, like a node that is new.
-    pub fn is_blank(&self) -> bool {
+    pub(crate) fn is_blank(&self) -> bool {
         !self.has_records() && self.log_dirs.iter().all(|dir| dir.partitions.is_empty())
     }
 
@@ -143,7 +143,7 @@ impl Node {
     }
 
     /// The offset after the records that follow each other without a missing one.
-    pub fn contiguous_end(&self) -> Offset {
+    pub(crate) fn contiguous_end(&self) -> Offset {
         let mut end = self.log.segments().first().and_then(|file| match file.kind() {
             FileKind::Segment { base } => Some(base),
             _ => None,
@@ -159,12 +159,12 @@ impl Node {
     }
 
     /// Where its newest complete snapshot ends.
-    pub fn snapshot_end(&self) -> Option<Offset> {
+    pub(crate) fn snapshot_end(&self) -> Option<Offset> {
         self.log.snapshot()?.kind().end()
     }
 
     /// The number of errors and of warnings about damaged files.
-    pub fn damage_counts(&self) -> (u64, u64) {
+    pub(crate) fn damage_counts(&self) -> (u64, u64) {
         let (mut errors, mut warnings) = (0, 0);
         for (code, severity, count) in self.defects().counts().filter(|(code, ..)| code.is_damage()) {
             // A snapshot with a wrong end offset in its name makes the copy seem further ahead.
@@ -190,7 +190,7 @@ impl Node {
     }
 
     /// When its first and its last record were written.
-    pub fn time_span(&self) -> Option<(Timestamp, Timestamp)> {
+    pub(crate) fn time_span(&self) -> Option<(Timestamp, Timestamp)> {
         let first = self.batches().next()?.header().base_timestamp;
         Some((first, self.state().image().provenance().time.max(first)))
     }
@@ -202,7 +202,7 @@ impl Node {
 }
 
 /// The records from offset `from` on that change the state: all but control records and `NoOpRecord`s.
-pub fn state_changes(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
+pub(crate) fn state_changes(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
     let batches = log.segments().iter().flat_map(|file| log.file_batches(file));
     let batches = batches.filter(move |batch| batch.header().next_offset() > from && !batch.header().is_control());
     let records =

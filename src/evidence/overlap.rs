@@ -96,7 +96,7 @@ impl Overlap {
 }
 
 /// The first offset at which two copies of a log hold different records.
-pub fn first_difference(left: &Log, right: &Log) -> Option<Offset> {
+pub(crate) fn first_difference(left: &Log, right: &Log) -> Option<Offset> {
     Some(overlap(left, right).difference?.offset)
 }
 

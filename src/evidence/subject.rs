@@ -10,7 +10,7 @@ use std::path::Path;
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct Subject {
+pub(crate) struct Subject {
     /// The metadata directory, or the file.
     pub path: String,
     /// From meta.properties, like the next two fields.
@@ -28,7 +28,7 @@ pub struct Subject {
 
 impl Subject {
     /// `path` is what was asked about.
-    pub fn new(state: &State, path: &Path) -> Self {
+    pub(crate) fn new(state: &State, path: &Path) -> Self {
         let (log, provenance) = (state.image().log(), state.image().provenance());
         let meta = log.side_files().meta_properties.as_ref();
         Self {

@@ -83,7 +83,7 @@ named! {
 }
 
 impl Interval {
-    pub fn duration(&self) -> Elapsed {
+    pub(crate) fn duration(&self) -> Elapsed {
         Elapsed { ms: self.end.millis_since(self.start), ongoing: self.ongoing }
     }
 
@@ -106,7 +106,7 @@ impl Interval {
     }
 
     /// An error for offline partitions, a warning for other failures, `None` for routine.
-    pub fn severity(&self) -> Option<Severity> {
+    pub(crate) fn severity(&self) -> Option<Severity> {
         match self.kind {
             IntervalKind::Offline { .. } => Some(Severity::Error),
             IntervalKind::Broker { state: BrokerPhase::Down, .. }
@@ -118,7 +118,7 @@ impl Interval {
     }
 
     /// Whether it is about partitions that are offline or out of sync.
-    pub fn is_partition_problem(&self) -> bool {
+    pub(crate) fn is_partition_problem(&self) -> bool {
         matches!(self.kind, IntervalKind::Offline { .. } | IntervalKind::OutOfSync { .. })
     }
 
@@ -138,7 +138,7 @@ impl Interval {
 
 /// The answer to "when did the problems at the end of the log begin".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ProblemOnset<'a> {
+pub(crate) enum ProblemOnset<'a> {
     /// No broker is down, and no partition is offline or out of sync.
     NoProblem,
     /// They began with this interval.
@@ -155,7 +155,7 @@ impl ClusterHistory {
     }
 
     /// The events with all folds opened, in log order.
-    pub fn all_events(&self) -> Vec<&ClusterEvent> {
+    pub(crate) fn all_events(&self) -> Vec<&ClusterEvent> {
         let (mut all, mut folded) = (Vec::new(), Vec::from_iter(self.events.iter().rev()));
         while let Some(event) = folded.pop() {
             if event.is_fold() {
@@ -169,7 +169,7 @@ impl ClusterHistory {
     }
 
     /// The event with which an interval began, if the history has it.
-    pub fn cause(&self, interval: &Interval) -> Option<&ClusterEvent> {
+    pub(crate) fn cause(&self, interval: &Interval) -> Option<&ClusterEvent> {
         fn containing(events: &[ClusterEvent], offset: Offset) -> Option<&ClusterEvent> {
             let started = events.get(..events.partition_point(|event| event.start.offset <= offset))?;
             let mut spanning = started.iter().rev().filter(|event| offset <= event.end.offset);
@@ -182,7 +182,7 @@ impl ClusterHistory {
     /// Finds the beginning of the problems that last until the end of the log: brokers that are not up and offline
     /// partitions, or else replicas out of sync. A problem that overlaps one of these belongs to the same incident. One
     /// that is older than the log is a standing problem, and is ignored if there are others.
-    pub fn problem_onset(&self) -> ProblemOnset<'_> {
+    pub(crate) fn problem_onset(&self) -> ProblemOnset<'_> {
         let started_in_log = || self.intervals.iter().filter(|interval| !interval.began_earlier);
         for is_problem in [Interval::is_outage, Interval::is_out_of_sync] {
             let Some(mut first) = started_in_log().find(|interval| interval.ongoing && is_problem(interval)) else {
@@ -211,7 +211,7 @@ impl ClusterHistory {
     }
 
     /// The last offset before the [`problem_onset`](Self::problem_onset) of the problems, or the end of `log` if there are none.
-    pub fn last_healthy_offset(&self, log: &Log) -> Option<Offset> {
+    pub(crate) fn last_healthy_offset(&self, log: &Log) -> Option<Offset> {
         match self.problem_onset() {
             ProblemOnset::NoProblem => log.until().or(log.end().map(|end| end.plus(-1))),
             ProblemOnset::StartedWith(first) => Some(first.start.offset.plus(-1)),

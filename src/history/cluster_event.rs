@@ -17,7 +17,7 @@ pub struct LogPoint {
 
 impl LogPoint {
     /// Milliseconds from `earlier` to this point, never negative.
-    pub fn millis_since(self, earlier: Self) -> i64 {
+    pub(crate) fn millis_since(self, earlier: Self) -> i64 {
         self.time.0.saturating_sub(earlier.time.0).max(0)
     }
 }
@@ -208,7 +208,7 @@ pub struct PartitionEffects {
 pub(super) const MAX_NAMES: usize = 3;
 
 impl PartitionEffects {
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 
@@ -254,7 +254,7 @@ impl ClusterEvent {
     }
 
     /// Whether it only folds other events, and has no record of its own.
-    pub fn is_fold(&self) -> bool {
+    pub(crate) fn is_fold(&self) -> bool {
         use ClusterEventKind as K;
         matches!(self.kind, K::Restart { .. } | K::RollingRestart | K::Group)
     }
@@ -290,7 +290,7 @@ impl ClusterEvent {
     }
 
     /// The object that it is about. `None` if it is about several objects, or none.
-    pub fn key(&self) -> Option<ObjectKey> {
+    pub(crate) fn key(&self) -> Option<ObjectKey> {
         use ClusterEventKind as K;
         use ControllerChange::{VoterAdded, VoterRemoved};
         let id = match &self.kind {
@@ -315,7 +315,7 @@ impl ClusterEvent {
     }
 
     /// The change, if this is a [`ClusterEventKind::Object`].
-    pub fn update(&self) -> Option<&ObjectUpdate> {
+    pub(crate) fn update(&self) -> Option<&ObjectUpdate> {
         match &self.kind {
             ClusterEventKind::Object(update) => Some(update),
             _ => None,
@@ -323,7 +323,7 @@ impl ClusterEvent {
     }
 
     /// An error if partitions went offline or records were lost, a warning for other failures, `None` for routine.
-    pub fn severity(&self) -> Option<Severity> {
+    pub(crate) fn severity(&self) -> Option<Severity> {
         use BrokerChange as B;
         let own = match self.kind {
             _ if self.effects.offline > 0 || self.effects.unclean > 0 => Some(Severity::Error),

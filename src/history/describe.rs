@@ -116,7 +116,7 @@ impl ControllerChange {
 
 impl ClusterEvent {
     /// What happened, in a few words: `broker 2 down for 17m`.
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         // A controlled shutdown normally takes seconds.
         let is_shutdown = matches!(self.kind, Kind::Broker { change: BrokerChange::ShuttingDown, .. });
         let shortest = if is_shutdown { 30_000 } else { 1_000 };
@@ -124,7 +124,7 @@ impl ClusterEvent {
     }
 
     /// The title without a duration: `broker 2 down`.
-    pub fn headline(&self) -> String {
+    pub(crate) fn headline(&self) -> String {
         self.title_with(None)
     }
 
@@ -234,7 +234,7 @@ impl ClusterEvent {
     }
 
     /// Its effects and other particulars, one phrase each: `39 partitions get a new leader`.
-    pub fn details(&self) -> Vec<String> {
+    pub(crate) fn details(&self) -> Vec<String> {
         let release = self.release().map(|ReleaseChange { before, after }| format!("Kafka {before} -> {after}"));
         let mut details = Vec::from_iter(release);
         match &self.kind {
@@ -290,7 +290,7 @@ impl ClusterEvent {
     }
 
     /// The title and the details on one line.
-    pub fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         match self.details() {
             details if details.is_empty() => self.title(),
             details => format!("{}: {}", self.title(), details.join("; ")),
@@ -328,7 +328,7 @@ impl PartitionEffects {
 
 impl Interval {
     /// What was the case: `broker 2 down`.
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         match &self.kind {
             IntervalKind::Leader { id: Some(id), epoch } => format!("controller {id} leads (epoch {epoch})"),
             IntervalKind::Leader { id: None, epoch } => format!("an unknown controller leads (epoch {epoch})"),

@@ -16,15 +16,15 @@ mod log_events;
 mod object_event;
 mod recorder;
 
-pub use cluster::{
-    BrokerPhase, ClusterHistory, HistoryOptions, Interval, IntervalKind, ProblemOnset, find_last_healthy,
-};
-pub use cluster_event::{
+pub(crate) use cluster::{BrokerPhase, Interval, ProblemOnset};
+pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind, find_last_healthy};
+pub(crate) use cluster_event::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, DecommissionForm, Elapsed, LogPoint, ObjectUpdate,
     PartitionEffects, ReleaseChange,
 };
-pub use object_event::{ObjectEvent, ObjectEventKind};
-pub use recorder::HistoryRecorder;
+pub use object_event::ObjectEvent;
+pub(crate) use object_event::ObjectEventKind;
+pub(crate) use recorder::HistoryRecorder;
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Defect;
@@ -53,7 +53,7 @@ pub struct HistoryBounds {
 }
 
 impl HistoryBounds {
-    pub fn contains(&self, offset: Offset, time: Option<Timestamp>) -> bool {
+    pub(crate) fn contains(&self, offset: Offset, time: Option<Timestamp>) -> bool {
         let after = |moment: Moment| match moment {
             Moment::Offset(bound) => offset >= bound,
             Moment::Time(bound) => time.is_none_or(|time| time >= bound),
@@ -104,7 +104,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
 
     /// Resumes after the log has grown. `before` is the previous image, `files` the range of new entries in
     /// [`Log::ignored_files`], and `met` the number of events so far.
-    pub fn resume_from(mut self, before: &'a Image, files: Range<usize>, event_count: u64) -> Self {
+    pub(crate) fn resume_from(mut self, before: &'a Image, files: Range<usize>, event_count: u64) -> Self {
         let files = self.log.ignored_files().get(files).unwrap_or_default();
         self.log_events = log_events::log_events(self.log, files, before.provenance().offset).into_iter().peekable();
         self.names = TopicNames::from_image(before);
@@ -134,17 +134,17 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// The number of object events, including those out of bounds.
-    pub fn event_count(&self) -> u64 {
+    pub(crate) fn event_count(&self) -> u64 {
         self.event_count
     }
 
     /// The topics seen.
-    pub fn names(&self) -> &TopicNames<'a> {
+    pub(crate) fn names(&self) -> &TopicNames<'a> {
         &self.names
     }
 
     /// Emits the log records that precede the initial snapshot. Call this before the pass.
-    pub fn emit_pre_snapshot_records(mut self) -> Self {
+    pub(crate) fn emit_pre_snapshot_records(mut self) -> Self {
         let log = self.log;
         if log.snapshot().is_none() {
             return self;
@@ -164,7 +164,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// Emits the log events that follow the last object event.
-    pub fn finish(&mut self) {
+    pub(crate) fn finish(&mut self) {
         if self.event_count > 0 {
             self.emit_log_events(None);
         }
@@ -342,7 +342,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
 }
 
 /// The name of the schema of a record.
-pub fn schema_name(log: &Log, record_ref: RecordRef) -> Option<&'static str> {
+pub(crate) fn schema_name(log: &Log, record_ref: RecordRef) -> Option<&'static str> {
     let control = log.record_batch(record_ref)?.header().is_control();
     let record = log.record(record_ref)?;
     if control {

@@ -56,16 +56,16 @@ impl ObjectEventKind {
         }
     }
 
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         self.labels().0
     }
 
-    pub fn label(self) -> &'static str {
+    pub(crate) fn label(self) -> &'static str {
         self.labels().1
     }
 
     /// Whether the event concerns an object rather than the log.
-    pub fn is_object_event(self) -> bool {
+    pub(crate) fn is_object_event(self) -> bool {
         !matches!(self, Self::Snapshot | Self::Missing | Self::Truncated)
     }
 }
@@ -91,12 +91,12 @@ pub struct ObjectEvent<'a> {
 
 impl ObjectEvent<'_> {
     /// The object that it is about, if its record names one.
-    pub fn key(&self) -> Option<ObjectKey> {
+    pub(crate) fn key(&self) -> Option<ObjectKey> {
         Some(ObjectKey::new(self.about.id.as_ref()?, self.about.topic.map(Text::to_str).as_deref()))
     }
 
     /// Creates an event about the log itself.
-    pub fn log_event(kind: ObjectEventKind, offset: Offset, note: String) -> Self {
+    pub(crate) fn log_event(kind: ObjectEventKind, offset: Offset, note: String) -> Self {
         Self {
             kind,
             about: Subject::default(),

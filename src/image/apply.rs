@@ -19,7 +19,7 @@ impl Image {
     /// When the record cannot be applied to the current state. The image is then unchanged.
     // Each arm follows the replay method of the delta class that Kafka gives the record to.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
-    pub fn apply(
+    pub(crate) fn apply(
         &mut self,
         handle: RecordRef,
         record: &MetadataRecord<'_>,

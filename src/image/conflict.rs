@@ -7,7 +7,7 @@ use crate::source::RecordRef;
 
 /// A record that the image rejects, or applies but reports.
 #[derive(Clone, Debug)]
-pub struct Conflict(Box<ConflictDetails>);
+pub(crate) struct Conflict(Box<ConflictDetails>);
 
 #[derive(Clone, Debug)]
 struct ConflictDetails {
@@ -70,10 +70,6 @@ impl Conflict {
         self
     }
 
-    pub fn code(&self) -> Code {
-        self.0.code
-    }
-
     /// Whether missing records from before the first offset read could explain the conflict.
     pub(super) fn may_lack_history(&self) -> bool {
         match self.0.code {
@@ -90,17 +86,17 @@ impl Conflict {
     }
 
     /// Whether the record was applied despite the conflict.
-    pub fn is_applied(&self) -> bool {
+    pub(crate) fn is_applied(&self) -> bool {
         self.0.applied
     }
 
     /// The record that caused the conflict.
-    pub fn record(&self) -> RecordRef {
+    pub(crate) fn record(&self) -> RecordRef {
         self.0.record
     }
 
     /// Converts the conflict to a defect, resolving its records to file locations.
-    pub fn into_defect(self, log: &Log) -> Defect {
+    pub(crate) fn into_defect(self, log: &Log) -> Defect {
         let details = *self.0;
         let mut defect = Defect::new(details.code, record_location(log, details.record), details.summary);
         if let Some(severity) = details.severity {
@@ -123,7 +119,7 @@ impl Conflict {
 }
 
 /// Returns a record's file, byte position and offset.
-pub fn record_location(log: &Log, record: RecordRef) -> Location {
+pub(crate) fn record_location(log: &Log, record: RecordRef) -> Location {
     log.origin(record).map_or_else(Location::default, |origin| {
         Location::file(origin.file).with_position(origin.position).with_offset(origin.offset)
     })

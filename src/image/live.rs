@@ -20,10 +20,10 @@ use std::time::Duration;
 /// use kraftlens::internal::log::LogOptions;
 /// # fn show(state: State) -> bool { false }
 /// # fn main() -> kraftlens::internal::base::error::Result<()> {
-/// let mut followed = Followed::open("/var/lib/kafka/metadata".as_ref(), Options::default())?;
+/// let mut followed = LiveState::open("/var/lib/kafka/metadata".as_ref(), LogOptions::default())?;
 /// let mut more = show(followed.state());
 /// while more {
-///     std::thread::sleep(Followed::PAUSE);
+///     std::thread::sleep(LiveState::PAUSE);
 ///     if followed.advance()?.is_some() {
 ///         more = show(followed.state());
 ///     }
@@ -71,7 +71,7 @@ impl LiveUpdate {
 impl LiveState {
     /// The polling interval. An active controller writes a record every half second even when idle
     /// (`metadata.max.idle.interval.ms`).
-    pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
+    pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
     /// Opens a log and reads its state.
     ///
@@ -104,12 +104,12 @@ impl LiveState {
     }
 
     /// The image built so far.
-    pub fn image(&self) -> &Image {
+    pub(crate) fn image(&self) -> &Image {
         self.replay().image()
     }
 
     /// The image built so far, and the pending records of any open transaction.
-    pub fn replay(&self) -> &Replay {
+    pub(crate) fn replay(&self) -> &Replay {
         self.paused.replay()
     }
 

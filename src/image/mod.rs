@@ -9,37 +9,40 @@
 
 mod apply;
 mod change;
-pub mod checks;
+pub(crate) mod checks;
 mod conflict;
 mod live;
-pub mod names;
-pub mod objects;
+pub(crate) mod names;
+pub(crate) mod objects;
 mod records;
-pub mod replay;
+pub(crate) mod replay;
 mod timeline;
 
 pub use change::Change;
-pub use conflict::{Conflict, record_location};
+pub(crate) use conflict::{Conflict, record_location};
 pub use live::{LiveState, LiveUpdate};
 pub use objects::broker_lists::BrokerList;
-pub use objects::cluster::{Broker, BrokerState, BrokerView, Cluster, Controller, Decommission};
-pub use objects::configs::{Configs, Resource, ResourceConfigs};
-pub use objects::features::{Features, KRAFT_VERSION, METADATA_VERSION};
-pub use objects::partition::{Directories, Partition, PartitionView};
+pub(crate) use objects::cluster::{Broker, BrokerState, BrokerView, Cluster, Controller, Decommission};
+pub(crate) use objects::configs::{Configs, Resource, ResourceConfigs};
+pub use objects::features::METADATA_VERSION;
+pub(crate) use objects::features::{Features, KRAFT_VERSION};
+pub(crate) use objects::partition::{Directories, Partition, PartitionView};
 pub use objects::partition_counts::PartitionCounts;
-pub use objects::quorum::{Endpoint, EpochLeader, Quorum, QuorumKind, Voter, VoterSet};
-pub use objects::quotas::{Entity, EntityQuotas, Quota, Quotas};
-pub use objects::record_map::RecordMap;
-pub use objects::topics::{Topic, Topics};
-pub use records::Records;
-pub use replay::decoded::DecodedRecord;
-pub use replay::observer::{EventFilter, NoObserver, Observer};
-pub use replay::reader::{parse_error_defect, unknown_tags_defect};
-pub use replay::state::{Pass, State};
-pub use replay::tally::{Tally, TypeTally};
-pub use replay::transactions::{Replay, Transaction, TransactionEnd};
-pub use replay::unapplied::UnappliedRecords;
-pub use timeline::{ChangeList, Progress, Stride, Timeline, TimelinePoint};
+pub(crate) use objects::quorum::{EpochLeader, Quorum, QuorumKind, Voter, VoterSet};
+pub(crate) use objects::quotas::{Entity, Quota, Quotas};
+pub(crate) use objects::record_map::RecordMap;
+pub(crate) use objects::topics::{Topic, Topics};
+pub(crate) use records::Records;
+pub(crate) use replay::decoded::DecodedRecord;
+pub use replay::observer::Observer;
+pub(crate) use replay::observer::{EventFilter, NoObserver};
+pub(crate) use replay::reader::{parse_error_defect, unknown_tags_defect};
+pub(crate) use replay::state::Pass;
+pub use replay::state::State;
+pub use replay::tally::TypeTally;
+pub(crate) use replay::transactions::{Replay, Transaction, TransactionEnd};
+pub(crate) use timeline::Progress;
+pub use timeline::{Stride, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::log::Log;
@@ -59,7 +62,7 @@ pub struct Provenance {
 
 impl Provenance {
     /// The provenance of an empty image.
-    pub const EMPTY: Self = Self { offset: Offset(-1), epoch: Epoch(-1), time: Timestamp(-1) };
+    pub(crate) const EMPTY: Self = Self { offset: Offset(-1), epoch: Epoch(-1), time: Timestamp(-1) };
 }
 
 /// The state of a cluster.
@@ -82,7 +85,7 @@ pub struct Image {
 
 impl Image {
     /// Creates an empty image backed by `log`.
-    pub fn empty(log: Arc<Log>) -> Self {
+    pub(crate) fn empty(log: Arc<Log>) -> Self {
         Self {
             quorum: Quorum::new(log.side_files()),
             log,
@@ -131,36 +134,36 @@ impl Image {
     }
 
     /// Dynamic configs.
-    pub fn configs(&self) -> &Configs {
+    pub(crate) fn configs(&self) -> &Configs {
         &self.configs
     }
 
-    pub fn quotas(&self) -> &Quotas {
+    pub(crate) fn quotas(&self) -> &Quotas {
         &self.quotas
     }
 
     /// The next producer id to allocate and the record that set it; `None` if none was ever allocated.
-    pub fn producer_ids(&self) -> Option<(i64, RecordRef)> {
+    pub(crate) fn producer_ids(&self) -> Option<(i64, RecordRef)> {
         self.producer_ids
     }
 
     /// ACLs by id.
-    pub fn acls(&self) -> &RecordMap<Uuid> {
+    pub(crate) fn acls(&self) -> &RecordMap<Uuid> {
         &self.acls
     }
 
     /// SCRAM credentials by mechanism code and user.
-    pub fn scram(&self) -> &RecordMap<(i8, Arc<str>)> {
+    pub(crate) fn scram(&self) -> &RecordMap<(i8, Arc<str>)> {
         &self.scram
     }
 
     /// Delegation tokens by id.
-    pub fn tokens(&self) -> &RecordMap<Arc<str>> {
+    pub(crate) fn tokens(&self) -> &RecordMap<Arc<str>> {
         &self.tokens
     }
 
     /// Whether the quorum is static or dynamic. Falls back to the node's `quorum-state` if records are missing.
-    pub fn quorum_kind(&self) -> QuorumKind {
+    pub(crate) fn quorum_kind(&self) -> QuorumKind {
         match (self.quorum.kraft_version(), self.quorum.voters()) {
             (Some((0, _)), None) => return QuorumKind::Static,
             (None, None) => {}
@@ -179,7 +182,7 @@ impl Image {
     }
 
     /// The kraft.version level: 0 if no record sets it, `None` if that record may be missing.
-    pub fn kraft_level(&self) -> Option<i16> {
+    pub(crate) fn kraft_level(&self) -> Option<i16> {
         let recorded = self.quorum.kraft_version().map(|(level, _)| level);
         recorded.or((self.quorum_kind() == QuorumKind::Static).then_some(0))
     }
@@ -191,13 +194,13 @@ impl Image {
 
     /// The state of the ZooKeeper migration: 0 none, 1 migration, 2 pre-migration, 3 post-migration
     /// (`ZkMigrationState`; a 3.4 log means 1 and 2 the other way round).
-    pub fn migration(&self) -> Option<(i8, RecordRef)> {
+    pub(crate) fn migration(&self) -> Option<(i8, RecordRef)> {
         self.migration
     }
 
     /// Whether nothing has been set yet, ignoring controller registrations and quorum state.
     // Kafka: MetadataImage.isEmpty.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.sample_records().next().is_none()
     }
 
@@ -231,12 +234,12 @@ impl Image {
     }
 
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.
-    pub fn broker<'a>(&'a self, broker: &'a Broker) -> Option<BrokerView<'a>> {
+    pub(crate) fn broker<'a>(&'a self, broker: &'a Broker) -> Option<BrokerView<'a>> {
         self.cluster.view(broker, self.records())
     }
 
     /// Decommissioned controllers by id.
-    pub fn decommissioned_controllers(&self) -> impl Iterator<Item = (&Arc<Controller>, Decommission)> {
+    pub(crate) fn decommissioned_controllers(&self) -> impl Iterator<Item = (&Arc<Controller>, Decommission)> {
         self.cluster.controllers().values().filter_map(|c| Some((c, c.decommission?)))
     }
 }

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 
 /// `TYPE:name`, or `TYPE` for the default of a type (`ConfigurationsImageNode`).
-pub fn resource(resource: &Resource) -> String {
+pub(crate) fn resource(resource: &Resource) -> String {
     let kind = codes::ConfigResourceType(resource.kind);
     if resource.name.is_empty() { kind.to_string() } else { format!("{kind}:{}", resource.name) }
 }
@@ -34,7 +34,7 @@ fn escape_parentheses(name: &str) -> Cow<'_, str> {
 }
 
 /// Formats an entity as `clientId(x)_user(y)`, and a default part as `user<default>`, so that names are unique.
-pub fn entity(entity: &Entity) -> String {
+pub(crate) fn entity(entity: &Entity) -> String {
     let mut out = String::new();
     for (kind, name) in entity.parts() {
         let kind = entity_kind(kind);
@@ -48,7 +48,7 @@ pub fn entity(entity: &Entity) -> String {
 }
 
 /// Kafka's name for an entity. It omits default parts (`ClientQuotasImageNode`), so it may be empty or ambiguous.
-pub fn kafka_entity(entity: &Entity) -> String {
+pub(crate) fn kafka_entity(entity: &Entity) -> String {
     let mut out = String::new();
     for (kind, name) in entity.parts() {
         if let Some(name) = name {

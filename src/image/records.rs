@@ -4,7 +4,7 @@ use super::objects::broker_lists::{self, BrokerList};
 use super::{Broker, BrokerView, Partition, PartitionView, Topic};
 use crate::kafka::codes::MirrorState;
 use crate::kafka::levels::{self, Level};
-use crate::log::{Log, Record, Trust};
+use crate::log::{Log, Trust};
 use crate::record::{self, Frame, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord};
 use crate::source::RecordRef;
 use std::borrow::Cow;
@@ -19,17 +19,12 @@ impl<'a> Records<'a> {
         Self(log)
     }
 
-    pub fn from_log(log: &'a Log) -> Self {
+    pub(crate) fn from_log(log: &'a Log) -> Self {
         Self(log)
     }
 
-    /// The record at a handle, with its frame in the batch.
-    pub fn raw_record(self, handle: RecordRef) -> Option<Record<'a>> {
-        self.0.record(handle)
-    }
-
     /// Decodes the record at a handle.
-    pub fn read(self, handle: RecordRef) -> Option<MetadataRecord<'a>> {
+    pub(crate) fn read(self, handle: RecordRef) -> Option<MetadataRecord<'a>> {
         let value = self.value(handle)?;
         record::read(value).ok().map(|parsed| parsed.record)
     }
@@ -44,7 +39,7 @@ impl<'a> Records<'a> {
     }
 
     /// Prefetches the records of each topic's first partitions, for callers about to read them all.
-    pub fn prefetch_partitions<'t>(self, topics: impl IntoIterator<Item = &'t Topic>) {
+    pub(crate) fn prefetch_partitions<'t>(self, topics: impl IntoIterator<Item = &'t Topic>) {
         let partitions: Vec<_> = topics.into_iter().map(Topic::partitions).collect();
         let mut created = Vec::with_capacity(partitions.len().saturating_mul(64));
         partitions.iter().for_each(|all| created.extend(all.iter().take(64).map(Partition::created)));
@@ -77,7 +72,7 @@ impl<'a> Records<'a> {
     }
 
     /// The controller registration at a handle.
-    pub fn controller(self, handle: RecordRef) -> Option<RegisterControllerRecord<'a>> {
+    pub(crate) fn controller(self, handle: RecordRef) -> Option<RegisterControllerRecord<'a>> {
         match self.read(handle)? {
             MetadataRecord::RegisterController(record) => Some(record),
             _ => None,
@@ -85,7 +80,7 @@ impl<'a> Records<'a> {
     }
 
     /// The mirror name and desired state in the record at a handle.
-    pub fn mirror(self, handle: RecordRef) -> Option<(Cow<'a, str>, MirrorState)> {
+    pub(crate) fn mirror(self, handle: RecordRef) -> Option<(Cow<'a, str>, MirrorState)> {
         match self.read(handle)? {
             MetadataRecord::MirrorTopicStateChange(record) => {
                 Some((record.mirror_name?.to_str(), MirrorState(record.desired_state)))
@@ -95,7 +90,7 @@ impl<'a> Records<'a> {
     }
 
     /// The lowest metadata.version that writes this record's type; `None` if every level does.
-    pub fn first_level(self, handle: RecordRef) -> Option<&'static Level> {
+    pub(crate) fn first_level(self, handle: RecordRef) -> Option<&'static Level> {
         if self.0.record_batch(handle)?.header().is_control() {
             return None;
         }
@@ -104,13 +99,13 @@ impl<'a> Records<'a> {
 
     /// Whether the record's batch has a valid CRC. Other records are only applied on request. Their names may be
     /// corrupt, so none of their values is safe to show.
-    pub fn has_valid_crc(self, handle: RecordRef) -> bool {
+    pub(crate) fn has_valid_crc(self, handle: RecordRef) -> bool {
         self.0.trust() != Trust::Untrusted || self.0.record_batch(handle).is_some_and(|batch| batch.has_valid_crc())
     }
 
     /// A partition with its lists.
     #[inline(always)]
-    pub fn partition(self, partition: &'a Partition) -> PartitionView<'a> {
+    pub(crate) fn partition(self, partition: &'a Partition) -> PartitionView<'a> {
         PartitionView::read(partition, self)
     }
 
@@ -122,7 +117,7 @@ impl<'a> Records<'a> {
     }
 
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.
-    pub fn broker_view(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
+    pub(crate) fn broker_view(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
         BrokerView::read(broker, self)
     }
 }

@@ -187,7 +187,8 @@ code! {
 
 impl ScramMechanism {
     /// The name of Kafka's enum constant: `SCRAM_SHA_256`.
-    pub fn constant_name(self) -> &'static str {
+    #[cfg(test)]
+    pub(crate) fn constant_name(self) -> &'static str {
         match self {
             Self::SHA_256 => "SCRAM_SHA_256",
             Self::SHA_512 => "SCRAM_SHA_512",

@@ -4,10 +4,10 @@
 pub const DECOMMISSIONED: &str = "__decommissioned_controller";
 
 /// The version range written with the entry.
-pub const DECOMMISSIONED_RANGE: (i16, i16) = (1, 1);
+pub(crate) const DECOMMISSIONED_RANGE: (i16, i16) = (1, 1);
 
 /// Whether these feature names indicate a decommissioned controller. The range and any duplicates are irrelevant.
-pub fn is_decommissioned<'a>(names: impl IntoIterator<Item = &'a str>) -> bool {
+pub(crate) fn is_decommissioned<'a>(names: impl IntoIterator<Item = &'a str>) -> bool {
     names.into_iter().any(|name| name == DECOMMISSIONED)
 }
 

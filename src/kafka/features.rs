@@ -4,10 +4,10 @@ use super::levels::{self, METADATA_VERSION, MIRRORS};
 use super::releases::Release;
 
 /// The feature that lives in control records and not among feature level records.
-pub const KRAFT_VERSION: &str = "kraft.version";
+pub(crate) const KRAFT_VERSION: &str = "kraft.version";
 
 /// The feature that turns eligible leader replicas on.
-pub const ELR_VERSION: &str = "eligible.leader.replicas.version";
+pub(crate) const ELR_VERSION: &str = "eligible.leader.replicas.version";
 
 /// A feature of Kafka, without the test features of its own builds.
 // Kafka: Feature.
@@ -67,25 +67,25 @@ pub const FEATURES: &[Feature] = &[
 
 impl Feature {
     /// The highest level that a release supports; 0 if it lacks the feature.
-    pub fn latest_level(&self, release: Release) -> i16 {
+    pub(crate) fn latest_level(&self, release: Release) -> i16 {
         self.levels.iter().filter(|l| l.since.is_some_and(|since| since <= release)).map(|l| l.level).max().unwrap_or(0)
     }
 
     /// Whether any release has a production level above 0.
-    pub fn is_released(&self) -> bool {
+    pub(crate) fn is_released(&self) -> bool {
         self.levels.iter().any(|level| level.since.is_some())
     }
 
     /// The level that a new cluster formatted at a metadata.version gets.
     // Kafka: Feature.defaultLevel goes up and stops at the first level that is too new.
-    pub fn default_level(&self, metadata_version: i16) -> i16 {
+    pub(crate) fn default_level(&self, metadata_version: i16) -> i16 {
         let reached = self.levels.iter().take_while(|l| l.bootstrap <= metadata_version);
         reached.last().map_or(0, |l| l.level)
     }
 }
 
 /// Looks up a feature by name. Returns `None` for metadata.version.
-pub fn feature(name: &str) -> Option<&'static Feature> {
+pub(crate) fn feature(name: &str) -> Option<&'static Feature> {
     FEATURES.iter().find(|f| f.name == name)
 }
 

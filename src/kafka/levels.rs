@@ -48,7 +48,7 @@ const fn row(
 
 /// Every level that a release up to 4.5 knows, from 1 upwards without gaps.
 #[rustfmt::skip]
-pub const LEVELS: &[Level] = &[
+pub(crate) const LEVELS: &[Level] = &[
     row(1, "3.0-IV1", true, 0, None, 0, None, "the first level of a KRaft log"),
     row(2, "3.1-IV0", false, 0, None, 0, None, "topic ids in fetch requests"),
     row(3, "3.2-IV0", true, 0, None, 0, None, "leader recovery state of partitions"),
@@ -108,48 +108,48 @@ const RELEASES: &[(Release, i16)] = &[
 
 /// The upcoming release, and the candidates for its latest production level. Nodes support a level above that one only
 /// where `unstable.feature.versions.enable` is set.
-pub const NEXT_RELEASE: (Release, &[i16]) = (Release::new(4, 5), &[33, 34, 35]);
+pub(crate) const NEXT_RELEASE: (Release, &[i16]) = (Release::new(4, 5), &[33, 34, 35]);
 
 /// The lowest level that 4.0 and later read: 3.3-IV3.
-pub const MINIMUM_4X: i16 = 7;
+pub(crate) const MINIMUM_4X: i16 = 7;
 
 /// From this level on, the log shows that a broker is in controlled shutdown: 3.3-IV3.
-pub const CONTROLLED_SHUTDOWN: i16 = 7;
+pub(crate) const CONTROLLED_SHUTDOWN: i16 = 7;
 
 /// From this level on, brokers may migrate from ZooKeeper: 3.4-IV0.
-pub const MIGRATION: i16 = 8;
+pub(crate) const MIGRATION: i16 = 8;
 
 /// From this level on, there are metadata transactions: 3.6-IV1.
-pub const TRANSACTIONS: i16 = 13;
+pub(crate) const TRANSACTIONS: i16 = 13;
 
 /// From this level on, controllers register: 3.7-IV0.
-pub const CONTROLLERS_REGISTER: i16 = 15;
+pub(crate) const CONTROLLERS_REGISTER: i16 = 15;
 
 /// From this level on, partitions name the log directories of replicas: 3.7-IV2.
-pub const DIRECTORIES: i16 = 17;
+pub(crate) const DIRECTORIES: i16 = 17;
 
 /// The first level at which partitions can have eligible leader replicas.
-pub const ELR: i16 = 23;
+pub(crate) const ELR: i16 = 23;
 
 /// The highest level of Kafka 4.1. A node that supports it runs that release or a later one.
-pub const HIGHEST_OF_4_1: i16 = 27;
+pub(crate) const HIGHEST_OF_4_1: i16 = 27;
 
 /// From this level on, brokers report cordoned log directories: 4.3-IV0.
-pub const CORDONED_DIRECTORIES: i16 = 30;
+pub(crate) const CORDONED_DIRECTORIES: i16 = 30;
 
 /// From this level on, a controller's registration can be deleted: 4.4-IV2.
-pub const CONTROLLERS_UNREGISTER: i16 = 33;
+pub(crate) const CONTROLLERS_UNREGISTER: i16 = 33;
 
 /// From this level on, partition changes carry the leader epoch instead of implying an increment with each leader:
 /// 4.5-IV1.
-pub const EXPLICIT_LEADER_EPOCHS: i16 = 35;
+pub(crate) const EXPLICIT_LEADER_EPOCHS: i16 = 35;
 
 /// From this release on, a feature change requires all live voters to be registered, rather than all static voters.
 // Kafka: KAFKA-20865.
-pub const LIVE_VOTERS_REGISTER: Release = Release::new(4, 5);
+pub(crate) const LIVE_VOTERS_REGISTER: Release = Release::new(4, 5);
 
 /// From this level on, topics may be in a cluster mirror: 4.5-IV1.
-pub const MIRRORS: i16 = 35;
+pub(crate) const MIRRORS: i16 = 35;
 
 /// A level by its number.
 pub fn level(number: i16) -> Option<&'static Level> {
@@ -158,12 +158,13 @@ pub fn level(number: i16) -> Option<&'static Level> {
 }
 
 /// A level by Kafka's name for it.
-pub fn level_by_name(name: &str) -> Option<&'static Level> {
+pub(crate) fn level_by_name(name: &str) -> Option<&'static Level> {
     LEVELS.iter().find(|l| l.name == name)
 }
 
 /// Parses a level number, a level name, or a release (meaning its latest production level).
-pub fn parse_level(text: &str) -> Option<&'static Level> {
+#[cfg(test)]
+pub(crate) fn parse_level(text: &str) -> Option<&'static Level> {
     match text.parse() {
         Ok(number) => level(number),
         Err(_) => level_by_name(text).or_else(|| level_of_release(text).and_then(level)),
@@ -172,17 +173,17 @@ pub fn parse_level(text: &str) -> Option<&'static Level> {
 
 /// The latest production level of a release given as text, `4.3.1` or `4.3`.
 // Kafka: MetadataVersion.fromVersionString ignores what follows the second dot.
-pub fn level_of_release(text: &str) -> Option<i16> {
+pub(crate) fn level_of_release(text: &str) -> Option<i16> {
     text.parse().ok().and_then(latest_production)
 }
 
 /// The latest production level of a release, or the highest candidate for [`NEXT_RELEASE`]; `None` for an unknown release.
-pub fn latest_production(release: Release) -> Option<i16> {
+pub(crate) fn latest_production(release: Release) -> Option<i16> {
     releases_with_next().find(|(r, _)| *r == release).map(|(_, level)| level)
 }
 
 /// The lowest level that a release reads.
-pub fn lowest_supported(release: Release) -> i16 {
+pub(crate) fn lowest_supported(release: Release) -> i16 {
     if release.major >= 4 { MINIMUM_4X } else { 1 }
 }
 
@@ -195,12 +196,12 @@ pub fn first_release(level: i16) -> Option<Release> {
 }
 
 /// The first release that knows the level at all, even as unstable.
-pub fn first_release_knowing(number: i16) -> Option<Release> {
+pub(crate) fn first_release_knowing(number: i16) -> Option<Release> {
     level(number)?.unstable_in.or_else(|| first_release(number))
 }
 
 /// The releases that read a log at this level: the first, and the last when a later one refuses it.
-pub fn releases_reading(level: i16) -> Option<(Release, Option<Release>)> {
+pub(crate) fn releases_reading(level: i16) -> Option<(Release, Option<Release>)> {
     let first = first_release(level)?;
     Some((first, (level < MINIMUM_4X).then_some(Release::new(3, 9))))
 }
@@ -211,7 +212,7 @@ pub fn releases() -> impl Iterator<Item = (Release, i16)> {
 }
 
 /// Like `releases`, plus the upcoming release with its highest candidate level.
-pub fn releases_with_next() -> impl Iterator<Item = (Release, i16)> {
+pub(crate) fn releases_with_next() -> impl Iterator<Item = (Release, i16)> {
     let (next, levels) = NEXT_RELEASE;
     releases().chain(levels.last().map(|&level| (next, level)))
 }
@@ -219,13 +220,13 @@ pub fn releases_with_next() -> impl Iterator<Item = (Release, i16)> {
 /// The lowest level above `target` and up to `current` that changed metadata records and so blocks the downgrade.
 /// Returns `None` if the downgrade would be accepted.
 // Kafka: MetadataVersion.checkIfMetadataChanged.
-pub fn downgrade_blocker(current: i16, target: i16) -> Option<&'static Level> {
+pub(crate) fn downgrade_blocker(current: i16, target: i16) -> Option<&'static Level> {
     LEVELS.iter().find(|l| l.level > target && l.level <= current && l.changes_metadata)
 }
 
 /// A level as readable text: `4.4-IV2 (33)`, or `unknown level (99)`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LevelText(pub i16);
+pub(crate) struct LevelText(pub i16);
 
 impl fmt::Display for LevelText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -236,7 +237,7 @@ impl fmt::Display for LevelText {
 
 /// The lowest level that writes a record of this type (apiKey) in this version; `None` if every level does or no known
 /// level does.
-pub fn first_to_write(api_key: i16, version: i16) -> Option<&'static Level> {
+pub(crate) fn first_to_write(api_key: i16, version: i16) -> Option<&'static Level> {
     let writes = |row: &&Level| match api_key {
         0 => row.register_broker >= version,
         5 if version > 2 => row.level >= EXPLICIT_LEADER_EPOCHS,
@@ -259,7 +260,7 @@ pub fn first_to_write(api_key: i16, version: i16) -> Option<&'static Level> {
 }
 
 /// Whether a record version is a draft: known, and written by no release.
-pub fn is_draft(api_key: i16, version: i16) -> bool {
+pub(crate) fn is_draft(api_key: i16, version: i16) -> bool {
     match api_key {
         0 => LEVELS.iter().all(|row| row.register_broker < version),
         30 => true,
@@ -268,7 +269,7 @@ pub fn is_draft(api_key: i16, version: i16) -> bool {
 }
 
 /// Whether a level writes a record of this type in this version, as far as levels decide it.
-pub fn writes(number: i16, api_key: i16, version: i16) -> bool {
+pub(crate) fn writes(number: i16, api_key: i16, version: i16) -> bool {
     // The unstable level 22 of 3.9 is what 4.0 released as 23.
     let number = if number == 22 { 23 } else { number };
     first_to_write(api_key, version).is_none_or(|first| first.level <= number)

@@ -12,5 +12,5 @@ pub mod decommission;
 pub mod features;
 pub mod levels;
 pub mod releases;
-pub mod secrets;
-pub mod tools;
+pub(crate) mod secrets;
+pub(crate) mod tools;

@@ -7,7 +7,7 @@ use crate::base::problem::Command;
 
 /// Where the admin tools can connect, as `host:port`. A command shows `HOST:PORT` in place of an unknown address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Endpoints {
+pub(crate) struct Endpoints {
     /// A broker, preferably one that is up.
     pub broker: Option<String>,
     /// The voters. The log has their addresses from Kafka 3.7 on, which also added `--bootstrap-controller` (KIP-919).
@@ -16,7 +16,7 @@ pub struct Endpoints {
 
 /// One run of an admin tool. Names are raw: nothing is quoted for a shell.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AdminCommand {
+pub(crate) enum AdminCommand {
     UnregisterBroker(NodeId),
     /// Needs metadata.version 4.4-IV2 (KIP-1312).
     UnregisterController(NodeId),
@@ -57,16 +57,12 @@ pub enum AdminCommand {
     AddAcl(AclBinding),
     /// Removes an ACL, with all its duplicates.
     RemoveAcl(AclBinding),
-    /// Formats those log directories in `server.properties` that are still empty, with this cluster id.
-    FormatStorage(String),
-    /// Prints a new cluster id.
-    RandomUuid,
 }
 
 /// The direction of a feature update.
 // Kafka: FeatureUpdate.UpgradeType.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FeatureUpdate {
+pub(crate) enum FeatureUpdate {
     Upgrade,
     SafeDowngrade,
     UnsafeDowngrade,
@@ -74,7 +70,7 @@ pub enum FeatureUpdate {
 
 /// The options of `kafka-configs.sh --alter`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ConfigChange {
+pub(crate) struct ConfigChange {
     /// Entity types, such as `topics`, each with a name; `None` is the default entity. A quota can have two.
     pub entity: Vec<(&'static str, Option<String>)>,
     /// Keys and values. A value with a comma is put in brackets; one with brackets of its own needs `set_file`.
@@ -88,12 +84,12 @@ pub struct ConfigChange {
 
 impl ConfigChange {
     /// Deletes one key of an entity.
-    pub fn delete(entity_type: &'static str, name: Option<&str>, key: &str) -> Self {
+    pub(crate) fn delete(entity_type: &'static str, name: Option<&str>, key: &str) -> Self {
         Self { entity: vec![(entity_type, name.map(str::to_owned))], delete: vec![key.to_owned()], ..Self::default() }
     }
 
     /// Sets one key of an entity.
-    pub fn set(entity_type: &'static str, name: Option<&str>, key: &str, value: &str) -> Self {
+    pub(crate) fn set(entity_type: &'static str, name: Option<&str>, key: &str, value: &str) -> Self {
         let set = vec![(key.to_owned(), value.to_owned())];
         Self { entity: vec![(entity_type, name.map(str::to_owned))], set, ..Self::default() }
     }
@@ -101,7 +97,7 @@ impl ConfigChange {
 
 /// The partitions and replicas of a new topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TopicLayout {
+pub(crate) enum TopicLayout {
     /// The brokers of each partition: `1:2,2:3`.
     Assignment(String),
     Counts {
@@ -112,7 +108,7 @@ pub enum TopicLayout {
 
 /// An ACL in the terms of `kafka-acls.sh`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AclBinding {
+pub(crate) struct AclBinding {
     /// The option for the resource type, such as `--topic`, and the resource's name. `--cluster` takes no name.
     pub resource: (&'static str, Option<String>),
     pub is_prefixed: bool,
@@ -125,7 +121,7 @@ pub struct AclBinding {
 
 impl AdminCommand {
     /// The command line for a cluster with these endpoints.
-    pub fn command(&self, endpoints: &Endpoints) -> Command {
+    pub(crate) fn command(&self, endpoints: &Endpoints) -> Command {
         let controllers = endpoints.controllers.join(",");
         let connection = match self {
             Self::AlterConfigs(change) if change.to_controllers => {
@@ -137,17 +133,13 @@ impl AdminCommand {
             }
             _ => ["--bootstrap-server", endpoints.broker.as_deref().unwrap_or("HOST:9092")],
         };
-        Command {
-            argv: self.argv(&connection),
-            needs_leader: !matches!(self, Self::FormatStorage(_) | Self::RandomUuid),
-        }
+        Command { argv: self.argv(&connection), needs_leader: true }
     }
 
     /// The tool and its arguments, with `connection` where the tool expects `--bootstrap-server HOST:PORT`.
-    pub fn argv(&self, connection: &[&str]) -> Vec<String> {
+    pub(crate) fn argv(&self, connection: &[&str]) -> Vec<String> {
         let tool = |name| Argv::default().args(&[name]).args(connection);
         let cluster = |action| Argv::default().args(&["kafka-cluster.sh", action]).args(connection);
-        let storage = |action| Argv::default().args(&["kafka-storage.sh", action]);
         let features = |update| {
             tool("kafka-features.sh").args(match update {
                 FeatureUpdate::Upgrade => &["upgrade"],
@@ -202,11 +194,6 @@ impl AdminCommand {
             Self::DeleteTopic(topic) => topics("--delete").option("--topic", pattern(topic)),
             Self::AddAcl(acl) => tool("kafka-acls.sh").args(&["--add"]).acl(acl),
             Self::RemoveAcl(acl) => tool("kafka-acls.sh").args(&["--remove"]).acl(acl),
-            Self::FormatStorage(cluster_id) => storage("format")
-                .option("--config", "server.properties")
-                .option("--cluster-id", cluster_id)
-                .args(&["--ignore-formatted"]),
-            Self::RandomUuid => storage("random-uuid"),
         };
         argv.0
     }

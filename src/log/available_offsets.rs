@@ -85,7 +85,7 @@ impl Log {
 
     /// Returns the end offset and header time of the snapshot in use and of the directory's other complete snapshots,
     /// unordered. Reads only the first and last bytes of the others.
-    pub fn snapshot_ends(&self) -> Vec<(Offset, Option<Timestamp>)> {
+    pub(crate) fn snapshot_ends(&self) -> Vec<(Offset, Option<Timestamp>)> {
         let has_log = self.segments().iter().any(|file| !file.batches().is_empty());
         let used = self.snapshot();
         let used = used.and_then(|file| Some((file.kind().end()?, file.header_time())));

@@ -38,7 +38,7 @@ impl FileKind {
 
     /// Parses a file name, including `.deleted` and `.part` names.
     // Kafka: Snapshots.parse, LogFileUtils.
-    pub fn from_name(name: &str) -> Option<Self> {
+    pub(crate) fn from_name(name: &str) -> Option<Self> {
         if name == "bootstrap.checkpoint" {
             return Some(Self::Bootstrap);
         }
@@ -55,12 +55,12 @@ impl FileKind {
     }
 
     /// Whether it is a snapshot of any sort.
-    pub fn is_snapshot(self) -> bool {
+    pub(crate) fn is_snapshot(self) -> bool {
         !matches!(self, Self::Segment { .. })
     }
 
     /// Where a snapshot ends: the offset from which the log continues it.
-    pub fn end(self) -> Option<Offset> {
+    pub(crate) fn end(self) -> Option<Offset> {
         match self {
             Self::Snapshot { end, .. } => Some(end),
             Self::Bootstrap => Some(Offset(0)),
@@ -69,7 +69,7 @@ impl FileKind {
     }
 
     /// The epoch of a snapshot.
-    pub fn epoch(self) -> Option<Epoch> {
+    pub(crate) fn epoch(self) -> Option<Epoch> {
         match self {
             Self::Snapshot { epoch, .. } | Self::UnnamedSnapshot { epoch } => Some(epoch),
             Self::Bootstrap => Some(Epoch(0)),
@@ -79,7 +79,7 @@ impl FileKind {
 
     /// Whether Kafka can index a batch with this last offset. In a segment it must be 0 to 2^31-1 past the base offset.
     // Kafka: LogSegment.ensureOffsetInRange.
-    pub fn can_hold_offset(self, offset: Offset) -> bool {
+    pub(crate) fn can_hold_offset(self, offset: Offset) -> bool {
         let Self::Segment { base } = self else {
             return true;
         };
@@ -89,7 +89,7 @@ impl FileKind {
 
     /// Whether its data is only what `format` wrote: `bootstrap.checkpoint` and the 0-0 snapshot.
     // Kafka: Snapshots.BOOTSTRAP_SNAPSHOT_ID.
-    pub fn is_bootstrap(self) -> bool {
+    pub(crate) fn is_bootstrap(self) -> bool {
         self == Self::Bootstrap || self == Self::Snapshot { end: Offset(0), epoch: Epoch(0) }
     }
 }
@@ -129,23 +129,18 @@ impl LogFile {
     }
 
     /// The buffer that holds its bytes.
-    pub fn buffer(&self) -> BufferId {
+    pub(crate) fn buffer(&self) -> BufferId {
         self.buffer
     }
 
     /// Its index range in the batch table.
-    pub fn batches(&self) -> std::ops::Range<usize> {
+    pub(crate) fn batches(&self) -> std::ops::Range<usize> {
         self.batches.clone()
     }
 
     /// The position after its last batch. The rest of the file has no batch reachable through trusted lengths.
-    pub fn scanned_to(&self) -> Position {
+    pub(crate) fn scanned_to(&self) -> Position {
         self.scanned_to
-    }
-
-    /// Bytes after the last batch.
-    pub fn tail_size(&self) -> u64 {
-        self.size.saturating_sub(self.scanned_to.0)
     }
 
     /// LastContainedLogTimestamp of a snapshot's header: the append time of the last log record in

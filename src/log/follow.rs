@@ -27,7 +27,7 @@ const MAX_ATTEMPTS: u32 = 3;
 
 /// Incrementally reads a log that was opened with [`LogOptions::follow`].
 #[derive(Debug)]
-pub struct Follower {
+pub(crate) struct Follower {
     options: LogOptions,
     limits: DecompressionLimits,
     /// The position of a final batch that was complete but failed its CRC.
@@ -36,7 +36,7 @@ pub struct Follower {
 
 /// What changed since a log was read.
 #[derive(Debug)]
-pub enum LogUpdate {
+pub(crate) enum LogUpdate {
     /// The log grew, or snapshots were taken. Handles into the previous log remain valid in this one.
     Appended(Log),
     /// The log was reopened because it was truncated, was replaced (as after fetching a snapshot), or got its first
@@ -67,7 +67,7 @@ impl Follower {
     ///
     /// # Errors
     /// When the log cannot grow: it is a snapshot, is in an archive, or was opened at a fixed offset or time.
-    pub fn new(log: &Log, options: &LogOptions) -> Result<Self> {
+    pub(crate) fn new(log: &Log, options: &LogOptions) -> Result<Self> {
         let usage_error = |what: &str| {
             let kind = ErrorKind::Usage(format!("{what}, so it cannot be followed"));
             Err(Error::new(kind, Location::file(log.path())))
@@ -92,7 +92,7 @@ impl Follower {
     ///
     /// # Errors
     /// On an I/O error, or when the directory no longer exists.
-    pub fn poll(&mut self, log: &Log) -> Result<Option<LogUpdate>> {
+    pub(crate) fn poll(&mut self, log: &Log) -> Result<Option<LogUpdate>> {
         for _ in 0..MAX_ATTEMPTS {
             match self.poll_once(log) {
                 Err(error) if is_not_found(&error) && dir_exists(log) => {}

@@ -7,40 +7,43 @@
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
 mod available_offsets;
-pub mod batch;
-pub mod checks;
-pub mod directory;
+pub(crate) mod batch;
+pub(crate) mod checks;
+pub(crate) mod directory;
 mod file;
 mod follow;
 mod locate;
 mod moment;
 mod recovery;
 mod reencoded;
-pub mod salvage;
+pub(crate) mod salvage;
 pub mod writer;
 
 #[cfg(test)]
 mod tests;
 
-pub use available_offsets::OffsetRange;
-pub use batch::codec::{DecompressError, decompress};
-pub use batch::header::{BatchHeader, Codec, TimestampType};
-pub use batch::records::{Headers, Record, RecordError, RecordErrorKind, Records};
-pub use batch::scan::control_type;
-pub use batch::table::{Batch, Origin};
+pub(crate) use available_offsets::OffsetRange;
+pub use batch::codec::decompress;
+pub(crate) use batch::header::TimestampType;
+pub use batch::header::{BatchHeader, Codec};
+pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
+pub(crate) use batch::scan::control_type;
+pub(crate) use batch::table::{Batch, Origin};
 pub(crate) use checks::file_names::parse_log_file_offset;
 pub(crate) use directory::discovery::METADATA_DIR;
-pub use directory::discovery::{DiscoveredDirs, discover};
-pub use directory::server_properties::{STATIC_VOTERS, ServerProperties, parse_voter_ids};
+pub(crate) use directory::discovery::{DiscoveredDirs, discover};
+pub(crate) use directory::server_properties::STATIC_VOTERS;
+pub use directory::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use directory::side_files::EMPTY_FILE_MESSAGE;
-pub use directory::side_files::{
-    LeaderEpochs, MetaProperties, PartitionMetadata, QuorumState, SideFileError, SideFiles,
-};
+pub(crate) use directory::side_files::{LeaderEpochs, QuorumState, SideFileError, SideFiles};
+pub use directory::side_files::{MetaProperties, PartitionMetadata};
 pub use file::{FileKind, LogFile};
-pub use follow::{Divergence, Follower, LogUpdate};
+pub use follow::Divergence;
+pub(crate) use follow::{Follower, LogUpdate};
 pub use moment::Moment;
-pub use recovery::{RecoveredLog, RecoveryFailure, recover};
-pub use salvage::trust::{Truncation, Trust};
+pub use recovery::recover;
+pub(crate) use salvage::trust::Truncation;
+pub use salvage::trust::Trust;
 
 use crate::base::error::Result;
 use crate::base::ids::{Offset, Position};
@@ -214,7 +217,7 @@ impl Log {
     ///
     /// # Errors
     /// When the path does not exist.
-    pub fn open_log_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {
+    pub(crate) fn open_log_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {
         directory::open::open_log_dir(log_dir, &options.storage(log_dir)?, options)
     }
 
@@ -231,7 +234,7 @@ impl Log {
     ///
     /// # Errors
     /// As [`Log::open`].
-    pub fn reopen_as_kafka(&self) -> Result<Self> {
+    pub(crate) fn reopen_as_kafka(&self) -> Result<Self> {
         let at = self.until.map(Moment::Offset);
         let options =
             LogOptions { at, base: BaseSnapshot::Newest, trust: Trust::AsKafka, follow: false, ..self.options.clone() };
@@ -239,14 +242,14 @@ impl Log {
     }
 
     /// Opens the `bootstrap.checkpoint` that formatting left beside the metadata directory, if it is there and readable.
-    pub fn open_bootstrap(&self) -> Option<Self> {
+    pub(crate) fn open_bootstrap(&self) -> Option<Self> {
         let path = self.storage().parent(self.dir()?)?.join("bootstrap.checkpoint");
         let options = LogOptions { archives: self.options.archives.clone(), ..LogOptions::default() };
         self.storage().is_file(&path).then(|| Self::open(&path, &options).ok())?
     }
 
     /// The path that it was opened with.
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
@@ -256,12 +259,12 @@ impl Log {
     }
 
     /// Where its files are.
-    pub fn storage(&self) -> &Files {
+    pub(crate) fn storage(&self) -> &Files {
         &self.storage
     }
 
     /// Subdirectories that the current user cannot list, which may contain other copies.
-    pub fn unreadable_dirs(&self) -> &[PathBuf] {
+    pub(crate) fn unreadable_dirs(&self) -> &[PathBuf] {
         &self.unreadable_dirs
     }
 
@@ -288,12 +291,12 @@ impl Log {
     }
 
     /// Whether the directory has snapshots other than the base.
-    pub fn has_other_snapshots(&self) -> bool {
+    pub(crate) fn has_other_snapshots(&self) -> bool {
         self.ignored_files.iter().any(|p| p.kind == "checkpoint")
     }
 
     /// Whether [`BaseSnapshot::Earliest`] is certain to select the same base.
-    pub fn has_earliest_base(&self) -> bool {
+    pub(crate) fn has_earliest_base(&self) -> bool {
         let from_start = FileKind::Segment { base: Offset(0) };
         let first = self.segments().first().map(LogFile::kind);
         self.snapshot.is_none() || (!self.has_other_snapshots() && first != Some(from_start))
@@ -322,32 +325,32 @@ impl Log {
     }
 
     /// Whether it has records after the last one that is part of the state.
-    pub fn has_later_records(&self) -> bool {
+    pub(crate) fn has_later_records(&self) -> bool {
         self.until.is_some_and(|until| self.log_end().is_some_and(|end| until.plus(1) < end))
     }
 
     /// How it was opened.
-    pub fn options(&self) -> &LogOptions {
+    pub(crate) fn options(&self) -> &LogOptions {
         &self.options
     }
 
     /// Which batches are applied when there is damage.
-    pub fn trust(&self) -> Trust {
+    pub(crate) fn trust(&self) -> Trust {
         self.options.trust
     }
 
     /// The schemas used to decode its records.
-    pub fn schemas(&self) -> &Schemas {
+    pub(crate) fn schemas(&self) -> &Schemas {
         self.options.schemas.as_deref().unwrap_or(Schemas::builtin())
     }
 
     /// Whether to apply a record of an unknown newer version if the highest known layout consumes all its bytes.
-    pub fn assumes_compatible(&self) -> bool {
+    pub(crate) fn assumes_compatible(&self) -> bool {
         self.options.assume_compatible
     }
 
     /// Whether records are decoded by the built-in typed readers alone.
-    pub fn has_only_built_in_schemas(&self) -> bool {
+    pub(crate) fn has_only_built_in_schemas(&self) -> bool {
         self.options.schemas.is_none() && !self.options.assume_compatible
     }
 
@@ -357,13 +360,13 @@ impl Log {
     }
 
     /// The number of untrusted batches that are applied.
-    pub fn applied_untrusted_count(&self) -> usize {
+    pub(crate) fn applied_untrusted_count(&self) -> usize {
         let untrusted = |e: &&BatchEntry| e.is_applicable() && (!e.is_trusted() || e.has_flag(BatchEntry::SALVAGED));
         self.entries.iter().filter(untrusted).count()
     }
 
     /// Whether the offset is at or before [`Log::until`], even if the snapshot covers it.
-    pub fn includes_offset(&self, offset: Offset) -> bool {
+    pub(crate) fn includes_offset(&self, offset: Offset) -> bool {
         self.until.is_none_or(|until| offset <= until)
     }
 
@@ -379,7 +382,7 @@ impl Log {
 
     /// Returns the index of the first segment batch that extends past `offset`, and the indexes from there on of
     /// batches that start at or before it. There is at most one such batch, unless offsets are out of order.
-    pub fn split_batches_at(&self, offset: Offset) -> (usize, Vec<usize>) {
+    pub(crate) fn split_batches_at(&self, offset: Offset) -> (usize, Vec<usize>) {
         let first = self.segments().first().map(|file| file.batches().start);
         let all = first.unwrap_or(self.entries.len())..self.entries.len();
         let is_included = |entry: &BatchEntry| entry.next_offset() <= offset.plus(1);
@@ -402,7 +405,7 @@ impl Log {
     }
 
     /// Resolves the moment to a log offset. Returns `None` for a time before all batches.
-    pub fn offset_at(&self, moment: Moment) -> Option<Offset> {
+    pub(crate) fn offset_at(&self, moment: Moment) -> Option<Offset> {
         let newest_first = self.batches().rev().take_while(|b| !b.in_snapshot());
         moment.last_offset_in(newest_first.filter(Batch::is_applicable).map(|b| b.header))
     }
@@ -413,7 +416,7 @@ impl Log {
     }
 
     /// A batch by its table index.
-    pub fn batch(&self, index: usize) -> Option<Batch<'_>> {
+    pub(crate) fn batch(&self, index: usize) -> Option<Batch<'_>> {
         let entry = self.entries.get(index)?;
         let file = self.files.get(entry.file as usize)?;
         let header = entry.header(self.source.bytes(file.buffer))?;
@@ -465,7 +468,7 @@ impl Log {
     }
 
     /// The trusted batch of the segments that holds an offset.
-    pub fn batch_at_offset(&self, offset: Offset) -> Option<Batch<'_>> {
+    pub(crate) fn batch_at_offset(&self, offset: Offset) -> Option<Batch<'_>> {
         let first = self.segments().first()?.batches().start;
         let after = self.entries.partition_point(first..self.entries.len(), |e| e.base_offset <= offset);
         let batch = self.batch(after.checked_sub(1).filter(|index| *index >= first)?)?;
@@ -490,7 +493,7 @@ impl Log {
     /// Rereads a record's value without looking up its batch, for use on millions of records. Returns `None` if it is
     /// unreadable.
     #[inline(always)]
-    pub fn value(&self, reference: RecordRef) -> Option<&[u8]> {
+    pub(crate) fn value(&self, reference: RecordRef) -> Option<&[u8]> {
         let position = usize::try_from(reference.position().0).ok()?;
         let bytes = self.source.bytes(reference.buffer());
         batch::records::typical_value(bytes, position).or_else(|| {
@@ -513,7 +516,7 @@ impl Log {
     }
 
     /// Where a record comes from.
-    pub fn origin(&self, reference: RecordRef) -> Option<Origin> {
+    pub(crate) fn origin(&self, reference: RecordRef) -> Option<Origin> {
         self.origin_in_snapshot(reference).or_else(|| {
             let batch = self.record_batch(reference)?;
             let record = self.record(reference)?;
@@ -522,7 +525,7 @@ impl Log {
     }
 
     /// Whether a record is in an uncompressed batch of a snapshot whose name and header give its origin.
-    pub fn is_in_plain_snapshot(&self, reference: RecordRef) -> bool {
+    pub(crate) fn is_in_plain_snapshot(&self, reference: RecordRef) -> bool {
         let Some(BufferOwner::File(file)) = self.buffer_owner(reference.buffer()) else { return false };
         self.files.get(file).is_some_and(|file| file.kind.epoch().is_some() && file.header_time.is_some())
     }

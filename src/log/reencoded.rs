@@ -17,7 +17,7 @@ pub(super) struct ReencodedValues {
 impl Log {
     /// The record's substitute value, if any.
     #[inline]
-    pub fn reencoded_value(&self, reference: RecordRef) -> Option<&[u8]> {
+    pub(crate) fn reencoded_value(&self, reference: RecordRef) -> Option<&[u8]> {
         if !self.reencoded.has_values.load(Ordering::Acquire) {
             return None;
         }
@@ -27,7 +27,7 @@ impl Log {
     }
 
     /// Sets the record's substitute value unless it has one, and returns the value in effect.
-    pub fn set_reencoded_value(&self, reference: RecordRef, value: Vec<u8>) -> &[u8] {
+    pub(crate) fn set_reencoded_value(&self, reference: RecordRef, value: Vec<u8>) -> &[u8] {
         let by_record = self.reencoded.by_record.write();
         let mut by_record = by_record.unwrap_or_else(PoisonError::into_inner);
         let buffer = *by_record.entry(reference).or_insert_with(|| self.source.add(value, None));

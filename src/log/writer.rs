@@ -44,7 +44,7 @@ impl BatchWriter {
     }
 
     /// Adds a record with a timestamp delta and headers; metadata logs have neither.
-    pub fn record_with(
+    pub(crate) fn record_with(
         mut self,
         timestamp_delta: i64,
         key: Option<&[u8]>,
@@ -170,7 +170,7 @@ impl SnapshotWriter {
     }
 
     /// Ends the current batch.
-    pub fn flush(&mut self) {
+    pub(crate) fn flush(&mut self) {
         if let Some(batch) = self.batch.take() {
             batch.write(&mut self.out);
         }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 /// What happened to one object.
 #[derive(Clone, Debug)]
-pub struct ObjectChange<'a> {
+pub(crate) struct ObjectChange<'a> {
     pub id: Id,
     pub before: Option<ObjectData<'a>>,
     pub after: Option<ObjectData<'a>>,
@@ -18,7 +18,7 @@ pub struct ObjectChange<'a> {
 
 /// Calls `each` for every object that `change` affects, starting with the record's main object.
 #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
-pub fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visit: &mut dyn FnMut(ObjectChange<'a>)) {
+pub(crate) fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visit: &mut dyn FnMut(ObjectChange<'a>)) {
     let mut emit = |id: Id, before: Option<ObjectData<'a>>, after: Option<ObjectData<'a>>| {
         visit(ObjectChange { id, before, after, is_side_effect: false });
     };
@@ -148,13 +148,13 @@ pub struct FieldChange {
 
 impl FieldChange {
     /// Whether the field is empty on both sides.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         [&self.before, &self.after].into_iter().flatten().all(Value::is_empty)
     }
 }
 
 /// The fields that differ between two states of an object; all of them when it is in one state only.
-pub fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> Vec<FieldChange> {
+pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> Vec<FieldChange> {
     let mut changes = Vec::new();
     for field in kind.compared_fields() {
         if before.zip(after).is_some_and(|(before, after)| field.is_same(before, after)) {

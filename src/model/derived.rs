@@ -41,7 +41,7 @@ impl<'a> DerivedState<'a> {
     }
 
     /// `files` supply the static configs that brokers did not report.
-    pub fn with_files(state: &'a State, files: &'a [ServerProperties]) -> Self {
+    pub(crate) fn with_files(state: &'a State, files: &'a [ServerProperties]) -> Self {
         Self {
             state,
             min_isr: OnceLock::new(),
@@ -58,17 +58,21 @@ impl<'a> DerivedState<'a> {
 
     /// Looks for the real time of what only the snapshot has. This costs one more read of the log when first needed.
     #[must_use]
-    pub fn with_history(self) -> Self {
+    pub(crate) fn with_history(self) -> Self {
         Self { replayed: self.state.image().log().has_older_history().then(OnceLock::new), ..self }
     }
 
     /// Whether two objects in one snapshot can have different times.
-    pub fn has_history(&self) -> bool {
+    pub(crate) fn has_history(&self) -> bool {
         self.replayed.is_some()
     }
 
     /// When the record was written that `pick` chooses among those of an object. A snapshot gives only an upper bound.
-    pub fn written_at(&self, object: &Object<'a>, pick: fn(&Object<'_>) -> Option<RecordRef>) -> Option<EventTime> {
+    pub(crate) fn written_at(
+        &self,
+        object: &Object<'a>,
+        pick: fn(&Object<'_>) -> Option<RecordRef>,
+    ) -> Option<EventTime> {
         let time_of = |object: &Object<'_>| match pick(object)? {
             // This origin is cached.
             record if Some(record) == object.set_by() => object.origin().map(EventTime::from),
@@ -91,7 +95,7 @@ impl<'a> DerivedState<'a> {
 
     /// The ACLs that apply to a topic by its name, a prefix of it, or `*`.
     // Kafka: StandardAuthorizerData.checkSection.
-    pub fn topic_acl_ids(&self, topic: &str) -> Vec<Uuid> {
+    pub(crate) fn topic_acl_ids(&self, topic: &str) -> Vec<Uuid> {
         let by_name = self.topic_acls.get_or_init(|| {
             let (image, mut by_name) = (self.state.image(), HashMap::<_, Vec<_>>::new());
             for (_, record) in image.acls().iter() {
@@ -115,7 +119,7 @@ impl<'a> DerivedState<'a> {
     }
 
     /// The ids of all objects of a kind, in order.
-    pub fn ids(&self, kind: Kind) -> Vec<Id> {
+    pub(crate) fn ids(&self, kind: Kind) -> Vec<Id> {
         match kind {
             Kind::EffectiveConfig => {
                 let brokers = self.state.image().cluster().brokers().keys().copied();
@@ -132,12 +136,12 @@ impl<'a> DerivedState<'a> {
         }
     }
 
-    pub fn state(&self) -> &'a State {
+    pub(crate) fn state(&self) -> &'a State {
         self.state
     }
 
     /// Looks up an object. For an effective config, also finds the record that sets it.
-    pub fn object(&self, id: Id) -> Option<Object<'a>> {
+    pub(crate) fn object(&self, id: Id) -> Option<Object<'a>> {
         let set_by = match &id {
             Id::EffectiveConfig(broker, key) => {
                 self.configs().effective(*broker, key).and_then(|setting| setting.record)
@@ -181,12 +185,12 @@ impl<'a> DerivedState<'a> {
         all.get(&broker).copied().unwrap_or_default()
     }
 
-    pub fn configs(&self) -> &BrokerConfigs<'a> {
+    pub(crate) fn configs(&self) -> &BrokerConfigs<'a> {
         self.configs.get_or_init(|| BrokerConfigs::new(self.state.image(), self.server_properties))
     }
 
     /// The first call reads the log again.
-    pub fn node_history(&self) -> &NodeHistory {
+    pub(crate) fn node_history(&self) -> &NodeHistory {
         self.history.get_or_init(|| NodeHistory::read(self.state.image()))
     }
 

@@ -78,12 +78,12 @@ impl Kind {
     }
 
     /// The fields that diffs compare: those that are neither derived nor part of the object's name.
-    pub fn compared_fields(self) -> impl Iterator<Item = &'static Field> {
+    pub(crate) fn compared_fields(self) -> impl Iterator<Item = &'static Field> {
         self.fields().filter(|field| !field.is_derived() && !field.identity)
     }
 
     /// Looks up a kind by its singular or plural name.
-    pub fn from_name(name: &str) -> Option<Self> {
+    pub(crate) fn from_name(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|kind| kind.name() == name || kind.plural() == name)
     }
 
@@ -91,7 +91,7 @@ impl Kind {
     ///
     /// # Errors
     /// Fails if there is no such field. The error suggests the closest name.
-    pub fn field(self, name: &str) -> Result<&'static Field, UnknownField> {
+    pub(crate) fn field(self, name: &str) -> Result<&'static Field, UnknownField> {
         let wanted = normalize_name(name);
         if let Some(field) = self.fields().find(|field| normalize_name(field.name) == wanted) {
             return Ok(field);
@@ -108,12 +108,12 @@ impl Kind {
     }
 
     /// Whether objects of this kind change on their own in normal operation.
-    pub fn is_volatile(self) -> bool {
+    pub(crate) fn is_volatile(self) -> bool {
         matches!(self, Self::Provenance | Self::EpochLeader)
     }
 
     /// Whether Kafka's image tree includes this kind.
-    pub fn is_in_kafka_tree(self) -> bool {
+    pub(crate) fn is_in_kafka_tree(self) -> bool {
         self.is_compared()
             && !matches!(
                 self,
@@ -134,7 +134,7 @@ fn normalize_name(name: &str) -> String {
 
 /// The error for an unknown field name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UnknownField {
+pub(crate) struct UnknownField {
     pub kind: Kind,
     /// The name as it was given.
     pub name: String,
@@ -190,7 +190,7 @@ pub enum Id {
 }
 
 impl Id {
-    pub fn kind(&self) -> Kind {
+    pub(crate) fn kind(&self) -> Kind {
         match self {
             Self::Provenance => Kind::Provenance,
             Self::Feature(_) => Kind::Feature,
@@ -232,7 +232,7 @@ impl Id {
 
     /// The unescaped name without the kind: `orders-0`, `3`, `TOPIC:orders/retention.ms`. `topic` is the topic name, if
     /// known.
-    pub fn name(&self, topic: Option<&str>) -> String {
+    pub(crate) fn name(&self, topic: Option<&str>) -> String {
         let mut name = String::new();
         self.append_name(topic, &mut name);
         name
@@ -270,7 +270,7 @@ impl Id {
     }
 
     /// An unescaped description: `partition orders-0`, `broker 3`, `config retention.ms of topic orders`.
-    pub fn describe(&self, topic: Option<&str>) -> String {
+    pub(crate) fn describe(&self, topic: Option<&str>) -> String {
         let kind = self.kind().name();
         match self {
             Self::Provenance | Self::ProducerIds => kind.replace('-', " "),
@@ -307,7 +307,7 @@ impl Id {
     }
 
     /// The last component of the tree path, unescaped.
-    pub fn leaf(&self) -> String {
+    pub(crate) fn leaf(&self) -> String {
         let mut leaf = String::new();
         self.visit_path(None, &mut |name| {
             name.clone_into(&mut leaf);
@@ -372,18 +372,18 @@ impl Id {
 }
 
 /// The directory of a SCRAM mechanism in the tree.
-pub fn mechanism_name(code: i8) -> String {
+pub(crate) fn mechanism_name(code: i8) -> String {
     ScramMechanism(code).name().map_or_else(|| format!("unknown-{code}"), str::to_owned)
 }
 
 /// The unescaped name of a quota entity: `user=alice,client-id=<default>`.
-pub fn entity_name(entity: &Entity) -> String {
+pub(crate) fn entity_name(entity: &Entity) -> String {
     let parts = entity.parts().map(|(kind, name)| format!("{kind}={}", name.unwrap_or("<default>")));
     parts.collect::<Vec<_>>().join(",")
 }
 
 /// Looks up an object's data in `state`.
-pub fn find_data<'a>(state: &'a State, id: &Id) -> Option<ObjectData<'a>> {
+pub(crate) fn find_data<'a>(state: &'a State, id: &Id) -> Option<ObjectData<'a>> {
     let image = state.image();
     Some(match id {
         Id::Transaction(n) => ObjectData::Transaction(state.transactions().get(*n)?),
@@ -400,7 +400,7 @@ pub fn find_data<'a>(state: &'a State, id: &Id) -> Option<ObjectData<'a>> {
 }
 
 /// Looks up a cluster object's data in `image`.
-pub fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<ObjectData<'a>> {
+pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<ObjectData<'a>> {
     let cluster = image.cluster();
     Some(match id {
         Id::Provenance => ObjectData::Provenance(image.provenance()),
@@ -475,7 +475,7 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
 }
 
 /// Like `ids`, but only for kinds that appear in diffs.
-pub fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
+pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
     let cluster = image.cluster();
     match kind {
         Kind::Provenance => vec![Id::Provenance],
@@ -525,7 +525,7 @@ pub fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
 }
 
 /// The static configs that a broker reported, sorted by key.
-pub fn static_config_ids(image: &Image, broker: i32) -> Vec<Id> {
+pub(crate) fn static_config_ids(image: &Image, broker: i32) -> Vec<Id> {
     let registration = image.cluster().brokers().get(&broker).map(|broker| broker.registration);
     let record = registration.and_then(|at| image.records().broker(at));
     let configs = record.and_then(|record| record.static_configs.present());

@@ -14,18 +14,18 @@ mod subject;
 mod value;
 mod value_writer;
 
-pub use change::{FieldChange, ObjectChange, diff_fields, for_each_change};
+pub(crate) use change::{FieldChange, ObjectChange, diff_fields, for_each_change};
 pub use derived::DerivedState;
-pub use fields::files::{SideFile, file_kind_name, location_fields, origin_fields, problem_fields};
+pub(crate) use fields::files::{SideFile, origin_fields, problem_fields};
 pub use fields::{Field, FieldType};
-pub use kinds::{
-    Id, Kind, UnknownField, entity_name, find_data, find_data_in_image, ids, ids_in_image, mechanism_name,
-    static_config_ids,
+pub use kinds::{Id, Kind, ids};
+pub(crate) use kinds::{
+    UnknownField, entity_name, find_data, find_data_in_image, ids_in_image, mechanism_name, static_config_ids,
 };
-pub use object::{Object, ObjectData};
-pub use selector::{NamePattern, SELECTOR_HELP, Selector, selected_paths, suggestions};
-pub use subject::{AclPattern, ObjectKey, Subject, TopicNames};
-pub use value::{
-    Fields, NamedValue, TextLine, Value, ValueBuilder, ValueSink, WriteValue, directory_name, version_range,
-};
-pub use value_writer::{ValueFormat, ValueWriter};
+pub(crate) use object::{Object, ObjectData};
+pub use selector::Selector;
+pub(crate) use selector::{NamePattern, SELECTOR_HELP, selected_paths, suggestions};
+pub(crate) use subject::{ObjectKey, Subject, TopicNames};
+pub use value::Value;
+pub(crate) use value::{Fields, NamedValue, ValueBuilder, ValueSink, WriteValue, directory_name, version_range};
+pub(crate) use value_writer::{ValueFormat, ValueWriter};

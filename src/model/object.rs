@@ -13,7 +13,7 @@ use std::cell::OnceCell;
 
 /// The data that the image stores for an object.
 #[derive(Clone, Copy, Debug)]
-pub enum ObjectData<'a> {
+pub(crate) enum ObjectData<'a> {
     Provenance(Provenance),
     /// A feature level and the record that set it. Level 0 may have no record.
     Level(Option<i16>, Option<RecordRef>),
@@ -70,7 +70,7 @@ impl ObjectData<'_> {
 
     /// The record that fully defines the object, or `None` if no single record does.
     #[inline(always)]
-    pub fn only_record(self) -> Option<RecordRef> {
+    pub(crate) fn only_record(self) -> Option<RecordRef> {
         match self {
             ObjectData::Broker(broker) if broker.last != broker.registration => None,
             ObjectData::Partition(_, partition) if partition.last() != partition.created() => None,
@@ -82,7 +82,7 @@ impl ObjectData<'_> {
 
 /// A view of one object that decodes its records lazily.
 #[derive(Debug)]
-pub struct Object<'a> {
+pub(crate) struct Object<'a> {
     log: &'a Log,
     id: Id,
     data: ObjectData<'a>,
@@ -95,7 +95,7 @@ pub struct Object<'a> {
 }
 
 impl<'a> Object<'a> {
-    pub fn new(log: &'a Log, id: Id, part: ObjectData<'a>) -> Self {
+    pub(crate) fn new(log: &'a Log, id: Id, part: ObjectData<'a>) -> Self {
         Self {
             log,
             id,
@@ -109,13 +109,13 @@ impl<'a> Object<'a> {
     }
 
     /// Looks up an object in `state`.
-    pub fn find(state: &'a State, id: Id) -> Option<Self> {
+    pub(crate) fn find(state: &'a State, id: Id) -> Option<Self> {
         let part = find_data(state, &id)?;
         Some(Self::new(state.image().log(), id, part))
     }
 
     /// Reuses this object for another partition of the same topic.
-    pub fn set_partition(&mut self, partition: &'a Partition) {
+    pub(crate) fn set_partition(&mut self, partition: &'a Partition) {
         if let (Id::Partition(_, number), ObjectData::Partition(_, part)) = (&mut self.id, &mut self.data) {
             *number = partition.id();
             let (before, now) = (std::mem::replace(part, partition).last(), partition.last());
@@ -130,24 +130,24 @@ impl<'a> Object<'a> {
         }
     }
 
-    pub fn id(&self) -> &Id {
+    pub(crate) fn id(&self) -> &Id {
         &self.id
     }
 
-    pub fn data(&self) -> ObjectData<'a> {
+    pub(crate) fn data(&self) -> ObjectData<'a> {
         self.data
     }
 
-    pub fn log(&self) -> &'a Log {
+    pub(crate) fn log(&self) -> &'a Log {
         self.log
     }
 
-    pub fn records(&self) -> Records<'a> {
+    pub(crate) fn records(&self) -> Records<'a> {
         Records::from_log(self.log)
     }
 
     /// The topic itself, or the topic of a partition.
-    pub fn topic(&self) -> Option<&'a Topic> {
+    pub(crate) fn topic(&self) -> Option<&'a Topic> {
         match self.data {
             ObjectData::Topic(topic) | ObjectData::Partition(Some(topic), _) => Some(topic),
             _ => None,
@@ -155,7 +155,7 @@ impl<'a> Object<'a> {
     }
 
     #[inline]
-    pub fn partition(&self) -> Option<&'a Partition> {
+    pub(crate) fn partition(&self) -> Option<&'a Partition> {
         match self.data {
             ObjectData::Partition(_, partition) => Some(partition),
             _ => None,
@@ -164,13 +164,13 @@ impl<'a> Object<'a> {
 
     /// The partition with its broker lists decoded.
     #[inline]
-    pub fn partition_view(&self) -> Option<&PartitionView<'a>> {
+    pub(crate) fn partition_view(&self) -> Option<&PartitionView<'a>> {
         let partition = self.partition()?;
         Some(self.partition.get_or_init(|| self.records().partition(partition)))
     }
 
     /// The broker with its records decoded.
-    pub fn broker(&self) -> Option<&BrokerView<'a>> {
+    pub(crate) fn broker(&self) -> Option<&BrokerView<'a>> {
         let ObjectData::Broker(broker) = self.data else {
             return None;
         };
@@ -178,7 +178,7 @@ impl<'a> Object<'a> {
     }
 
     /// The decoded record of a single-record object, or a controller's registration.
-    pub fn record(&self) -> Option<&MetadataRecord<'a>> {
+    pub(crate) fn record(&self) -> Option<&MetadataRecord<'a>> {
         let handle = match self.data {
             ObjectData::Record(handle) => handle,
             ObjectData::Controller(controller) => controller.registration,
@@ -188,7 +188,7 @@ impl<'a> Object<'a> {
     }
 
     /// The record that last set it.
-    pub fn set_by(&self) -> Option<RecordRef> {
+    pub(crate) fn set_by(&self) -> Option<RecordRef> {
         match self.data {
             ObjectData::Broker(broker) if matches!(self.id, Id::StaticConfig(..)) => Some(broker.registration),
             part => part.set_by(),
@@ -196,21 +196,21 @@ impl<'a> Object<'a> {
     }
 
     /// All fields with their values. Those that depend on the whole state are null if `derived` is `None`.
-    pub fn fields(&self, derived: Option<&DerivedState<'a>>) -> Fields {
+    pub(crate) fn fields(&self, derived: Option<&DerivedState<'a>>) -> Fields {
         let named =
             |field: &'static super::Field| NamedValue { name: field.name.into(), value: field.value(self, derived) };
         self.id.kind().fields().map(named).collect()
     }
 
     /// The value of a field that does not depend on the whole state, or `None` if the kind has no such field.
-    pub fn get(&self, field: &str) -> Option<super::Value> {
+    pub(crate) fn get(&self, field: &str) -> Option<super::Value> {
         let field = self.id.kind().fields().find(|known| known.name == field)?;
         Some(field.value(self, None))
     }
 
     /// The location of the record that last set the object.
     #[inline]
-    pub fn origin(&self) -> Option<&Origin> {
+    pub(crate) fn origin(&self) -> Option<&Origin> {
         self.origin.get_or_init(|| self.log.origin(self.set_by()?)).as_ref()
     }
 }

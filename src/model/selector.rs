@@ -11,7 +11,7 @@ use crate::record::Text;
 use std::str::FromStr;
 
 /// Help text for the query syntax.
-pub const SELECTOR_HELP: &str = "\
+pub(crate) const SELECTOR_HELP: &str = "\
 Objects:
   orders, topic:orders            a topic with its partitions and configs
   topic:ID                        one of several topics that had this name
@@ -118,7 +118,7 @@ fn object_dirs(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static 
 
 impl Selector {
     /// Parses a tree path.
-    pub fn from_path(text: &str) -> Self {
+    pub(crate) fn from_path(text: &str) -> Self {
         let part = |component| match component {
             Component::Quoted(name) => NamePattern::from(name),
             Component::Unquoted(name) => NamePattern::parse(&name),
@@ -248,7 +248,7 @@ fn owner_kind(subject: &Subject<'_>) -> Option<Kind> {
 
 impl Selector {
     /// Whether the query matches `about`.
-    pub fn matches(&self, subject: &Subject<'_>) -> bool {
+    pub(crate) fn matches(&self, subject: &Subject<'_>) -> bool {
         let Some(kind) = subject.kind else {
             return matches!(self, Self::All);
         };
@@ -296,7 +296,7 @@ impl Selector {
     }
 
     /// Whether the query targets `kind` directly, as opposed to including it as part of another object.
-    pub fn targets(&self, kind: Kind) -> bool {
+    pub(crate) fn targets(&self, kind: Kind) -> bool {
         match self {
             Self::Kind(own) | Self::Named(own, _) => *own == kind,
             Self::Partition(..) => kind == Kind::Partition,
@@ -306,7 +306,7 @@ impl Selector {
     }
 
     /// Whether the query can match any object of this kind.
-    pub fn can_match(&self, kind: Kind) -> bool {
+    pub(crate) fn can_match(&self, kind: Kind) -> bool {
         match self {
             Self::All => true,
             Self::Kind(own) | Self::Named(own, _) if *own != kind => matches!(
@@ -323,7 +323,7 @@ impl Selector {
     }
 
     /// Whether it names particular objects without a wildcard, so that matching none of them suggests a mistake.
-    pub fn is_exact(&self) -> bool {
+    pub(crate) fn is_exact(&self) -> bool {
         match self {
             Self::All | Self::Kind(_) => false,
             Self::Named(_, name) | Self::Partition(name, _) | Self::Acls(_, name) => name.pattern.is_none(),
@@ -336,7 +336,7 @@ impl Selector {
     }
 
     /// The objects of `image` that match, by kind.
-    pub fn find<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Id> + 'a {
+    pub(crate) fn find<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Id> + 'a {
         let kinds = Kind::ALL.iter().filter(|kind| self.can_match(**kind));
         kinds.flat_map(|kind| ids_in_image(image, *kind)).filter(|id| {
             let object = find_data_in_image(image, id).map(|part| Object::new(image.log(), id.clone(), part));
@@ -346,7 +346,7 @@ impl Selector {
 }
 
 /// The tree paths of the objects that a query such as `topic:orders` names. Empty for kind and path queries.
-pub fn selected_paths(selector: &Selector, state: &State) -> Vec<String> {
+pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> {
     let image = state.image();
     let topic = |name: &str| image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?));
     let kinds: &[Kind] = match selector {
@@ -370,7 +370,7 @@ pub fn selected_paths(selector: &Selector, state: &State) -> Vec<String> {
 }
 
 /// Suggests up to three similar objects for a query with no match, in unescaped query syntax.
-pub fn suggestions(selector: &Selector, image: &Image, names: &TopicNames<'_>) -> Vec<String> {
+pub(crate) fn suggestions(selector: &Selector, image: &Image, names: &TopicNames<'_>) -> Vec<String> {
     const MAX_SUGGESTIONS: usize = 3;
     let topics = || names.iter().map(|(_, name)| name.to_str().into_owned());
     let (kind, wanted, known): (_, _, Vec<String>) = match selector {

@@ -58,7 +58,7 @@ impl<'l> AclPattern<'l> {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct ObjectKey {
+pub(crate) struct ObjectKey {
     /// A kind of tables.json.
     pub kind: &'static str,
     /// In the form that commands accept: `partition:orders-3`, `broker:2`, `config:TOPIC:orders/retention.ms`.
@@ -84,7 +84,7 @@ pub struct ObjectKey {
 
 impl ObjectKey {
     /// `topic` is the name of the topic, for a topic or a partition. Nothing is escaped.
-    pub fn new(id: &Id, topic: Option<&str>) -> Self {
+    pub(crate) fn new(id: &Id, topic: Option<&str>) -> Self {
         let mut key = Self { kind: id.kind().name(), object: id.notation(topic), ..Self::default() };
         key.topic = id.topic().map(|id| topic.map_or_else(|| id.to_string(), str::to_owned));
         match id {
@@ -113,7 +113,7 @@ impl ObjectKey {
 impl Id {
     /// The object as commands accept it, unescaped: `partition:orders-3`, `producer-ids`. `topic` is the topic name, if
     /// known.
-    pub fn notation(&self, topic: Option<&str>) -> String {
+    pub(crate) fn notation(&self, topic: Option<&str>) -> String {
         let topic = topic.map(|name| Text::new(name.as_bytes()));
         Subject { kind: Some(self.kind()), id: Some(self.clone()), topic, ..Subject::default() }.notation()
     }
@@ -121,7 +121,7 @@ impl Id {
 
 impl Subject<'_> {
     /// The subject in query syntax, unescaped: `partition:orders-3`. Empty if there is no subject.
-    pub fn notation(&self) -> String {
+    pub(crate) fn notation(&self) -> String {
         let Some(kind) = self.kind else {
             return String::new();
         };
@@ -135,7 +135,7 @@ impl Subject<'_> {
     }
 
     /// An unescaped description: `partition orders-3`. Empty if there is no subject.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         match (&self.id, self.kind) {
             (Some(id), _) => id.describe(self.topic.map(Text::to_str).as_deref()),
             (None, Some(kind)) => format!("{kind} {}", self.name()).trim_end().to_owned(),
@@ -144,7 +144,7 @@ impl Subject<'_> {
     }
 
     /// The unescaped name without the kind, or an empty string.
-    pub fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         let mut name = String::new();
         self.append_name(&mut name);
         name
@@ -161,7 +161,7 @@ impl Subject<'_> {
 
 impl Object<'_> {
     /// Describes the object for query matching under `id`, which is its current or former id.
-    pub fn subject_as(&self, id: Id) -> Subject<'_> {
+    pub(crate) fn subject_as(&self, id: Id) -> Subject<'_> {
         let Subject { owner, acl_pattern, .. } = match (self.data(), &id) {
             (ObjectData::EpochLeader(leader), _) => {
                 Subject { owner: Some(leader.leader.to_string().into()), ..Subject::default() }
@@ -178,7 +178,7 @@ impl Object<'_> {
 
 /// Topic names by id, from the records seen so far.
 #[derive(Debug, Default)]
-pub struct TopicNames<'l> {
+pub(crate) struct TopicNames<'l> {
     seen: HashMap<Uuid, Text<'l>, foldhash::fast::RandomState>,
     /// The image before the first record seen.
     before: Option<&'l Image>,
@@ -186,18 +186,18 @@ pub struct TopicNames<'l> {
 
 impl<'l> TopicNames<'l> {
     /// Starts with the topic names in `before`.
-    pub fn from_image(before: &'l Image) -> Self {
+    pub(crate) fn from_image(before: &'l Image) -> Self {
         Self { seen: HashMap::default(), before: Some(before) }
     }
 
-    pub fn insert(&mut self, record: &MetadataRecord<'l>) {
+    pub(crate) fn insert(&mut self, record: &MetadataRecord<'l>) {
         if let MetadataRecord::Topic(topic) = record {
             self.seen.insert(topic.topic_id, topic.name);
         }
     }
 
     /// Records a name only if none is known yet, such as for a topic whose creation was never applied.
-    pub fn insert_if_absent(&mut self, record: &MetadataRecord<'l>) {
+    pub(crate) fn insert_if_absent(&mut self, record: &MetadataRecord<'l>) {
         if let MetadataRecord::Topic(topic) = record
             && self.name(topic.topic_id).is_none()
         {
@@ -205,7 +205,7 @@ impl<'l> TopicNames<'l> {
         }
     }
 
-    pub fn name(&self, id: Uuid) -> Option<Text<'l>> {
+    pub(crate) fn name(&self, id: Uuid) -> Option<Text<'l>> {
         let seen = self.seen.get(&id).copied();
         seen.or_else(|| {
             let before = self.before?;
@@ -217,19 +217,19 @@ impl<'l> TopicNames<'l> {
     }
 
     /// All topics seen, in no order.
-    pub fn iter(&self) -> impl Iterator<Item = (Uuid, Text<'l>)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (Uuid, Text<'l>)> {
         self.seen.iter().map(|(&id, &name)| (id, name))
     }
 
     /// Builds the subject for `id`, resolving its topic name.
-    pub fn subject(&self, id: Id) -> Subject<'l> {
+    pub(crate) fn subject(&self, id: Id) -> Subject<'l> {
         let topic = id.topic().and_then(|topic| self.name(topic));
         Subject { kind: Some(id.kind()), topic, id: Some(id), ..Subject::default() }
     }
 
     /// The subject of a control record written in `epoch`.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
-    pub fn control_subject(&self, record: &ControlRecord<'l>, epoch: Epoch) -> Subject<'l> {
+    pub(crate) fn control_subject(&self, record: &ControlRecord<'l>, epoch: Epoch) -> Subject<'l> {
         match record {
             ControlRecord::LeaderChange(change) => {
                 Subject { owner: Some(change.leader_id.to_string().into()), ..self.subject(Id::EpochLeader(epoch)) }
@@ -246,7 +246,7 @@ impl<'l> TopicNames<'l> {
 
     /// The subject of a metadata record.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
-    pub fn record_subject(&self, record: &MetadataRecord<'l>) -> Subject<'l> {
+    pub(crate) fn record_subject(&self, record: &MetadataRecord<'l>) -> Subject<'l> {
         use MetadataRecord as R;
         let with_owner = |id: Id, owner: Text<'l>| Subject { owner: Some(owner.to_str()), ..self.subject(id) };
         let kind = |kind| Subject { kind: Some(kind), ..Subject::default() };

@@ -54,7 +54,7 @@ pub struct NamedValue {
 }
 
 /// Where a field writes its value.
-pub trait ValueSink {
+pub(crate) trait ValueSink {
     /// Writes a value that is neither text nor a collection.
     fn scalar(&mut self, value: &Value);
     // Fast paths: sinks can override these to avoid building millions of `Value`s.
@@ -85,17 +85,17 @@ pub trait ValueSink {
 }
 
 /// A type that can be written as a field value.
-pub trait WriteValue {
+pub(crate) trait WriteValue {
     fn put(self, sink: &mut dyn ValueSink);
 }
 
 impl dyn ValueSink + '_ {
-    pub fn put(&mut self, value: impl WriteValue) {
+    pub(crate) fn put(&mut self, value: impl WriteValue) {
         value.put(self);
     }
 
     /// Writes a list.
-    pub fn all<T: WriteValue>(&mut self, items: impl Iterator<Item = T>) {
+    pub(crate) fn all<T: WriteValue>(&mut self, items: impl Iterator<Item = T>) {
         self.list();
         items.for_each(|item| item.put(self));
         self.end();
@@ -244,7 +244,7 @@ impl From<Vec<Value>> for Value {
 
 /// A sink that builds a `Value`.
 #[derive(Debug, Default)]
-pub struct ValueBuilder {
+pub(crate) struct ValueBuilder {
     open: Vec<Value>,
     names: Vec<String>,
     result: Option<Value>,
@@ -252,7 +252,7 @@ pub struct ValueBuilder {
 
 impl ValueBuilder {
     /// The value written, or null if there was none.
-    pub fn finish(self) -> Value {
+    pub(crate) fn finish(self) -> Value {
         self.result.unwrap_or(Value::Null)
     }
 
@@ -320,7 +320,7 @@ impl Value {
     }
 
     /// Formats the value on one line in `form`, escaped for a terminal and with secrets masked.
-    pub fn format(&self, format: ValueFormat) -> String {
+    pub(crate) fn format(&self, format: ValueFormat) -> String {
         let mut out = String::new();
         (&mut ValueWriter::new(&mut out, format, false) as &mut dyn ValueSink).put(self);
         out
@@ -337,7 +337,7 @@ impl Value {
     }
 
     /// Converts secrets to plain text.
-    pub fn revealed(self) -> Self {
+    pub(crate) fn revealed(self) -> Self {
         match self {
             Self::Secret(text) => Self::Text(text),
             Self::List(list) => Self::List(list.into_iter().map(Self::revealed).collect()),
@@ -346,7 +346,7 @@ impl Value {
         }
     }
 
-    pub fn as_i64(&self) -> Option<i64> {
+    pub(crate) fn as_i64(&self) -> Option<i64> {
         match self {
             Self::Int(number) => Some(*number),
             Self::Count(number) | Self::Size(number) => i64::try_from(*number).ok(),
@@ -355,7 +355,7 @@ impl Value {
     }
 
     /// The text, or `None` for secrets and other types.
-    pub fn as_text(&self) -> Option<&str> {
+    pub(crate) fn as_text(&self) -> Option<&str> {
         match self {
             Self::Text(text) => Some(text),
             _ => None,
@@ -385,7 +385,7 @@ impl PartialEq for Value {
 }
 
 /// The names of reserved directory ids (`DirectoryId`).
-pub fn directory_name(id: Uuid) -> Option<&'static str> {
+pub(crate) fn directory_name(id: Uuid) -> Option<&'static str> {
     match id {
         Uuid::ZERO => Some("MIGRATING"),
         Uuid::UNASSIGNED => Some("UNASSIGNED"),
@@ -395,7 +395,7 @@ pub fn directory_name(id: Uuid) -> Option<&'static str> {
 }
 
 /// `VersionRange.toString`: `3`, `3+` up to 32767, else `3-7`.
-pub fn version_range(min: i16, max: i16) -> String {
+pub(crate) fn version_range(min: i16, max: i16) -> String {
     if min == max {
         min.to_string()
     } else if max == i16::MAX {
@@ -417,39 +417,35 @@ pub struct TextLine {
 }
 
 impl Fields {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self::default()
     }
 
-    pub fn with(mut self, name: impl Into<Cow<'static, str>>, value: impl Into<Value>) -> Self {
+    pub(crate) fn with(mut self, name: impl Into<Cow<'static, str>>, value: impl Into<Value>) -> Self {
         self.add(name, value);
         self
     }
 
-    pub fn add(&mut self, name: impl Into<Cow<'static, str>>, value: impl Into<Value>) {
+    pub(crate) fn add(&mut self, name: impl Into<Cow<'static, str>>, value: impl Into<Value>) {
         self.0.push(NamedValue { name: name.into(), value: value.into() });
     }
 
     /// Converts secrets to plain text.
-    pub fn revealed(self) -> Self {
+    pub(crate) fn revealed(self) -> Self {
         self.into_iter().map(|NamedValue { name, value }| NamedValue { name, value: value.revealed() }).collect()
     }
 
     /// Appends `others`.
-    pub fn chain(mut self, others: Self) -> Self {
+    pub(crate) fn chain(mut self, others: Self) -> Self {
         self.0.extend(others.0);
         self
     }
 
-    pub fn iter(&self) -> std::slice::Iter<'_, NamedValue> {
-        self.0.iter()
-    }
-
-    pub fn get(&self, name: &str) -> Option<&Value> {
+    pub(crate) fn get(&self, name: &str) -> Option<&Value> {
         self.0.iter().find(|field| field.name == name).map(|field| &field.value)
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 

@@ -7,7 +7,7 @@ use crate::record::Array;
 
 /// The style in which a value is formatted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ValueFormat {
+pub(crate) enum ValueFormat {
     /// Beside its name: `none`, `12,345`, `1, 2`.
     Inline,
     /// In a column of a table: `-`, `12,345`, `1,2`.
@@ -20,7 +20,7 @@ pub enum ValueFormat {
 
 /// Writes values on one line of text, escaped for a terminal.
 #[derive(Debug)]
-pub struct ValueWriter<'t> {
+pub(crate) struct ValueWriter<'t> {
     out: &'t mut String,
     format: ValueFormat,
     reveal: bool,
@@ -36,7 +36,7 @@ pub struct ValueWriter<'t> {
 
 impl<'t> ValueWriter<'t> {
     /// Creates a writer that appends to `out`.
-    pub fn new(out: &'t mut String, format: ValueFormat, reveal: bool) -> Self {
+    pub(crate) fn new(out: &'t mut String, format: ValueFormat, reveal: bool) -> Self {
         Self { out, format, reveal, raw: false, has_elements: 0, after_name: 0, is_map: 0 }
     }
 

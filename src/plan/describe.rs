@@ -77,7 +77,7 @@ impl Action {
     }
 
     /// The command that carries out the step, or shows when it is done.
-    pub fn command(&self) -> Option<&Command> {
+    pub(crate) fn command(&self) -> Option<&Command> {
         match self {
             Self::WaitForLeader { command, .. } => Some(command),
             Self::Fix { fix, .. } => fix.command.as_ref(),
@@ -112,7 +112,7 @@ impl FileEdit {
 
 impl Condition {
     /// A clause that begins with "if" or "once".
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         match self {
             Self::HasLeader => "once there is a leader".to_owned(),
             Self::LeaderHas { offset } => format!("if a running leader has offset {offset}"),
@@ -125,7 +125,7 @@ impl Condition {
 
 impl Loss {
     /// One phrase for each kind of loss.
-    pub fn describe(&self) -> Vec<String> {
+    pub(crate) fn describe(&self) -> Vec<String> {
         let ranges = self
             .offsets
             .iter()
@@ -159,7 +159,7 @@ impl Loss {
 
 impl Plan {
     /// What matters most, in a sentence. `None` if the steps speak for themselves.
-    pub fn summary(&self, cluster: &Cluster) -> Option<String> {
+    pub(crate) fn summary(&self, cluster: &Cluster) -> Option<String> {
         let stopped = self.steps.iter().find_map(|step| match &step.action {
             Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.current_nodes().len() => {
                 Some("any node".to_owned())

@@ -10,8 +10,8 @@ mod repair;
 pub mod restore;
 mod simulation;
 
-pub use planner::plan;
-pub use simulation::Simulation;
+pub(crate) use planner::plan;
+pub(crate) use simulation::Simulation;
 
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Command, Fix};
@@ -142,7 +142,7 @@ pub enum Condition {
 
 impl Plan {
     /// Whether it has nothing but the advice of single problems, which can then be read beside each.
-    pub fn has_only_fixes(&self) -> bool {
+    pub(crate) fn has_only_fixes(&self) -> bool {
         self.steps.iter().all(|step| matches!(step.action, Action::Fix { .. }))
     }
 }
@@ -170,7 +170,7 @@ impl Assessment {
 
     /// The steps that follow the advice of one cause, given by its index. The advice of a note is no step, but
     /// is included.
-    pub fn fixes(&self, index: usize) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
+    pub(crate) fn fixes(&self, index: usize) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
         let steps = self.plan.steps.iter().filter_map(move |step| match &step.action {
             Action::Fix { cause, fix } if *cause == index => Some((fix, step.only_if.as_ref())),
             _ => None,

@@ -8,19 +8,19 @@ use std::sync::Arc;
 
 /// A cluster's nodes as they would be after some edits. No file is changed.
 #[derive(Clone, Debug)]
-pub struct Simulation {
+pub(crate) struct Simulation {
     nodes: Vec<Arc<Node>>,
     overlay: Overlay,
     edits: Vec<(NodeRef, FileEdit)>,
 }
 
 impl Simulation {
-    pub fn new(cluster: &Cluster) -> Self {
+    pub(crate) fn new(cluster: &Cluster) -> Self {
         Self { nodes: cluster.nodes.clone(), overlay: Overlay::default(), edits: Vec::new() }
     }
 
     /// The simulation after one more edit. `None` if the node's files cannot be opened afterwards.
-    pub fn with_edit(&self, node: NodeRef, edit: FileEdit) -> Option<Self> {
+    pub(crate) fn with_edit(&self, node: NodeRef, edit: FileEdit) -> Option<Self> {
         let options = |overlay: &Overlay| LogOptions {
             overlay: Some(Arc::new(overlay.clone())),
             ..self.nodes[node].log.options().clone()
@@ -43,17 +43,17 @@ impl Simulation {
         Some(next)
     }
 
-    pub fn node(&self, node: NodeRef) -> &Node {
+    pub(crate) fn node(&self, node: NodeRef) -> &Node {
         &self.nodes[node]
     }
 
     /// The edits so far, in order.
-    pub fn edits(&self) -> &[(NodeRef, FileEdit)] {
+    pub(crate) fn edits(&self) -> &[(NodeRef, FileEdit)] {
         &self.edits
     }
 
     /// Compares the nodes as they are now.
-    pub fn cluster(&self) -> Cluster {
+    pub(crate) fn cluster(&self) -> Cluster {
         Cluster::new(self.nodes.clone())
     }
 }

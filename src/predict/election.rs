@@ -34,12 +34,12 @@ impl<'a> Election<'a> {
     }
 
     /// Whether a node gets past opening its log, with a state that lacks nothing up to the log's end.
-    pub fn has_usable_log(&self, node: NodeRef) -> bool {
+    pub(crate) fn has_usable_log(&self, node: NodeRef) -> bool {
         !self.startups[node].log_fails() && !self.cluster.damaged_headers.contains_key(&node)
     }
 
     /// The node whose log is the newest after a start, among the usable ones of the history to keep.
-    pub fn newest_usable(&self) -> Option<NodeRef> {
+    pub(crate) fn newest_usable(&self) -> Option<NodeRef> {
         let cluster = self.cluster;
         let is_usable = |&node: &NodeRef| {
             let own = &cluster.nodes[node];
@@ -52,7 +52,7 @@ impl<'a> Election<'a> {
     }
 
     /// The nodes that can become leader if exactly these voters run, the newest log first. Empty if they are too few.
-    pub fn possible_leaders(&self, running: &[NodeRef]) -> Vec<NodeRef> {
+    pub(crate) fn possible_leaders(&self, running: &[NodeRef]) -> Vec<NodeRef> {
         let log_end = |node: NodeRef| self.startups[node].log_end;
         let mut nodes = running.to_vec();
         nodes.sort_by_key(|&node| Reverse(log_end(node)));
@@ -64,7 +64,7 @@ impl<'a> Election<'a> {
 
     /// The offset from which `node` lacks changes that `source` has, after both have started. `None` if all that it
     /// lacks is idle records, elections, or the last records of an orderly shutdown.
-    pub fn first_missing_offset(&self, node: NodeRef, source: NodeRef) -> Option<Offset> {
+    pub(crate) fn first_missing_offset(&self, node: NodeRef, source: NodeRef) -> Option<Offset> {
         let (own, log) = (&self.cluster.nodes[node], &self.cluster.nodes[source].log);
         let fork = (!self.cluster.history_of(source).nodes.contains(&node)).then(|| first_difference(log, &own.log));
         let (from, end) = (self.startups[node].log_end.1, self.startups[source].log_end.1);
@@ -88,7 +88,7 @@ impl<'a> Election<'a> {
 
     /// Whether a node stops when it fetches from `leader`, because its log ends inside one of the leader's batches.
     // Kafka: UnifiedLog.appendAsFollower refuses a batch that begins before the log's end: "Unexpected offset in append".
-    pub fn cannot_follow(&self, node: NodeRef, leader: NodeRef) -> bool {
+    pub(crate) fn cannot_follow(&self, node: NodeRef, leader: NodeRef) -> bool {
         let end = self.startups[node].log_end.1;
         let batch = self.cluster.nodes[leader].log.batch_at_offset(end).filter(|_| self.cluster.agrees_with_best(node));
         batch.is_some_and(|batch| batch.header().base_offset < end)

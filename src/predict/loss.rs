@@ -59,7 +59,7 @@ impl Loss {
 
     /// Compares the metadata of all nodes with `kept`, the state that the cluster would go on from, which ends before
     /// offset `end`.
-    pub fn add_records(&mut self, cluster: &Cluster, surviving: &State, end: Offset) {
+    pub(crate) fn add_records(&mut self, cluster: &Cluster, surviving: &State, end: Offset) {
         let mut objects = BTreeSet::new();
         for (index, node) in cluster.nodes.iter().enumerate() {
             let is_dropped = cluster.forks.iter().any(|fork| {
@@ -108,7 +108,7 @@ impl Loss {
 
     /// Compares the partition directories of the current nodes with `kept`. `is_behind` says that this metadata is known
     /// to be older than the directories, so that it proves nothing about where replicas belong.
-    pub fn add_replicas(
+    pub(crate) fn add_replicas(
         &mut self,
         cluster: &Cluster,
         surviving: &ReferenceState,
@@ -180,7 +180,7 @@ fn unread_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = 
 
 /// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted. Topics that `other`
 /// has too are left out.
-pub fn lost_objects(node: &Node, from: Offset, other: Option<&State>) -> BTreeSet<String> {
+pub(crate) fn lost_objects(node: &Node, from: Offset, other: Option<&State>) -> BTreeSet<String> {
     let log: &Log = &node.log;
     let names = TopicNames::from_image(node.state().image());
     let mut objects = BTreeSet::new();

@@ -11,5 +11,5 @@ mod startup;
 pub mod upgrade;
 
 pub use election::Election;
-pub use loss::{Loss, ReplicaFate, ReplicaLoss, lost_objects};
-pub use startup::{Startup, StartupEvent, startup_events};
+pub(crate) use loss::{Loss, ReplicaFate, lost_objects};
+pub use startup::{Startup, StartupEvent};

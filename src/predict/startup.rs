@@ -72,12 +72,12 @@ impl Startup {
     }
 
     /// Whether no release of Kafka comes up on this log with all that is in it.
-    pub fn log_fails(&self) -> bool {
+    pub(crate) fn log_fails(&self) -> bool {
         self.events.iter().any(StartupEvent::fails_log)
     }
 
     /// The offset after the last record that the node gets to apply.
-    pub fn applied_end(&self) -> Offset {
+    pub(crate) fn applied_end(&self) -> Offset {
         let is_at_record = |event: &&StartupEvent| {
             event.fails_log() && matches!(event.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsReading)
         };
@@ -93,7 +93,7 @@ impl Startup {
     }
 
     /// The events that keep the node from starting, or cost it records. `defects` are those of its files.
-    pub fn blockers<'a>(&'a self, defects: &'a [impl Borrow<Defect>]) -> impl Iterator<Item = &'a StartupEvent> {
+    pub(crate) fn blockers<'a>(&'a self, defects: &'a [impl Borrow<Defect>]) -> impl Iterator<Item = &'a StartupEvent> {
         self.events.iter().filter(|event| {
             let mut here =
                 defects.iter().map(Borrow::borrow).filter(|defect| defect.location == event.location).peekable();
@@ -114,7 +114,7 @@ impl Startup {
 
 /// Returns what Kafka would do with a log that has these defects, in order.
 // Kafka: KafkaRaftLog.createLog and recoverSnapshots, then RecordsSnapshotReader and RecordsIterator.
-pub fn startup_events(log: &Log, defects: &Defects) -> Vec<StartupEvent> {
+pub(crate) fn startup_events(log: &Log, defects: &Defects) -> Vec<StartupEvent> {
     // A single segment cannot predict a start: the earlier files may still be on the node.
     if defects.is_empty() || defects.counts().any(|(code, ..)| code == Code::HistoryMissing) {
         return Vec::new();

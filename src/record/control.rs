@@ -106,7 +106,7 @@ pub fn control_type(key: &[u8]) -> Result<i16, ControlRecordError> {
 /// The schema version for decoding a control record: 0, or 1 for a leader change that declares version 1.
 // Kafka: ControlRecordUtils reads every type by schema version 0, and no release writes a leader
 // change of version 1.
-pub fn control_schema_version(type_id: i16, value: &[u8]) -> i16 {
+pub(crate) fn control_schema_version(type_id: i16, value: &[u8]) -> i16 {
     i16::from(type_id == LeaderChangeMessage::TYPE && value.starts_with(&[0, 1]))
 }
 

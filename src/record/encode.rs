@@ -61,10 +61,10 @@ type EncodeResult<T> = Result<T, EncodeError>;
 /// A record to be written, by its schema name.
 ///
 /// ```
-/// use kraftlens::internal::{ids::Uuid, record::record};
+/// use kraftlens::internal::{base::ids::Uuid, record::record};
 /// let topic = record("TopicRecord", 0).set("Name", "orders").set("TopicId", Uuid::LOST);
 /// let value = topic.to_bytes()?;
-/// # Ok::<(), kraftlens::internal::record::EncodeFault>(())
+/// # Ok::<(), kraftlens::internal::record::EncodeError>(())
 /// ```
 #[derive(Clone, Debug, PartialEq)]
 pub struct RecordBuilder {
@@ -101,11 +101,6 @@ impl RecordBuilder {
     pub fn leftover(mut self, bytes: &[u8]) -> Self {
         self.leftover.extend_from_slice(bytes);
         self
-    }
-
-    /// The fields set so far.
-    pub fn fields(&self) -> &Fields {
-        &self.fields
     }
 
     /// Encodes the record value. Metadata records get a frame; control records do not.

@@ -11,7 +11,7 @@ mod control;
 pub mod dynamic;
 mod encode;
 mod frame;
-pub mod generated;
+pub(crate) mod generated;
 mod java_utf8;
 pub mod json;
 mod owned;
@@ -19,20 +19,20 @@ pub mod schema;
 mod tags;
 mod value;
 
-pub use control::{
-    ControlRecord, ControlRecordError, ParsedControlRecord, control_schema_version, control_type, read_control,
-    read_control_with,
-};
-pub use dynamic::lenient::{KafkaDecodeError, decode_as_kafka};
-pub use dynamic::reencode::{decode_as_newest, reencode_as_builtin};
-pub use encode::{EncodeError, EncodeErrorKind, RecordBuilder, control_key, encode, put_frame, record};
-pub use frame::{Frame, FrameError, FrameField};
+pub use control::{ControlRecord, control_type, read_control, read_control_with};
+pub(crate) use control::{ControlRecordError, ParsedControlRecord};
+pub use dynamic::lenient::decode_as_kafka;
+pub(crate) use dynamic::reencode::{decode_as_newest, reencode_as_builtin};
+pub(crate) use encode::EncodeError;
+pub use encode::{RecordBuilder, control_key, encode, put_frame, record};
+pub use frame::Frame;
+pub(crate) use frame::FrameError;
 pub use generated::control::*;
 pub use generated::metadata::*;
 pub use json::template::JsonTemplate;
 pub use owned::{Fields, OwnedValue, fields};
-pub use tags::Tags;
-pub use value::{Array, ArrayIter, Field, MAX_STRING_BYTES, SpanSink, Text, Wire};
+pub(crate) use value::{Array, Text, Wire};
+pub use value::{Field, SpanSink};
 
 use crate::base::bytes::{Cursor, CursorError};
 use value::UnknownTagCounter;
@@ -86,13 +86,13 @@ pub fn read_with<'a, S: SpanSink>(value: &'a [u8], spans: &mut S) -> Result<Pars
 /// Decodes a PartitionRecord and its version like [`read`]. Returns `None` for any other value, or if there are unknown
 /// tags or trailing bytes. Always inlined, so that unused fields are never stored.
 #[inline(always)]
-pub fn read_partition(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
+pub(crate) fn read_partition(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
     read_exact_type(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION)
 }
 
 /// Like `read_partition`, for a PartitionChangeRecord.
 #[inline(always)]
-pub fn read_partition_change(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
+pub(crate) fn read_partition_change(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
     read_exact_type(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION)
 }
 
@@ -113,7 +113,7 @@ fn read_exact_type<'a, R: Wire<'a>>(value: &'a [u8], api_key: i16, highest: i16)
 /// Decodes one broker list from a PartitionRecord value: replicas (0), ISR (1), removing (2) or adding (3). Later
 /// fields are not read. Returns `None` for any other value.
 #[inline]
-pub fn read_broker_list(value: &[u8], list_index: usize) -> Option<Array<'_, i32>> {
+pub(crate) fn read_broker_list(value: &[u8], list_index: usize) -> Option<Array<'_, i32>> {
     let frame = Frame::parse(value).ok()?;
     let known = 0..=PartitionRecord::HIGHEST_VERSION;
     if frame.api_key != PartitionRecord::API_KEY || !known.contains(&frame.version) || list_index > 3 {

@@ -15,16 +15,8 @@ pub struct Tags<'a> {
 }
 
 impl<'a> Tags<'a> {
-    pub fn len(&self) -> usize {
-        self.unknown as usize
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.unknown == 0
-    }
-
     /// Each tag and its bytes, in their order in the record.
-    pub fn iter(&self) -> impl Iterator<Item = (u32, &'a [u8])> + use<'a> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (u32, &'a [u8])> + use<'a> {
         let mut cursor = Cursor::new(if self.unknown == 0 { &[] } else { self.bytes });
         let known = self.known;
         std::iter::from_fn(move || {

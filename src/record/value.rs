@@ -138,21 +138,21 @@ impl<'a> Wire<'a> for &'a [u8] {
 pub struct Text<'a>(pub(super) &'a [u8]);
 
 impl<'a> Text<'a> {
-    pub fn new(bytes: &'a [u8]) -> Self {
+    pub(crate) fn new(bytes: &'a [u8]) -> Self {
         Self(bytes)
     }
 
     /// The raw bytes.
-    pub fn bytes(self) -> &'a [u8] {
+    pub(crate) fn bytes(self) -> &'a [u8] {
         self.0
     }
 
     /// Whether the bytes are UTF-8.
-    pub fn is_valid(self) -> bool {
+    pub(crate) fn is_valid(self) -> bool {
         std::str::from_utf8(self.0).is_ok()
     }
 
-    pub fn is_empty(self) -> bool {
+    pub(crate) fn is_empty(self) -> bool {
         self.0.is_empty()
     }
 
@@ -190,7 +190,7 @@ impl PartialEq<&str> for Text<'_> {
 }
 
 /// The longest string that Kafka reads, in bytes.
-pub const MAX_STRING_BYTES: u32 = 0x7fff;
+pub(crate) const MAX_STRING_BYTES: u32 = 0x7fff;
 
 impl<'a> Wire<'a> for Option<Text<'a>> {
     #[inline]
@@ -241,13 +241,13 @@ impl<T> Default for Array<'_, T> {
 }
 
 impl<T> Array<'_, T> {
-    pub const EMPTY: Self = Self { bytes: &[], len: 0, version: 0, items: PhantomData };
+    pub(crate) const EMPTY: Self = Self { bytes: &[], len: 0, version: 0, items: PhantomData };
 
     pub fn len(&self) -> usize {
         self.len as usize
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.len == 0
     }
 }
@@ -261,7 +261,7 @@ impl<'a, T: Wire<'a>> Array<'a, T> {
 
     /// The item at an index; in constant time for numbers and ids.
     #[inline]
-    pub fn get(&self, index: usize) -> Option<T> {
+    pub(crate) fn get(&self, index: usize) -> Option<T> {
         if index >= self.len() {
             return None;
         }
@@ -284,7 +284,8 @@ impl<'a, T: Wire<'a>> Array<'a, T> {
         self.iter().any(|i| i == *item)
     }
 
-    pub fn to_vec(&self) -> Vec<T> {
+    #[cfg(test)]
+    pub(crate) fn to_vec(self) -> Vec<T> {
         self.iter().collect()
     }
 }
@@ -417,17 +418,8 @@ impl<T> Field<T> {
 
     /// Whether the record holds it.
     #[inline]
-    pub fn is_present(&self) -> bool {
+    pub(crate) fn is_present(&self) -> bool {
         matches!(self, Self::Present(_))
-    }
-
-    /// Maps the value, keeping the variant.
-    pub fn map<U>(self, f: impl FnOnce(T) -> U) -> Field<U> {
-        match self {
-            Self::NotInVersion(value) => Field::NotInVersion(f(value)),
-            Self::Default(value) => Field::Default(f(value)),
-            Self::Present(value) => Field::Present(f(value)),
-        }
     }
 }
 

@@ -2,20 +2,23 @@
 //!
 //! Texts in it are raw; [`Page::lines`] escapes them.
 
-pub mod formats;
-pub mod pages;
+pub(crate) mod formats;
+pub(crate) mod pages;
 #[cfg(feature = "cli")]
 pub(crate) mod records;
 mod wrap;
 
-pub use pages::change::{DELETED_BY_UNKNOWN, action_mark, describe_action, event_summary, event_tone, field_rows};
-pub use pages::details::{details, stopped_cluster_note};
-pub use pages::nodes::describe_agreement;
-pub use pages::plan::{fix_rows, loss_rows, step_rows};
-pub use pages::preflight::preflight;
-pub use pages::problem::{consequence_rows, evidence_rows, partition_filter_for};
-pub use pages::summary::{cluster_label, describe_collisions, not_seen_row, roles};
-pub use wrap::wrap_text;
+pub(crate) use pages::change::{
+    DELETED_BY_UNKNOWN, action_mark, describe_action, event_summary, event_tone, field_rows,
+};
+pub use pages::details::details;
+pub(crate) use pages::details::stopped_cluster_note;
+pub(crate) use pages::nodes::describe_agreement;
+pub(crate) use pages::plan::{fix_rows, loss_rows, step_rows};
+pub(crate) use pages::preflight::preflight;
+pub(crate) use pages::problem::{evidence_rows, partition_filter_for};
+pub(crate) use pages::summary::{cluster_label, describe_collisions, not_seen_row, roles};
+pub(crate) use wrap::wrap_text;
 
 use crate::base::problem::Severity;
 use crate::base::text::{PadLeft, PadRight, display_width, escape, escape_sentence};
@@ -39,7 +42,7 @@ pub enum Tone {
 
 impl Tone {
     /// The tone of a problem; None for info.
-    pub fn from_severity(severity: Severity) -> Option<Self> {
+    pub(crate) fn from_severity(severity: Severity) -> Option<Self> {
         match severity {
             Severity::Error => Some(Self::Error),
             Severity::Warning => Some(Self::Warning),
@@ -78,11 +81,11 @@ pub struct Row {
 }
 
 impl Row {
-    pub fn new(label: impl Into<String>, text: impl Into<String>) -> Self {
+    pub(crate) fn new(label: impl Into<String>, text: impl Into<String>) -> Self {
         Self { label: label.into(), text: text.into(), ..Self::default() }
     }
 
-    pub fn with_tone(self, tone: impl Into<Option<Tone>>) -> Self {
+    pub(crate) fn with_tone(self, tone: impl Into<Option<Tone>>) -> Self {
         Self { tone: tone.into(), ..self }
     }
 
@@ -91,7 +94,7 @@ impl Row {
         Self { is_command: true, ..Self::new(label, command.to_string()) }
     }
 
-    pub fn with_link(self, path: impl Into<String>) -> Self {
+    pub(crate) fn with_link(self, path: impl Into<String>) -> Self {
         Self { link: Some(path.into()), ..self }
     }
 }
@@ -109,12 +112,12 @@ const LABEL_WIDTH: (usize, usize) = (10, 40);
 
 impl Page {
     /// A sentence across the page.
-    pub fn line(&mut self, text: impl Into<String>, tone: impl Into<Option<Tone>>) {
+    pub(crate) fn line(&mut self, text: impl Into<String>, tone: impl Into<Option<Tone>>) {
         self.blocks.push(Block::Text(text.into(), tone.into()));
     }
 
     /// An empty line, unless nothing is above it.
-    pub fn blank_line(&mut self) {
+    pub(crate) fn blank_line(&mut self) {
         if !self.blocks.is_empty() {
             self.line("", None);
         }
@@ -132,12 +135,12 @@ impl Page {
     }
 
     /// Cells one below the other. The first row is the head.
-    pub fn table(&mut self, rows: Vec<Vec<String>>) {
+    pub(crate) fn table(&mut self, rows: Vec<Vec<String>>) {
         self.blocks.push(Block::Table(rows));
     }
 
     /// Adds the blocks of another page.
-    pub fn append(&mut self, mut other: Self) {
+    pub(crate) fn append(&mut self, mut other: Self) {
         self.blocks.append(&mut other.blocks);
     }
 
@@ -148,7 +151,7 @@ impl Page {
     }
 
     /// Like [`Page::lines`], but each command stays on one line. A terminal folds it, and it can be pasted as it is.
-    pub fn terminal_lines(&self, width: Option<usize>) -> Vec<StyledLine> {
+    pub(crate) fn terminal_lines(&self, width: Option<usize>) -> Vec<StyledLine> {
         self.lay_out(width, false)
     }
 

@@ -4,7 +4,7 @@ use crate::base::text::display_width;
 
 /// Wraps at spaces. A word longer than the width gets its own line. A command in backticks stays on one line if it fits,
 /// and is continued with backslashes otherwise.
-pub fn wrap_text(text: &str, width: usize) -> Vec<String> {
+pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
     if text.len() <= width {
         return vec![text.to_owned()];
     }

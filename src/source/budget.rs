@@ -5,27 +5,27 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Bytes that are still allowed.
 #[derive(Clone, Debug)]
-pub struct MemoryBudget(Arc<AtomicU64>);
+pub(crate) struct MemoryBudget(Arc<AtomicU64>);
 
 impl MemoryBudget {
-    pub fn new(bytes: u64) -> Self {
+    pub(crate) fn new(bytes: u64) -> Self {
         Self(Arc::new(AtomicU64::new(bytes)))
     }
 
     /// How many bytes are left.
-    pub fn remaining(&self) -> u64 {
+    pub(crate) fn remaining(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }
 
     /// Takes `bytes` from the budget. Returns false and takes nothing if too few are left.
-    pub fn try_take(&self, bytes: u64) -> bool {
+    pub(crate) fn try_take(&self, bytes: u64) -> bool {
         let less = |remaining: u64| remaining.checked_sub(bytes);
         let order = Ordering::Relaxed;
         self.0.fetch_update(order, order, less).is_ok()
     }
 
     /// Adds bytes to the budget, possibly beyond its initial size.
-    pub fn add(&self, bytes: u64) {
+    pub(crate) fn add(&self, bytes: u64) {
         let more = |remaining: u64| Some(remaining.saturating_add(bytes));
         let order = Ordering::Relaxed;
         // Cannot fail: the closure always returns `Some`.
@@ -35,22 +35,22 @@ impl MemoryBudget {
 
 /// One reader's share of a budget, returned on drop.
 #[derive(Debug)]
-pub struct BudgetLease {
+pub(crate) struct BudgetLease {
     budget: MemoryBudget,
     taken: AtomicU64,
 }
 
 impl BudgetLease {
-    pub fn new(budget: MemoryBudget) -> Self {
+    pub(crate) fn new(budget: MemoryBudget) -> Self {
         Self { budget, taken: AtomicU64::new(0) }
     }
 
-    pub fn budget(&self) -> &MemoryBudget {
+    pub(crate) fn budget(&self) -> &MemoryBudget {
         &self.budget
     }
 
     /// Takes `bytes` from the budget. Returns false and takes nothing if too few are left.
-    pub fn try_take(&self, bytes: u64) -> bool {
+    pub(crate) fn try_take(&self, bytes: u64) -> bool {
         let taken = self.budget.try_take(bytes);
         if taken {
             self.taken.fetch_add(bytes, Ordering::Relaxed);

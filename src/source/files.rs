@@ -13,7 +13,7 @@ use std::time::SystemTime;
 
 /// A read-only file system.
 #[derive(Clone, Debug, Default)]
-pub enum Files {
+pub(crate) enum Files {
     /// The real file system.
     #[default]
     Disk,
@@ -25,7 +25,7 @@ pub enum Files {
 
 /// Who owns a file, and its Unix permission bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct FilePermissions {
+pub(crate) struct FilePermissions {
     pub uid: u32,
     pub gid: u32,
     pub mode: u32,
@@ -76,7 +76,7 @@ impl Files {
     }
 
     /// The archive, when it is one.
-    pub fn archive(&self) -> Option<&Archive> {
+    pub(crate) fn archive(&self) -> Option<&Archive> {
         match self {
             Self::Disk => None,
             Self::Archive(archive) => Some(archive),
@@ -85,7 +85,7 @@ impl Files {
     }
 
     /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of `own` bytes.
-    pub fn lease(&self, own_budget: u64) -> BudgetLease {
+    pub(crate) fn lease(&self, own_budget: u64) -> BudgetLease {
         BudgetLease::new(
             self.archive().map_or_else(|| MemoryBudget::new(own_budget), |archive| archive.budget().clone()),
         )
@@ -100,12 +100,12 @@ impl Files {
     }
 
     /// Whether the file is a compressed archive member.
-    pub fn is_compressed(&self, path: &Path) -> bool {
+    pub(crate) fn is_compressed(&self, path: &Path) -> bool {
         self.archive().is_some_and(|archive| archive.is_compressed(path))
     }
 
     /// The archive defects that affect `path` or anything below it.
-    pub fn defects(&self, path: &Path) -> Defects {
+    pub(crate) fn defects(&self, path: &Path) -> Defects {
         let archive = self.archive();
         archive.map_or_else(Defects::default, |archive| archive.defects(path))
     }
@@ -114,7 +114,13 @@ impl Files {
     ///
     /// # Errors
     /// On an I/O error, or when the member cannot be read.
-    pub fn open(&self, source: &Source, path: &Path, options: LoadOptions, defects: &mut Defects) -> Result<BufferId> {
+    pub(crate) fn open(
+        &self,
+        source: &Source,
+        path: &Path,
+        options: LoadOptions,
+        defects: &mut Defects,
+    ) -> Result<BufferId> {
         let (bytes, damage) = match (self.resolve(path), self) {
             (Some(ResolvedPath::Path(files, path)), _) => return files.open(source, &path, options, defects),
             (Some(ResolvedPath::Content(content)), _) => (Bytes::Owned(content.into()), None),
@@ -132,7 +138,7 @@ impl Files {
     ///
     /// # Errors
     /// On an I/O error, or when the member cannot be read.
-    pub fn head(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
+    pub(crate) fn head(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
         match (self.resolve(path), self) {
             (Some(ResolvedPath::Path(files, path)), _) => files.head(&path, limit),
             (Some(ResolvedPath::Content(content)), _) => Ok((prefix(content, limit).to_vec(), content.len() as u64)),
@@ -155,7 +161,7 @@ impl Files {
     ///
     /// # Errors
     /// On an I/O error, or when the member cannot be read.
-    pub fn tail(&self, path: &Path, limit: u64) -> io::Result<Vec<u8>> {
+    pub(crate) fn tail(&self, path: &Path, limit: u64) -> io::Result<Vec<u8>> {
         match (self.resolve(path), self) {
             (Some(ResolvedPath::Path(files, path)), _) => files.tail(&path, limit),
             (Some(_), _) => Err(io::ErrorKind::NotFound.into()),
@@ -186,27 +192,27 @@ impl Files {
     }
 
     /// The file size in bytes; `None` if it does not exist.
-    pub fn size(&self, path: &Path) -> Option<u64> {
+    pub(crate) fn size(&self, path: &Path) -> Option<u64> {
         self.stat(path).map(|(_, size)| size)
     }
 
     /// Whether there is a regular file at a path.
-    pub fn is_file(&self, path: &Path) -> bool {
+    pub(crate) fn is_file(&self, path: &Path) -> bool {
         self.stat(path).is_some_and(|(kind, _)| kind == EntryKind::File)
     }
 
     /// Whether there is a directory at a path.
-    pub fn is_dir(&self, path: &Path) -> bool {
+    pub(crate) fn is_dir(&self, path: &Path) -> bool {
         self.stat(path).is_some_and(|(kind, _)| kind == EntryKind::Dir)
     }
 
     /// Whether the path is something other than a regular file, such as a directory or a pipe.
-    pub fn is_irregular(&self, path: &Path) -> bool {
+    pub(crate) fn is_irregular(&self, path: &Path) -> bool {
         self.stat(path).is_some_and(|(kind, _)| kind != EntryKind::File)
     }
 
     /// Whether the path is a symlink on disk. Those in an archive are resolved when it is opened.
-    pub fn is_link(&self, path: &Path) -> bool {
+    pub(crate) fn is_link(&self, path: &Path) -> bool {
         match self.resolve(path) {
             Some(ResolvedPath::Path(files, path)) => files.is_link(&path),
             _ => matches!(self, Self::Disk) && path.is_symlink(),
@@ -214,17 +220,17 @@ impl Files {
     }
 
     /// Whether the path no longer exists, even as a dangling symlink.
-    pub fn is_deleted(&self, path: &Path) -> bool {
+    pub(crate) fn is_deleted(&self, path: &Path) -> bool {
         self.stat(path).is_none() && !self.is_link(path)
     }
 
     /// The same path for all that lead to one place.
-    pub fn canonical(&self, path: &Path) -> PathBuf {
+    pub(crate) fn canonical(&self, path: &Path) -> PathBuf {
         matches!(self, Self::Disk).then(|| path.canonicalize().ok()).flatten().unwrap_or_else(|| path.into())
     }
 
     /// The owner and mode of a file or directory, on Unix or in a tar archive.
-    pub fn permissions(&self, path: &Path) -> Option<FilePermissions> {
+    pub(crate) fn permissions(&self, path: &Path) -> Option<FilePermissions> {
         match (self.resolve(path), self) {
             (Some(ResolvedPath::Path(files, path)), _) => files.permissions(&path),
             (None, Self::Archive(archive)) => archive.access(path),
@@ -241,7 +247,7 @@ impl Files {
     ///
     /// # Errors
     /// On an I/O error.
-    pub fn list(&self, dir: &Path) -> io::Result<Vec<PathBuf>> {
+    pub(crate) fn list(&self, dir: &Path) -> io::Result<Vec<PathBuf>> {
         Ok(self.entries(dir)?.into_iter().map(|entry| entry.path).collect())
     }
 
@@ -249,7 +255,7 @@ impl Files {
     ///
     /// # Errors
     /// On an I/O error.
-    pub fn entries(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
+    pub(crate) fn entries(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
         let entry = |path: PathBuf| Some(DirEntry { kind: self.stat(&path)?.0, path });
         match self {
             Self::Disk => {
@@ -277,7 +283,7 @@ impl Files {
     }
 
     /// The parent directory; `None` for an archive's root.
-    pub fn parent(&self, dir: &Path) -> Option<PathBuf> {
+    pub(crate) fn parent(&self, dir: &Path) -> Option<PathBuf> {
         match self.archive() {
             Some(archive) if dir == &**archive.path() => None,
             // The directory "x" is in "", and "." in "..".
@@ -291,13 +297,13 @@ impl Files {
 
 /// A directory entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DirEntry {
+pub(crate) struct DirEntry {
     pub path: PathBuf,
     pub kind: EntryKind,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum EntryKind {
+pub(crate) enum EntryKind {
     /// A regular file.
     File,
     Dir,

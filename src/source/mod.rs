@@ -12,11 +12,11 @@ mod growing;
 mod overlay;
 mod pipe;
 
-pub use archive::{Archive, RetainPolicy};
+pub(crate) use archive::{Archive, RetainPolicy};
 pub(crate) use archive::{TOPIC_DATA, over_limit_message};
-pub use budget::{BudgetLease, MemoryBudget};
-pub use files::{ArchiveCache, DirEntry, EntryKind, FilePermissions, Files};
-pub use overlay::Overlay;
+pub(crate) use budget::{BudgetLease, MemoryBudget};
+pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, FilePermissions, Files};
+pub(crate) use overlay::Overlay;
 
 use crate::base::error::{Error, Result};
 use crate::base::ids::Position;
@@ -42,13 +42,13 @@ impl RecordRef {
 
     /// Returns `None` unless the buffer id is below 2^24 and the position below 2^40 - 1.
     #[inline]
-    pub fn new(buffer: BufferId, position: Position) -> Option<Self> {
+    pub(crate) fn new(buffer: BufferId, position: Position) -> Option<Self> {
         let fits = position.0 < (1 << Self::POSITION_BITS) - 1 && buffer.0 >> 24 == 0;
         let bits = u64::from(buffer.0) << Self::POSITION_BITS | position.0;
         std::num::NonZeroU64::MIN.checked_add(bits).filter(|_| fits).map(Self)
     }
 
-    pub fn buffer(self) -> BufferId {
+    pub(crate) fn buffer(self) -> BufferId {
         BufferId((self.0.get().wrapping_sub(1) >> Self::POSITION_BITS) as u32)
     }
 
@@ -74,7 +74,7 @@ pub struct LoadOptions {
 
 impl LoadOptions {
     /// The minimum size of a mapped file: 1 MiB. Smaller files are read.
-    pub const MIN_MAPPED_SIZE: u64 = 1 << 20;
+    pub(crate) const MIN_MAPPED_SIZE: u64 = 1 << 20;
 }
 
 impl Default for LoadOptions {
@@ -114,6 +114,7 @@ impl std::fmt::Debug for Bytes {
 
 struct Buffer {
     bytes: Bytes,
+    #[expect(dead_code)]
     file: Option<Arc<Path>>,
 }
 
@@ -130,7 +131,7 @@ impl std::fmt::Debug for Source {
 }
 
 impl Source {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self::default()
     }
 
@@ -138,13 +139,13 @@ impl Source {
     ///
     /// # Errors
     /// On an I/O error, or when the path is a directory or a device.
-    pub fn open(&self, path: &Path, options: LoadOptions) -> Result<BufferId> {
+    pub(crate) fn open(&self, path: &Path, options: LoadOptions) -> Result<BufferId> {
         let bytes = read_or_map(path, options).map_err(|e| Error::io(e, path))?;
         Ok(self.push(Buffer { bytes, file: Some(path.into()) }))
     }
 
     /// Adds bytes that come from inside a file: a member of an archive, decompressed records.
-    pub fn add(&self, bytes: Vec<u8>, file: Option<Arc<Path>>) -> BufferId {
+    pub(crate) fn add(&self, bytes: Vec<u8>, file: Option<Arc<Path>>) -> BufferId {
         self.push(Buffer { bytes: Bytes::Owned(bytes.into()), file })
     }
 
@@ -152,7 +153,7 @@ impl Source {
     ///
     /// # Errors
     /// When address space for `least` bytes cannot be reserved.
-    pub fn add_growing(&self, path: &Path, min_size: u64) -> Result<BufferId> {
+    pub(crate) fn add_growing(&self, path: &Path, min_size: u64) -> Result<BufferId> {
         let min_size = usize::try_from(min_size).unwrap_or(usize::MAX);
         let max_size = usize::try_from(Self::MAX_GROWING_SIZE).unwrap_or(usize::MAX);
         let growing = growing::GrowingBuffer::new(max_size, min_size).map_err(|e| Error::io(e, path))?;
@@ -167,7 +168,7 @@ impl Source {
     ///
     /// # Errors
     /// When `read` fails, or the buffer lacks room or is not growable.
-    pub fn append(
+    pub(crate) fn append(
         &self,
         buffer: BufferId,
         max_size: u64,
@@ -190,11 +191,6 @@ impl Source {
     pub fn bytes(&self, buffer: BufferId) -> &[u8] {
         let buffer = self.buffers.get(buffer.0 as usize);
         buffer.map_or(&[], |buffer| &buffer.bytes)
-    }
-
-    /// The file that a buffer came from, when it came from one.
-    pub fn file(&self, buffer: BufferId) -> Option<&Arc<Path>> {
-        self.buffers.get(buffer.0 as usize)?.file.as_ref()
     }
 }
 

@@ -24,16 +24,16 @@ pub(super) enum ResolvedPath<'a> {
 }
 
 impl Overlay {
-    pub fn remove(&mut self, path: &Path) {
+    pub(crate) fn remove(&mut self, path: &Path) {
         self.set(path, Change::Removed);
     }
 
     /// Makes `path` a copy of the file or directory `original` in `files`.
-    pub fn link(&mut self, path: &Path, files: Files, original: &Path) {
+    pub(crate) fn link(&mut self, path: &Path, files: Files, original: &Path) {
         self.set(path, Change::Link(files, original.into()));
     }
 
-    pub fn write(&mut self, path: &Path, content: Vec<u8>) {
+    pub(crate) fn write(&mut self, path: &Path, content: Vec<u8>) {
         self.set(path, Change::Content(content.into()));
     }
 

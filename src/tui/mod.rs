@@ -7,7 +7,7 @@
 #![deny(clippy::indexing_slicing)]
 
 mod app;
-pub mod data;
+pub(crate) mod data;
 mod detail;
 mod frame;
 mod headless;
@@ -17,7 +17,7 @@ mod task;
 mod terminal;
 mod theme;
 mod views;
-pub mod widgets;
+pub(crate) mod widgets;
 
 #[cfg(test)]
 mod tests;
@@ -25,7 +25,7 @@ mod tests;
 pub use headless::{HeadlessApp, ScriptRunner};
 #[cfg(unix)]
 pub(crate) use terminal::{restore_terminal, stop_drawing};
-pub use theme::Theme;
+pub(crate) use theme::Theme;
 
 use crate::base::error::{Error, ErrorKind, PermissionDenied};
 use crate::base::ids::Timestamp;
@@ -42,7 +42,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use task::{Executor, TaskProgress};
 
 #[derive(Clone, Debug, Default)]
-pub struct Options {
+pub(crate) struct Options {
     /// Whether secrets may be shown: they are masked at first, and a key shows them.
     pub secrets: Secrets,
     pub theme: Theme,
@@ -53,7 +53,7 @@ pub struct Options {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Exit {
+pub(crate) struct Exit {
     /// The number of the signal that asked for it, if one did: whoever sent it expects the process to end
     /// by it.
     pub signal: Option<i32>,
@@ -63,7 +63,7 @@ pub struct Exit {
 
 /// Why the browser ended other than by being left.
 #[derive(Debug)]
-pub enum BrowseError {
+pub(crate) enum BrowseError {
     /// The files could not be read.
     Load(Error),
     /// The terminal could not be used.
@@ -133,7 +133,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 ///
 /// # Errors
 /// When the first reading fails (the terminal is then the shell's again), or the terminal does.
-pub fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseError> {
+pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseError> {
     terminal::install_panic_hook();
     let (sender, events) = channel();
     let watch = TaskProgress::default();

@@ -8,7 +8,7 @@ use ratatui::style::{Color, Modifier, Style};
 
 /// Whether the browser uses colors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Theme {
+pub(crate) enum Theme {
     #[default]
     Color,
     /// Bold, dim and reversed text only.

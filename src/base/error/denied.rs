@@ -30,7 +30,7 @@ impl fmt::Display for Owner {
 
 impl PermissionDenied {
     /// Returns `None` unless the error is a permission error.
-    pub fn from_io_error(error: &io::Error, path: &Path) -> Option<Self> {
+    pub(crate) fn from_io_error(error: &io::Error, path: &Path) -> Option<Self> {
         (error.kind() == io::ErrorKind::PermissionDenied).then(|| Self::inspect(path))
     }
 
@@ -47,7 +47,7 @@ impl PermissionDenied {
     }
 
     /// What to do about it.
-    pub const ADVICE: &str = "run kraftlens as the user that Kafka runs as, or on a copy made by that user: a copy \
+    pub(crate) const ADVICE: &str = "run kraftlens as the user that Kafka runs as, or on a copy made by that user: a copy \
          that you make yourself would miss this file";
 }
 

@@ -3,7 +3,7 @@
 
 mod denied;
 
-pub use denied::PermissionDenied;
+pub(crate) use denied::PermissionDenied;
 
 use crate::base::ids::{Offset, Position};
 use std::fmt;
@@ -26,18 +26,18 @@ pub struct Location {
 
 impl Location {
     /// A file as a whole.
-    pub fn file(path: impl Into<Arc<Path>>) -> Self {
+    pub(crate) fn file(path: impl Into<Arc<Path>>) -> Self {
         Self { file: Some(path.into()), ..Self::default() }
     }
 
     /// The same place, at this byte.
-    pub fn with_position(mut self, position: Position) -> Self {
+    pub(crate) fn with_position(mut self, position: Position) -> Self {
         self.position = Some(position);
         self
     }
 
     /// The same place, at this offset.
-    pub fn with_offset(mut self, with_offset: Offset) -> Self {
+    pub(crate) fn with_offset(mut self, with_offset: Offset) -> Self {
         self.offset = Some(with_offset);
         self
     }
@@ -114,12 +114,12 @@ pub enum ErrorKind {
 }
 
 impl Error {
-    pub fn new(kind: ErrorKind, location: Location) -> Self {
+    pub(crate) fn new(kind: ErrorKind, location: Location) -> Self {
         Self { kind, location }
     }
 
     /// Wraps an I/O error from reading `path`.
-    pub fn io(error: std::io::Error, path: &Path) -> Self {
+    pub(crate) fn io(error: std::io::Error, path: &Path) -> Self {
         let kind = match PermissionDenied::from_io_error(&error, path) {
             Some(denied) => ErrorKind::Denied(denied),
             None => ErrorKind::Io(error),
@@ -128,7 +128,7 @@ impl Error {
     }
 
     /// Returns the details if this is a permission error.
-    pub fn denied(&self) -> Option<&PermissionDenied> {
+    pub(crate) fn denied(&self) -> Option<&PermissionDenied> {
         match &self.kind {
             ErrorKind::Denied(denied) => Some(denied),
             _ => None,
@@ -136,7 +136,7 @@ impl Error {
     }
 
     /// The same error at another place.
-    pub fn with_location(mut self, location: Location) -> Self {
+    pub(crate) fn with_location(mut self, location: Location) -> Self {
         self.location = location;
         self
     }
@@ -159,7 +159,7 @@ impl Error {
         &self.kind
     }
 
-    pub fn location(&self) -> &Location {
+    pub(crate) fn location(&self) -> &Location {
         &self.location
     }
 }

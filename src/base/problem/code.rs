@@ -378,7 +378,7 @@ codes! {
 
 impl Code {
     /// Whether the code means that a record could not be decoded.
-    pub fn is_undecodable_record(self) -> bool {
+    pub(crate) fn is_undecodable_record(self) -> bool {
         matches!(
             self,
             Self::BadFrame
@@ -391,7 +391,7 @@ impl Code {
     }
 
     /// Whether a node that stops at such a problem may start with another release of Kafka, so that no file is at fault.
-    pub fn depends_on_release(self) -> bool {
+    pub(crate) fn depends_on_release(self) -> bool {
         matches!(
             self,
             Self::PreviewFrame
@@ -406,7 +406,7 @@ impl Code {
 
     /// Whether the code means that bytes or records are damaged, lost or not understood, as opposed to a problem in a
     /// readable state, in the log directories or between nodes. `--strict` depends on this.
-    pub fn is_damage(self) -> bool {
+    pub(crate) fn is_damage(self) -> bool {
         let is_harmless = matches!(
             self,
             Self::HistoryMissing

@@ -26,7 +26,7 @@ pub struct Problem {
 
 impl Problem {
     /// Creates a problem with the code's default severity.
-    pub fn new(code: Code, location: Location, summary: impl Into<String>) -> Self {
+    pub(crate) fn new(code: Code, location: Location, summary: impl Into<String>) -> Self {
         Self::without_advice(Defect::new(code, location, summary))
     }
 
@@ -35,64 +35,64 @@ impl Problem {
     }
 
     /// Overrides the code's default severity.
-    pub fn severity(self, severity: Severity) -> Self {
+    pub(crate) fn severity(self, severity: Severity) -> Self {
         Self { defect: self.defect.severity(severity), ..self }
     }
 
     /// Sets what Kafka does.
-    pub fn kafka(self, behavior: impl Into<String>) -> Self {
+    pub(crate) fn kafka(self, behavior: impl Into<String>) -> Self {
         Self { defect: self.defect.kafka(behavior), ..self }
     }
 
     /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
-    pub fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
+    pub(crate) fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
         Self { defect: self.defect.startup_effect(effect, behavior), ..self }
     }
 
     /// Sets the expected and the actual value.
-    pub fn values(self, expected: impl Into<String>, found: impl Into<String>) -> Self {
+    pub(crate) fn values(self, expected: impl Into<String>, found: impl Into<String>) -> Self {
         Self { defect: self.defect.values(expected, found), ..self }
     }
 
     /// Sets the damage that caused it.
-    pub fn because(self, location: Location, reason: impl Into<String>) -> Self {
+    pub(crate) fn because(self, location: Location, reason: impl Into<String>) -> Self {
         Self { defect: self.defect.because(location, reason), ..self }
     }
 
     /// Sets the data that is lost.
-    pub fn lost(self, lost: DataLoss) -> Self {
+    pub(crate) fn lost(self, lost: DataLoss) -> Self {
         Self { defect: self.defect.lost(lost), ..self }
     }
 
     /// Sets the other side of the conflict.
-    pub fn conflicts_with(self, location: Location, what: impl Into<String>) -> Self {
+    pub(crate) fn conflicts_with(self, location: Location, what: impl Into<String>) -> Self {
         Self { defect: self.defect.conflicts_with(location, what), ..self }
     }
 
     /// Sets the affected objects.
-    pub fn affected(mut self, affected: AffectedObjects) -> Self {
+    pub(crate) fn affected(mut self, affected: AffectedObjects) -> Self {
         self.affected = Some(affected);
         self
     }
 
     /// The consequence of this kind, if it has one.
-    pub fn consequence(&self, kind: ConsequenceKind) -> Option<&Consequence> {
+    pub(crate) fn consequence(&self, kind: ConsequenceKind) -> Option<&Consequence> {
         self.consequences.iter().find(|consequence| consequence.kind == kind)
     }
 
     /// Adds a fix.
-    pub fn fix(mut self, fix: Fix) -> Self {
+    pub(crate) fn fix(mut self, fix: Fix) -> Self {
         self.fixes.push(fix);
         self
     }
 
     /// Adds a suggested action.
-    pub fn step(self, what: impl Into<String>) -> Self {
+    pub(crate) fn step(self, what: impl Into<String>) -> Self {
         self.step_when(None, what)
     }
 
     /// Adds a suggested action that applies under a condition.
-    pub fn step_when(mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) -> Self {
+    pub(crate) fn step_when(mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) -> Self {
         self.fixes.push(Fix::new(what).when(when));
         self
     }
@@ -200,7 +200,7 @@ pub struct Command {
 
 impl Command {
     /// A command that works without a running cluster: `Command::local(["mv", from, to])`.
-    pub fn local(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
+    pub(crate) fn local(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
         Self { argv: argv.into_iter().map(Into::into).collect(), needs_leader: false }
     }
 }
@@ -214,22 +214,22 @@ impl fmt::Display for Command {
 
 impl Fix {
     /// Creates a fix without a condition or a command.
-    pub fn new(action: impl Into<String>) -> Self {
+    pub(crate) fn new(action: impl Into<String>) -> Self {
         Self { when: None, action: action.into(), command: None, starts_brokers: Vec::new() }
     }
 
     /// Sets the condition.
-    pub fn when(self, when: impl Into<Option<&'static str>>) -> Self {
+    pub(crate) fn when(self, when: impl Into<Option<&'static str>>) -> Self {
         Self { when: when.into(), ..self }
     }
 
     /// Sets the command.
-    pub fn command(self, command: impl Into<Option<Command>>) -> Self {
+    pub(crate) fn command(self, command: impl Into<Option<Command>>) -> Self {
         Self { command: command.into(), ..self }
     }
 
     /// Sets the brokers that it starts.
-    pub fn starting(self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
+    pub(crate) fn starting(self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
         Self { starts_brokers: brokers.into_iter().collect(), ..self }
     }
 

@@ -4,7 +4,7 @@ use super::Code;
 
 /// A problem's cause, how Kafka reacts, and what to do, all in complete sentences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Help {
+pub(crate) struct Help {
     pub meaning: &'static str,
     pub kafka: &'static str,
     pub advice: &'static str,
@@ -22,7 +22,7 @@ impl Help {
     }
 
     /// `advice` and `others` combined.
-    pub fn all_advice(&self) -> String {
+    pub(crate) fn all_advice(&self) -> String {
         [self.advice, self.quorum_advice].join(" ").trim_end().to_owned()
     }
 }
@@ -57,7 +57,7 @@ const REFUSES: &str = "Kafka refuses to start.";
 
 impl Code {
     /// The detailed explanation; `None` for audit rules, which provide their own.
-    pub fn help(self) -> Option<Help> {
+    pub(crate) fn help(self) -> Option<Help> {
         Some(match self {
             Self::CrcMismatch => help(DAMAGED, KAFKA_TRUNCATES, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
             Self::TruncatedBatch => help(

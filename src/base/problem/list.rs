@@ -1,19 +1,18 @@
 //! A list of problems with bounded memory use.
 
 use super::{Code, Defect, Problem, Severity};
-use serde::Serialize;
 use std::borrow::BorrowMut;
 use std::collections::HashMap;
 use std::path::Path;
 
 /// Defects grouped by file. Those without a file are under `None`.
-pub type ByFile<'a> = HashMap<Option<&'a Path>, Vec<&'a Defect>>;
+pub(crate) type ByFile<'a> = HashMap<Option<&'a Path>, Vec<&'a Defect>>;
 
 /// What the readers found.
 pub type Defects = BoundedList<Defect>;
 
 /// What a diagnosis found.
-pub type Problems = BoundedList<Problem>;
+pub(crate) type Problems = BoundedList<Problem>;
 
 /// Defects or problems in the order found. At most [`Self::MAX_STORED`] per code and severity are stored, or fewer if they use too
 /// much memory. The rest are only counted.
@@ -23,15 +22,6 @@ pub struct BoundedList<T> {
     counts: std::collections::BTreeMap<(Code, Severity), u64>,
     /// The size of the stored problems.
     bytes: usize,
-}
-
-/// How many problems there are of a kind.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Count {
-    pub code: Code,
-    pub severity: Severity,
-    pub count: u64,
 }
 
 impl<T> Default for BoundedList<T> {
@@ -49,7 +39,7 @@ impl Defects {
 
 impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     /// How many problems of one code and severity are stored, so that hostile input cannot fill the memory.
-    pub const MAX_STORED: u64 = 1000;
+    pub(crate) const MAX_STORED: u64 = 1000;
     /// The memory budget for stored problems: 4 MiB.
     const MAX_STORED_BYTES: usize = 4 << 20;
     /// This many problems per code and severity are stored even over budget, so that no code is crowded out.
@@ -57,7 +47,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     /// The maximum size in bytes of a problem stored over budget.
     const MAX_OVER_BUDGET_SIZE: usize = 2 << 10;
 
-    pub fn push(&mut self, problem: T) {
+    pub(crate) fn push(&mut self, problem: T) {
         let count = self.counts.entry(problem.borrow().kind()).or_default();
         *count = count.saturating_add(1);
         let bytes = problem.borrow().memory_size();
@@ -97,7 +87,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// How many problems of a code and severity were counted but not stored.
-    pub fn unstored_count(&self, key: (Code, Severity)) -> u64 {
+    pub(crate) fn unstored_count(&self, key: (Code, Severity)) -> u64 {
         let stored = self.stored.iter().filter(|f| (*f).borrow().kind() == key);
         let count = self.counts.get(&key).copied().unwrap_or_default();
         count.saturating_sub(stored.count() as u64)
@@ -109,7 +99,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Groups the stored problems by file, so that per-file reports need not scan the whole list each time.
-    pub fn by_file(&self) -> ByFile<'_> {
+    pub(crate) fn by_file(&self) -> ByFile<'_> {
         let mut by_file = ByFile::new();
         for found in self.stored.iter().map(T::borrow) {
             let file = found.location.file.as_deref();
@@ -119,7 +109,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Edits each stored problem, and updates the counts if its code or severity changes.
-    pub fn edit(&mut self, mut change: impl FnMut(&mut T)) {
+    pub(crate) fn edit(&mut self, mut change: impl FnMut(&mut T)) {
         for problem in &mut self.stored {
             let before = (*problem).borrow().kind();
             change(problem);
@@ -136,7 +126,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Lowers all problems with these codes to info, whether stored or only counted.
-    pub fn downgrade_to_info(&mut self, codes: &[Code]) {
+    pub(crate) fn downgrade_to_info(&mut self, codes: &[Code]) {
         for problem in self.stored.iter_mut().map(T::borrow_mut).filter(|problem| codes.contains(&problem.code)) {
             problem.severity = Severity::Info;
         }
@@ -150,7 +140,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Drops the stored problems that `wanted` rejects.
-    pub fn retain(&mut self, mut predicate: impl FnMut(&T) -> bool) {
+    pub(crate) fn retain(&mut self, mut predicate: impl FnMut(&T) -> bool) {
         self.stored.retain(|problem| {
             let keep = predicate(problem);
             if !keep && let Some(count) = self.counts.get_mut(&problem.borrow().kind()) {
@@ -162,7 +152,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
     }
 
     /// Drops all problems whose code `wanted` rejects, whether stored or only counted.
-    pub fn retain_codes(&mut self, mut predicate: impl FnMut(Code) -> bool) {
+    pub(crate) fn retain_codes(&mut self, mut predicate: impl FnMut(Code) -> bool) {
         self.stored.retain(|problem| predicate(problem.borrow().code));
         self.counts.retain(|(code, _), _| predicate(*code));
     }

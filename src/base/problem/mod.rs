@@ -6,10 +6,12 @@ mod diagnosed;
 mod help;
 mod list;
 
-pub use code::{Code, RuleCode};
-pub use diagnosed::{AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem};
-pub use help::Help;
-pub use list::{BoundedList, ByFile, Count, Defects, Problems};
+pub use code::Code;
+pub(crate) use code::RuleCode;
+pub(crate) use diagnosed::{AffectedObject, AffectedObjects, Command};
+pub use diagnosed::{Consequence, ConsequenceKind, Fix, Problem};
+pub use list::Defects;
+pub(crate) use list::Problems;
 
 use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{Epoch, Offset, Position};
@@ -143,17 +145,17 @@ pub struct SalvageableBatch {
 
 impl Defect {
     /// How many offered batches one defect lists.
-    pub const MAX_SALVAGEABLE: usize = 100;
+    pub(crate) const MAX_SALVAGEABLE: usize = 100;
 
     /// Creates the defect for a file that the current user may not read. Kafka itself may be unaffected.
-    pub fn denied(path: &Path, denied: &PermissionDenied) -> Self {
+    pub(crate) fn denied(path: &Path, denied: &PermissionDenied) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let message = format!("{name} is not read: {denied}");
         Self::new(Code::NotPermitted, Location::file(path), message)
     }
 
     /// Creates a defect with the code's default severity.
-    pub fn new(code: Code, location: Location, summary: impl Into<String>) -> Self {
+    pub(crate) fn new(code: Code, location: Location, summary: impl Into<String>) -> Self {
         Self {
             code,
             severity: code.severity(),
@@ -174,53 +176,53 @@ impl Defect {
     }
 
     /// Overrides the code's default severity.
-    pub fn severity(mut self, severity: Severity) -> Self {
+    pub(crate) fn severity(mut self, severity: Severity) -> Self {
         self.severity = severity;
         self
     }
 
     /// Sets the expected and the actual value.
-    pub fn values(mut self, expected: impl Into<String>, found: impl Into<String>) -> Self {
+    pub(crate) fn values(mut self, expected: impl Into<String>, found: impl Into<String>) -> Self {
         self.expected = Some(expected.into());
         self.found = Some(found.into());
         self
     }
 
-    pub fn lost(mut self, lost: DataLoss) -> Self {
+    pub(crate) fn lost(mut self, lost: DataLoss) -> Self {
         self.lost = Some(lost);
         self
     }
 
     /// Sets the readable but unapplied batches, keeping at most [`Defect::MAX_SALVAGEABLE`].
-    pub fn salvageable(mut self, salvageable: impl IntoIterator<Item = SalvageableBatch>) -> Self {
+    pub(crate) fn salvageable(mut self, salvageable: impl IntoIterator<Item = SalvageableBatch>) -> Self {
         self.salvageable = salvageable.into_iter().take(Self::MAX_SALVAGEABLE).collect();
         self
     }
 
     /// Sets what Kafka does.
-    pub fn kafka(mut self, behavior: impl Into<String>) -> Self {
+    pub(crate) fn kafka(mut self, behavior: impl Into<String>) -> Self {
         self.kafka = Some(behavior.into());
         self
     }
 
     /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
-    pub fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
+    pub(crate) fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
         Self { effect: Some(effect), ..self.kafka(behavior) }
     }
 
     /// Sets the name that a file or directory should have.
-    pub fn misnamed(self, path: &Path, correct_name: &str) -> Self {
+    pub(crate) fn misnamed(self, path: &Path, correct_name: &str) -> Self {
         Self { rename: Some((path.into(), path.with_file_name(correct_name))), ..self }
     }
 
     /// Sets the damage that caused this defect.
-    pub fn because(mut self, location: Location, reason: impl Into<String>) -> Self {
+    pub(crate) fn because(mut self, location: Location, reason: impl Into<String>) -> Self {
         self.because = Some((location, reason.into()));
         self
     }
 
     /// Sets what distinguishes it from other defects of its code.
-    pub fn circumstance(self, circumstance: Circumstance) -> Self {
+    pub(crate) fn circumstance(self, circumstance: Circumstance) -> Self {
         Self { circumstance: Some(circumstance), ..self }
     }
 
@@ -244,7 +246,7 @@ impl Defect {
     }
 
     /// Sets the other side of the conflict.
-    pub fn conflicts_with(mut self, location: Location, what: impl Into<String>) -> Self {
+    pub(crate) fn conflicts_with(mut self, location: Location, what: impl Into<String>) -> Self {
         self.conflict = Some((location, what.into()));
         self
     }

@@ -4,7 +4,7 @@ use std::fmt::{self, Write as _};
 
 /// A count with a comma between groups of three digits: `1,467,392`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Thousands(pub u64);
+pub(crate) struct Thousands(pub u64);
 
 impl fmt::Display for Thousands {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -21,13 +21,13 @@ impl fmt::Display for Thousands {
 }
 
 /// `1 record`, `4096 records`: a count in a sentence, in plain digits.
-pub fn counted(count: impl fmt::Display, singular: &str, plural: &str) -> String {
+pub(crate) fn counted(count: impl fmt::Display, singular: &str, plural: &str) -> String {
     let count = count.to_string();
     format!("{count} {}", if count == "1" { singular } else { plural })
 }
 
 /// Formats `1, 2 and 3`. Long lists end in `and N more`.
-pub fn join_and<T: fmt::Display>(items: &[T]) -> String {
+pub(crate) fn join_and<T: fmt::Display>(items: &[T]) -> String {
     const MAX_LISTED: usize = 7;
     let join = |items: &[T]| items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     match items.split_last() {
@@ -45,7 +45,7 @@ pub fn join_and<T: fmt::Display>(items: &[T]) -> String {
 /// A number of bytes: `1.4 MiB (1,467,392 bytes)`, with `{:#}` the short form `1.4 MiB`; below 1024
 /// the bytes alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ByteSize(pub u64);
+pub(crate) struct ByteSize(pub u64);
 
 impl fmt::Display for ByteSize {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -77,7 +77,7 @@ impl fmt::Display for ByteSize {
 /// A duration in milliseconds, shown in its two largest units: `3d 4h`, `5m 6s`, `2s 250ms`. The second unit is omitted
 /// if zero. Negative durations get a minus sign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct HumanDuration(pub i64);
+pub(crate) struct HumanDuration(pub i64);
 
 impl fmt::Display for HumanDuration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -103,7 +103,7 @@ impl fmt::Display for HumanDuration {
 
 /// Formats a config value in the unit that its name implies: `7 days` for retention.ms, `1.0 GiB` for segment.bytes.
 /// Returns `None` if that adds no information.
-pub fn format_config_unit(key: &str, number: &str) -> Option<String> {
+pub(crate) fn format_config_unit(key: &str, number: &str) -> Option<String> {
     const UNITS: [(i64, &str, &str); 4] = [
         (86_400_000, "day", "days"),
         (3_600_000, "hour", "hours"),

@@ -4,7 +4,7 @@ use super::Rfc3339;
 use crate::base::ids::{Timestamp, Uuid};
 
 /// Appends to a string without the overhead of `write!`, which matters over millions of lines.
-pub trait Append {
+pub(crate) trait Append {
     fn add(&mut self, text: &str) -> &mut Self;
     fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
     fn id(&mut self, id: Uuid) -> &mut Self;
@@ -14,7 +14,7 @@ pub trait Append {
 
 /// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters, with its digit count.
 #[inline(always)]
-pub fn small_number(number: impl TryInto<usize>) -> Option<(&'static str, usize)> {
+pub(crate) fn small_number(number: impl TryInto<usize>) -> Option<(&'static str, usize)> {
     const COUNT: usize = 2048;
     const fn digits(n: usize) -> usize {
         1 + (n >= 10) as usize + (n >= 100) as usize + (n >= 1000) as usize

@@ -6,7 +6,7 @@ use std::fmt;
 
 /// Bytes as lower-case hexadecimal without separators, as Kafka prints SCRAM salts and keys.
 #[derive(Clone, Copy, Debug)]
-pub struct Hex<'a>(pub &'a [u8]);
+pub(crate) struct Hex<'a>(pub &'a [u8]);
 
 impl fmt::Display for Hex<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -16,7 +16,7 @@ impl fmt::Display for Hex<'_> {
 
 /// Bytes as standard base64 with padding, as Kafka's JSON converters print them.
 #[derive(Clone, Copy, Debug)]
-pub struct Base64<'a>(pub &'a [u8]);
+pub(crate) struct Base64<'a>(pub &'a [u8]);
 
 impl fmt::Display for Base64<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -7,7 +7,7 @@ use std::fmt::{self, Write as _};
 /// `\u{202e}` for other control, bidirectional, zero-width and format characters. A backslash becomes `\\`, so the
 /// output is unambiguous.
 #[derive(Clone, Copy, Debug)]
-pub struct Escaped<'a>(pub &'a str);
+pub(crate) struct Escaped<'a>(pub &'a str);
 
 impl fmt::Display for Escaped<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -41,7 +41,7 @@ impl fmt::Display for Escaped<'_> {
 }
 
 /// [`Escaped`] text; borrowed when there is nothing to escape.
-pub fn escape(text: &str) -> Cow<'_, str> {
+pub(crate) fn escape(text: &str) -> Cow<'_, str> {
     if !is_plain(text) && text.contains(needs_escape) {
         let mut out = String::with_capacity(text.len());
         // Writing into a String cannot fail.
@@ -54,7 +54,7 @@ pub fn escape(text: &str) -> Cow<'_, str> {
 
 /// Fast check for printable ASCII without a backslash, which covers nearly all names.
 #[inline]
-pub fn is_plain(text: &str) -> bool {
+pub(crate) fn is_plain(text: &str) -> bool {
     // No early exit, so that the loop vectorizes.
     text.bytes().fold(true, |plain, byte| plain & matches!(byte, b' '..=b'~') & (byte != b'\\'))
 }

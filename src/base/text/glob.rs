@@ -58,7 +58,7 @@ impl Pattern {
     }
 
     /// Whether some name that starts with `prefix` matches.
-    pub fn matches_prefix(&self, prefix: &str) -> bool {
+    pub(crate) fn matches_prefix(&self, prefix: &str) -> bool {
         self.is_match(prefix, true)
     }
 

@@ -22,7 +22,7 @@ pub fn quote(name: &str) -> Cow<'_, str> {
 }
 
 /// Appends a component to a path.
-pub fn push(path: &mut String, name: &str) {
+pub(crate) fn push(path: &mut String, name: &str) {
     if !path.ends_with('/') {
         path.push('/');
     }

@@ -5,7 +5,7 @@ use std::fmt;
 /// A double-quoted name for use in a sentence. Names longer than Kafka accepts are truncated, since a log may contain
 /// thousands of 32,767-byte names.
 #[derive(Clone, Copy, Debug)]
-pub struct Quoted<'a>(pub &'a str);
+pub(crate) struct Quoted<'a>(pub &'a str);
 
 impl Quoted<'_> {
     /// The maximum number of characters shown. Topic names have at most 249.

@@ -1,13 +1,13 @@
 //! Turns phrases into sentences.
 
 /// Capitalizes the text and adds a full stop if needed.
-pub fn sentence(text: &str) -> String {
+pub(crate) fn sentence(text: &str) -> String {
     let end = if text.ends_with(['.', '?', '!']) { "" } else { "." };
     capitalize(text) + end
 }
 
 /// Capitalizes the first word, unless it looks like a name (contains `-`, `.` or `+`).
-pub fn capitalize(text: &str) -> String {
+pub(crate) fn capitalize(text: &str) -> String {
     let is_name = text.split(' ').next().is_some_and(|word| word.contains(['-', '.', '+']));
     let mut rest = text.chars();
     match rest.next() {
@@ -17,7 +17,7 @@ pub fn capitalize(text: &str) -> String {
 }
 
 /// The reverse of [`sentence`], for an instruction, which begins with a verb.
-pub fn clause(sentence: &str) -> String {
+pub(crate) fn clause(sentence: &str) -> String {
     let mut chars = sentence.trim_end_matches('.').chars();
     chars.next().into_iter().flat_map(char::to_lowercase).chain(chars).collect()
 }

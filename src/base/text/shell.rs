@@ -39,7 +39,7 @@ pub fn shell_quote(word: &str) -> Cow<'_, str> {
 
 /// Escapes a sentence that may contain a command. Backslashes between single quotes are not doubled, so a
 /// [`shell_quote`] after a space stays as it is. Control characters are escaped everywhere.
-pub fn escape_sentence(text: &str) -> Cow<'_, str> {
+pub(crate) fn escape_sentence(text: &str) -> Cow<'_, str> {
     if !text.contains('\\') {
         return escape(text);
     }
@@ -54,7 +54,7 @@ pub fn escape_sentence(text: &str) -> Cow<'_, str> {
 }
 
 /// Formats a shell comment, escaped so that it stays on one line.
-pub fn shell_comment(text: &str) -> String {
+pub(crate) fn shell_comment(text: &str) -> String {
     format!("# {}", Escaped(text))
 }
 

@@ -1,7 +1,7 @@
 //! Name similarity, for "did you mean" suggestions.
 
 /// The case-insensitive edit distance; `None` if the names are too different.
-pub fn edit_distance(a: &str, b: &str) -> Option<usize> {
+pub(crate) fn edit_distance(a: &str, b: &str) -> Option<usize> {
     const MAX_CHARS: usize = 64;
     let normalize = |text: &str| text.to_lowercase().chars().take(MAX_CHARS).collect::<String>();
     let (a, b) = (normalize(a), normalize(b));

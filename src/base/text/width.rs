@@ -4,7 +4,7 @@ use std::fmt::{self, Write as _};
 use unicode_width::UnicodeWidthStr as _;
 
 /// How many terminal columns a text takes.
-pub fn display_width(text: &str) -> usize {
+pub(crate) fn display_width(text: &str) -> usize {
     // Fast path: nearly all names are printable ASCII, and whole trees of them are measured.
     if text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
         return text.len();
@@ -14,7 +14,7 @@ pub fn display_width(text: &str) -> usize {
 
 /// Text padded with trailing spaces to a column width. Longer text is not truncated.
 #[derive(Clone, Copy, Debug)]
-pub struct PadRight<'a>(pub &'a str, pub usize);
+pub(crate) struct PadRight<'a>(pub &'a str, pub usize);
 
 impl fmt::Display for PadRight<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -25,7 +25,7 @@ impl fmt::Display for PadRight<'_> {
 
 /// Text padded with leading spaces, for numbers.
 #[derive(Clone, Copy, Debug)]
-pub struct PadLeft<'a>(pub &'a str, pub usize);
+pub(crate) struct PadLeft<'a>(pub &'a str, pub usize);
 
 impl fmt::Display for PadLeft<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

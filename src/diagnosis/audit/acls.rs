@@ -13,7 +13,7 @@ use crate::source::RecordRef;
 use std::collections::HashMap;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Acl<'a> {
+pub(crate) struct Acl<'a> {
     pub id: Uuid,
     /// The AccessControlEntryRecord.
     pub record: RecordRef,
@@ -37,7 +37,7 @@ const EVERYONE: &[u8] = b"User:*";
 
 impl Acl<'_> {
     /// Describes the ACL: "allows User:alice READ on topic orders".
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let verb = match self.permission {
             Permission::ALLOW => "allows",
             Permission::DENY => "denies",
@@ -78,7 +78,7 @@ impl Acl<'_> {
     }
 
     /// Describes the resource pattern: "topic orders", "every topic", "topics that begin with pay".
-    pub fn describe_resource(&self) -> String {
+    pub(crate) fn describe_resource(&self) -> String {
         let kind = self.resource.readable().to_string();
         let kind = kind.to_lowercase().replace('_', " ");
         if self.resource == AclResourceType::CLUSTER {
@@ -92,12 +92,12 @@ impl Acl<'_> {
     }
 
     /// Whether it applies to every resource of its type.
-    pub fn is_wildcard_resource(&self) -> bool {
+    pub(crate) fn is_wildcard_resource(&self) -> bool {
         self.pattern == AclPatternType::LITERAL && self.name.bytes() == ANY
     }
 
     /// Whether it applies to every user on every host.
-    pub fn is_for_everyone(&self) -> bool {
+    pub(crate) fn is_for_everyone(&self) -> bool {
         self.principal.bytes() == EVERYONE && self.host.bytes() == ANY
     }
 
@@ -113,7 +113,7 @@ impl Acl<'_> {
     }
 
     /// Whether the two ACLs are equal apart from id and record.
-    pub fn is_equivalent(&self, other: &Self) -> bool {
+    pub(crate) fn is_equivalent(&self, other: &Self) -> bool {
         self.resource_key() == other.resource_key() && self.entry_key() == other.entry_key()
     }
 }
@@ -124,7 +124,7 @@ pub struct Acls<'a>(Vec<Acl<'a>>);
 
 /// An ACL that has little or no effect.
 #[derive(Clone, Copy, Debug)]
-pub struct RedundantAcl<'a, 'l> {
+pub(crate) struct RedundantAcl<'a, 'l> {
     pub acl: &'l Acl<'a>,
     /// The ACL that overrides or covers it.
     pub covered_by: &'l Acl<'a>,
@@ -159,7 +159,7 @@ impl<'a> Acls<'a> {
         Self(all)
     }
 
-    pub fn iter(&self) -> std::slice::Iter<'_, Acl<'a>> {
+    pub(crate) fn iter(&self) -> std::slice::Iter<'_, Acl<'a>> {
         self.0.iter()
     }
 
@@ -200,7 +200,7 @@ impl<'a> Acls<'a> {
     }
 
     /// Returns the ACLs that duplicate an older one, each paired with the original.
-    pub fn duplicates(&self) -> impl Iterator<Item = RedundantAcl<'a, '_>> {
+    pub(crate) fn duplicates(&self) -> impl Iterator<Item = RedundantAcl<'a, '_>> {
         let groups = self.0.chunk_by(Acl::is_equivalent);
         groups.flat_map(|same| {
             let (by, others) = match same.split_first() {
@@ -213,7 +213,7 @@ impl<'a> Acls<'a> {
     }
 
     /// Returns the ACLs that have no effect because of a wider ACL or a DENY.
-    pub fn shadowed(&self) -> Vec<RedundantAcl<'a, '_>> {
+    pub(crate) fn shadowed(&self) -> Vec<RedundantAcl<'a, '_>> {
         let index = AclIndex::new(&self.0);
         let mut found = Vec::new();
         // The prefixes of the current name, shortest first.

@@ -29,7 +29,7 @@ struct BaselineFile {
 
 /// The error for an invalid baseline.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InvalidBaseline(String);
+pub(crate) struct InvalidBaseline(String);
 
 impl fmt::Display for InvalidBaseline {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -42,10 +42,10 @@ impl std::error::Error for InvalidBaseline {}
 impl Baseline {
     const VERSION: u32 = 1;
     /// How many objects of one problem are accepted by name.
-    pub const MAX_LISTED: usize = 10_000;
+    pub(crate) const MAX_LISTED: usize = 10_000;
 
     /// Accepts the objects that violate a rule. If only some are listed, accepts any objects up to their count.
-    pub fn add_objects(&mut self, code: Code, affected: &AffectedObjects) {
+    pub(crate) fn add_objects(&mut self, code: Code, affected: &AffectedObjects) {
         let accepted = self.0.entry(code.to_string()).or_default();
         if affected.count > affected.objects.len() as u64 {
             accepted.up_to = accepted.up_to.max(Some(affected.count));
@@ -54,12 +54,12 @@ impl Baseline {
     }
 
     /// Accepts a problem that is not about objects, by a key that identifies it.
-    pub fn add(&mut self, code: Code, key: String) {
+    pub(crate) fn add(&mut self, code: Code, key: String) {
         self.0.entry(code.to_string()).or_default().objects.insert(key);
     }
 
     /// Whether a problem was accepted with [`Baseline::add`].
-    pub fn contains(&self, code: Code, key: &str) -> bool {
+    pub(crate) fn contains(&self, code: Code, key: &str) -> bool {
         self.accepted_for(code.as_str()).is_some_and(|accepted| accepted.objects.contains(key))
     }
 
@@ -67,7 +67,7 @@ impl Baseline {
     ///
     /// # Errors
     /// If the text is not a baseline, or has an unsupported version.
-    pub fn parse(text: &str) -> Result<Self, InvalidBaseline> {
+    pub(crate) fn parse(text: &str) -> Result<Self, InvalidBaseline> {
         let document: BaselineFile = serde_json::from_str(text).map_err(|error| InvalidBaseline(error.to_string()))?;
         if document.version != Self::VERSION {
             let version = document.version;
@@ -80,7 +80,7 @@ impl Baseline {
     ///
     /// # Errors
     /// Never in practice: all keys are strings.
-    pub fn to_json(&self) -> serde_json::Result<String> {
+    pub(crate) fn to_json(&self) -> serde_json::Result<String> {
         serde_json::to_string_pretty(&BaselineFile { version: Self::VERSION, accepted: self.0.clone() })
     }
 

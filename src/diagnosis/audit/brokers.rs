@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashMap};
 /// The status of a replica's log directory, according to the metadata.
 // Kafka: DirectoryId, and BrokerRegistration.hasOnlineDir.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DirectoryStatus {
+pub(crate) enum DirectoryStatus {
     /// Registered by the broker, or impossible to check.
     Known,
     /// MIGRATING: the replica was placed before there were directory ids.
@@ -72,27 +72,27 @@ impl BrokerIndex {
         all
     }
 
-    pub fn state(&self, id: i32) -> BrokerState {
+    pub(crate) fn state(&self, id: i32) -> BrokerState {
         self.by_id.get(id).map_or(BrokerState::Unregistered, |b| b.state)
     }
 
     /// Whether the broker is fenced or not registered.
-    pub fn is_down(&self, id: i32) -> bool {
+    pub(crate) fn is_down(&self, id: i32) -> bool {
         matches!(self.state(id), BrokerState::Fenced | BrokerState::Unregistered)
     }
 
     /// Whether the broker is up and shares an address with another broker that is up.
-    pub fn shares_address(&self, id: i32) -> bool {
+    pub(crate) fn shares_address(&self, id: i32) -> bool {
         self.by_id.get(id).is_some_and(|broker| broker.shares_address)
     }
 
     /// The newest metadata.version that a broker supports; 0 if unknown.
-    pub fn max_metadata_version(&self, id: i32) -> i16 {
+    pub(crate) fn max_metadata_version(&self, id: i32) -> i16 {
         self.by_id.get(id).map_or(0, |broker| broker.max_metadata_version)
     }
 
     /// Formats broker ids, with the status of the inactive ones: `1, 2 (fenced)`.
-    pub fn describe_ids(&self, ids: impl IntoIterator<Item = i32>) -> String {
+    pub(crate) fn describe_ids(&self, ids: impl IntoIterator<Item = i32>) -> String {
         let labels = ids.into_iter().map(|id| match self.state(id) {
             BrokerState::Active => id.to_string(),
             state => format!("{id} ({})", state.describe()),

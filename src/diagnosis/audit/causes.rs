@@ -16,7 +16,7 @@ const SYMPTOMS: [(ConsequenceKind, Code); 4] = [
 ];
 
 /// The code under which a consequence is reported if it has no known cause.
-pub fn symptom_code(kind: ConsequenceKind) -> Option<Code> {
+pub(crate) fn symptom_code(kind: ConsequenceKind) -> Option<Code> {
     SYMPTOMS.iter().find(|(own, _)| *own == kind).map(|(_, code)| *code)
 }
 

@@ -58,13 +58,13 @@ impl Default for AuditOptions {
 
 impl AuditOptions {
     /// Whether problems with this code should be reported.
-    pub fn is_selected(&self, code: Code) -> bool {
+    pub(crate) fn is_selected(&self, code: Code) -> bool {
         let id = code.as_str();
         (self.only.is_empty() || self.only.contains(id)) && !self.ignored.contains(id)
     }
 
     /// Sets the node's own configuration, and takes the static voters from it unless they were given.
-    pub fn use_config(&mut self, config: Option<ServerProperties>) {
+    pub(crate) fn use_config(&mut self, config: Option<ServerProperties>) {
         if let Some(config) = config.as_ref().filter(|_| self.overrides.voters.is_none()) {
             self.overrides.voters =
                 config.static_voters().ok().map(|ids| (ids, VoterSource::Config(Arc::clone(&config.path))));
@@ -137,21 +137,21 @@ impl<'a> Context<'a> {
         }
     }
 
-    pub fn image(&self) -> &'a Image {
+    pub(crate) fn image(&self) -> &'a Image {
         self.state.image()
     }
 
-    pub fn log(&self) -> &'a Log {
+    pub(crate) fn log(&self) -> &'a Log {
         self.image().log()
     }
 
     /// The time from the parameters, or else when the last record was appended or the last broker stopped.
-    pub fn now(&self) -> Timestamp {
+    pub(crate) fn now(&self) -> Timestamp {
         self.now
     }
 
     /// Formats a record's time as `since 2026-01-01 00:00:00 UTC`, or with `since before` if it is in a snapshot.
-    pub fn format_since(&self, record: RecordRef) -> String {
+    pub(crate) fn format_since(&self, record: RecordRef) -> String {
         match self.log().origin(record) {
             Some(origin) if origin.in_snapshot => format!("since before {}", Utc(origin.time)),
             Some(origin) => format!("since {}", Utc(origin.time)),
@@ -160,7 +160,7 @@ impl<'a> Context<'a> {
     }
 
     /// Formats a record's time as `at 2026-01-01 00:00:00 UTC`.
-    pub fn format_time(&self, record: RecordRef) -> String {
+    pub(crate) fn format_time(&self, record: RecordRef) -> String {
         match self.log().origin(record) {
             Some(origin) => format!("{} {}", if origin.in_snapshot { "before" } else { "at" }, Utc(origin.time)),
             None => "at an unknown time".to_owned(),
@@ -169,7 +169,7 @@ impl<'a> Context<'a> {
 
     /// Returns a broker config value that is safe to display. Redacts secrets, and values from records without a valid
     /// CRC, which could be another key's secret.
-    pub fn display_value(&self, setting: Setting) -> Option<String> {
+    pub(crate) fn display_value(&self, setting: Setting) -> Option<String> {
         let records = self.image().records();
         let has_valid_crc = setting.record.is_none_or(|at| records.has_valid_crc(at));
         let is_displayable = |value: &str| has_valid_crc && !is_secret_static_config(&setting.key, value);
@@ -180,34 +180,34 @@ impl<'a> Context<'a> {
     }
 
     /// The command line of an admin tool, with the addresses of this cluster.
-    pub fn command(&self, command: AdminCommand) -> Command {
+    pub(crate) fn command(&self, command: AdminCommand) -> Command {
         command.command(&admin_endpoints(self.image()))
     }
 
     /// Our own command that shows the history of an object in this log.
-    pub fn history_command(&self, object: &Id) -> Command {
+    pub(crate) fn history_command(&self, object: &Id) -> Command {
         let path = self.log().dir().unwrap_or(self.log().path()).to_string_lossy();
         Command::local(["kraftlens", "history", &path, &object.notation(object.topic_name(self.image()))])
     }
 
     /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in [`Self::down_impact`].
-    pub fn has_fenced_broker(&self) -> bool {
+    pub(crate) fn has_fenced_broker(&self) -> bool {
         self.image().cluster().brokers().values().any(|broker| broker.fenced)
     }
 
-    pub fn registration(&self, broker: i32) -> Option<RecordRef> {
+    pub(crate) fn registration(&self, broker: i32) -> Option<RecordRef> {
         let broker = self.image().cluster().brokers().get(&broker);
         broker.map(|broker| broker.registration)
     }
 
     /// The nodes that are checked in a feature update, with their supported ranges.
-    pub fn members(&self) -> &FeatureState {
+    pub(crate) fn members(&self) -> &FeatureState {
         let build = || FeatureState::from_image(self.image(), &self.options.overrides);
         self.members.get_or_init(build)
     }
 
     /// The node's quorum-state, unless an earlier state was requested: the file describes only the end of the log.
-    pub fn quorum_state(&self) -> Option<&'a QuorumState> {
+    pub(crate) fn quorum_state(&self) -> Option<&'a QuorumState> {
         self.log()
             .side_files()
             .quorum_state
@@ -215,7 +215,7 @@ impl<'a> Context<'a> {
             .filter(|_| !self.options.overrides.is_past_state && !self.log().has_later_records())
     }
 
-    pub fn growth(&self) -> &LogActivity {
+    pub(crate) fn growth(&self) -> &LogActivity {
         self.growth.get_or_init(|| LogActivity::from_log(self.log()))
     }
 

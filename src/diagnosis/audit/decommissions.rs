@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// A period during which a controller was decommissioned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Decommission {
+pub(crate) struct Decommission {
     /// The first registration with the decommission marker.
     pub since: RecordRef,
     /// The metadata.version finalized at that time, if any.
@@ -61,13 +61,13 @@ impl DecommissionHistory {
     }
 
     /// Yields each period with its controller, by ascending id and then in log order.
-    pub fn iter(&self) -> impl Iterator<Item = (i32, &Decommission)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (i32, &Decommission)> {
         let periods = self.by_controller.iter();
         periods.flat_map(|(id, periods)| periods.iter().map(|period| (*id, period)))
     }
 
     /// The periods that have not ended.
-    pub fn current(&self) -> impl Iterator<Item = (i32, &Decommission)> {
+    pub(crate) fn current(&self) -> impl Iterator<Item = (i32, &Decommission)> {
         self.iter().filter(|(_, period)| period.end.is_none())
     }
 }
@@ -75,7 +75,7 @@ impl DecommissionHistory {
 impl Decommission {
     /// Describes when it began and under which leader: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the leader
     /// of epoch 2".
-    pub fn describe(&self, context: &Context<'_>) -> String {
+    pub(crate) fn describe(&self, context: &Context<'_>) -> String {
         let marked = format!("decommissioned {}", context.format_time(self.since));
         let origin = context.log().origin(self.since);
         let Some(origin) = origin.filter(|origin| !origin.in_snapshot) else {

@@ -20,18 +20,20 @@ mod static_configs;
 mod violations;
 
 pub use super::rules::RULES;
-pub use crate::image::BrokerState;
-pub use acls::{Acl, Acls};
-pub use baseline::{Baseline, InvalidBaseline};
-pub use brokers::{BrokerIndex, DirectoryStatus};
-pub use causes::symptom_code;
-pub use context::{AuditOptions, Context};
-pub use decommissions::{Decommission, DecommissionHistory};
-pub use partition_events::{PartitionEvent, PartitionEventWatcher};
-pub use partitions::{MissingReplicaCause, PartitionContext, PartitionImpact, Placement, Placements};
-pub use server_log::{KnownMessage, find_known_messages};
-pub use static_configs::{ConfigDrift, Deviation, ReportedValue, ShadowedConfig, StaticConfigs};
-pub use violations::Violations;
+pub(crate) use crate::image::BrokerState;
+pub(crate) use acls::{Acl, Acls};
+pub(crate) use baseline::Baseline;
+pub(crate) use brokers::DirectoryStatus;
+pub(crate) use causes::symptom_code;
+pub use context::AuditOptions;
+pub(crate) use context::Context;
+pub(crate) use decommissions::DecommissionHistory;
+pub(crate) use partition_events::{PartitionEvent, PartitionEventWatcher};
+pub(crate) use partitions::{MissingReplicaCause, PartitionContext, PartitionImpact, Placement};
+pub(crate) use server_log::KnownMessage;
+pub use server_log::find_known_messages;
+pub(crate) use static_configs::{ConfigDrift, StaticConfigs};
+pub(crate) use violations::Violations;
 
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, RuleCode, Severity};
@@ -63,7 +65,7 @@ pub struct Rule {
 
 impl Rule {
     /// The code of its problems.
-    pub const fn code(&self) -> Code {
+    pub(crate) const fn code(&self) -> Code {
         Code::Rule(self.code)
     }
 }
@@ -100,7 +102,7 @@ pub enum Check {
 }
 
 /// A category of partitions: its kind and its predicate.
-pub type Category = (ConsequenceKind, fn(&PartitionContext<'_>) -> bool);
+pub(crate) type Category = (ConsequenceKind, fn(&PartitionContext<'_>) -> bool);
 
 /// A rule that needs the history as well as the final state. It must do little work per change, and its memory use must
 /// not grow with the log.
@@ -140,37 +142,31 @@ impl Audit {
         all.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
         all
     }
-
-    /// The highest severity of any problem.
-    pub fn max_severity(&self) -> Option<Severity> {
-        let rule_problems = self.rule_problems.iter().map(|f| f.severity).max();
-        self.read_problems.max_severity().max(rule_problems)
-    }
 }
 
 /// Whether a rule is about one node, its disks or its configuration, rather than about the cluster.
-pub fn is_about_node(code: Code) -> bool {
+pub(crate) fn is_about_node(code: Code) -> bool {
     let log_dir_rules = super::rules::LOG_DIR_RULES.iter().map(|(rule, _)| *rule);
     log_dir_rules.chain([super::rules::SERVER_PROPERTIES_RULE]).any(|rule| Code::Rule(rule.code) == code)
 }
 
 /// Every code: those of the rules, then those of the files.
-pub fn codes() -> impl Iterator<Item = Code> {
+pub(crate) fn codes() -> impl Iterator<Item = Code> {
     RULES.iter().map(|rule| rule.code()).chain(Code::ALL.iter().copied())
 }
 
 /// Returns the rule for a code, or `None` for a read problem.
-pub fn rule(code: Code) -> Option<&'static Rule> {
+pub(crate) fn rule(code: Code) -> Option<&'static Rule> {
     RULES.iter().copied().find(|rule| rule.code() == code)
 }
 
 /// Whether a problem with this code means that there is no active controller, so that admin commands time out.
-pub fn means_no_leader(code: Code) -> bool {
+pub(crate) fn means_no_leader(code: Code) -> bool {
     super::rules::NO_LEADER_RULES.iter().any(|rule| rule.code() == code)
 }
 
 /// Reads a log and detects a final shutdown, without running any rules.
-pub fn read(log: &Arc<Log>) -> Audit {
+pub(crate) fn read(log: &Arc<Log>) -> Audit {
     let none = AuditOptions { only: [String::new()].into(), ..AuditOptions::default() };
     audit(log, &none)
 }
@@ -187,7 +183,7 @@ fn audit_to_end(log: &Arc<Log>, options: &AuditOptions) -> Audit {
 
 /// Runs the rules about a single log directory, which need not contain the log: who owns the disk, and whether a topic
 /// collides with the metadata directory.
-pub fn check_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
+pub(crate) fn check_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
     let options = AuditOptions::default();
     let mut context = Context::new(state, &options);
     context.identity = Some(own);
@@ -202,7 +198,7 @@ pub fn check_log_dir(state: &State, own: (NodeId, Option<Uuid>), has_metadata: b
 }
 
 /// Runs the rule about a node's `server.properties`, without a pass over the partitions.
-pub fn check_config(state: &State, options: &AuditOptions) -> Option<Problem> {
+pub(crate) fn check_config(state: &State, options: &AuditOptions) -> Option<Problem> {
     let Check::State(check) = super::rules::SERVER_PROPERTIES_RULE.check else { return None };
     let context = Context::new(state, options);
     let mut violations = context.new_violations(super::rules::SERVER_PROPERTIES_RULE);
@@ -211,7 +207,7 @@ pub fn check_config(state: &State, options: &AuditOptions) -> Option<Problem> {
 }
 
 /// Like [`audit`], but reports progress. Returns `None` if `progress` cancels.
-pub fn audit_with_progress(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
+pub(crate) fn audit_with_progress(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
     let selected_rules = selected_rules(options);
     let (reading, is_complete) = ReplayedLog::read(log, &selected_rules, progress);
     is_complete.then(|| audit_before_shutdown(reading.into_audit(&selected_rules, options), options))

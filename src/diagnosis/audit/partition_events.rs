@@ -19,7 +19,7 @@ type EventFix = fn(&Context<'_>, &PartitionEvent) -> Option<String>;
 
 /// An event on a partition.
 #[derive(Debug)]
-pub struct PartitionEvent {
+pub(crate) struct PartitionEvent {
     pub topic: Uuid,
     pub before: Partition,
     /// The partition right after the event.
@@ -30,7 +30,7 @@ pub struct PartitionEvent {
 
 /// Partition events and their records. Keeps only the first ones, since a log may have millions.
 #[derive(Debug)]
-pub struct PartitionEventWatcher {
+pub(crate) struct PartitionEventWatcher {
     detect: DetectEvent,
     is_harmless: IsHarmless,
     fix: EventFix,
@@ -40,12 +40,12 @@ pub struct PartitionEventWatcher {
 
 impl PartitionEventWatcher {
     /// `befell` receives the partition before and after each change.
-    pub fn new(detect: DetectEvent, is_harmless: IsHarmless) -> Self {
+    pub(crate) fn new(detect: DetectEvent, is_harmless: IsHarmless) -> Self {
         Self { detect, is_harmless, fix: |_, _| None, events: Vec::new(), overflow: 0 }
     }
 
     /// Adds a fix step, taken from the first event for which `help` returns one.
-    pub fn with_fix(self, fix: EventFix) -> Self {
+    pub(crate) fn with_fix(self, fix: EventFix) -> Self {
         Self { fix, ..self }
     }
 

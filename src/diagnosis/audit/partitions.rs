@@ -30,7 +30,7 @@ pub struct PartitionContext<'a> {
 
 /// Why replicas of a partition are missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MissingReplicaCause {
+pub(crate) enum MissingReplicaCause {
     /// No replica is missing.
     Nothing,
     /// Their brokers are down, which is reported as the cause.
@@ -68,7 +68,7 @@ impl<'a> PartitionContext<'a> {
 
     /// Why replicas or the leader are missing.
     #[inline]
-    pub fn missing_cause(&self) -> MissingReplicaCause {
+    pub(crate) fn missing_cause(&self) -> MissingReplicaCause {
         if !self.state.is_offline() && !self.state.is_under_replicated() {
             return MissingReplicaCause::Nothing;
         }
@@ -107,31 +107,31 @@ impl<'a> PartitionContext<'a> {
     }
 
     /// The replicas that are not in sync, without those that a reassignment adds.
-    pub fn out_of_sync(&self) -> impl Iterator<Item = i32> {
+    pub(crate) fn out_of_sync(&self) -> impl Iterator<Item = i32> {
         let (in_sync, adding) = (ReplicaSet::new(self.view.isr), ReplicaSet::new(self.view.adding));
         self.view.replicas.iter().filter(move |id| !in_sync.contains(*id) && !adding.contains(*id))
     }
 
     /// Whether the leader rejects producers with acks=all.
-    pub fn is_read_only(&self) -> bool {
+    pub(crate) fn is_read_only(&self) -> bool {
         !self.state.is_offline() && self.isr_count() < self.required_isr()
     }
 
     /// How many in-sync replicas the leader requires.
     // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
-    pub fn required_isr(&self) -> i32 {
+    pub(crate) fn required_isr(&self) -> i32 {
         let clamps = self.context.brokers.max_metadata_version(self.state.leader().0) >= levels::CONTROLLERS_REGISTER;
         let replica_count = i32::try_from(self.state.replica_count()).unwrap_or(i32::MAX);
         if clamps { self.min_isr.0.min(replica_count) } else { self.min_isr.0 }
     }
 
     /// Whether any replica is in such a directory.
-    pub fn has_replica_in(&self, directory: DirectoryStatus) -> bool {
+    pub(crate) fn has_replica_in(&self, directory: DirectoryStatus) -> bool {
         self.directories & 1 << directory as u8 != 0
     }
 
     /// The brokers whose replica is in such a directory.
-    pub fn replicas_in(&self, directory: DirectoryStatus) -> impl Iterator<Item = i32> {
+    pub(crate) fn replicas_in(&self, directory: DirectoryStatus) -> impl Iterator<Item = i32> {
         self.context
             .brokers
             .replica_dirs(&self.view)
@@ -142,7 +142,7 @@ impl<'a> PartitionContext<'a> {
     /// Describes min.insync.replicas and its source: `2 wanted by the topic`. The controller uses its own config, which
     /// may differ from the leader's.
     // Kafka: ReplicationControlManager.getTopicEffectiveMinIsr.
-    pub fn describe_min_isr(&self) -> String {
+    pub(crate) fn describe_min_isr(&self) -> String {
         let (min, source) = self.min_isr;
         let text = format!("{min} wanted by {}", source.describe());
         let topic_min_isr = (source == ConfigSource::Topic).then_some(min);
@@ -156,7 +156,7 @@ impl<'a> PartitionContext<'a> {
 
     /// The replicas that could become leader.
     // Kafka: ReplicationControlManager's LeaderAcceptor also checks the directory.
-    pub fn candidates(&self) -> LeaderCandidates {
+    pub(crate) fn candidates(&self) -> LeaderCandidates {
         let gone = [DirectoryStatus::Lost, DirectoryStatus::Removed, DirectoryStatus::Foreign]
             .into_iter()
             .filter(|gone| self.has_replica_in(*gone));
@@ -167,13 +167,13 @@ impl<'a> PartitionContext<'a> {
 
     /// The replica that an unclean election would choose, if it is in the ELR and so has all committed records. Kafka
     /// consults the ELR only when the ISR is empty.
-    pub fn eligible_leader(&self) -> Option<i32> {
+    pub(crate) fn eligible_leader(&self) -> Option<i32> {
         let first = self.candidates().unclean.first().copied();
         first.filter(|id| self.context.elr_enabled && ReplicaSet::new(self.view.elr).contains(*id))
     }
 
     /// How many replicas are in sync.
-    pub fn isr_count(&self) -> i32 {
+    pub(crate) fn isr_count(&self) -> i32 {
         i32::try_from(self.state.isr_count()).unwrap_or(i32::MAX)
     }
 }
@@ -256,12 +256,12 @@ impl<'a> Placement<'a> {
     }
 
     /// Whether a partition may need this broker as its leader, or for records that other replicas lack.
-    pub fn is_needed(&self) -> bool {
+    pub(crate) fn is_needed(&self) -> bool {
         self.in_sync > 0 || self.leads > 0 || self.eligible > 0
     }
 
     /// Formats the counts.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let Some((topic, id)) = self.first else {
             return "it has no replicas".to_owned();
         };
@@ -283,7 +283,7 @@ impl<'a> Placement<'a> {
 }
 
 /// Counts for every broker that a partition references, registered or not.
-pub type Placements<'a> = BTreeMap<i32, Placement<'a>>;
+pub(crate) type Placements<'a> = BTreeMap<i32, Placement<'a>>;
 
 /// The result of the partition pass.
 pub(crate) struct PartitionScan<'a> {

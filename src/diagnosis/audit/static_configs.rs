@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 /// The value that a broker reports for a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ReportedValue<'a> {
+pub(crate) enum ReportedValue<'a> {
     /// The broker reports other keys, but not this one.
     NotReported,
     /// The key is reported without a value.
@@ -45,7 +45,7 @@ pub struct StaticConfigs<'a> {
 
 /// A difference between brokers in a static config that is in effect.
 #[derive(Clone, Debug)]
-pub enum ConfigDrift<'a> {
+pub(crate) enum ConfigDrift<'a> {
     /// Brokers that differ from most others of their release.
     Brokers(Vec<Deviation<'a>>),
     /// Values differ only between releases. For each release: its first broker, highest metadata.version and value.
@@ -54,7 +54,7 @@ pub enum ConfigDrift<'a> {
 
 /// A broker that differs from most others of its release.
 #[derive(Clone, Copy, Debug)]
-pub struct Deviation<'a> {
+pub(crate) struct Deviation<'a> {
     pub broker: i32,
     pub value: ReportedValue<'a>,
     /// The most common value.
@@ -65,7 +65,7 @@ pub struct Deviation<'a> {
 
 /// A static broker config that a dynamic config overrides.
 #[derive(Clone, Debug)]
-pub struct ShadowedConfig<'a> {
+pub(crate) struct ShadowedConfig<'a> {
     pub broker: i32,
     pub key: Text<'a>,
     /// The static value.
@@ -110,18 +110,18 @@ impl<'a> StaticConfigs<'a> {
     }
 
     /// Whether a broker reports its configs at all.
-    pub fn is_reported_by(&self, broker: i32) -> bool {
+    pub(crate) fn is_reported_by(&self, broker: i32) -> bool {
         self.brokers.contains_key(&broker)
     }
 
     /// Whether no broker reports its configs.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.brokers.is_empty()
     }
 
     /// Static configs that are in effect and differ between brokers. Skips node-specific keys, and the client config
     /// push keys, which have their own rules.
-    pub fn drifts(&self) -> impl Iterator<Item = (Text<'a>, ConfigDrift<'a>)> {
+    pub(crate) fn drifts(&self) -> impl Iterator<Item = (Text<'a>, ConfigDrift<'a>)> {
         let keys = self.keys.iter().filter(|(key, _)| !is_push_config(**key));
         keys.filter_map(|(key, values)| Some((*key, self.drift(*key, values)?)))
     }
@@ -171,7 +171,7 @@ impl<'a> StaticConfigs<'a> {
 
     /// Static values that look deliberate but are overridden by a dynamic config. A value looks deliberate if it
     /// differs from Kafka's default or from most other brokers.
-    pub fn shadowed(&self, image: &'a Image) -> Vec<ShadowedConfig<'a>> {
+    pub(crate) fn shadowed(&self, image: &'a Image) -> Vec<ShadowedConfig<'a>> {
         let mut found = Vec::new();
         for (key, values) in &self.keys {
             let name = key.to_str();
@@ -209,7 +209,7 @@ impl<'a> StaticConfigs<'a> {
     }
 
     /// The broker and key of each secret that was reported with a value.
-    pub fn secrets(&self) -> impl Iterator<Item = (i32, Text<'a>)> {
+    pub(crate) fn secrets(&self) -> impl Iterator<Item = (i32, Text<'a>)> {
         let all =
             self.keys.iter().flat_map(|(key, values)| values.iter().map(|(broker, value)| (*broker, *key, value)));
         all.filter_map(|(broker, key, value)| {
@@ -225,7 +225,7 @@ impl<'a> StaticConfigs<'a> {
     }
 
     /// Formats a reported value, redacting secrets.
-    pub fn describe(&self, broker: i32, key: Text<'_>, reported: ReportedValue<'a>) -> Cow<'a, str> {
+    pub(crate) fn describe(&self, broker: i32, key: Text<'_>, reported: ReportedValue<'a>) -> Cow<'a, str> {
         match reported {
             ReportedValue::NotReported => "not reported".into(),
             ReportedValue::Null => "no value".into(),

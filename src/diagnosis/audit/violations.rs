@@ -33,7 +33,7 @@ pub struct Violations<'a> {
 
 impl<'a> Violations<'a> {
     /// The default number of objects listed per problem.
-    pub const MAX_LISTED: usize = 100;
+    pub(crate) const MAX_LISTED: usize = 100;
     /// How many objects are named in a summary, and get a command of their own.
     const MAX_NAMED: usize = 3;
 
@@ -57,14 +57,14 @@ impl<'a> Violations<'a> {
     }
 
     /// Adds an object, with a description and the responsible record, if any.
-    pub fn add(&mut self, object: &Id, record: impl Into<Option<RecordRef>>, detail: impl Into<String>) {
+    pub(crate) fn add(&mut self, object: &Id, record: impl Into<Option<RecordRef>>, detail: impl Into<String>) {
         let record = record.into();
         self.add_lazy(|| (object.clone(), record, detail.into()));
     }
 
     /// Lazy variant of `add` for millions of objects: calls `tell` only to list the object or look it up in the
     /// baseline. Returns false if the baseline accepts it.
-    pub fn add_lazy(&mut self, describe: impl FnOnce() -> (Id, Option<RecordRef>, String)) -> bool {
+    pub(crate) fn add_lazy(&mut self, describe: impl FnOnce() -> (Id, Option<RecordRef>, String)) -> bool {
         let (image, mut id) = (self.image, None);
         let is_counted = self.add_named(|| {
             let (object, record, detail) = describe();
@@ -105,7 +105,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Adds something that is not a state object, by name and tree path.
-    pub fn add_other(
+    pub(crate) fn add_other(
         &mut self,
         (object, path): (String, String),
         record: impl Into<Option<RecordRef>>,
@@ -116,7 +116,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Adds a file of the log.
-    pub fn add_file(&mut self, path: &Path, record: Option<RecordRef>, detail: String) {
+    pub(crate) fn add_file(&mut self, path: &Path, record: Option<RecordRef>, detail: String) {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let mut node = "/files".to_owned();
         crate::base::text::path::push(&mut node, &name);
@@ -124,12 +124,12 @@ impl<'a> Violations<'a> {
     }
 
     /// Counts objects whose details were not kept.
-    pub fn add_count(&mut self, count: u64) {
+    pub(crate) fn add_count(&mut self, count: u64) {
         self.affected.count = self.affected.count.saturating_add(count);
     }
 
     /// Counts the most recently added partition under a kind of consequence.
-    pub fn count_consequence(&mut self, kind: ConsequenceKind) {
+    pub(crate) fn count_consequence(&mut self, kind: ConsequenceKind) {
         self.add_to_consequence(kind, 1);
     }
 
@@ -154,24 +154,24 @@ impl<'a> Violations<'a> {
     }
 
     /// Records a consequence: the number of affected partitions and the name of the first.
-    pub fn add_consequence(&mut self, kind: ConsequenceKind, partitions: u64, first: Option<String>) {
+    pub(crate) fn add_consequence(&mut self, kind: ConsequenceKind, partitions: u64, first: Option<String>) {
         if partitions > 0 {
             self.consequences.push(Consequence { kind, partitions, first });
         }
     }
 
     /// Adds a fix for these objects. Fixes replace the rule's general advice.
-    pub fn add_fix(&mut self, add_fix: Fix) {
+    pub(crate) fn add_fix(&mut self, add_fix: Fix) {
         self.fixes.push(add_fix);
     }
 
     /// Adds the rule's general advice as a fix.
-    pub fn add_general_advice(&mut self) {
+    pub(crate) fn add_general_advice(&mut self) {
         self.add_fix(Fix::new(self.rule.advice));
     }
 
     /// Adds a fix for each of the first few objects for which `fix` returns an action and its command.
-    pub fn fix_each(
+    pub(crate) fn fix_each(
         &mut self,
         when: impl Into<Option<&'static str>>,
         fix: impl Fn(&Id) -> Option<(String, AdminCommand)>,
@@ -193,39 +193,39 @@ impl<'a> Violations<'a> {
     }
 
     /// Overrides the rule's severity.
-    pub fn set_severity(&mut self, severity: Severity) {
+    pub(crate) fn set_severity(&mut self, severity: Severity) {
         self.severity = severity;
     }
 
     /// Sets the summary to use instead of a count if exactly one object violates the rule.
-    pub fn set_headline(&mut self, summary: String) {
+    pub(crate) fn set_headline(&mut self, summary: String) {
         self.headline = Some(summary);
     }
 
     /// Like `headline`, for a summary that makes the object's description redundant.
-    pub fn set_full_headline(&mut self, summary: String) {
+    pub(crate) fn set_full_headline(&mut self, summary: String) {
         self.set_headline(summary);
         self.affected.is_in_summary = true;
     }
 
     /// Sets what Kafka does about it.
-    pub fn set_kafka_behavior(&mut self, behavior: &'static str) {
+    pub(crate) fn set_kafka_behavior(&mut self, behavior: &'static str) {
         self.kafka = Some(behavior);
     }
 
     /// Records what brokers that are down or unreachable do to partitions that still have a leader.
-    pub fn add_replica_shortage(&mut self, impact: PartitionImpact) {
+    pub(crate) fn add_replica_shortage(&mut self, impact: PartitionImpact) {
         self.add_consequence(ConsequenceKind::TooFewInSync, impact.read_only, None);
         self.add_consequence(ConsequenceKind::OutOfSync, impact.out_of_sync, None);
     }
 
     /// The first few objects.
-    pub fn first_ids(&self) -> &[Id] {
+    pub(crate) fn first_ids(&self) -> &[Id] {
         &self.first_ids
     }
 
     /// Adds a fix for the partitions that were counted under `kind`, and the general advice for any others.
-    pub fn fix_consequence(&mut self, kind: ConsequenceKind, action: &str) {
+    pub(crate) fn fix_consequence(&mut self, kind: ConsequenceKind, action: &str) {
         let Some(part) = self.consequences.iter().find(|consequence| consequence.kind == kind) else { return };
         if part.partitions >= self.affected.count {
             return self.add_fix(Fix::new(action));
@@ -235,12 +235,12 @@ impl<'a> Violations<'a> {
     }
 
     /// Overrides the rule's summary.
-    pub fn set_summary(&mut self, set_summary: Summary) {
+    pub(crate) fn set_summary(&mut self, set_summary: Summary) {
         self.template = set_summary;
     }
 
     /// Sets the total number of objects checked.
-    pub fn set_total(&mut self, all: u64) {
+    pub(crate) fn set_total(&mut self, all: u64) {
         self.total = Some(all);
     }
 

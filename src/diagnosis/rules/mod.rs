@@ -22,28 +22,28 @@ use crate::base::problem::Code;
 
 /// The codes of the rules that other code refers to.
 impl Code {
-    pub const AT_MIN_ISR: Self = partitions::at_min_isr::RULE.code();
+    pub(crate) const AT_MIN_ISR: Self = partitions::at_min_isr::RULE.code();
     pub const BROKER_DOWN: Self = brokers::broker_down::RULE.code();
     pub const CONFLUENT_SERVER: Self = features::confluent_server::RULE.code();
-    pub const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
-    pub const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
-    pub const FLAPPING_NODE: Self = brokers::flapping_node::RULE.code();
-    pub const LOST_DIRECTORY: Self = log_dirs::lost_directory::RULE.code();
-    pub const LOST_MAJORITY: Self = quorum::lost_majority::RULE.code();
-    pub const MIGRATION_DUAL_WRITE: Self = migration::migration_dual_write::RULE.code();
-    pub const OFFLINE_PARTITION: Self = partitions::offline_partition::RULE.code();
-    pub const REASSIGNED_PARTITION: Self = partitions::reassigned_partition::RULE.code();
-    pub const RECOVERING_PARTITION: Self = partitions::recovering_partition::RULE.code();
-    pub const REMOVED_CONTROLLER: Self = voters::removed_controller::RULE.code();
-    pub const REMOVED_DIRECTORY: Self = log_dirs::removed_directory::RULE.code();
-    pub const REPLACED_VOTER_DIRECTORY: Self = voters::replaced_voter_directory::RULE.code();
-    pub const SERVER_PROPERTIES: Self = static_configs::server_properties::RULE.code();
-    pub const STUCK_SHUTDOWN: Self = brokers::stuck_shutdown::RULE.code();
-    pub const UNAVAILABLE_PARTITION: Self = partitions::unavailable_partition::RULE.code();
+    pub(crate) const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
+    pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
+    pub(crate) const FLAPPING_NODE: Self = brokers::flapping_node::RULE.code();
+    pub(crate) const LOST_DIRECTORY: Self = log_dirs::lost_directory::RULE.code();
+    pub(crate) const LOST_MAJORITY: Self = quorum::lost_majority::RULE.code();
+    pub(crate) const MIGRATION_DUAL_WRITE: Self = migration::migration_dual_write::RULE.code();
+    pub(crate) const OFFLINE_PARTITION: Self = partitions::offline_partition::RULE.code();
+    pub(crate) const REASSIGNED_PARTITION: Self = partitions::reassigned_partition::RULE.code();
+    pub(crate) const RECOVERING_PARTITION: Self = partitions::recovering_partition::RULE.code();
+    pub(crate) const REMOVED_CONTROLLER: Self = voters::removed_controller::RULE.code();
+    pub(crate) const REMOVED_DIRECTORY: Self = log_dirs::removed_directory::RULE.code();
+    pub(crate) const REPLACED_VOTER_DIRECTORY: Self = voters::replaced_voter_directory::RULE.code();
+    pub(crate) const SERVER_PROPERTIES: Self = static_configs::server_properties::RULE.code();
+    pub(crate) const STUCK_SHUTDOWN: Self = brokers::stuck_shutdown::RULE.code();
+    pub(crate) const UNAVAILABLE_PARTITION: Self = partitions::unavailable_partition::RULE.code();
     pub const UNDER_MIN_ISR: Self = partitions::under_min_isr::RULE.code();
     pub const UNDER_REPLICATED_PARTITION: Self = partitions::under_replicated_partition::RULE.code();
-    pub const UNFOLLOWED_LEADER: Self = quorum::unfollowed_leader::RULE.code();
-    pub const UNREGISTERED_BROKER: Self = brokers::unregistered_broker::RULE.code();
+    pub(crate) const UNFOLLOWED_LEADER: Self = quorum::unfollowed_leader::RULE.code();
+    pub(crate) const UNREGISTERED_BROKER: Self = brokers::unregistered_broker::RULE.code();
 }
 
 /// All rules, in reporting order within a severity. Those that affect clients come first.

@@ -9,7 +9,7 @@ use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
 use crate::record::{self, ControlRecord, LeaderChangeMessage};
 
 /// Checks the epochs of a log and the files that record them.
-pub fn check_epochs(state: &State) -> Defects {
+pub(crate) fn check_epochs(state: &State) -> Defects {
     let log = state.image().log();
     let (mut epochs, mut defects) = (EpochTracker::default(), Defects::default());
     for file in log.segments() {

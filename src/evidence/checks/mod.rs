@@ -10,7 +10,7 @@ mod records;
 mod snapshot;
 mod snapshot_content;
 
-pub use epochs::check_epochs;
+pub(crate) use epochs::check_epochs;
 pub use snapshot_content::check_snapshot;
 
 use crate::base::error::Location;
@@ -21,7 +21,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// Checks what Kafka reads at a start, as far as a replay has not. This is quick.
-pub fn check_loaded(log: &Log) -> Defects {
+pub(crate) fn check_loaded(log: &Log) -> Defects {
     let mut defects = records::check_frames(log);
     if let Some(file) = log.snapshot() {
         snapshot::check_structure(file, log, &mut defects);
@@ -51,7 +51,7 @@ fn check_unfinished_snapshot(log: &Log) -> Defects {
 }
 
 /// The size in bytes of all that [`check_every_record`] reads.
-pub fn total_size(log: &Log) -> u64 {
+pub(crate) fn total_size(log: &Log) -> u64 {
     let unused = unused_snapshots(log).filter_map(|path| log.storage().size(path));
     log.files().iter().map(LogFile::size).chain(unused).fold(0, u64::saturating_add)
 }

@@ -323,7 +323,7 @@ impl DiskSurvey {
 }
 
 /// The directories that a broker registered.
-pub fn registered_dirs(image: &Image, node: i32) -> Vec<Uuid> {
+pub(crate) fn registered_dirs(image: &Image, node: i32) -> Vec<Uuid> {
     let broker = image.cluster().brokers().get(&node);
     let view = broker.and_then(|broker| image.broker(broker));
     view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect())

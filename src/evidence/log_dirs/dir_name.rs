@@ -25,7 +25,7 @@ named! {
 
 /// The name of a directory in a log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum DirName<'a> {
+pub(crate) enum DirName<'a> {
     /// A partition: `orders-0`, `orders-0.UNIQUE-stray`.
     Partition {
         topic: &'a str,
@@ -44,7 +44,7 @@ pub enum DirName<'a> {
 impl<'a> DirName<'a> {
     /// Parses a name as Kafka does.
     // Kafka: LocalLog.parseTopicPartitionName, LogManager.loadLogs.
-    pub fn parse(name: &'a str) -> Self {
+    pub(crate) fn parse(name: &'a str) -> Self {
         if name == REMOTE_INDEX_CACHE {
             return Self::Ignored;
         }

@@ -18,7 +18,7 @@ const FORMAT_ADVICE: &str = "format it with kafka-storage.sh, with the cluster.i
 
 /// The roles of a node in the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Roles {
+pub(crate) struct Roles {
     /// A registered broker.
     pub broker: bool,
     /// A registered controller.
@@ -28,7 +28,7 @@ pub struct Roles {
 }
 
 impl Roles {
-    pub fn from_image(image: &Image, node: i32) -> Self {
+    pub(crate) fn from_image(image: &Image, node: i32) -> Self {
         let voter = image.quorum().voter_ids().contains(&NodeId(node));
         Self {
             broker: image.cluster().brokers().contains_key(&node),
@@ -38,7 +38,7 @@ impl Roles {
     }
 
     /// Whether the node has any role.
-    pub fn has_any(self) -> bool {
+    pub(crate) fn has_any(self) -> bool {
         self.broker || self.controller || self.voter
     }
 }

@@ -46,7 +46,7 @@ pub struct PartitionDir {
 
 impl PartitionDir {
     /// The topic part of the name.
-    pub fn topic(&self) -> &str {
+    pub(crate) fn topic(&self) -> &str {
         self.name.get(..self.topic).unwrap_or_default()
     }
 }
@@ -77,7 +77,7 @@ impl LogDir {
     ///
     /// # Errors
     /// If it cannot be listed.
-    pub fn read(path: &Path, options: &LogOptions) -> Result<Self> {
+    pub(crate) fn read(path: &Path, options: &LogOptions) -> Result<Self> {
         let storage = options.storage(path)?;
         let entries = storage.entries(path).map_err(|e| Error::io(e, path))?;
         let mut dir = Self {
@@ -146,17 +146,17 @@ impl LogDir {
     }
 
     /// Its directory id, when it has one.
-    pub fn directory_id(&self) -> Option<Uuid> {
+    pub(crate) fn directory_id(&self) -> Option<Uuid> {
         self.properties()?.directory_id
     }
 
     /// The node id in its `meta.properties`.
-    pub fn node_id(&self) -> Option<i32> {
+    pub(crate) fn node_id(&self) -> Option<i32> {
         self.properties()?.node_id.map(|id| id.0)
     }
 
     /// Its `meta.properties`, if present and valid.
-    pub fn properties(&self) -> Option<&MetaProperties> {
+    pub(crate) fn properties(&self) -> Option<&MetaProperties> {
         self.identity.as_ref().ok()?.as_ref()
     }
 }

@@ -14,13 +14,14 @@ mod problems;
 mod recovery;
 mod reference_state;
 
-pub use classify::{Classification, DirClass, DirFate, MissingReplica, registered_dirs};
-pub use dir_name::{DirName, DirSuffix};
-pub use identity::Roles;
-pub use log_dir::{IdentityError, LogDir, PartitionDir, TopicIdFile};
-pub use problems::missing;
+pub use classify::Classification;
+pub(crate) use classify::{DirClass, DirFate, MissingReplica, registered_dirs};
+pub(crate) use dir_name::DirSuffix;
+pub(crate) use identity::Roles;
+pub(crate) use log_dir::{LogDir, PartitionDir, TopicIdFile};
+pub(crate) use problems::missing;
 pub use recovery::{ElectionRisk, ReplicaRecovery};
-pub use reference_state::{DeletedTopic, ReferenceState};
+pub(crate) use reference_state::ReferenceState;
 
 use crate::base::error::Location;
 use crate::base::ids::Uuid;
@@ -41,7 +42,7 @@ pub struct DiskReport {
 
 /// Compares one node's log directories with each other, with the `cluster_id` of its metadata directory, and with the
 /// metadata, if any.
-pub fn survey(
+pub(crate) fn survey(
     log_dirs: &[LogDir],
     metadata: Option<&ReferenceState>,
     node: Option<i32>,

@@ -231,7 +231,7 @@ pub(super) fn check_partition_dir(
 }
 
 /// Reports missing replicas: one problem per topic and recovery outcome.
-pub fn missing<'a>(node: i32, missing: impl IntoIterator<Item = &'a MissingReplica>, problems: &mut Problems) {
+pub(crate) fn missing<'a>(node: i32, missing: impl IntoIterator<Item = &'a MissingReplica>, problems: &mut Problems) {
     let mut topics: BTreeMap<(&str, Uuid, &ReplicaRecovery), Vec<i32>> = BTreeMap::new();
     // Nothing is lost if a future replica takes over.
     for one in missing.into_iter().filter(|one| !one.copy) {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 /// A deleted topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DeletedTopic {
+pub(crate) struct DeletedTopic {
     pub name: Arc<str>,
     /// The record that removed it.
     pub origin: Option<Origin>,
@@ -17,7 +17,7 @@ pub struct DeletedTopic {
 
 /// The state that a node starts with, plus the deleted topics.
 #[derive(Clone, Debug)]
-pub struct ReferenceState {
+pub(crate) struct ReferenceState {
     pub state: State,
     deleted_topic: HashMap<Uuid, DeletedTopic>,
     has_full_history: bool,
@@ -25,7 +25,7 @@ pub struct ReferenceState {
 
 impl ReferenceState {
     /// Adds to `state` the deletions in a log. Only those in replayed records are seen, so the earliest base finds the most.
-    pub fn with_deletions(log: Arc<Log>, state: State) -> Self {
+    pub(crate) fn with_deletions(log: Arc<Log>, state: State) -> Self {
         let mut deleted = HashMap::new();
         let replayed = State::read_with_changes(Arc::clone(&log), &mut |by, change| {
             if let Change::TopicRemoved { before, .. } = change {
@@ -38,24 +38,24 @@ impl ReferenceState {
     }
 
     /// Wraps a state without deletion history. Sufficient if every topic of interest still exists.
-    pub fn from_state(state: State) -> Self {
+    pub(crate) fn from_state(state: State) -> Self {
         let has_full_history = has_full_history(&state);
         Self { state, deleted_topic: HashMap::new(), has_full_history }
     }
 
     /// Looks up a topic whose deletion is in the log.
-    pub fn deleted_topic(&self, id: Uuid) -> Option<&DeletedTopic> {
+    pub(crate) fn deleted_topic(&self, id: Uuid) -> Option<&DeletedTopic> {
         self.deleted_topic.get(&id)
     }
 
     /// The error that reports missing records, which may contain topics.
-    pub fn missing_records(&self) -> Option<&Defect> {
+    pub(crate) fn missing_records(&self) -> Option<&Defect> {
         self.state.image().log().find_missing_records().filter(|problem| problem.severity == Severity::Error)
     }
 
     /// Whether the log is readable from the cluster's creation to its end, and so contains every topic up to that
     /// point.
-    pub fn has_full_history(&self) -> bool {
+    pub(crate) fn has_full_history(&self) -> bool {
         self.has_full_history
     }
 }

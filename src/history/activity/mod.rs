@@ -10,9 +10,11 @@ mod registrations;
 mod shutdown;
 
 pub use buckets::{RecordType, TimeBucket};
-pub use node_exit::{NodeExit, has_broker_files, has_clean_shutdown_file};
-pub use registrations::{Flapping, NodeProcess, NodeRegistrations, NodeRole, Registration};
-pub use shutdown::{BrokerDeparture, Shutdown, Stop, stopped_majority};
+pub(crate) use node_exit::{NodeExit, has_broker_files, has_clean_shutdown_file};
+pub use registrations::NodeRole;
+pub(crate) use registrations::{Flapping, NodeProcess, NodeRegistrations};
+pub use shutdown::Stop;
+pub(crate) use shutdown::{Shutdown, stopped_majority};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use crate::image::{DecodedRecord, TypeTally};
@@ -229,12 +231,12 @@ impl LogActivity {
     }
 
     /// Milliseconds from the first batch to the last, without the silences.
-    pub fn active_ms(&self) -> i64 {
+    pub(crate) fn active_ms(&self) -> i64 {
         self.span.map_or(0, |span| self.uptime_ms(span.from, span.to))
     }
 
     /// Milliseconds that the cluster ran between two times.
-    pub fn uptime_ms(&self, from: Timestamp, to: Timestamp) -> i64 {
+    pub(crate) fn uptime_ms(&self, from: Timestamp, to: Timestamp) -> i64 {
         let silent = self.silences.iter().map(|s| s.to.min(to).0.saturating_sub(s.from.max(from).0).max(0));
         silent.fold(to.0.saturating_sub(from.0), i64::saturating_sub).max(0)
     }
@@ -252,7 +254,7 @@ impl LogActivity {
 
     /// The elections at the end of the log whose winners wrote nothing else, although a leader writes NoOp records as
     /// soon as a majority has fetched its leader change. Empty in a cluster that does not write them.
-    pub fn failed_elections(&self) -> &[LeaderElection] {
+    pub(crate) fn failed_elections(&self) -> &[LeaderElection] {
         /// More batches than a new leader writes before its first NoOp record.
         const MAX_STARTUP_BATCHES: usize = 4;
         if self.no_ops().records == 0

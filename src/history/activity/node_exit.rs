@@ -4,7 +4,7 @@ use crate::log::Log;
 
 /// Whether the node had closed its files when they were copied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NodeExit {
+pub(crate) enum NodeExit {
     /// The node was stopped, and closed the metadata log.
     Closed,
     /// The node was still running, or was killed.
@@ -21,7 +21,7 @@ impl NodeExit {
     /// often lack index and dot files, so a missing file proves nothing.
     // Kafka: LogSegment.close trims the preallocated index. UnifiedLog.close writes a producer snapshot at the end of
     // the log, and so does rolling a segment.
-    pub fn detect(log: &Log) -> Self {
+    pub(crate) fn detect(log: &Log) -> Self {
         let (Some(dir), Some(end), Some(segment)) = (log.dir(), log.log_end(), log.segments().last()) else {
             return Self::Unknown;
         };
@@ -43,12 +43,12 @@ impl NodeExit {
 }
 
 /// Whether the broker of this node finished its last shutdown.
-pub fn has_clean_shutdown_file(log: &Log) -> bool {
+pub(crate) fn has_clean_shutdown_file(log: &Log) -> bool {
     !log.has_later_records() && is_in_log_dir(log, CLEAN_SHUTDOWN_FILE)
 }
 
 /// Whether the log directory has files that only a broker writes.
-pub fn has_broker_files(log: &Log) -> bool {
+pub(crate) fn has_broker_files(log: &Log) -> bool {
     [CLEAN_SHUTDOWN_FILE, "recovery-point-offset-checkpoint"].iter().any(|name| is_in_log_dir(log, name))
 }
 

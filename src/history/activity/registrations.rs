@@ -75,7 +75,7 @@ impl NodeRegistrations {
     const MIN_FLAPPING_RESTARTS: u64 = 5;
 
     /// The longest abnormal run of registrations; `None` for a healthy node.
-    pub fn flapping(&self) -> Option<Flapping> {
+    pub(crate) fn flapping(&self) -> Option<Flapping> {
         let near = |a: &Registration, b: &Registration| b.time.0.saturating_sub(a.time.0) <= Self::MAX_RUN_GAP_MS;
         let runs = self.registrations.chunk_by(near).map(summarize_run);
         let run = runs

@@ -104,12 +104,12 @@ impl Shutdown {
     /// A minute without a record means that no controller was active.
     const MIN_SILENCE_MS: i64 = 60_000;
     /// The controller of a combined node stops within a minute of its broker.
-    pub const MAX_NODE_STOP_MS: i64 = 60_000;
+    pub(crate) const MAX_NODE_STOP_MS: i64 = 60_000;
     /// How many batches to search backwards: about half a day of an idle cluster.
     const MAX_SCANNED_BATCHES: usize = 100_000;
 
     /// Detects a shutdown at the end of a log.
-    pub fn detect(log: &Log) -> Option<Self> {
+    pub(crate) fn detect(log: &Log) -> Option<Self> {
         let LogTail { recent_events, elected, restart } = read_tail(log);
         let mut run: Option<Self> = None;
         // The last controlled shutdown, the last killed broker, and the first registration after them.
@@ -189,7 +189,7 @@ impl Shutdown {
     }
 
     /// Whether a record within the run could have been caused by the shutdown.
-    pub fn explains_record(record: &MetadataRecord<'_>) -> bool {
+    pub(crate) fn explains_record(record: &MetadataRecord<'_>) -> bool {
         match record {
             MetadataRecord::RegisterBroker(r) => r.fenced,
             MetadataRecord::BrokerRegistrationChange(r) => {
@@ -201,7 +201,7 @@ impl Shutdown {
 
     /// Whether it stopped the whole cluster in `before`: no broker is left, or no majority of the voters. If not, the
     /// brokers that left are down.
-    pub fn stopped_cluster(&self, before: &Image) -> bool {
+    pub(crate) fn stopped_cluster(&self, before: &Image) -> bool {
         let brokers = before.cluster().brokers();
         let mut up = brokers.values().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown).peekable();
         if up.peek().is_none() {
@@ -231,7 +231,7 @@ impl Shutdown {
 
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
     /// before it or, if that is unknown, after it.
-    pub fn is_orderly_end(&self, image: &Image) -> bool {
+    pub(crate) fn is_orderly_end(&self, image: &Image) -> bool {
         self.is_controlled() || self.total_trailing_ms <= Self::MAX_DEPARTURE_GAP_MS && !self.has_crash(image)
     }
 
@@ -258,7 +258,7 @@ impl Shutdown {
     }
 
     /// How the brokers were stopped, according to the records and the files of this node.
-    pub fn stop_kind(&self, log: &Log) -> Stop {
+    pub(crate) fn stop_kind(&self, log: &Log) -> Stop {
         let local = self.local_broker(log);
         let closed = local.filter(|_| has_clean_shutdown_file(log));
         if local.is_some() && closed.is_none() && NodeExit::detect(log) == NodeExit::Open {
@@ -271,22 +271,22 @@ impl Shutdown {
     }
 
     /// Whether the controllers kept running long after the last broker left.
-    pub fn controllers_kept_running(&self) -> bool {
+    pub(crate) fn controllers_kept_running(&self) -> bool {
         self.trailing_ms > Self::MAX_DEPARTURE_GAP_MS
     }
 
     /// Whether it began before the end of the snapshot, so that replay never passes through the state before it.
-    pub fn is_in_snapshot(&self, log: &Log) -> bool {
+    pub(crate) fn is_in_snapshot(&self, log: &Log) -> bool {
         self.start_offset < log.apply_from()
     }
 
     /// Whether all brokers did a controlled shutdown.
-    pub fn is_controlled(&self) -> bool {
+    pub(crate) fn is_controlled(&self) -> bool {
         self.brokers.values().all(|broker| broker.is_controlled)
     }
 
     /// Whether any broker has registered again.
-    pub fn has_restarted(&self) -> bool {
+    pub(crate) fn has_restarted(&self) -> bool {
         self.brokers.values().any(|broker| broker.is_restarting)
     }
 }
@@ -391,7 +391,7 @@ fn millis_after_cutoff(log: &Log) -> i64 {
 }
 
 /// The voters that are combined nodes and whose broker is down or leaving, if the others are no majority.
-pub fn stopped_majority(image: &Image) -> Option<Vec<i32>> {
+pub(crate) fn stopped_majority(image: &Image) -> Option<Vec<i32>> {
     let brokers = image.cluster().brokers();
     departed_majority(image, |id| brokers.get(&id).is_some_and(|broker| broker.fenced || broker.in_controlled_shutdown))
 }

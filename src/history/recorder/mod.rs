@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 /// An [`Observer`] that records the history of a cluster. [`ClusterHistory::read`] is the short way to use it.
 #[derive(Debug)]
-pub struct HistoryRecorder {
+pub(crate) struct HistoryRecorder {
     /// An empty image, through which records are read.
     image: Image,
     options: HistoryOptions,
@@ -50,7 +50,7 @@ pub struct HistoryRecorder {
 
 impl HistoryRecorder {
     /// Creates an observer for a pass over `log`.
-    pub fn new(log: &Arc<Log>, options: HistoryOptions) -> Self {
+    pub(crate) fn new(log: &Arc<Log>, options: HistoryOptions) -> Self {
         let first = log.batches().find(|batch| is_replayed(batch)).map(|batch| batch.header().max_timestamp);
         let time = first.or_else(|| log.snapshot()?.header_time()).unwrap_or(Timestamp(-1));
         Self {
@@ -71,12 +71,12 @@ impl HistoryRecorder {
     }
 
     /// Continues with the same log after it has grown.
-    pub fn continue_with(&mut self, log: &Arc<Log>) {
+    pub(crate) fn continue_with(&mut self, log: &Arc<Log>) {
         self.image = Image::empty(Arc::clone(log));
     }
 
     /// Returns the events since the last call. What has not ended yet has no duration.
-    pub fn take_new_events(&mut self) -> Vec<ClusterEvent> {
+    pub(crate) fn take_new_events(&mut self) -> Vec<ClusterEvent> {
         self.attribute_transitions();
         let new = self.events.iter().skip(self.taken_count).cloned().collect();
         self.taken_count = self.events.len();
@@ -84,7 +84,7 @@ impl HistoryRecorder {
     }
 
     /// Ends everything that is still going on at the last record, and returns the history.
-    pub fn finish(mut self) -> ClusterHistory {
+    pub(crate) fn finish(mut self) -> ClusterHistory {
         self.attribute_transitions();
         let end = self.now.unwrap_or(self.origin);
         self.report_missing(LogPoint { offset: Offset(i64::MAX), ..end });

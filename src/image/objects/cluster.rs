@@ -40,7 +40,7 @@ pub struct Broker {
 /// A broker's registration state.
 // Kafka: BrokerRegistrationState.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum BrokerState {
+pub(crate) enum BrokerState {
     /// Neither fenced nor in controlled shutdown: it may lead.
     Active,
     /// In controlled shutdown.
@@ -52,7 +52,7 @@ pub enum BrokerState {
 
 impl BrokerState {
     /// A description for messages, such as "fenced".
-    pub fn describe(self) -> &'static str {
+    pub(crate) fn describe(self) -> &'static str {
         match self {
             Self::Active => "active",
             Self::ShuttingDown => "in controlled shutdown",
@@ -64,7 +64,7 @@ impl BrokerState {
 
 impl Broker {
     /// Fencing takes precedence over controlled shutdown.
-    pub fn state(&self) -> BrokerState {
+    pub(crate) fn state(&self) -> BrokerState {
         match (self.fenced, self.in_controlled_shutdown) {
             (true, _) => BrokerState::Fenced,
             (false, true) => BrokerState::ShuttingDown,
@@ -106,7 +106,7 @@ const SECURITY_PROTOCOLS: std::ops::RangeInclusive<i16> = 0..=3;
 
 /// A broker together with the fields decoded from its records.
 #[derive(Clone, Copy, Debug)]
-pub struct BrokerView<'a> {
+pub(crate) struct BrokerView<'a> {
     pub broker: &'a Broker,
     pub registration: RegisterBrokerRecord<'a>,
     /// `log.dirs` as directory ids, in the record's order.
@@ -153,7 +153,7 @@ impl Cluster {
     }
 
     /// Registered controllers in ascending id order.
-    pub fn controllers(&self) -> &BTreeMap<i32, Arc<Controller>> {
+    pub(crate) fn controllers(&self) -> &BTreeMap<i32, Arc<Controller>> {
         &self.controllers
     }
 

@@ -19,30 +19,21 @@ pub struct Resource {
     pub name: Arc<str>,
 }
 
-pub type ResourceConfigs = BTreeMap<Arc<str>, RecordRef>;
+pub(crate) type ResourceConfigs = BTreeMap<Arc<str>, RecordRef>;
 
 #[derive(Clone, Debug, Default)]
-pub struct Configs {
+pub(crate) struct Configs {
     by_resource: BTreeMap<Resource, Arc<ResourceConfigs>>,
 }
 
 impl Configs {
     /// Resources that have a config, by type code and name.
-    pub fn iter(&self) -> impl Iterator<Item = (&Resource, &Arc<ResourceConfigs>)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Resource, &Arc<ResourceConfigs>)> {
         self.by_resource.iter()
     }
 
-    pub fn get(&self, resource: &Resource) -> Option<&Arc<ResourceConfigs>> {
+    pub(crate) fn get(&self, resource: &Resource) -> Option<&Arc<ResourceConfigs>> {
         self.by_resource.get(resource)
-    }
-
-    /// How many resources have a config.
-    pub fn len(&self) -> usize {
-        self.by_resource.len()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.by_resource.is_empty()
     }
 
     // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value; a resource is removed with its last
@@ -79,7 +70,7 @@ impl Configs {
 
 impl Image {
     /// Reads a config's value from the record that [`Configs`] refers to.
-    pub fn config_value(&self, handle: RecordRef) -> Option<Cow<'_, str>> {
+    pub(crate) fn config_value(&self, handle: RecordRef) -> Option<Cow<'_, str>> {
         match self.records().read(handle)? {
             MetadataRecord::Config(record) => Some(record.value?.to_str()),
             _ => None,

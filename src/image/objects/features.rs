@@ -10,7 +10,7 @@ use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-pub use crate::kafka::features::KRAFT_VERSION;
+pub(crate) use crate::kafka::features::KRAFT_VERSION;
 pub use crate::kafka::levels::METADATA_VERSION;
 
 /// Finalised levels, each with the record that set it.
@@ -22,7 +22,7 @@ pub struct Features {
 
 impl Features {
     /// The first feature that only Confluent Server has, and the record that set it.
-    pub fn confluent_feature(&self) -> Option<(&Arc<str>, RecordRef)> {
+    pub(crate) fn confluent_feature(&self) -> Option<(&Arc<str>, RecordRef)> {
         self.others().find(|(name, ..)| name.starts_with("confluent.")).map(|(name, _, handle)| (name, handle))
     }
 
@@ -45,7 +45,7 @@ impl Features {
     }
 
     /// The record that set the level of a feature.
-    pub fn record(&self, name: &str) -> Option<RecordRef> {
+    pub(crate) fn record(&self, name: &str) -> Option<RecordRef> {
         if name == METADATA_VERSION {
             return self.metadata_version.map(|(_, record)| record);
         }

@@ -103,17 +103,17 @@ impl Partition {
     }
 
     /// Whether it has no leader: Kafka's offline partition (`PartitionRegistration.hasLeader`).
-    pub fn is_offline(&self) -> bool {
+    pub(crate) fn is_offline(&self) -> bool {
         self.leader == -1
     }
 
     /// Whether the leader of an unclean election has not finished recovering.
-    pub fn is_recovering(&self) -> bool {
+    pub(crate) fn is_recovering(&self) -> bool {
         self.flags & RECOVERING != 0
     }
 
     /// Whether replicas are being added or removed.
-    pub fn is_reassigning(&self) -> bool {
+    pub(crate) fn is_reassigning(&self) -> bool {
         self.flags & (ADDING | REMOVING) != 0
     }
 
@@ -123,12 +123,12 @@ impl Partition {
     }
 
     /// Whether the ELR or the last known ELR is non-empty.
-    pub fn has_elr(&self) -> bool {
+    pub(crate) fn has_elr(&self) -> bool {
         self.flags & HAS_ELR != 0
     }
 
     /// Whether the ISR is smaller than the replica set, not counting replicas being added (`TopicCommand`).
-    pub fn is_under_replicated(&self) -> bool {
+    pub(crate) fn is_under_replicated(&self) -> bool {
         self.flags & UNDER_REPLICATED != 0
     }
 
@@ -138,7 +138,7 @@ impl Partition {
     }
 
     /// The number of in-sync replicas, capped at 65535.
-    pub fn isr_count(&self) -> usize {
+    pub(crate) fn isr_count(&self) -> usize {
         usize::from(self.isr)
     }
 
@@ -156,12 +156,12 @@ impl Partition {
 
     /// The record that last changed or removed the leader. Records that repeat the same leader for a new epoch are
     /// ignored.
-    pub fn leader_record(&self) -> RecordRef {
+    pub(crate) fn leader_record(&self) -> RecordRef {
         self.origins().leader
     }
 
     /// The record that set the current ISR.
-    pub fn isr_record(&self) -> RecordRef {
+    pub(crate) fn isr_record(&self) -> RecordRef {
         self.origins().isr
     }
 
@@ -407,7 +407,7 @@ pub enum Directories<'a> {
 
 impl<'a> Directories<'a> {
     /// One id for each replica.
-    pub fn iter(self) -> impl Iterator<Item = Uuid> + 'a {
+    pub(crate) fn iter(self) -> impl Iterator<Item = Uuid> + 'a {
         let (count, named) = match self {
             Self::Migrating(count) => (count, Array::EMPTY),
             Self::Listed(named) => (named.len(), named),

@@ -67,7 +67,7 @@ pub struct EpochLeader {
 
 /// Where the voter set is defined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum QuorumKind {
+pub(crate) enum QuorumKind {
     /// In `controller.quorum.voters` of each node: kraft.version 0.
     Static,
     /// In the log: kraft.version 1 and later.
@@ -97,7 +97,7 @@ impl Quorum {
 
     /// kraft.version: 1 when voters are in the log (dynamic quorum), 0 when they are in each node's configuration;
     /// `None` if no record sets it, which means 0.
-    pub fn kraft_version(&self) -> Option<(i16, RecordRef)> {
+    pub(crate) fn kraft_version(&self) -> Option<(i16, RecordRef)> {
         self.kraft_version
     }
 
@@ -117,7 +117,7 @@ impl Quorum {
     }
 
     /// All voter sets seen, ending with the current one. The oldest are dropped if the history grows too long.
-    pub fn voter_history(&self) -> &[Arc<VoterSet>] {
+    pub(crate) fn voter_history(&self) -> &[Arc<VoterSet>] {
         &self.voters
     }
 
@@ -127,7 +127,7 @@ impl Quorum {
     }
 
     /// The leader of an epoch.
-    pub fn leader_of(&self, epoch: Epoch) -> Option<&Arc<EpochLeader>> {
+    pub(crate) fn leader_of(&self, epoch: Epoch) -> Option<&Arc<EpochLeader>> {
         self.leaders.iter().rev().find(|l| l.epoch == epoch)
     }
 

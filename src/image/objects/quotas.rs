@@ -16,7 +16,7 @@ type EntityPart = (Arc<str>, Option<Arc<str>>);
 impl Entity {
     /// Extracts the entity from a record.
     // Kafka: if two parts have the same type, the last one wins (ClientQuotasDelta.replay).
-    pub fn from_record(record: &ClientQuotaRecord<'_>) -> Self {
+    pub(crate) fn from_record(record: &ClientQuotaRecord<'_>) -> Self {
         let parts = record.entity.iter().map(|part| {
             let name = part.entity_name.map(|name| Arc::from(&*name.to_str()));
             (Arc::from(&*part.entity_type.to_str()), name)
@@ -26,22 +26,22 @@ impl Entity {
     }
 
     /// Its parts by type, `client-id`, `ip` and `user` in releases so far.
-    pub fn parts(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
+    pub(crate) fn parts(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
         self.0.iter().map(|(kind, name)| (&**kind, name.as_deref()))
     }
 
     /// The entity without its default parts.
-    pub fn without_defaults(&self) -> Self {
+    pub(crate) fn without_defaults(&self) -> Self {
         let named = self.0.iter().filter(|(_, name)| name.is_some());
         Self(named.cloned().collect())
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// The name of one part: `None` if the part is absent, `Some(None)` for the default.
-    pub fn part(&self, kind: &str) -> Option<Option<&str>> {
+    pub(crate) fn part(&self, kind: &str) -> Option<Option<&str>> {
         self.parts().find_map(|(part_kind, name)| (part_kind == kind).then_some(name))
     }
 }
@@ -56,30 +56,21 @@ pub struct Quota {
 }
 
 /// The quotas of one entity by key.
-pub type EntityQuotas = BTreeMap<Arc<str>, Quota>;
+pub(crate) type EntityQuotas = BTreeMap<Arc<str>, Quota>;
 
 #[derive(Clone, Debug, Default)]
-pub struct Quotas {
+pub(crate) struct Quotas {
     by_entity: BTreeMap<Entity, Arc<EntityQuotas>>,
 }
 
 impl Quotas {
     /// Entities that have a quota.
-    pub fn iter(&self) -> impl Iterator<Item = (&Entity, &Arc<EntityQuotas>)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Entity, &Arc<EntityQuotas>)> {
         self.by_entity.iter()
     }
 
-    pub fn get(&self, entity: &Entity) -> Option<&Arc<EntityQuotas>> {
+    pub(crate) fn get(&self, entity: &Entity) -> Option<&Arc<EntityQuotas>> {
         self.by_entity.get(entity)
-    }
-
-    /// How many entities have a quota.
-    pub fn len(&self) -> usize {
-        self.by_entity.len()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.by_entity.is_empty()
     }
 
     pub(crate) fn set(&mut self, handle: RecordRef, record: &ClientQuotaRecord<'_>) -> Change {

@@ -7,26 +7,22 @@ use std::collections::BTreeMap;
 
 /// Maps each object's key to the record that set it.
 #[derive(Clone, Debug, Default)]
-pub struct RecordMap<K>(BTreeMap<K, RecordRef>);
+pub(crate) struct RecordMap<K>(BTreeMap<K, RecordRef>);
 
 impl<K: Ord> RecordMap<K> {
-    pub fn iter(&self) -> impl Iterator<Item = (&K, RecordRef)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&K, RecordRef)> {
         self.0.iter().map(|(key, &record)| (key, record))
     }
 
-    pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<RecordRef>
+    pub(crate) fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<RecordRef>
     where
         K: Borrow<Q>,
     {
         self.0.get(key).copied()
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.0.len()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
     }
 
     pub(crate) fn set(&mut self, handle: RecordRef, key: K) -> Change {

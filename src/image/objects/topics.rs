@@ -37,12 +37,12 @@ impl Topic {
     }
 
     /// The TopicRecord that created it.
-    pub fn record(&self) -> RecordRef {
+    pub(crate) fn record(&self) -> RecordRef {
         self.record
     }
 
     /// The MirrorTopicStateChangeRecord that put the topic in a cluster mirror; `None` if it is not mirrored.
-    pub fn mirror(&self) -> Option<RecordRef> {
+    pub(crate) fn mirror(&self) -> Option<RecordRef> {
         self.mirror
     }
 
@@ -163,7 +163,7 @@ impl Topics {
         self.by_id.len()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.by_id.is_empty()
     }
 
@@ -187,13 +187,13 @@ impl Topics {
     }
 
     /// Whether looking up the topic's name returns this topic.
-    pub fn is_reachable_by_name(&self, topic: &Topic) -> bool {
+    pub(crate) fn is_reachable_by_name(&self, topic: &Topic) -> bool {
         let named = self.by_name(&topic.name);
         named.is_some_and(|named| named.id == topic.id)
     }
 
     /// All topics with this name, in arbitrary order. A valid log has at most one.
-    pub fn all_with_name(&self, name: &str) -> impl Iterator<Item = &Arc<Topic>> {
+    pub(crate) fn all_with_name(&self, name: &str) -> impl Iterator<Item = &Arc<Topic>> {
         let duplicate = self.duplicate_names.get(name);
         let one = duplicate.is_none().then(|| self.by_name(name)).flatten();
         let all = duplicate.into_iter().flatten();

@@ -14,7 +14,7 @@ use crate::record::{
 
 /// The result of decoding a metadata record.
 #[derive(Clone, Debug)]
-pub enum DecodedRecord<'a> {
+pub(crate) enum DecodedRecord<'a> {
     /// Decoded with the built-in schemas.
     Typed(ParsedRecord<'a>),
     /// Decoded with a user-supplied schema. The typed reading has the fields common to both schemas, matched by name.
@@ -34,7 +34,7 @@ pub enum DecodedRecord<'a> {
 
 impl<'a> DecodedRecord<'a> {
     /// Decodes a record with the log's schemas.
-    pub fn decode(log: &'a Log, record: &Record<'a>) -> Self {
+    pub(crate) fn decode(log: &'a Log, record: &Record<'a>) -> Self {
         let value = record.value().unwrap_or_default();
         if log.has_only_built_in_schemas() {
             return Self::typed(value);
@@ -95,7 +95,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// The typed record to apply to an image, if any.
-    pub fn parsed(&self) -> Option<&ParsedRecord<'a>> {
+    pub(crate) fn parsed(&self) -> Option<&ParsedRecord<'a>> {
         match self {
             Self::Typed(parsed) | Self::ByName(parsed, _) | Self::Assumed(parsed, ..) => Some(parsed),
             _ => None,
@@ -103,7 +103,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// The record as decoded with a user-supplied or assumed schema, if one was used.
-    pub fn dynamic(&self) -> Option<&DynamicRecord<'a>> {
+    pub(crate) fn dynamic(&self) -> Option<&DynamicRecord<'a>> {
         match self {
             Self::ByName(_, decoded)
             | Self::Assumed(_, decoded, _)
@@ -115,7 +115,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// The original frame of the value.
-    pub fn frame(&self) -> Option<Frame<'a>> {
+    pub(crate) fn frame(&self) -> Option<Frame<'a>> {
         match self {
             Self::Typed(parsed) => Some(parsed.frame),
             Self::Assumed(_, _, frame) => Some(*frame),
@@ -134,7 +134,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// The number of tagged fields that the schema does not know.
-    pub fn unknown_tags(&self) -> u32 {
+    pub(crate) fn unknown_tags(&self) -> u32 {
         match (self, self.dynamic()) {
             (Self::Typed(parsed), _) => parsed.unknown_tags,
             (_, Some(decoded)) => decoded.data.count_unknown_tags(),
@@ -143,7 +143,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// Returns a defect if any part of the record was not understood.
-    pub fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
+    pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         let version = |frame: &Frame<'_>| format!("version {}", frame.version);
         match self {
             Self::Typed(_) | Self::ByName(..) | Self::SuppliedOnly(_) => {
@@ -181,7 +181,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// The schema name, or `record` for an unknown type.
-    pub fn type_name(&self) -> &str {
+    pub(crate) fn type_name(&self) -> &str {
         if let Some(decoded) = self.dynamic() {
             return decoded.schema.name();
         }
@@ -197,7 +197,7 @@ impl<'a> DecodedRecord<'a> {
 
 impl<'a> DecodedRecord<'a> {
     /// The typed record, even if it has trailing bytes.
-    pub fn record(&self) -> Option<&MetadataRecord<'a>> {
+    pub(crate) fn record(&self) -> Option<&MetadataRecord<'a>> {
         match self {
             Self::Undecodable(ParseError::Leftover(_, record, _)) => Some(record),
             _ => self.parsed().map(|parsed| &parsed.record),

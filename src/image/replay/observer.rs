@@ -71,7 +71,7 @@ pub enum EventFilter {
 
 /// Ignores all events.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct NoObserver;
+pub(crate) struct NoObserver;
 
 impl Observer for NoObserver {
     fn event_filter(&self) -> EventFilter {

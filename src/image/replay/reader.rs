@@ -411,7 +411,7 @@ pub(crate) fn type_name(api_key: i16) -> &'static str {
 }
 
 /// Builds the defect for unknown tagged fields. `name` is the record type's name.
-pub fn unknown_tags_defect(location: Location, name: &str, tags: u32) -> Defect {
+pub(crate) fn unknown_tags_defect(location: Location, name: &str, tags: u32) -> Defect {
     let tags = counted(tags, "tagged field", "tagged fields");
     let message = format!("{name} with {tags} that no known release writes");
     Defect::new(Code::UnknownTag, location, message).kafka("ignores them, and drops them from the next snapshot")
@@ -423,7 +423,7 @@ const STOPS_EVERY_NODE: &str =
     "no node starts with this record in its log, and a running node stops when it fetches it";
 
 /// Builds the defect for a record that cannot be decoded.
-pub fn parse_error_defect(location: Location, error: &ParseError<'_>) -> Defect {
+pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> Defect {
     let mut kafka = Some(STOPS_EVERY_NODE);
     let body = |malformed: &CursorError| format!("{malformed}, at byte {} of its value", malformed.position);
     let mut defect = match error {

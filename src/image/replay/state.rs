@@ -35,7 +35,7 @@ impl State {
 
     /// Reads a log, applying only the records that `takes` accepts. Partitions bypass the filter. Defects are reported
     /// as in [`State::read`].
-    pub fn read_filtered(log: Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+    pub(crate) fn read_filtered(log: Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
         Self::read_with(log, NoObserver, filter)
     }
 
@@ -55,7 +55,7 @@ impl State {
     }
 
     /// Transactions in the order they began; one that is open comes last.
-    pub fn transactions(&self) -> &[Transaction] {
+    pub(crate) fn transactions(&self) -> &[Transaction] {
         &self.transactions
     }
 
@@ -70,18 +70,18 @@ impl State {
     }
 
     /// Adds the defects from another pass over the same files.
-    pub fn add_defects(&mut self, defects: Defects) {
+    pub(crate) fn add_defects(&mut self, defects: Defects) {
         self.defects.extend(defects);
     }
 
     /// The same state with the problems of a diagnosis in place of its defects, for views that list them.
-    pub fn with_problems(&self, problems: &Problems) -> Self {
+    pub(crate) fn with_problems(&self, problems: &Problems) -> Self {
         let defects = problems.stored().iter().map(|problem| problem.defect.clone()).collect();
         Self { defects, diagnosed: problems.stored().into(), ..self.clone() }
     }
 
     /// What [`Self::with_problems`] supplied, in the order of [`Self::defects`]. Otherwise empty.
-    pub fn diagnosed(&self) -> &[Problem] {
+    pub(crate) fn diagnosed(&self) -> &[Problem] {
         &self.diagnosed
     }
 
@@ -102,7 +102,7 @@ impl State {
 }
 
 /// One pass over a log.
-pub struct Pass<'a, O> {
+pub(crate) struct Pass<'a, O> {
     log: &'a Log,
     reader: Reader<'a, O>,
     replay: Replay,
@@ -138,7 +138,7 @@ impl PausedPass {
 
 impl<'a, O: Observer> Pass<'a, O> {
     /// Creates a pass positioned before the first record.
-    pub fn new(log: &'a Arc<Log>, observer: O) -> Self {
+    pub(crate) fn new(log: &'a Arc<Log>, observer: O) -> Self {
         Self::with_filter(log, observer, |_| true)
     }
 
@@ -147,12 +147,12 @@ impl<'a, O: Observer> Pass<'a, O> {
     }
 
     /// Reads all of the log.
-    pub fn read_all(&mut self) {
+    pub(crate) fn read_all(&mut self) {
         self.read_batches(0..self.log.batch_count());
     }
 
     /// Reads the next batches and reports progress in bytes. Returns `false` if cancelled.
-    pub fn read_with_progress(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
+    pub(crate) fn read_with_progress(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
         let (log, end) = (self.log, batches.end);
         if batches.start == 0 {
             progress.set_total(total_bytes(log, 0..log.batch_count()));
@@ -185,12 +185,12 @@ impl<'a, O: Observer> Pass<'a, O> {
         replay.flush_deferred(reader);
     }
 
-    pub fn observer(&mut self) -> &mut O {
+    pub(crate) fn observer(&mut self) -> &mut O {
         &mut self.reader.observer
     }
 
     /// The image built so far, and the pending records of any open transaction.
-    pub fn replay(&self) -> &Replay {
+    pub(crate) fn replay(&self) -> &Replay {
         &self.replay
     }
 
@@ -201,7 +201,7 @@ impl<'a, O: Observer> Pass<'a, O> {
     }
 
     /// Returns the state after also reading the batches from index `rest` on, filtered by `takes`.
-    pub fn finish_filtered(&self, rest: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
+    pub(crate) fn finish_filtered(&self, rest: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
         let log = Arc::clone(self.replay.image().log());
         let mut result = self.reader.result.clone();
         result.filter = filter;
@@ -211,12 +211,12 @@ impl<'a, O: Observer> Pass<'a, O> {
     }
 
     /// Returns the resulting state.
-    pub fn finish(self) -> State {
+    pub(crate) fn finish(self) -> State {
         self.finish_with_observer().0
     }
 
     /// Returns the resulting state and the observer.
-    pub fn finish_with_observer(mut self) -> (State, O) {
+    pub(crate) fn finish_with_observer(mut self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
         self.reader.check_final_state(&image, &transactions);
         let ReplayResult { defects: read, snapshot_tally, log_tally: tally, mut unapplied, .. } = self.reader.result;

@@ -24,7 +24,7 @@ pub struct TypeTally {
 
 impl TypeTally {
     /// The total over all types.
-    pub fn sum_of<K>(types: &BTreeMap<K, Self>) -> Self {
+    pub(crate) fn sum_of<K>(types: &BTreeMap<K, Self>) -> Self {
         types.values().fold(Self::default(), |sum, tally| Self {
             records: sum.records.saturating_add(tally.records),
             bytes: sum.bytes.saturating_add(tally.bytes),
@@ -68,17 +68,12 @@ impl Tally {
     }
 
     /// Records whose type is unreadable.
-    pub fn unframed(&self) -> TypeTally {
+    pub(crate) fn unframed(&self) -> TypeTally {
         self.unframed
     }
 
     pub fn batches(&self) -> u64 {
         self.batches
-    }
-
-    /// Bytes of batch headers.
-    pub fn header_bytes(&self) -> u64 {
-        self.header_bytes
     }
 
     pub fn records(&self) -> u64 {

@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 /// Builds an image from records, one at a time.
 #[derive(Clone, Debug)]
-pub struct Replay {
+pub(crate) struct Replay {
     image: Image,
     /// Deferred partition changes. Always empty between reads.
     deferred: Vec<DeferredChange>,
@@ -65,7 +65,7 @@ pub enum TransactionEnd {
 
 impl Replay {
     /// Starts a replay on top of `image`.
-    pub fn new(image: Image) -> Self {
+    pub(crate) fn new(image: Image) -> Self {
         Self { image, deferred: Vec::new(), open: None, closed: Vec::new(), aborted_in_batch: None }
     }
 
@@ -75,12 +75,12 @@ impl Replay {
     }
 
     /// The image so far, excluding pending records.
-    pub fn image(&self) -> &Image {
+    pub(crate) fn image(&self) -> &Image {
         &self.image
     }
 
     /// The image, and all transactions in the order they began, an open one last.
-    pub fn finish(mut self) -> (Image, Vec<Transaction>) {
+    pub(crate) fn finish(mut self) -> (Image, Vec<Transaction>) {
         self.image.topics.shrink_to_fit();
         if let Some(open) = self.open.take() {
             self.closed.push(open.to_transaction(TransactionEnd::Open));
@@ -88,22 +88,22 @@ impl Replay {
         (self.image, self.closed)
     }
 
-    pub fn in_transaction(&self) -> bool {
+    pub(crate) fn in_transaction(&self) -> bool {
         self.open.is_some()
     }
 
     /// The records of the transaction that is open, in order.
-    pub fn pending(&self) -> &[RecordRef] {
+    pub(crate) fn pending(&self) -> &[RecordRef] {
         self.open.as_ref().map_or(&[], |open| &open.pending_records)
     }
 
     /// Signals the start of a batch.
-    pub fn begin_batch(&mut self) {
+    pub(crate) fn begin_batch(&mut self) {
         self.aborted_in_batch = None;
     }
 
     /// Updates the image's provenance, unless a transaction is open.
-    pub fn set_provenance(&mut self, provenance: Provenance) {
+    pub(crate) fn set_provenance(&mut self, provenance: Provenance) {
         if self.open.is_none() {
             self.image.provenance = provenance;
         }

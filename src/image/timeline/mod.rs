@@ -86,7 +86,7 @@ pub struct ChangeList {
 
 impl ChangeList {
     /// The maximum number of changes kept.
-    pub const MAX_CHANGES: usize = 10_000;
+    pub(crate) const MAX_CHANGES: usize = 10_000;
 }
 
 impl Timeline {
@@ -139,18 +139,13 @@ impl Timeline {
         self.caches.push(ReplayCache::new(complete, requested));
     }
 
-    /// How the log was opened.
-    pub fn options(&self) -> &LogOptions {
-        &self.options
-    }
-
     /// The log as it was when opened or last [polled](Self::advance).
-    pub fn log(&self) -> Option<&Arc<Log>> {
+    pub(crate) fn log(&self) -> Option<&Arc<Log>> {
         self.caches.first().map(ReplayCache::log)
     }
 
     /// The offset ranges for which a state is available.
-    pub fn available_ranges(&self) -> &[OffsetRange] {
+    pub(crate) fn available_ranges(&self) -> &[OffsetRange] {
         self.available_ranges.get_or_init(|| {
             let mut reach = self.log().map_or_else(Vec::new, |log| log.available_offsets());
             let older = self.with_deleted_files().and_then(|log| log.available_offsets().first().copied());
@@ -167,7 +162,7 @@ impl Timeline {
     }
 
     /// The last moment.
-    pub fn last_offset(&self) -> Option<Offset> {
+    pub(crate) fn last_offset(&self) -> Option<Offset> {
         self.log()?.end().map(|end| end.plus(-1))
     }
 

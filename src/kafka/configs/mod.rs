@@ -7,8 +7,8 @@
 mod dynamic;
 mod valid_values;
 
-pub use dynamic::ignore_reason;
-pub use valid_values::{static_value_error, topic_value_error};
+pub(crate) use dynamic::ignore_reason;
+pub(crate) use valid_values::{static_value_error, topic_value_error};
 
 use super::codes::ConfigResourceType;
 use super::releases::Release;
@@ -31,7 +31,7 @@ pub enum Scope {
 
 impl Scope {
     /// The scope for a config resource type; `None` for broker loggers and unknown types.
-    pub fn from_resource_type(resource: ConfigResourceType) -> Option<Self> {
+    pub(crate) fn from_resource_type(resource: ConfigResourceType) -> Option<Self> {
         match resource {
             ConfigResourceType::BROKER => Some(Self::Broker),
             ConfigResourceType::TOPIC => Some(Self::Topic),
@@ -107,13 +107,13 @@ const SAMPLED_RELEASES: [Release; 8] = [
 impl Config {
     /// Whether a release has this config. Releases between sampled ones are inferred from their neighbors, and later
     /// ones are treated like the newest.
-    pub fn in_release(&self, release: Release) -> bool {
+    pub(crate) fn in_release(&self, release: Release) -> bool {
         let within = |first: Release, last: Release| first <= release && (release <= last || self.is_current());
         matches!((self.first.parse(), self.last.parse()), (Ok(a), Ok(b)) if within(a, b))
     }
 
     /// Whether a release is known to have dropped this config.
-    pub fn is_removed_in(&self, release: Release) -> bool {
+    pub(crate) fn is_removed_in(&self, release: Release) -> bool {
         // Between two sampled releases, it is unknown which one dropped it.
         let sampled = SAMPLED_RELEASES.iter().rfind(|sampled| **sampled <= release);
         !self.is_current()
@@ -131,13 +131,13 @@ impl Config {
     }
 
     /// Whether a value means the same as the default.
-    pub fn is_default(&self, value: &str) -> bool {
+    pub(crate) fn is_default(&self, value: &str) -> bool {
         self.default_value().is_some_and(|default| self.normalize(default) == self.normalize(value))
     }
 
     /// One spelling for all values that mean the same.
     // Kafka: ConfigDef.parseType trims every value and reads booleans in any case.
-    pub fn normalize(&self, value: &str) -> String {
+    pub(crate) fn normalize(&self, value: &str) -> String {
         let value = value.trim();
         let parsed = match self.kind {
             Type::Boolean => Some(value.to_ascii_lowercase()),
@@ -171,14 +171,14 @@ pub fn all() -> &'static [Config] {
 }
 
 /// The definition of a key in a scope.
-pub fn config(scope: Scope, name: &str) -> Option<&'static Config> {
+pub(crate) fn config(scope: Scope, name: &str) -> Option<&'static Config> {
     let found = all().binary_search_by(|c| (c.scope, c.name).cmp(&(scope, name)));
     found.ok().and_then(|index| all().get(index))
 }
 
 /// Looks up the definition of a resource's key. A broker key prefixed with `listener.name.LISTENER.`, and optionally a
 /// SASL mechanism, uses the definition of the bare key.
-pub fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static Config> {
+pub(crate) fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static Config> {
     let scope = Scope::from_resource_type(resource)?;
     if let Some(found) = config(scope, key) {
         return Some(found);
@@ -191,7 +191,7 @@ pub fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static Co
 }
 
 /// Whether a broker config is inherently per-node, so that differences between nodes are expected.
-pub fn is_node_specific(name: &str) -> bool {
+pub(crate) fn is_node_specific(name: &str) -> bool {
     matches!(
         name,
         "node.id"
@@ -211,7 +211,7 @@ pub fn is_node_specific(name: &str) -> bool {
 /// Whether a key is a known non-secret cluster mirror config: either the mirror's own, or a client config that brokers
 /// also define.
 // Kafka: a draft of 4.5 (KIP-1279).
-pub fn is_public_mirror_key(name: &str) -> bool {
+pub(crate) fn is_public_mirror_key(name: &str) -> bool {
     const MIRROR_KEYS: [&str; 23] = [
         "acls.exclude",
         "acls.include",
@@ -243,14 +243,14 @@ pub fn is_public_mirror_key(name: &str) -> bool {
 }
 
 /// The topic configs that take their default from a broker config.
-pub fn topic_synonyms(broker_name: &str) -> impl Iterator<Item = &'static Config> {
+pub(crate) fn topic_synonyms(broker_name: &str) -> impl Iterator<Item = &'static Config> {
     all().iter().filter(move |c| c.broker_synonyms.contains(&broker_name))
 }
 
 /// Whether Kafka 4.2 and later keep a key of a resource when they replay its record. Other keys stay in the log but
 /// never reach an image, and are lost with the next snapshot.
 // Kafka: DefaultSupportedConfigChecker of 4.4.0.
-pub fn survives_replay(resource: ConfigResourceType, name: &str) -> bool {
+pub(crate) fn survives_replay(resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
         Some(scope) => config(scope, name).is_some_and(Config::is_current),
@@ -260,7 +260,7 @@ pub fn survives_replay(resource: ConfigResourceType, name: &str) -> bool {
 }
 
 /// Like `kept_on_replay`, for a specific older release (4.2 or later).
-pub fn survives_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
+pub(crate) fn survives_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
         Some(scope) => config(scope, name).is_some_and(|config| config.in_release(release)),

@@ -111,7 +111,7 @@ static BROKER_VALIDATORS: LazyLock<BTreeMap<&str, BTreeMap<Release, Validator>>>
 
 /// Returns why a broker of the newest release rejects a topic config value, or `None` if it accepts it. Unknown keys
 /// accept any value.
-pub fn topic_value_error(key: &str, value: &str) -> Option<String> {
+pub(crate) fn topic_value_error(key: &str, value: &str) -> Option<String> {
     let definition = config(Scope::Topic, key).filter(|definition| definition.is_current())?;
     if key == "segment.bytes"
         && value.trim().parse().is_ok_and(|bytes| (OLD_MIN_SEGMENT_BYTES..MIN_SEGMENT_BYTES).contains(&bytes))
@@ -125,7 +125,7 @@ pub fn topic_value_error(key: &str, value: &str) -> Option<String> {
 
 /// Returns why a node of `release` does not start with this value in its `server.properties`, or `None` if it does.
 /// Only the type, range and allowed words are checked, and not how configs depend on each other.
-pub fn static_value_error(definition: &Config, value: &str, release: Release) -> Option<String> {
+pub(crate) fn static_value_error(definition: &Config, value: &str, release: Release) -> Option<String> {
     // Kafka: a ConfigProvider replaces variables before the value is parsed.
     if !definition.in_release(release) || value.contains("${") {
         return None;

@@ -14,7 +14,7 @@ use std::sync::OnceLock;
 
 /// The placeholder for a hidden value.
 // Kafka: RecordRedactor, MetadataNode.
-pub const REDACTED: &str = "[redacted]";
+pub(crate) const REDACTED: &str = "[redacted]";
 
 /// Whether a config value is secret, because of its key or its content.
 ///
@@ -26,12 +26,12 @@ pub const REDACTED: &str = "[redacted]";
 ///
 /// Under any key, a value is secret if it contains a password in a URL or option, an Authorization header, or something
 /// that looks like a key or token.
-pub fn is_secret_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
+pub(crate) fn is_secret_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
     is_secret_key(resource, key) || values::has_secret(value)
 }
 
 /// Whether the value of a static config of a broker (RegisterBrokerRecord, StaticConfigs) is secret.
-pub fn is_secret_static_config(key: &str, value: &str) -> bool {
+pub(crate) fn is_secret_static_config(key: &str, value: &str) -> bool {
     is_secret_config(ConfigResourceType::BROKER, key, value)
 }
 
@@ -47,7 +47,7 @@ fn is_secret_key(resource: ConfigResourceType, key: &str) -> bool {
 /// Whether a field is secret wherever it appears, by the names of the record schema and of the field.
 /// Values of configs depend on their key: see [`is_secret_config`].
 // Kafka: RecordRedactor.
-pub fn is_secret_field(record: &str, field: &str) -> bool {
+pub(crate) fn is_secret_field(record: &str, field: &str) -> bool {
     record == "UserScramCredentialRecord" && matches!(field, "Salt" | "StoredKey" | "ServerKey")
 }
 
@@ -59,25 +59,25 @@ pub fn is_secret_field(record: &str, field: &str) -> bool {
 /// from version 5 on, and a third-party broker may report any key. All its versions are hidden, because the version
 /// number may be damaged and an older version could carry the configs in an unknown tag. Values of unknown types are
 /// shown, since their bytes are the only evidence of what they are.
-pub fn redacts_entire_value(api_key: Option<i16>) -> bool {
+pub(crate) fn redacts_entire_value(api_key: Option<i16>) -> bool {
     api_key.is_none_or(carries_secrets)
 }
 
 /// Whether Kafka stores secrets in records of this type.
-pub fn carries_secrets(api_key: i16) -> bool {
+pub(crate) fn carries_secrets(api_key: i16) -> bool {
     matches!(api_key, 0 | 4 | 11)
 }
 
 /// Whether a value must be hidden entirely even though a user-supplied schema decodes it. This is the case if the
 /// schema reuses a secret-carrying apiKey for a different record, whose fields no rule covers.
-pub fn redacts_supplied_record(api_key: i16, name: &str) -> bool {
+pub(crate) fn redacts_supplied_record(api_key: i16, name: &str) -> bool {
     let built_in = Schemas::builtin().metadata(api_key);
     carries_secrets(api_key) && built_in.is_none_or(|record| record.name() != name)
 }
 
 /// Whether a field known only to a user-supplied schema is secret. Checks the struct and field names, the key of a
 /// key-value pair, and the text content. Numbers, booleans and ids are not secret.
-pub fn is_secret_supplied_field(record: &str, field: &str, key: Option<&str>, text: Option<&str>) -> bool {
+pub(crate) fn is_secret_supplied_field(record: &str, field: &str, key: Option<&str>, text: Option<&str>) -> bool {
     let is_secret_record = matches!(record, "ConfigRecord" | "UserScramCredentialRecord" | "BrokerStaticConfig");
     let lower = field.to_lowercase();
     is_secret_record
@@ -88,7 +88,7 @@ pub fn is_secret_supplied_field(record: &str, field: &str, key: Option<&str>, te
 }
 
 /// Whether the built-in schemas have a field, in a record or nested struct of this name.
-pub fn is_builtin_field(record: &str, field: &str) -> bool {
+pub(crate) fn is_builtin_field(record: &str, field: &str) -> bool {
     /// Every field as (struct name, field name).
     type Fields = HashSet<(&'static str, &'static str), foldhash::fast::FixedState>;
     static FIELDS: OnceLock<Fields> = OnceLock::new();

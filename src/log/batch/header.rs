@@ -66,7 +66,7 @@ impl fmt::Display for Codec {
 named! {
     /// What the timestamps of a batch mean.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-    pub enum TimestampType {
+    pub(crate) enum TimestampType {
         /// Each record has its own.
         CreateTime = "CreateTime",
         /// Every record has the batch's max timestamp.
@@ -139,7 +139,7 @@ impl BatchHeader {
     }
 
     /// Offset that the next batch should begin with.
-    pub fn next_offset(&self) -> Offset {
+    pub(crate) fn next_offset(&self) -> Offset {
         self.last_offset().plus(1)
     }
 
@@ -154,22 +154,22 @@ impl BatchHeader {
     }
 
     /// Whether it belongs to a producer's transaction; never in metadata logs.
-    pub fn is_transactional(&self) -> bool {
+    pub(crate) fn is_transactional(&self) -> bool {
         self.magic >= 2 && self.attributes & 0x10 != 0
     }
 
     /// What its timestamps mean.
-    pub fn timestamp_type(&self) -> TimestampType {
+    pub(crate) fn timestamp_type(&self) -> TimestampType {
         if self.attributes & 8 == 0 { TimestampType::CreateTime } else { TimestampType::LogAppendTime }
     }
 
     /// The time from which a compaction may drop its tombstones; never set in metadata logs.
-    pub fn delete_horizon(&self) -> Option<Timestamp> {
+    pub(crate) fn delete_horizon(&self) -> Option<Timestamp> {
         (self.magic >= 2 && self.attributes & 0x40 != 0).then_some(self.base_timestamp)
     }
 
     /// Sequence of the last record, -1 without one. Wraps to 0 after 2^31-1.
-    pub fn last_sequence(&self) -> i32 {
+    pub(crate) fn last_sequence(&self) -> i32 {
         if self.base_sequence == -1 {
             return -1;
         }
@@ -178,7 +178,7 @@ impl BatchHeader {
 
     /// Sequence of the record with this offset delta, -1 in a batch without sequences.
     // Kafka: DefaultRecord.readFrom treats any negative base sequence as no sequence.
-    pub fn sequence(&self, offset_delta: i32) -> i32 {
+    pub(crate) fn sequence(&self, offset_delta: i32) -> i32 {
         if self.base_sequence < 0 {
             return -1;
         }

@@ -13,7 +13,7 @@ const CRC_START: usize = 16;
 /// # Errors
 /// When the bytes end before the attributes, or before the timestamp for magic 1.
 // Kafka: LegacyRecord.
-pub fn parse(bytes: &[u8]) -> Result<BatchHeader, CursorError> {
+pub(crate) fn parse(bytes: &[u8]) -> Result<BatchHeader, CursorError> {
     let mut cursor = Cursor::new(bytes);
     let base_offset = Offset(cursor.i64()?);
     let length = total_length(cursor.i32()?);
@@ -39,7 +39,7 @@ pub fn parse(bytes: &[u8]) -> Result<BatchHeader, CursorError> {
 }
 
 /// CRC-32 (IEEE) of what a message's CRC covers.
-pub fn crc(message: &[u8]) -> u32 {
+pub(crate) fn crc(message: &[u8]) -> u32 {
     let mut crc = flate2::Crc::new();
     crc.update(message.get(CRC_START..).unwrap_or_default());
     crc.sum()

@@ -3,7 +3,7 @@
 pub(crate) mod chunked_list;
 pub(crate) mod codec;
 pub(crate) mod header;
-pub mod legacy;
+pub(crate) mod legacy;
 pub(crate) mod limits;
 pub(crate) mod lz4;
 pub(crate) mod records;

@@ -19,6 +19,7 @@ pub struct Record<'a> {
     timestamp_delta: i64,
     key: Option<&'a [u8]>,
     value: Option<&'a [u8]>,
+    #[cfg_attr(not(test), expect(dead_code))]
     value_position: Position,
     headers: &'a [u8],
     header_count: u32,
@@ -42,17 +43,17 @@ impl<'a> Record<'a> {
     }
 
     /// The attributes byte, unused so far.
-    pub fn attributes(&self) -> i8 {
+    pub(crate) fn attributes(&self) -> i8 {
         self.attributes
     }
 
     /// Its offset, less the batch's base offset.
-    pub fn offset_delta(&self) -> i32 {
+    pub(crate) fn offset_delta(&self) -> i32 {
         self.offset_delta
     }
 
     /// Its time, less the batch's base time. 0 in metadata logs.
-    pub fn timestamp_delta(&self) -> i64 {
+    pub(crate) fn timestamp_delta(&self) -> i64 {
         self.timestamp_delta
     }
 
@@ -66,7 +67,8 @@ impl<'a> Record<'a> {
     }
 
     /// The value's position in the record's buffer, or where it would be if it is null.
-    pub fn value_position(&self) -> Position {
+    #[cfg(test)]
+    pub(crate) fn value_position(&self) -> Position {
         self.value_position
     }
 
@@ -76,7 +78,7 @@ impl<'a> Record<'a> {
     }
 
     /// Bytes of the whole frame, its length field included.
-    pub fn length(&self) -> u32 {
+    pub(crate) fn length(&self) -> u32 {
         self.length
     }
 }
@@ -387,7 +389,7 @@ impl<'a> Records<'a> {
     }
 
     /// The byte in the buffer where the next record begins.
-    pub fn next_position(&self) -> Position {
+    pub(crate) fn next_position(&self) -> Position {
         Position(self.position as u64)
     }
 

@@ -562,7 +562,7 @@ fn reads_as_eof(rest: &[u8]) -> bool {
 
 /// The type in the key of a control record: 3 is a snapshot header, 4 a footer.
 // Kafka: ControlRecordType.parse treats any non-negative version as 0 and ignores extra bytes.
-pub fn control_type(key: &[u8]) -> Option<i16> {
+pub(crate) fn control_type(key: &[u8]) -> Option<i16> {
     let mut cursor = Cursor::new(key);
     let version = cursor.i16().ok()?;
     let kind = cursor.i16().ok()?;

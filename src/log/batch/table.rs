@@ -125,11 +125,11 @@ impl<'a> Batch<'a> {
         &self.header
     }
 
-    pub fn log(&self) -> &'a Log {
+    pub(crate) fn log(&self) -> &'a Log {
         self.log
     }
 
-    pub fn file(&self) -> &'a LogFile {
+    pub(crate) fn file(&self) -> &'a LogFile {
         self.file
     }
 
@@ -152,12 +152,12 @@ impl<'a> Batch<'a> {
     }
 
     /// Recomputes the CRC.
-    pub fn computed_crc(&self) -> u32 {
+    pub(crate) fn computed_crc(&self) -> u32 {
         stored_and_computed_crc(self.bytes(), self.header.magic).map_or(0, |(_, computed)| computed)
     }
 
     /// Whether the stored CRC matches its bytes.
-    pub fn has_valid_crc(&self) -> bool {
+    pub(crate) fn has_valid_crc(&self) -> bool {
         self.entry.has_flag(BatchEntry::VALID_CRC)
     }
 
@@ -173,7 +173,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Whether it is truncated, so that only its first records are complete.
-    pub fn is_truncated(&self) -> bool {
+    pub(crate) fn is_truncated(&self) -> bool {
         self.entry.has_flag(BatchEntry::TRUNCATED)
     }
 
@@ -184,7 +184,7 @@ impl<'a> Batch<'a> {
 
     /// Whether its records are applied: those of the snapshot, and those of the log from [`Log::apply_from`] on. Also
     /// true for a batch that straddles that offset, so callers must check record offsets.
-    pub fn is_applied(&self) -> bool {
+    pub(crate) fn is_applied(&self) -> bool {
         self.is_applicable() && (self.in_snapshot() || self.header.last_offset() >= self.log.apply_from)
     }
 
@@ -194,7 +194,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Whether it is compressed and could be decompressed.
-    pub fn is_decompressed(&self) -> bool {
+    pub(crate) fn is_decompressed(&self) -> bool {
         self.entry.has_flag(BatchEntry::DECOMPRESSED)
     }
 
@@ -218,7 +218,7 @@ impl<'a> Batch<'a> {
     }
 
     /// The origin of one of its records.
-    pub fn origin(&self, record: &Record<'_>) -> Origin {
+    pub(crate) fn origin(&self, record: &Record<'_>) -> Origin {
         let in_snapshot = self.in_snapshot();
         let kind = self.file.kind;
         let position = if self.is_decompressed() { self.entry.position } else { record.reference().position() };
@@ -236,7 +236,7 @@ impl<'a> Batch<'a> {
 
     /// Returns a defect if the batch is empty, which no metadata writer produces.
     // Kafka: RecordsIterator, "Batch must contain at least one record".
-    pub fn check_not_empty(&self) -> Option<Defect> {
+    pub(crate) fn check_not_empty(&self) -> Option<Defect> {
         let is_empty = self.header.count == 0 && self.bytes().len() as u64 == HEADER_SIZE;
         is_empty.then(|| {
             let lost = DataLoss { records: Some(0), offsets: None, bytes: None };
@@ -248,7 +248,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Converts a record fault to a defect.
-    pub fn record_error_defect(&self, record_error_defect: &RecordError) -> Defect {
+    pub(crate) fn record_error_defect(&self, record_error_defect: &RecordError) -> Defect {
         let code = match record_error_defect.kind {
             RecordErrorKind::TooFew { .. } | RecordErrorKind::Leftover(_) | RecordErrorKind::NegativeCount(_) => {
                 Code::RecordCountMismatch
@@ -281,7 +281,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Checks the frames of all records.
-    pub fn check_records(&self, defects: &mut Defects) {
+    pub(crate) fn check_records(&self, defects: &mut Defects) {
         // These batches cannot be fully parsed, and are already reported.
         if self.entry.has_flag(BatchEntry::OTHER_MAGIC)
             || self.entry.has_flag(BatchEntry::UNDECODABLE)
@@ -301,7 +301,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Checks the offset delta and form of the batch's `index`th record.
-    pub fn check_record(&self, index: i64, record: &Record<'_>, defects: &mut Defects) {
+    pub(crate) fn check_record(&self, index: i64, record: &Record<'_>, defects: &mut Defects) {
         if i64::from(record.offset_delta()) != index {
             let found = record.offset_delta().to_string();
             defects.push(
@@ -323,7 +323,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Checks that the header's offset range matches its record count.
-    pub fn check_offset_span(&self, defects: &mut Defects) {
+    pub(crate) fn check_offset_span(&self, defects: &mut Defects) {
         // A batch without records may span offsets only in a compacted topic.
         let spanned = i64::from(self.header.last_offset_delta).saturating_add(1);
         if spanned != i64::from(self.header.count) {
@@ -339,7 +339,7 @@ impl<'a> Batch<'a> {
         }
     }
 
-    pub fn record_location(&self, record: &Record<'_>) -> Location {
+    pub(crate) fn record_location(&self, record: &Record<'_>) -> Location {
         let origin = self.origin(record);
         Location::file(origin.file).with_position(origin.position).with_offset(record.offset())
     }

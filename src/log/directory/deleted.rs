@@ -89,12 +89,12 @@ pub(crate) fn add_older_files(reader: &mut LogLoader<'_>, listing: &mut DirListi
 
 impl Log {
     /// Whether the directory has `*.deleted` files that were not read.
-    pub fn has_unread_deleted_files(&self) -> bool {
+    pub(crate) fn has_unread_deleted_files(&self) -> bool {
         self.ignored_files.iter().any(|file| is_deleted(&file.path))
     }
 
     /// Whether [`BaseSnapshot::History`] may begin earlier than this log does.
-    pub fn has_older_history(&self) -> bool {
+    pub(crate) fn has_older_history(&self) -> bool {
         !self.has_earliest_base() || (self.apply_from.0 > 0 && self.has_unread_deleted_files())
     }
 

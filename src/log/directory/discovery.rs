@@ -60,7 +60,7 @@ pub(crate) fn contains_metadata(storage: &Files, dir: &Path) -> bool {
 
 /// What a search found. Each list is sorted, and has no two paths that lead to the same place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct DiscoveredDirs {
+pub(crate) struct DiscoveredDirs {
     /// Directories with metadata segments or snapshots.
     pub metadata_dirs: Vec<PathBuf>,
     /// Metadata directories, by their name or their small files, that have neither.
@@ -83,12 +83,12 @@ impl DiscoveredDirs {
         [metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, unreadable_dirs]
     }
 
-    pub fn append(&mut self, mut other: Self) {
+    pub(crate) fn append(&mut self, mut other: Self) {
         self.lists().into_iter().zip(other.lists()).for_each(|(own, more)| own.append(more));
     }
 
     /// Whether it has metadata or a log directory.
-    pub fn has_nodes(&self) -> bool {
+    pub(crate) fn has_nodes(&self) -> bool {
         [&self.metadata_dirs, &self.emptied_dirs, &self.log_dirs, &self.files].iter().any(|list| !list.is_empty())
     }
 
@@ -153,7 +153,7 @@ impl DiscoveredDirs {
 ///
 /// # Errors
 /// When `path` itself cannot be listed.
-pub fn discover(storage: &Files, path: &Path) -> Result<DiscoveredDirs> {
+pub(crate) fn discover(storage: &Files, path: &Path) -> Result<DiscoveredDirs> {
     let mut found = DiscoveredDirs::default();
     let (mut direct, mut links) = (VecDeque::from([(path.to_owned(), 0u32)]), VecDeque::new());
     let mut seen = BTreeSet::new();

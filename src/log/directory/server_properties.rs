@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// The key of the static voters.
-pub const STATIC_VOTERS: &str = "controller.quorum.voters";
+pub(crate) const STATIC_VOTERS: &str = "controller.quorum.voters";
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 16 << 20;
@@ -33,7 +33,7 @@ impl ServerProperties {
     ///
     /// # Errors
     /// When it cannot be read, or is not a properties file.
-    pub fn load(files: &Files, path: &Path) -> Result<Self> {
+    pub(crate) fn load(files: &Files, path: &Path) -> Result<Self> {
         let io = |error| Error::new(ErrorKind::Io(error), Location::file(path));
         let (bytes, _) = files.head(path, MAX_FILE_SIZE.saturating_add(1)).map_err(io)?;
         let parsed = if bytes.len() as u64 > MAX_FILE_SIZE {
@@ -50,22 +50,22 @@ impl ServerProperties {
     }
 
     /// `metadata.log.dir` if it is set, then `log.dirs`.
-    pub fn log_dirs(&self) -> Vec<&Path> {
+    pub(crate) fn log_dirs(&self) -> Vec<&Path> {
         let lists = [self.get("metadata.log.dir"), self.get("log.dirs").or_else(|| self.get("log.dir"))];
         lists.into_iter().flatten().flat_map(|list| list.split(',')).map(|dir| Path::new(dir.trim())).collect()
     }
 
     /// Its keys, in order.
-    pub fn keys(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
         self.properties.keys().map(String::as_str)
     }
 
-    pub fn get(&self, key: &str) -> Option<&str> {
+    pub(crate) fn get(&self, key: &str) -> Option<&str> {
         self.properties.get(key).map(String::as_str)
     }
 
     /// `node.id`, or its older name `broker.id`.
-    pub fn node_id(&self) -> Option<i32> {
+    pub(crate) fn node_id(&self) -> Option<i32> {
         self.get("node.id").or_else(|| self.get("broker.id"))?.trim().parse().ok()
     }
 
@@ -73,7 +73,7 @@ impl ServerProperties {
     ///
     /// # Errors
     /// When the value is not a valid voter list.
-    pub fn static_voters(&self) -> Result<Vec<i32>> {
+    pub(crate) fn static_voters(&self) -> Result<Vec<i32>> {
         let Some(text) = self.get(STATIC_VOTERS) else {
             return Ok(Vec::new());
         };

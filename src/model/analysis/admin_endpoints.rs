@@ -5,7 +5,7 @@ use crate::image::Image;
 use crate::kafka::tools::Endpoints;
 
 /// The first listener of a broker, preferably one that is up, and of each voter.
-pub fn admin_endpoints(image: &Image) -> Endpoints {
+pub(crate) fn admin_endpoints(image: &Image) -> Endpoints {
     let brokers = image.cluster().brokers().values();
     let active = brokers.clone().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
     let broker = active.chain(brokers).find_map(|broker| {

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 /// The config key, which is the same for topics and brokers.
-pub const MIN_ISR: &str = "min.insync.replicas";
+pub(crate) const MIN_ISR: &str = "min.insync.replicas";
 
 /// The effective min.insync.replicas of each partition, as far as the log shows.
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig, evaluated on the leader, as for its metric.
@@ -56,7 +56,7 @@ impl<'a> MinIsr<'a> {
     }
 
     /// The topic's own override, if any.
-    pub fn topic_override(&self, topic: &Topic) -> Option<i32> {
+    pub(crate) fn topic_override(&self, topic: &Topic) -> Option<i32> {
         if !self.has_topic_overrides {
             return None;
         }

@@ -17,7 +17,7 @@ use std::sync::Arc;
 ///
 /// Static configs come from a broker's registration (KIP-1326, a draft), or else from its `server.properties`.
 #[derive(Clone, Debug)]
-pub struct BrokerConfigs<'a> {
+pub(crate) struct BrokerConfigs<'a> {
     image: &'a Image,
     brokers: BTreeMap<i32, StaticConfigs<'a>>,
 }
@@ -31,7 +31,7 @@ struct StaticConfigs<'a> {
 
 /// One of the four places where a broker looks for a config.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ConfigLayer {
+pub(crate) struct ConfigLayer {
     pub source: ConfigSource,
     /// `None` if the key is not set there, or if that is unknown.
     pub setting: Option<Setting>,
@@ -41,7 +41,7 @@ pub struct ConfigLayer {
 
 /// A broker's value for a key, as far as it may be shown.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ConfigValue {
+pub(crate) enum ConfigValue {
     Text(String),
     /// Secrets are not compared, so that not even their equality shows.
     Secret,
@@ -53,7 +53,7 @@ pub enum ConfigValue {
 
 /// The brokers that share a value, by ascending id.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ValueGroup {
+pub(crate) struct ValueGroup {
     pub value: ConfigValue,
     pub brokers: Vec<i32>,
 }
@@ -61,7 +61,7 @@ pub struct ValueGroup {
 named! {
     /// How a key compares between brokers, most notable first.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-    pub enum ConfigAgreement {
+    pub(crate) enum ConfigAgreement {
         /// Brokers run with different values.
         Differs = "differs",
         /// The static values differ, but are overridden.
@@ -74,7 +74,7 @@ named! {
 
 /// One key on all brokers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KeyComparison {
+pub(crate) struct KeyComparison {
     pub key: Arc<str>,
     pub agreement: ConfigAgreement,
     /// The static values, the most common first. Brokers whose static configs are all unknown are left out.
@@ -89,7 +89,7 @@ pub struct KeyComparison {
 
 impl<'a> BrokerConfigs<'a> {
     /// Each of `files` belongs to the broker that its `node.id` names; other files are ignored.
-    pub fn new(image: &'a Image, files: &'a [ServerProperties]) -> Self {
+    pub(crate) fn new(image: &'a Image, files: &'a [ServerProperties]) -> Self {
         let brokers = image.cluster().brokers().values().map(|broker| {
             let record = image.records().broker(broker.registration);
             let reported = record.and_then(|record| record.static_configs.present()).map(|configs| {
@@ -108,22 +108,22 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     /// Whether a broker reported its static configs, or its file was given.
-    pub fn knows_static_configs(&self, broker: i32) -> bool {
+    pub(crate) fn knows_static_configs(&self, broker: i32) -> bool {
         self.brokers.get(&broker).is_some_and(|own| own.reported.is_some() || own.file.is_some())
     }
 
     /// The static configs in a broker's registration, by key; `None` if it reported none.
-    pub fn reported(&self, broker: i32) -> Option<&BTreeMap<Arc<str>, Setting>> {
+    pub(crate) fn reported(&self, broker: i32) -> Option<&BTreeMap<Arc<str>, Setting>> {
         self.brokers.get(&broker)?.reported.as_ref()
     }
 
     /// The `server.properties` given for a broker.
-    pub fn file(&self, broker: i32) -> Option<&'a Path> {
+    pub(crate) fn file(&self, broker: i32) -> Option<&'a Path> {
         Some(&self.brokers.get(&broker)?.file?.path)
     }
 
     /// The keys that are set for a broker anywhere. If its file was given, these include the keys of all other files.
-    pub fn keys(&self, broker: i32) -> BTreeSet<Arc<str>> {
+    pub(crate) fn keys(&self, broker: i32) -> BTreeSet<Arc<str>> {
         let mut keys: BTreeSet<_> = self.reported(broker).into_iter().flat_map(BTreeMap::keys).cloned().collect();
         for name in [String::new(), broker.to_string()] {
             let resource = Resource { kind: ConfigResourceType::BROKER.0, name: name.into() };
@@ -139,7 +139,7 @@ impl<'a> BrokerConfigs<'a> {
     /// The four places where a broker looks for a key, highest precedence first: dynamic for this broker, dynamic for
     /// all, static, Kafka's default. None is in force if the static value is needed but unknown.
     // Kafka: DynamicBrokerConfig.updateCurrentConfig.
-    pub fn layers(&self, broker: i32, key: &str) -> [ConfigLayer; 4] {
+    pub(crate) fn layers(&self, broker: i32, key: &str) -> [ConfigLayer; 4] {
         let dynamic =
             |source, name: &str| (source, EffectiveConfigs::new(self.image, None).dynamic(source, name, key, 1));
         let own = self.static_setting(broker, key);
@@ -166,7 +166,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     /// The setting that a broker uses for a key, if it is known.
-    pub fn effective(&self, broker: i32, key: &str) -> Option<Setting> {
+    pub(crate) fn effective(&self, broker: i32, key: &str) -> Option<Setting> {
         self.layers(broker, key).into_iter().find(|layer| layer.is_effective)?.setting
     }
 
@@ -179,13 +179,13 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     /// Whether a setting's value must be hidden: it is a secret, or its key may be damaged.
-    pub fn is_secret(&self, setting: &Setting) -> bool {
+    pub(crate) fn is_secret(&self, setting: &Setting) -> bool {
         setting.value.as_ref().is_some_and(|value| is_secret_static_config(&setting.key, value))
             || setting.record.is_some_and(|record| !self.image.records().has_valid_crc(record))
     }
 
     /// A setting's value as it is compared and shown.
-    pub fn value(&self, setting: &Setting) -> ConfigValue {
+    pub(crate) fn value(&self, setting: &Setting) -> ConfigValue {
         let Some(value) = &setting.value else { return ConfigValue::Null };
         if self.is_secret(setting) {
             return ConfigValue::Secret;
@@ -196,7 +196,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     /// Compares every key that is set on any broker: those that differ first, and then by name.
-    pub fn compare_all(&self) -> Vec<KeyComparison> {
+    pub(crate) fn compare_all(&self) -> Vec<KeyComparison> {
         let keys: BTreeSet<_> = self.brokers.keys().flat_map(|broker| self.keys(*broker)).collect();
         let mut all: Vec<_> = keys.into_iter().map(|key| self.compare(key)).collect();
         all.sort_by_key(|comparison| comparison.agreement);
@@ -204,7 +204,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     /// Compares one key between all brokers.
-    pub fn compare(&self, key: Arc<str>) -> KeyComparison {
+    pub(crate) fn compare(&self, key: Arc<str>) -> KeyComparison {
         let (mut statics, mut effective) = (Vec::new(), Vec::new());
         let mut overrides: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for &broker in self.brokers.keys() {
@@ -270,12 +270,12 @@ fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<ValueGroup>
 
 impl KeyComparison {
     /// The values to show side by side: the static ones, or those in force if the static ones explain nothing.
-    pub fn groups(&self) -> &[ValueGroup] {
+    pub(crate) fn groups(&self) -> &[ValueGroup] {
         if self.statics.len() > 1 { &self.statics } else { &self.effective }
     }
 
     /// What the brokers run with: `differs`, `2 everywhere: cluster default`, `overridden by log.retention.ms`.
-    pub fn describe_effective(&self) -> String {
+    pub(crate) fn describe_effective(&self) -> String {
         if let Some(synonym) = self.overridden_by {
             return format!("overridden by {synonym}");
         }
@@ -300,7 +300,7 @@ impl KeyComparison {
 
 impl ConfigLayer {
     /// The name of the place: `dynamic, this broker`, `static`.
-    pub fn label(&self) -> &'static str {
+    pub(crate) fn label(&self) -> &'static str {
         match self.source {
             ConfigSource::Topic | ConfigSource::Broker => "dynamic, this broker",
             ConfigSource::ClusterDefault => "dynamic, all brokers",

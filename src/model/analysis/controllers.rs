@@ -42,7 +42,7 @@ named! {
 }
 
 impl RangeForm {
-    pub fn from_registration(registration: &RegisterControllerRecord<'_>) -> Self {
+    pub(crate) fn from_registration(registration: &RegisterControllerRecord<'_>) -> Self {
         let features = registration.features.iter().filter(|feature| feature.name != *DECOMMISSIONED);
         match features.map(|feature| feature.max_supported_version).max() {
             None => Self::Missing,
@@ -111,12 +111,12 @@ impl ControllerLifecycle {
     }
 
     /// The oldest release that supports [`Self::max_level`].
-    pub fn release(&self) -> Option<Release> {
+    pub(crate) fn release(&self) -> Option<Release> {
         levels::first_release(self.max_level?)
     }
 
     /// What its registration means for upgrades. `None` for voters, which are upgraded with the cluster.
-    pub fn describe_upgrades(&self) -> Option<String> {
+    pub(crate) fn describe_upgrades(&self) -> Option<String> {
         let next = self.max_level.and_then(|max| levels::level(max.checked_add(1)?));
         let levels = next.map(|level| format!("{} and later", level.name));
         let blocked = levels.as_deref().unwrap_or("levels that it does not know");
@@ -137,7 +137,7 @@ impl ControllerLifecycle {
     }
 
     /// What can be done about a registration that is no longer needed, as a sentence.
-    pub fn next_step(&self) -> Option<&'static str> {
+    pub(crate) fn next_step(&self) -> Option<&'static str> {
         Some(match self.state {
             ControllerState::DecommissionedVoter => "Restart it so that it counts again, or remove it from the voters.",
             ControllerState::Decommissioned if self.can_unregister => "It can be unregistered now.",

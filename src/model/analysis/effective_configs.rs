@@ -31,7 +31,7 @@ named! {
 
 impl ConfigSource {
     /// A description for messages, such as "the topic".
-    pub fn describe(self) -> &'static str {
+    pub(crate) fn describe(self) -> &'static str {
         match self {
             Self::Topic => "the topic",
             Self::Broker => "the leading broker's dynamic config",
@@ -75,7 +75,7 @@ impl Setting {
     }
 
     /// Whether brokers ignore this dynamic config and fall back to the next source.
-    pub fn is_ignored(&self) -> bool {
+    pub(crate) fn is_ignored(&self) -> bool {
         let is_cluster_default = match self.source {
             ConfigSource::Broker => false,
             ConfigSource::ClusterDefault => true,
@@ -100,12 +100,12 @@ impl<'a> EffectiveConfigs<'a> {
         Self { image, file }
     }
 
-    pub fn image(&self) -> &'a Image {
+    pub(crate) fn image(&self) -> &'a Image {
         self.image
     }
 
     /// Whether a node's static configs are known, because it reported them or a file was supplied.
-    pub fn knows_static_configs(&self, node: i32) -> bool {
+    pub(crate) fn knows_static_configs(&self, node: i32) -> bool {
         let registration = self.image.cluster().brokers().get(&node);
         let record = registration.and_then(|broker| self.image.records().broker(broker.registration));
         self.file.is_some() || record.is_some_and(|read| read.static_configs.present().is_some())

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 /// A topic config that a broker of the newest release rejects.
 #[derive(Clone, Debug)]
-pub struct InvalidTopicConfig<'a> {
+pub(crate) struct InvalidTopicConfig<'a> {
     /// The topic.
     pub resource: &'a Resource,
     pub key: &'a Arc<str>,
@@ -25,7 +25,7 @@ impl Image {
     /// Returns the configs that prevent every broker of the newest release from starting. A broker reads the configs of
     /// all topics at startup.
     // Kafka: BrokerMetadataPublisher.initializeManagers, LogManager.fetchTopicConfigOverrides.
-    pub fn invalid_topic_configs(&self) -> impl Iterator<Item = InvalidTopicConfig<'_>> {
+    pub(crate) fn invalid_topic_configs(&self) -> impl Iterator<Item = InvalidTopicConfig<'_>> {
         let topics = self.configs().iter().filter(|(resource, _)| {
             // Configs of deleted topics are not read.
             resource.kind == ConfigResourceType::TOPIC.0 && self.topics().by_name(&resource.name).is_some()

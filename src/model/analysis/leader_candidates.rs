@@ -20,12 +20,12 @@ pub struct LeaderCandidates {
 impl LeaderCandidates {
     /// Classifies the replicas of a partition. `active` says whether a broker is neither fenced nor in controlled
     /// shutdown, `elr` whether eligible leader replicas are enabled.
-    pub fn new(view: &PartitionView<'_>, elr: bool, is_active: impl Fn(i32) -> bool) -> Self {
+    pub(crate) fn new(view: &PartitionView<'_>, elr: bool, is_active: impl Fn(i32) -> bool) -> Self {
         Self::without(view, elr, is_active, |_| false)
     }
 
     /// Like `of`, but assumes that the `gone` replicas have left the ISR.
-    pub fn without(
+    pub(crate) fn without(
         view: &PartitionView<'_>,
         elr: bool,
         is_active: impl Fn(i32) -> bool,

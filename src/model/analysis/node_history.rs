@@ -103,7 +103,7 @@ impl NodeHistory {
 
     /// Since when a broker has reported its current value for a key, and the setting that it reported before. The time
     /// is an upper bound if the broker has never reported another value.
-    pub fn static_config_change(&self, broker: i32, key: &str) -> Option<(EventTime, Option<Setting>)> {
+    pub(crate) fn static_config_change(&self, broker: i32, key: &str) -> Option<(EventTime, Option<Setting>)> {
         let setting = |record: RecordRef| {
             let configs = Records::from_log(&self.log).broker(record)?.static_configs.present()?;
             let config = configs.iter().find(|config| config.name == *key)?;
@@ -129,7 +129,7 @@ impl NodeHistory {
     }
 
     /// The leader that wrote the record at a point, if the log has both.
-    pub fn leader_at(&self, point: EventTime) -> Option<NodeId> {
+    pub(crate) fn leader_at(&self, point: EventTime) -> Option<NodeId> {
         let elected = self.leaders.iter().rfind(|(_, since)| since.offset <= point.offset);
         elected.filter(|_| point.is_exact).map(|(leader, _)| *leader)
     }

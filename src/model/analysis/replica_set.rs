@@ -9,20 +9,20 @@ const MAX_LINEAR_SEARCH: usize = 32;
 /// A broker list prepared for lookups. Real lists are short. The long ones of a hostile log are hashed, so comparing
 /// two lists never takes quadratic time.
 #[derive(Debug)]
-pub struct ReplicaSet<'a> {
+pub(crate) struct ReplicaSet<'a> {
     list: Array<'a, i32>,
     hashed: Option<HashSet<i32>>,
 }
 
 impl<'a> ReplicaSet<'a> {
     #[inline(always)]
-    pub fn new(list: Array<'a, i32>) -> Self {
+    pub(crate) fn new(list: Array<'a, i32>) -> Self {
         Self { list, hashed: (list.len() > MAX_LINEAR_SEARCH).then(|| list.iter().collect()) }
     }
 
     /// Whether the list contains `id`.
     #[inline(always)]
-    pub fn contains(&self, id: i32) -> bool {
+    pub(crate) fn contains(&self, id: i32) -> bool {
         match &self.hashed {
             Some(hashed) => hashed.contains(&id),
             None => self.list.iter().any(|other| other == id),
@@ -31,13 +31,13 @@ impl<'a> ReplicaSet<'a> {
 
     /// Whether the list contains all of `others`.
     #[inline(always)]
-    pub fn contains_all(&self, others: Array<'_, i32>) -> bool {
+    pub(crate) fn contains_all(&self, others: Array<'_, i32>) -> bool {
         others.iter().all(|id| self.contains(id))
     }
 }
 
 /// Whether the list contains a duplicate id.
-pub fn has_duplicates(list: Array<'_, i32>) -> bool {
+pub(crate) fn has_duplicates(list: Array<'_, i32>) -> bool {
     if list.len() > MAX_LINEAR_SEARCH {
         let mut seen = HashSet::new();
         return list.iter().any(|id| !seen.insert(id));

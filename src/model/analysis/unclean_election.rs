@@ -24,7 +24,7 @@ pub struct UncleanElections<'a> {
 
 impl<'a> UncleanElections<'a> {
     /// Resolves the config for the active controller, which makes the decision.
-    pub fn new(configs: EffectiveConfigs<'a>) -> Self {
+    pub(crate) fn new(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
         let leader = image.quorum().leaders().last();
         let leader = leader.map_or(-1, |last| last.leader.0);
@@ -39,13 +39,13 @@ impl<'a> UncleanElections<'a> {
     }
 
     /// Whether unclean elections are enabled for a topic.
-    pub fn is_enabled(&self, topic: &Topic) -> bool {
+    pub(crate) fn is_enabled(&self, topic: &Topic) -> bool {
         self.is_supported && self.topic_override(topic).unwrap_or(self.enabled_by_default)
     }
 
     /// Whether the setting is known for a topic. It is unknown if it depends on the controllers' configuration file,
     /// which is not in the log.
-    pub fn is_known(&self, topic: &Topic) -> bool {
+    pub(crate) fn is_known(&self, topic: &Topic) -> bool {
         !self.is_supported || self.is_default_known || self.topic_override(topic).is_some()
     }
 

@@ -61,7 +61,7 @@ named! {
 
 impl SideFile {
     /// The file's path and contents, or `None` if it was not found.
-    pub fn content(self, files: &SideFiles) -> Option<Fields> {
+    pub(crate) fn content(self, files: &SideFiles) -> Option<Fields> {
         Some(match self {
             Self::MetaProperties => {
                 let file = files.meta_properties.as_ref()?;
@@ -104,7 +104,7 @@ impl SideFile {
 }
 
 /// The display name of a file kind.
-pub fn file_kind_name(kind: FileKind) -> &'static str {
+pub(crate) fn file_kind_name(kind: FileKind) -> &'static str {
     match kind {
         FileKind::Segment { .. } => "log segment",
         FileKind::Snapshot { .. } | FileKind::UnnamedSnapshot { .. } => "snapshot",
@@ -265,7 +265,7 @@ fn fix_fields(fix_fields: &Fix) -> Fields {
 }
 
 /// The non-empty fields of a problem that can be computed without the log.
-pub fn problem_fields(defect: &Defect, problem: Option<&Problem>) -> Fields {
+pub(crate) fn problem_fields(defect: &Defect, problem: Option<&Problem>) -> Fields {
     let fields = PROBLEM.iter().map(|field| {
         let mut kept = crate::model::ValueBuilder::default();
         field.write_problem(defect, problem, &mut kept);
@@ -282,7 +282,7 @@ impl Serialize for Problem {
 }
 
 /// The location of a record, and the leader that wrote it.
-pub fn origin_fields(image: &Image, record: RecordRef) -> Option<Fields> {
+pub(crate) fn origin_fields(image: &Image, record: RecordRef) -> Option<Fields> {
     let origin = image.log().origin(record)?;
     let leader = image.quorum().leader_of(origin.epoch).filter(|_| !origin.in_snapshot);
     Some(
@@ -296,7 +296,7 @@ pub fn origin_fields(image: &Image, record: RecordRef) -> Option<Fields> {
     )
 }
 
-pub fn location_fields(location: &Location) -> Fields {
+pub(crate) fn location_fields(location: &Location) -> Fields {
     let mut fields = Fields::new();
     if let Some(file) = &location.file {
         fields.add("file", file.to_string_lossy());

@@ -46,7 +46,7 @@ named! {
 
 impl FieldType {
     /// The element type, if this is a list type.
-    pub fn element(self) -> Option<Self> {
+    pub(crate) fn element(self) -> Option<Self> {
         match self {
             Self::Numbers => Some(Self::Number),
             Self::Texts | Self::Endpoints | Self::Ranges => Some(Self::Text),
@@ -56,7 +56,7 @@ impl FieldType {
     }
 
     /// Whether the type is numeric, and so right-aligned in tables.
-    pub fn is_numeric(self) -> bool {
+    pub(crate) fn is_numeric(self) -> bool {
         matches!(self, Self::Number | Self::Real | Self::Size)
     }
 }
@@ -212,23 +212,23 @@ impl Field {
     }
 
     /// All values that it can have, apart from null and `unknown (CODE)`. Empty if it is not an enumeration.
-    pub fn values(&self) -> Vec<&'static str> {
+    pub(crate) fn values(&self) -> Vec<&'static str> {
         (self.values)()
     }
 
     /// Whether the value consists of named subfields.
-    pub fn has_subfields(&self) -> bool {
+    pub(crate) fn has_subfields(&self) -> bool {
         matches!(self.value_type, FieldType::Endpoints | FieldType::Ranges)
     }
 
     /// Whether it is derived from other fields or from the whole state.
-    pub fn is_derived(&self) -> bool {
+    pub(crate) fn is_derived(&self) -> bool {
         self.computed || matches!(self.getter, Getter::Derive(_))
     }
 
     /// Writes the value, or null if it depends on the whole state and `derived` is `None`.
     #[inline(always)]
-    pub fn write<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>, sink: &mut dyn ValueSink) {
+    pub(crate) fn write<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>, sink: &mut dyn ValueSink) {
         match self.getter {
             Getter::Packed(get) => sink.put(object.partition().and_then(get)),
             Getter::Counted(get) => sink.put(object.partition().map(get)),
@@ -255,7 +255,7 @@ impl Field {
         }
     }
 
-    pub fn value<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>) -> Value {
+    pub(crate) fn value<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>) -> Value {
         let mut builder = ValueBuilder::default();
         self.write(object, derived, &mut builder);
         builder.finish()
@@ -275,7 +275,7 @@ impl Field {
 
     /// Fast path for integers. Returns `Some(None)` for null, and `None` if the field has no fast path.
     #[inline]
-    pub fn packed_int(&self, object: &Object<'_>) -> Option<Option<i64>> {
+    pub(crate) fn packed_int(&self, object: &Object<'_>) -> Option<Option<i64>> {
         match self.getter {
             Getter::Packed(get) => Some(object.partition().and_then(get)),
             Getter::Counted(get) => Some(object.partition().map(|p| i64::try_from(get(p)).unwrap_or(i64::MAX))),
@@ -285,7 +285,7 @@ impl Field {
 
     /// Whether the list contains `broker`, without building the list. `None` if the field is not a broker list.
     #[inline]
-    pub fn has_broker(&self, object: &Object<'_>, broker: i64) -> Option<bool> {
+    pub(crate) fn has_broker(&self, object: &Object<'_>, broker: i64) -> Option<bool> {
         let Getter::Brokers(list) = self.getter else {
             return None;
         };

@@ -19,10 +19,10 @@ use std::collections::BTreeMap;
 use topics::TopicChanges;
 
 /// The shell word by which a command names its file. The script must set the variable.
-pub const FILE_PLACEHOLDER: &str = "\"$file\"";
+pub(crate) const FILE_PLACEHOLDER: &str = "\"$file\"";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RestoreCommand {
+pub(crate) struct RestoreCommand {
     pub admin: AdminCommand,
     /// What the [`FILE_PLACEHOLDER`] must contain, if the command reads one.
     pub file: Option<String>,
@@ -32,7 +32,7 @@ pub struct RestoreCommand {
 
 impl RestoreCommand {
     /// The command for bash, with `"$@"` in place of the connection options.
-    pub fn to_shell(&self) -> String {
+    pub(crate) fn to_shell(&self) -> String {
         const CONNECTION: &str = "\"$@\"";
         let argv = self.admin.argv(&[CONNECTION]);
         // A name may look like a placeholder, but it follows the connection and precedes the file.
@@ -48,7 +48,7 @@ impl RestoreCommand {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum RestoreStep {
+pub(crate) enum RestoreStep {
     Run(RestoreCommand),
     /// A note for the operator: the object's path and a message.
     Note(String, String),
@@ -71,7 +71,7 @@ impl RestoreStep {
 named! {
     /// The phases of a restore, in execution order.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-    pub enum RestorePhase {
+    pub(crate) enum RestorePhase {
         ManualNodes = "nodes to restore by hand",
         RaiseFeatures = "feature levels to raise",
         DeleteTopics = "topics to delete",
@@ -91,11 +91,11 @@ named! {
 }
 
 /// The steps of each phase, in execution order.
-pub type RestoreSteps = BTreeMap<RestorePhase, Vec<RestoreStep>>;
+pub(crate) type RestoreSteps = BTreeMap<RestorePhase, Vec<RestoreStep>>;
 
 /// Collects differences and builds the steps that undo them.
 #[derive(Debug)]
-pub struct RestorePlanner<'a> {
+pub(crate) struct RestorePlanner<'a> {
     before: &'a Image,
     after: &'a Image,
     reveal: bool,
@@ -106,7 +106,7 @@ pub struct RestorePlanner<'a> {
 
 impl<'a> RestorePlanner<'a> {
     /// Starts an empty plan. Commands include the log's plaintext secrets only if `reveal` is set.
-    pub fn new(before: &'a State, after: &'a State, reveal: bool) -> Self {
+    pub(crate) fn new(before: &'a State, after: &'a State, reveal: bool) -> Self {
         Self {
             before: before.image(),
             after: after.image(),
@@ -125,7 +125,7 @@ impl<'a> RestorePlanner<'a> {
         self.add_step(phase, RestoreStep::Note(difference.path(), message.into()));
     }
 
-    pub fn add(&mut self, difference: &Difference) {
+    pub(crate) fn add(&mut self, difference: &Difference) {
         match &difference.id {
             Id::Topic(id) => {
                 if difference.action == Action::Changed && difference.field("mirrorName").is_some() {
@@ -157,7 +157,7 @@ impl<'a> RestorePlanner<'a> {
         }
     }
 
-    pub fn finish(mut self) -> RestoreSteps {
+    pub(crate) fn finish(mut self) -> RestoreSteps {
         std::mem::take(&mut self.topics).add_steps(&mut self);
         for ((phase, target), keys) in std::mem::take(&mut self.settings) {
             self.add_step(phase, configs::alter_step(&target, &keys));

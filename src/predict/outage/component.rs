@@ -61,7 +61,7 @@ impl Component {
     ///
     /// # Errors
     /// If any entry is invalid.
-    pub fn parse_list(text: &str) -> Result<Vec<Self>, InvalidComponent> {
+    pub(crate) fn parse_list(text: &str) -> Result<Vec<Self>, InvalidComponent> {
         let mut quoted = false;
         let components = text.split(|c| {
             quoted ^= c == '"';

@@ -8,7 +8,8 @@
 
 mod component;
 
-pub use component::{Component, FailedNodes, InvalidComponent};
+pub(crate) use component::InvalidComponent;
+pub use component::{Component, FailedNodes};
 
 use crate::image::{Image, Partition, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
@@ -260,7 +261,7 @@ impl<'a> Outage<'a> {
 
     /// How many of `awaited` complete replicas that failed together are electable when they return. Brokers are fenced
     /// one at a time, and one that leaves while enough others are in sync no longer counts as complete.
-    pub fn electable_count(&self, affected: &AffectedPartition<'_>, awaited: usize) -> usize {
+    pub(crate) fn electable_count(&self, affected: &AffectedPartition<'_>, awaited: usize) -> usize {
         let wanted = usize::try_from(affected.min_isr.0).unwrap_or(1).max(1);
         match self.elr_enabled {
             true => wanted.min(awaited),
@@ -274,12 +275,12 @@ impl<'a> Outage<'a> {
     }
 
     /// How many partitions change leader.
-    pub fn new_leader_count(&self) -> u64 {
+    pub(crate) fn new_leader_count(&self) -> u64 {
         self.new_leaders_by_broker.values().sum()
     }
 
     /// How many partitions are affected in this way.
-    pub fn count(&self, impact: Impact) -> u64 {
+    pub(crate) fn count(&self, impact: Impact) -> u64 {
         self.affected_partitions.iter().filter(|affected| affected.impact == impact).count() as u64
     }
 }

@@ -27,7 +27,7 @@ enum Task {
 }
 
 /// `broker 1 and controllers 3, 4 and 5`, or `1,000 brokers`.
-pub fn name_nodes(nodes: &[BlockingNode]) -> String {
+pub(crate) fn name_nodes(nodes: &[BlockingNode]) -> String {
     let (mut brokers, mut controllers) = (Vec::new(), Vec::new());
     for node in nodes.iter().collect::<BTreeSet<_>>() {
         match node {
@@ -53,7 +53,7 @@ fn level_text(feature: &str, level: i16) -> String {
 
 impl FeatureVerdict {
     /// Why the change is refused whatever the nodes run, as a clause; `None` if only nodes block it.
-    pub fn describe_refusal(&self) -> Option<String> {
+    pub(crate) fn describe_refusal(&self) -> Option<String> {
         let feature = self.change.feature.as_str();
         let (from, to) = (level_text(feature, self.from), level_text(feature, self.change.level));
         let draft = features::feature(feature).is_some_and(|known| !known.is_released());

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 /// A node that blocks a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Blocker {
+pub(crate) struct Blocker {
     /// The active controller is named by its id where that is known.
     pub node: BlockingNode,
     pub cause: BlockerCause,
@@ -33,7 +33,7 @@ pub struct Blocker {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum BlockerCause {
+pub(crate) enum BlockerCause {
     /// Its registration does not support the level.
     Registration,
     /// The release that the active controller is said or assumed to run does not support the level.
@@ -49,7 +49,7 @@ pub enum BlockerCause {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum NodeStatus {
+pub(crate) enum NodeStatus {
     /// A broker that is fenced while others are not.
     Down,
     Decommissioned,

@@ -17,7 +17,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// Inclusive supported ranges by feature. An unlisted feature counts as 0 to 0.
-pub type SupportedRanges = BTreeMap<Arc<str>, (i16, i16)>;
+pub(crate) type SupportedRanges = BTreeMap<Arc<str>, (i16, i16)>;
 
 /// User-supplied facts that the log does not contain.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -47,17 +47,17 @@ pub struct RegisteredNode {
 
 impl RegisteredNode {
     /// Whether any range extends to 32767, which no release registers on its own.
-    pub fn has_open_ranges(&self) -> bool {
+    pub(crate) fn has_open_ranges(&self) -> bool {
         self.ranges.values().any(|(_, max)| *max == i16::MAX)
     }
 
     /// The range of a feature.
-    pub fn range(&self, feature: &str) -> (i16, i16) {
+    pub(crate) fn range(&self, feature: &str) -> (i16, i16) {
         range(&self.ranges, feature)
     }
 
     /// The oldest release that registers these levels of metadata.version.
-    pub fn release(&self) -> Option<Release> {
+    pub(crate) fn release(&self) -> Option<Release> {
         let (_, max) = self.range(METADATA_VERSION);
         // The upcoming release shares its first levels with the previous one, where they are unstable.
         levels::first_release(max)
@@ -140,7 +140,7 @@ impl Serialize for VoterSource {
 
 impl VoterSource {
     /// Describes the source.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         match self {
             Self::Named => "--voters".to_owned(),
             Self::Config(path) => path.display().to_string(),
@@ -228,7 +228,7 @@ impl FeatureState {
     }
 
     /// The finalized level of a feature, 0 when it is off.
-    pub fn level(&self, feature: &str) -> i16 {
+    pub(crate) fn level(&self, feature: &str) -> i16 {
         match feature {
             METADATA_VERSION => self.metadata_version.unwrap_or(0),
             KRAFT_VERSION => self.kraft_version,
@@ -238,12 +238,12 @@ impl FeatureState {
 
     /// Whether controller registrations are checked. This depends on the level before the change.
     // Kafka: MetadataVersion.isControllerRegistrationSupported.
-    pub fn checks_controllers(&self) -> bool {
+    pub(crate) fn checks_controllers(&self) -> bool {
         self.metadata_version.is_some_and(|level| level >= levels::CONTROLLERS_REGISTER)
     }
 
     /// The voters that must be registered before a feature changes.
-    pub fn required_voters(&self) -> &[i32] {
+    pub(crate) fn required_voters(&self) -> &[i32] {
         match &self.live_voters {
             Some(live) if self.checks_live_voters() => live,
             _ => &self.static_voters.ids,
@@ -251,19 +251,19 @@ impl FeatureState {
     }
 
     /// Whether the active controller checks the voters in the log rather than those in its configuration.
-    pub fn checks_live_voters(&self) -> bool {
+    pub(crate) fn checks_live_voters(&self) -> bool {
         self.live_voters.is_some() && self.active_controller.release >= Some(levels::LIVE_VOTERS_REGISTER)
     }
 
     /// The union of live and static voters.
-    pub fn voters(&self) -> BTreeSet<i32> {
+    pub(crate) fn voters(&self) -> BTreeSet<i32> {
         let live = self.live_voters.iter().flatten();
         live.chain(&self.static_voters.ids).copied().collect()
     }
 
     /// Whether the active controller's ranges are borrowed from a registration that is checked anyway: its own as a
     /// broker, or that of a voter when it is unknown which one leads.
-    pub fn is_active_controller_listed(&self) -> bool {
+    pub(crate) fn is_active_controller_listed(&self) -> bool {
         match (self.active_controller.source, self.active_controller.id()) {
             (RangeSource::Brokers, Some(id)) => self.brokers.contains_key(&id),
             (RangeSource::Controllers, None) => self.checks_controllers(),
@@ -272,7 +272,7 @@ impl FeatureState {
     }
 
     /// Names the active controller by its id, where that is known.
-    pub fn resolve(&self, node: BlockingNode) -> BlockingNode {
+    pub(crate) fn resolve(&self, node: BlockingNode) -> BlockingNode {
         self.active_controller
             .id()
             .filter(|_| node == BlockingNode::ActiveController)
@@ -280,7 +280,7 @@ impl FeatureState {
     }
 
     /// The registration of a broker or controller.
-    pub fn member(&self, node: BlockingNode) -> Option<&RegisteredNode> {
+    pub(crate) fn member(&self, node: BlockingNode) -> Option<&RegisteredNode> {
         match node {
             BlockingNode::ActiveController => None,
             BlockingNode::Broker(id) => self.brokers.get(&id),
@@ -289,7 +289,7 @@ impl FeatureState {
     }
 
     /// Whether a node is a live or static voter.
-    pub fn is_voter(&self, id: i32) -> bool {
+    pub(crate) fn is_voter(&self, id: i32) -> bool {
         let live = self.live_voters.as_ref();
         self.static_voters.ids.contains(&id) || live.is_some_and(|ids| ids.contains(&id))
     }

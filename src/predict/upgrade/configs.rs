@@ -16,7 +16,7 @@ use serde::Serialize;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct ConfigCheck {
+pub(crate) struct ConfigCheck {
     /// Values with which a node does not start.
     pub refused: Vec<ConfigProblem>,
     /// Keys that the release no longer has and silently ignores, unless they had their default.
@@ -30,7 +30,7 @@ pub struct ConfigCheck {
 /// One static config of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct ConfigProblem {
+pub(crate) struct ConfigProblem {
     /// Null for a file whose `node.id` is not registered.
     pub node: Option<BlockingNode>,
     /// Null if the broker reported the value in its registration.

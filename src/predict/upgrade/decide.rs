@@ -117,7 +117,7 @@ pub struct FeatureVerdict {
 }
 
 /// The first release that can upgrade kraft.version on a running cluster.
-pub const FIRST_KRAFT_UPGRADE_RELEASE: Release = Release::new(4, 1);
+pub(crate) const FIRST_KRAFT_UPGRADE_RELEASE: Release = Release::new(4, 1);
 
 /// Decides each change, treating all as one request.
 // Kafka: FeatureControlManager.updateFeatures and updateFeature.
@@ -266,7 +266,7 @@ fn check_other_feature(
 
 impl BlockingNode {
     /// Its `node.id`; `None` for the active controller.
-    pub fn id(self) -> Option<i32> {
+    pub(crate) fn id(self) -> Option<i32> {
         match self {
             Self::ActiveController => None,
             Self::Broker(id) | Self::Controller(id) => Some(id),
@@ -276,21 +276,21 @@ impl BlockingNode {
 
 impl Refusal {
     /// Whether a node is the reason, rather than the request itself.
-    pub fn is_about_node(&self) -> bool {
+    pub(crate) fn is_about_node(&self) -> bool {
         matches!(self, Self::Unsupported { .. } | Self::NotRegistered { .. } | Self::VoterTooOld { .. })
     }
 }
 
 impl FeatureVerdict {
     /// Whether the level stays as it is, even if Kafka accepts the change.
-    pub fn changes_nothing(&self) -> bool {
+    pub(crate) fn changes_nothing(&self) -> bool {
         self.from == self.change.level || self.conditions.contains(&Condition::NoEffect)
     }
 }
 
 impl FeatureChange {
     /// The first known release that supports the level, if any.
-    pub fn first_release(&self) -> Option<Release> {
+    pub(crate) fn first_release(&self) -> Option<Release> {
         if self.feature == METADATA_VERSION {
             return levels::first_release(self.level);
         }

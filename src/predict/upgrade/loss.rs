@@ -12,7 +12,7 @@ use serde::Serialize;
 /// What downgrading one feature removes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct DowngradeLoss {
+pub(crate) struct DowngradeLoss {
     pub feature: String,
     /// What each level above the target introduced, highest first.
     pub brought: Vec<&'static str>,
@@ -24,7 +24,7 @@ pub struct DowngradeLoss {
 /// A kind of object that would be lost, and its count.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct LostObjects {
+pub(crate) struct LostObjects {
     /// A plural noun phrase.
     pub what: &'static str,
     pub count: u64,
@@ -42,7 +42,7 @@ const FEATURE_GATES: &[(&str, i16, &str)] = &[
 ];
 
 /// Returns the loss for each change that lowers a feature.
-pub fn find_losses(image: &Image, cluster: &FeatureState, request: &Request) -> Vec<DowngradeLoss> {
+pub(crate) fn find_losses(image: &Image, cluster: &FeatureState, request: &Request) -> Vec<DowngradeLoss> {
     let lowered = request
         .changes
         .iter()
@@ -133,7 +133,7 @@ fn count_lost_objects(image: &Image, crossed: &[i16]) -> Vec<LostObjects> {
 
 impl DowngradeLoss {
     /// The lowest metadata.version reachable by a downgrade from `from`.
-    pub fn lowest_reachable(from: i16) -> Option<LevelText> {
+    pub(crate) fn lowest_reachable(from: i16) -> Option<LevelText> {
         let mut levels = levels::LEVELS.iter().rev();
         let blocker = levels.find(|l| l.level <= from && l.changes_metadata)?;
         Some(LevelText(blocker.level))
@@ -141,7 +141,7 @@ impl DowngradeLoss {
 }
 
 /// What a request adds: new kinds of metadata, and the levels of other features.
-pub fn find_gains(cluster: &FeatureState, request: &Request) -> Vec<&'static str> {
+pub(crate) fn find_gains(cluster: &FeatureState, request: &Request) -> Vec<&'static str> {
     let metadata_gates = levels::LEVELS
         .iter()
         .filter(|row| row.changes_metadata)

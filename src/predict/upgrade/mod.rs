@@ -23,19 +23,20 @@ mod retire;
 #[cfg(test)]
 mod tests;
 
-pub use advice::name_nodes;
-pub use blocker::{Blocker, BlockerCause, NodeStatus};
-pub use cluster::{
-    ActiveController, FeatureState, Leader, Overrides, RangeSource, RegisteredNode, StaticVoters, SupportedRanges,
-    VoterSource,
-};
-pub use configs::{ConfigCheck, ConfigProblem};
-pub use decide::{BlockingNode, Condition, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict, KafkaVariant, Refusal, decide};
-pub use loss::{DowngradeLoss, find_gains, find_losses};
-pub use notes::{Note, collect_notes};
-pub use remedy::{Remedy, RemedyAction, find_remedy};
-pub use request::{FIRST_RELEASE_VERSION_TOOLS, FeatureChange, Request, UpgradeType};
-pub use retire::{RetireKind, RetireOutcome, Retirement};
+pub(crate) use advice::name_nodes;
+pub(crate) use blocker::{Blocker, BlockerCause, NodeStatus};
+pub(crate) use cluster::RegisteredNode;
+#[cfg(test)]
+use cluster::{ActiveController, Leader, StaticVoters, SupportedRanges};
+pub use cluster::{FeatureState, Overrides, RangeSource, VoterSource};
+pub(crate) use configs::{ConfigCheck, ConfigProblem};
+pub use decide::{BlockingNode, FeatureVerdict, KafkaVariant, Refusal, decide};
+pub(crate) use decide::{Condition, FIRST_KRAFT_UPGRADE_RELEASE};
+pub(crate) use loss::{DowngradeLoss, find_gains, find_losses};
+pub(crate) use notes::{Note, collect_notes};
+pub(crate) use remedy::{Remedy, RemedyAction, find_remedy};
+pub use request::{FeatureChange, Request, UpgradeType};
+pub(crate) use retire::{RetireKind, Retirement};
 
 use crate::base::problem::{Command, Fix};
 use crate::image::State;
@@ -49,7 +50,7 @@ use serde::Serialize;
 /// The answer to a request.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Preflight {
+pub(crate) struct Preflight {
     /// Whether Kafka carries out the whole request, by the first of `readings`; null if records that could not be
     /// applied may change a yes.
     pub accepted: Option<bool>,
@@ -74,7 +75,7 @@ pub struct Preflight {
 /// What stock or patched Kafka answers to the feature changes.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct VariantAnswer {
+pub(crate) struct VariantAnswer {
     pub reading: KafkaVariant,
     /// Whether every change is accepted. One refusal fails the whole request.
     pub accepted: bool,
@@ -94,19 +95,19 @@ pub struct VariantAnswer {
 
 impl Preflight {
     /// Whether the operator can go ahead.
-    pub fn is_yes(&self) -> bool {
+    pub(crate) fn is_yes(&self) -> bool {
         self.accepted == Some(true) && self.safe
     }
 
     /// Whether kraft.version was asked for by name, from a release that accepts it and then ignores it.
-    pub fn has_no_effect(&self) -> bool {
+    pub(crate) fn has_no_effect(&self) -> bool {
         let is_too_old =
             self.cluster.active_controller.release.is_some_and(|release| release < FIRST_KRAFT_UPGRADE_RELEASE);
         self.request.release.is_none() && self.raises_kraft_version() && is_too_old
     }
 
     /// Whether the request turns a static quorum into a dynamic one.
-    pub fn raises_kraft_version(&self) -> bool {
+    pub(crate) fn raises_kraft_version(&self) -> bool {
         let is_raise = |c: &FeatureChange| c.feature == KRAFT_VERSION && c.level == 1 && c.kind == UpgradeType::Upgrade;
         self.cluster.kraft_version == 0 && self.request.changes.iter().any(is_raise)
     }
@@ -116,7 +117,7 @@ impl Preflight {
 ///
 /// The first of `readings` determines the result. `files` are the nodes' `server.properties`, which are checked against
 /// the target release in place of the static configs that brokers reported.
-pub fn preflight(
+pub(crate) fn preflight(
     state: &State,
     request: &Request,
     overrides: &Overrides,

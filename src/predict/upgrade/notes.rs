@@ -11,7 +11,7 @@ use serde::Serialize;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Note {
+pub(crate) struct Note {
     /// The identifier used in JSON output.
     pub name: &'static str,
     /// The message, as one sentence.
@@ -20,7 +20,7 @@ pub struct Note {
 
 impl Note {
     /// Whether it may affect the operator's next step.
-    pub fn is_important(&self) -> bool {
+    pub(crate) fn is_important(&self) -> bool {
         matches!(
             self.name,
             "records-missing"
@@ -41,7 +41,7 @@ const BROKER: i8 = 4;
 const FIRST_4X_LEVEL: i16 = 22;
 
 /// What an operator should know about the request and this cluster.
-pub fn collect_notes(image: &Image, cluster: &FeatureState, request: &Request) -> Vec<Note> {
+pub(crate) fn collect_notes(image: &Image, cluster: &FeatureState, request: &Request) -> Vec<Note> {
     let mut all = Vec::new();
     let mut add = |name, message| all.push(Note { name, message });
     if let Some(missing) = image.log().find_missing_records() {

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "action", rename_all = "kebab-case", rename_all_fields = "camelCase")]
-pub enum RemedyAction {
+pub(crate) enum RemedyAction {
     /// Run a node on this release or later. It registers again, which clears a decommission.
     #[serde(rename = "run-release")]
     RunRelease {
@@ -68,7 +68,7 @@ pub enum RemedyAction {
 /// What makes a request pass.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Remedy {
+pub(crate) struct Remedy {
     /// The required actions, in order. Empty if there is no remedy.
     pub actions: Vec<RemedyAction>,
     /// The features that stay refused regardless, with the reason.
@@ -77,7 +77,7 @@ pub struct Remedy {
 }
 
 /// Finds the actions that make stock or patched Kafka accept a request.
-pub fn find_remedy(cluster: &FeatureState, request: &Request, variant: KafkaVariant) -> Remedy {
+pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: KafkaVariant) -> Remedy {
     let start = cluster;
     let (mut cluster, mut changes) = (start.clone(), request.changes.clone());
     let mut actions = Vec::new();
@@ -298,14 +298,14 @@ fn first_fitting_release(cluster: &FeatureState, changes: &[FeatureChange]) -> O
 
 impl Remedy {
     /// Whether an upgrade was requested that is in fact a downgrade.
-    pub fn turns_into_downgrade(&self) -> bool {
+    pub(crate) fn turns_into_downgrade(&self) -> bool {
         self.actions
             .iter()
             .any(|action| matches!(action, RemedyAction::AskAs { kind, .. } if *kind != UpgradeType::Upgrade))
     }
 
     /// The requested changes after applying the actions.
-    pub fn request(&self, request: &Request) -> Vec<FeatureChange> {
+    pub(crate) fn request(&self, request: &Request) -> Vec<FeatureChange> {
         let mut changes = request.changes.clone();
         self.actions.iter().for_each(|action| action.edit_request(&mut changes));
         changes

@@ -33,7 +33,7 @@ pub struct FeatureChange {
 }
 
 /// The first release whose `kafka-features.sh` sets all features from a release version.
-pub const FIRST_RELEASE_VERSION_TOOLS: Release = Release::new(4, 0);
+pub(crate) const FIRST_RELEASE_VERSION_TOOLS: Release = Release::new(4, 0);
 
 /// Changes that are requested together.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -52,7 +52,7 @@ pub struct Request {
 
 /// The error for an invalid request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InvalidRequest(String);
+pub(crate) struct InvalidRequest(String);
 
 impl fmt::Display for InvalidRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -69,7 +69,7 @@ impl Request {
     /// # Errors
     /// If an argument is invalid, a feature is repeated, or a release is combined with other arguments.
     // Kafka: FeatureCommand.handleUpgradeOrDowngrade.
-    pub fn parse(args: &[String], kind: UpgradeType) -> Result<Self, InvalidRequest> {
+    pub(crate) fn parse(args: &[String], kind: UpgradeType) -> Result<Self, InvalidRequest> {
         let plain = args.iter().find(|arg| !arg.contains('='));
         if let Some(arg) = plain {
             if args.len() > 1 {
@@ -109,7 +109,7 @@ impl Request {
     }
 
     /// The assumed release of the admin tools: the running or the requested one, whichever is newer.
-    pub fn tools_release(&self, running: Option<Release>) -> Option<Release> {
+    pub(crate) fn tools_release(&self, running: Option<Release>) -> Option<Release> {
         let asked = self.release.and_then(|level| levels::first_release(level.level));
         running.map(|running| asked.map_or(running, |asked| running.max(asked)))
     }

@@ -26,7 +26,7 @@ named! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum RetireOutcome {
+pub(crate) enum RetireOutcome {
     /// It writes a RegisterControllerRecord with the decommission entry.
     Decommissions,
     /// It writes an UnregisterControllerRecord.
@@ -46,7 +46,7 @@ pub enum RetireOutcome {
 /// The answer to one request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Retirement {
+pub(crate) struct Retirement {
     pub kind: RetireKind,
     pub id: i32,
     pub outcome: RetireOutcome,
@@ -120,12 +120,12 @@ impl Retirement {
     }
 
     /// Whether Kafka accepts the request.
-    pub fn is_accepted(&self) -> bool {
+    pub(crate) fn is_accepted(&self) -> bool {
         matches!(self.outcome, RetireOutcome::Decommissions | RetireOutcome::Unregisters | RetireOutcome::Unchanged)
     }
 
     /// Whether Kafka accepts the request although the controller is a voter.
-    pub fn is_unsafe(&self) -> bool {
+    pub(crate) fn is_unsafe(&self) -> bool {
         self.is_accepted() && self.voter == Some(true)
     }
 }

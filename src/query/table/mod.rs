@@ -9,6 +9,9 @@ mod order;
 mod rows;
 mod select;
 
-pub use filter::{Filter, FilterError};
-pub use rows::{RowCursor, RowIndex, Table};
-pub use select::{ProgressFn, count, select, sort};
+pub use filter::Filter;
+pub(crate) use filter::FilterError;
+pub(crate) use rows::RowIndex;
+pub use rows::Table;
+pub use select::select;
+pub(crate) use select::{count, sort};

@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 /// A row index in the table's natural order: topics by name, brokers by id, ...
-pub type RowIndex = u32;
+pub(crate) type RowIndex = u32;
 
 /// All objects of a kind in a state.
 #[derive(Debug)]
@@ -30,7 +30,7 @@ impl<'a> Table<'a> {
     }
 
     /// Like [`Self::new`], for a state that comes with `server.properties` files.
-    pub fn from_derived(derived: DerivedState<'a>, kind: Kind, reveal: bool) -> Self {
+    pub(crate) fn from_derived(derived: DerivedState<'a>, kind: Kind, reveal: bool) -> Self {
         let state = derived.state();
         let mut table = Self { kind, reveal, derived, ids: Vec::new(), topics: Vec::new(), len: 0 };
         if kind == Kind::Partition {
@@ -47,20 +47,20 @@ impl<'a> Table<'a> {
         table
     }
 
-    pub fn kind(&self) -> Kind {
+    pub(crate) fn kind(&self) -> Kind {
         self.kind
     }
 
-    pub fn state(&self) -> &'a State {
+    pub(crate) fn state(&self) -> &'a State {
         self.derived.state()
     }
 
     /// Whether secrets can be read.
-    pub fn reveals_secrets(&self) -> bool {
+    pub(crate) fn reveals_secrets(&self) -> bool {
         self.reveal
     }
 
-    pub fn derived(&self) -> &DerivedState<'a> {
+    pub(crate) fn derived(&self) -> &DerivedState<'a> {
         &self.derived
     }
 
@@ -69,12 +69,12 @@ impl<'a> Table<'a> {
     }
 
     /// The rows with the partitions of a topic.
-    pub fn topic_rows(&self, id: Uuid) -> Range<RowIndex> {
+    pub(crate) fn topic_rows(&self, id: Uuid) -> Range<RowIndex> {
         let found = self.topics.iter().find(|(_, topic)| topic.id() == id);
         found.map_or(0..0, |(first, topic)| *first..first.saturating_add(to_row_index(topic.partitions().len())))
     }
 
-    pub fn find_row(&self, id: &Id) -> Option<RowIndex> {
+    pub(crate) fn find_row(&self, id: &Id) -> Option<RowIndex> {
         match id {
             Id::Partition(topic, number) => {
                 let partitions = self.state().image().topics().by_id(*topic)?.partitions();
@@ -86,19 +86,19 @@ impl<'a> Table<'a> {
         }
     }
 
-    pub fn cursor(&self) -> RowCursor<'_, 'a> {
+    pub(crate) fn cursor(&self) -> RowCursor<'_, 'a> {
         RowCursor { table: self, object: None, topic_rows: 0..0 }
     }
 
     /// A value normalized for comparing, counting and searching: secrets as displayed, and subfields as text.
-    pub fn value(&self, field: &Field, object: &Object<'a>) -> Value {
+    pub(crate) fn value(&self, field: &Field, object: &Object<'a>) -> Value {
         order::comparable(field.value(object, Some(&self.derived)), self.reveal)
     }
 }
 
 /// Reads a table one row at a time.
 #[derive(Debug)]
-pub struct RowCursor<'t, 'a> {
+pub(crate) struct RowCursor<'t, 'a> {
     table: &'t Table<'a>,
     object: Option<Object<'a>>,
     /// The rows of the current topic's partitions.
@@ -108,7 +108,7 @@ pub struct RowCursor<'t, 'a> {
 impl<'a> RowCursor<'_, 'a> {
     /// The object in a row. Fastest for consecutive partitions of the same topic.
     #[inline]
-    pub fn seek(&mut self, row: RowIndex) -> Option<&Object<'a>> {
+    pub(crate) fn seek(&mut self, row: RowIndex) -> Option<&Object<'a>> {
         if self.topic_rows.contains(&row)
             && let Some(object) = &mut self.object
         {

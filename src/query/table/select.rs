@@ -12,7 +12,7 @@ use std::ops::Range;
 const CHUNK_ROWS: usize = 1 << 14;
 
 /// A progress callback. Receives the number of rows done since the last call and returns whether to continue.
-pub type ProgressFn<'w> = &'w (dyn Fn(usize) -> bool + Sync);
+pub(crate) type ProgressFn<'w> = &'w (dyn Fn(usize) -> bool + Sync);
 
 /// Returns the rows that pass all filters, in order, or `None` if cancelled.
 pub fn select(
@@ -59,7 +59,7 @@ fn filter_rows(table: &Table<'_>, mut rows: Range<RowIndex>, filters: &[Filter])
 
 /// Stably sorts rows by (field, descending) pairs, most significant first. Nulls sort last in both directions. Returns
 /// `None` if cancelled.
-pub fn sort(
+pub(crate) fn sort(
     table: &Table<'_>,
     mut rows: Vec<RowIndex>,
     by: &[(&'static Field, bool)],
@@ -169,7 +169,7 @@ fn distinct_values(
 
 /// Counts rows by field value, most frequent first. A list counts once per distinct element, or as null if empty.
 /// Returns `None` if cancelled.
-pub fn count(
+pub(crate) fn count(
     table: &Table<'_>,
     rows: &[RowIndex],
     field: &'static Field,

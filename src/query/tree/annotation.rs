@@ -11,7 +11,7 @@ use std::borrow::Cow;
 
 /// A status indicator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StatusMark {
+pub(crate) enum StatusMark {
     Good,
     Warning,
     Error,
@@ -20,7 +20,7 @@ pub enum StatusMark {
 }
 
 impl StatusMark {
-    pub fn from_severity(severity: Severity) -> Option<Self> {
+    pub(crate) fn from_severity(severity: Severity) -> Option<Self> {
         match severity {
             Severity::Error => Some(Self::Error),
             Severity::Warning => Some(Self::Warning),
@@ -31,7 +31,7 @@ impl StatusMark {
 
 /// An optional sign and unescaped text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Annotation {
+pub(crate) struct Annotation {
     pub status: Option<StatusMark>,
     pub text: String,
 }
@@ -55,7 +55,7 @@ impl Annotation {
 }
 
 /// Kafka's name for a metadata.version level, or the number if the level is unknown.
-pub fn level_name(level: i16) -> Cow<'static, str> {
+pub(crate) fn level_name(level: i16) -> Cow<'static, str> {
     levels::level(level).map_or_else(|| level.to_string().into(), |known| known.name.into())
 }
 
@@ -65,7 +65,7 @@ fn thousands(n: usize) -> String {
 
 impl Tree<'_> {
     /// A short summary of a node.
-    pub fn annotation(&self, node: &Node) -> Annotation {
+    pub(crate) fn annotation(&self, node: &Node) -> Annotation {
         let state = self.state;
         let image = state.image();
         let decommissioned = || image.decommissioned_controllers().count();

@@ -8,7 +8,7 @@ use std::collections::HashSet;
 
 impl Tree<'_> {
     /// The nodes that were created, changed or removed, and all their ancestors except the root.
-    pub fn changed_nodes(&self, all: &[(RecordRef, Change)]) -> HashSet<Node> {
+    pub(crate) fn changed_nodes(&self, all: &[(RecordRef, Change)]) -> HashSet<Node> {
         let mut seen = HashSet::new();
         let records = self.state.image().records();
         for (_, change) in all {

@@ -41,7 +41,7 @@ pub struct ShellEntry {
 
 impl ShellEntry {
     /// The last component; `/` for the root.
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         self.path.last().map_or("/", String::as_str)
     }
 }
@@ -108,7 +108,7 @@ impl<'a> ShellTree<'a> {
         Self { tree, provenance }
     }
 
-    pub fn is_directory(&self, node: &ShellNode) -> bool {
+    pub(crate) fn is_directory(&self, node: &ShellNode) -> bool {
         match node {
             ShellNode::Node(node) => node.is_directory(),
             ShellNode::CommitId | ShellNode::Unreachable => false,
@@ -116,7 +116,7 @@ impl<'a> ShellTree<'a> {
     }
 
     /// The children of a directory in Java string order. Names may be empty or duplicated.
-    pub fn children(&self, node: &ShellNode) -> Vec<(String, ShellNode)> {
+    pub(crate) fn children(&self, node: &ShellNode) -> Vec<(String, ShellNode)> {
         let ShellNode::Node(node) = node else {
             return Vec::new();
         };
@@ -156,7 +156,7 @@ impl<'a> ShellTree<'a> {
     }
 
     /// Looks up a child by name, including unlisted ones.
-    pub fn child(&self, node: &ShellNode, name: &str) -> Option<ShellNode> {
+    pub(crate) fn child(&self, node: &ShellNode, name: &str) -> Option<ShellNode> {
         match node {
             ShellNode::Node(Node::Root | Node::Local | Node::Quotas) => {
                 let mut listed = self.children(node).into_iter();
@@ -173,7 +173,7 @@ impl<'a> ShellTree<'a> {
     }
 
     /// The children whose names start with `prefix`, as in [`Tree::complete`]. The flag marks directories.
-    pub fn complete(&self, node: &ShellNode, prefix: &str, limit: usize) -> Completions<bool> {
+    pub(crate) fn complete(&self, node: &ShellNode, prefix: &str, limit: usize) -> Completions<bool> {
         match node {
             ShellNode::Node(node @ (Node::TopicsBy(_) | Node::Topic(..))) => self.tree.complete(node, prefix, limit),
             node => {

@@ -13,11 +13,12 @@ mod node;
 mod offline_reason;
 
 pub use crate::base::text::Pattern;
-pub use crate::base::text::path::{Component, push as push_component, quote, split};
-pub use annotation::{Annotation, StatusMark, level_name};
-pub use completion::Completions;
-pub use kafka_lines::KafkaLine;
-pub use kafka_shell::{ShellEntry, ShellNode, ShellTree, read_as_shell};
+pub(crate) use crate::base::text::path::push as push_component;
+pub use crate::base::text::path::{Component, quote, split};
+pub(crate) use annotation::{Annotation, StatusMark, level_name};
+pub(crate) use completion::Completions;
+pub(crate) use kafka_shell::{ShellEntry, ShellNode};
+pub use kafka_shell::{ShellTree, read_as_shell};
 pub use node::{Node, TopicsBy};
 
 use crate::base::ids::Uuid;
@@ -91,11 +92,11 @@ impl<'a> Tree<'a> {
         Self { state, secrets }
     }
 
-    pub fn state(&self) -> &'a State {
+    pub(crate) fn state(&self) -> &'a State {
         self.state
     }
 
-    pub fn reveals_secrets(&self) -> bool {
+    pub(crate) fn reveals_secrets(&self) -> bool {
         self.secrets == Secrets::Revealed
     }
 
@@ -109,7 +110,7 @@ impl<'a> Tree<'a> {
         children
     }
 
-    fn to_child(&self, node: Node) -> Child {
+    fn to_child(self, node: Node) -> Child {
         Child { name: self.name(&node), node }
     }
 
@@ -178,7 +179,7 @@ impl<'a> Tree<'a> {
 
     /// Looks up a child by name. Also resolves unlisted names: `finalized_X` for any feature, and numbers that Java's
     /// `Integer.valueOf` accepts (`+1`, `01`).
-    pub fn child(&self, node: &Node, name: &str) -> Option<Node> {
+    pub(crate) fn child(&self, node: &Node, name: &str) -> Option<Node> {
         use Node as N;
         let topics = self.state.image().topics();
         let number = || name.parse::<i32>().ok();
@@ -221,7 +222,7 @@ impl<'a> Tree<'a> {
     }
 
     /// The last component of a node's path, unescaped.
-    pub fn name(&self, node: &Node) -> String {
+    pub(crate) fn name(&self, node: &Node) -> String {
         let log = self.state.image().log();
         let file_name = |path: &Path| path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         match node {
@@ -248,7 +249,7 @@ impl<'a> Tree<'a> {
     }
 
     /// The parent directory. The root is its own parent.
-    pub fn parent(&self, node: &Node) -> Node {
+    pub(crate) fn parent(&self, node: &Node) -> Node {
         use Node as N;
         match node {
             N::Topic(by, _) => N::TopicsBy(*by),
@@ -331,12 +332,12 @@ impl<'a> Tree<'a> {
     }
 
     /// The object that the node represents or belongs to.
-    pub fn object(&self, node: &Node) -> Option<Object<'a>> {
+    pub(crate) fn object(&self, node: &Node) -> Option<Object<'a>> {
         Object::find(self.state, node.object()?)
     }
 
     /// The record that last set a node.
-    pub fn record(&self, node: &Node) -> Option<RecordRef> {
+    pub(crate) fn record(&self, node: &Node) -> Option<RecordRef> {
         self.object(node)?.set_by()
     }
 
@@ -363,13 +364,13 @@ impl<'a> Tree<'a> {
 
 /// The topic fields that appear as child nodes, named as in Kafka's tree.
 // Kafka: TopicImageNode; the mirror fields exist from 4.5 on.
-pub fn topic_fields(topic: &Topic) -> &'static [&'static str] {
+pub(crate) fn topic_fields(topic: &Topic) -> &'static [&'static str] {
     let all = &["id", "mirrorDesiredState", "mirrorName", "name"];
     if topic.mirror().is_some() { all } else { &["id", "name"] }
 }
 
 /// The partitions of a topic in the order of their names: 10 comes before 2.
-pub fn partitions_by_name(topic: &Topic) -> Vec<&Partition> {
+pub(crate) fn partitions_by_name(topic: &Topic) -> Vec<&Partition> {
     let mut all: Vec<&Partition> = topic.partitions().iter().collect();
     all.sort_by_cached_key(|partition| decimal_sort_key(partition.id()));
     all

@@ -55,7 +55,7 @@ pub enum Node {
 
 impl Node {
     /// The object that the node represents or belongs to.
-    pub fn object(&self) -> Option<Id> {
+    pub(crate) fn object(&self) -> Option<Id> {
         match self {
             Self::Topic(_, id) | Self::TopicField(_, id, _) => Some(Id::Topic(*id)),
             Self::Partition(_, id, number) => Some(Id::Partition(*id, *number)),
@@ -63,22 +63,6 @@ impl Node {
             Self::Object(id) => Some(id.clone()),
             _ => None,
         }
-    }
-
-    /// The kind of the objects in a directory.
-    pub fn child_kind(&self) -> Option<Kind> {
-        Some(match self {
-            Self::Objects(kind) => *kind,
-            Self::Decommissioned => Kind::Controller,
-            Self::Topics | Self::TopicsBy(_) => Kind::Topic,
-            Self::Configs | Self::Resource(_) => Kind::Config,
-            Self::Quotas | Self::Entity(_) => Kind::Quota,
-            Self::ProducerIds => Kind::ProducerIds,
-            Self::Acls => Kind::Acl,
-            Self::Scram | Self::Mechanism(_) => Kind::Scram,
-            Self::StaticConfigs | Self::BrokerStaticConfigs(_) => Kind::StaticConfig,
-            _ => return None,
-        })
     }
 
     /// Whether the node can have children. A directory may be empty.

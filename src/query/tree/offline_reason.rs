@@ -8,7 +8,7 @@ use crate::model::analysis::LeaderCandidates;
 
 impl Tree<'_> {
     /// Why a partition has no leader, and who could lead it.
-    pub fn offline_reason(&self, node: &Node) -> Option<String> {
+    pub(crate) fn offline_reason(&self, node: &Node) -> Option<String> {
         let (object, image) = (self.object(node)?, self.state().image());
         let ObjectData::Partition(_, partition) = object.data() else {
             return None;

@@ -165,16 +165,16 @@ pub struct List<'a> {
 
 impl<'a> Struct<'a> {
     /// The name of its schema: of the record, or of the nested struct.
-    pub fn name(&self) -> &'a str {
+    pub(crate) fn name(&self) -> &'a str {
         &self.layout.name
     }
 
-    pub fn layout(&self) -> &'a schema::Struct {
+    pub(crate) fn layout(&self) -> &'a schema::Struct {
         self.layout
     }
 
     /// The schema version used for decoding.
-    pub fn version(&self) -> i16 {
+    pub(crate) fn version(&self) -> i16 {
         self.reader.version
     }
 
@@ -222,7 +222,7 @@ impl<'a> Struct<'a> {
     }
 
     /// A field by its schema name.
-    pub fn get(&self, name: &str) -> Option<FieldView<'a>> {
+    pub(crate) fn get(&self, name: &str) -> Option<FieldView<'a>> {
         self.fields().find(|f| f.field.name == name)
     }
 
@@ -242,7 +242,7 @@ impl<'a> Struct<'a> {
     }
 
     /// Counts unknown tagged fields, including those in nested structs.
-    pub fn count_unknown_tags(&self) -> u32 {
+    pub(crate) fn count_unknown_tags(&self) -> u32 {
         let mut count = 0u32;
         self.unknown_tags(&mut |_, _| count = count.saturating_add(1));
         for view in self.fields() {
@@ -285,7 +285,7 @@ impl<'a> Struct<'a> {
 }
 
 /// The value of an absent field.
-pub fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
+pub(crate) fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
     match (&field.default, &field.kind) {
         (Default::Null, _) | (_, Type::Struct(_)) => Value::Null,
         (Default::Text(text), _) => Value::Text(Text::new(text.as_bytes())),
@@ -332,11 +332,11 @@ fn is_default(field: &schema::Field, value: Value<'_>) -> bool {
 }
 
 impl<'a> List<'a> {
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.len as usize
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.len == 0
     }
 

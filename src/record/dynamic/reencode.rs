@@ -13,7 +13,10 @@ use crate::record::value::Field;
 ///
 /// # Errors
 /// When a field has another type, or a value that does not fit.
-pub fn reencode_as_builtin(schemas: &Schemas, record: &DynamicRecord<'_>) -> Result<Option<Vec<u8>>, EncodeError> {
+pub(crate) fn reencode_as_builtin(
+    schemas: &Schemas,
+    record: &DynamicRecord<'_>,
+) -> Result<Option<Vec<u8>>, EncodeError> {
     let Some(target) =
         schemas.builtin_metadata(record.schema.key).filter(|target| target.name() == record.schema.name())
     else {
@@ -30,7 +33,7 @@ pub fn reencode_as_builtin(schemas: &Schemas, record: &DynamicRecord<'_>) -> Res
 ///
 /// # Errors
 /// When the body cannot be decoded or has trailing bytes.
-pub fn decode_as_newest<'a>(
+pub(crate) fn decode_as_newest<'a>(
     schemas: &'a Schemas,
     frame: Frame<'a>,
     value: &'a [u8],

@@ -8,10 +8,10 @@ use crate::base::text::{Append, Base64, JavaDouble};
 use crate::record::schema::{Field, Record};
 
 /// Decides whether to hide a field, given its struct and its index in the schema.
-pub type RedactFn = fn(&Struct<'_>, usize) -> bool;
+pub(crate) type RedactFn = fn(&Struct<'_>, usize) -> bool;
 
 /// The placeholder for a hidden value.
-pub const REDACTED: &str = "[redacted]";
+pub(crate) const REDACTED: &str = "[redacted]";
 
 /// Appends records to a string as JSON.
 #[derive(Clone, Copy, Debug, Default)]
@@ -25,7 +25,7 @@ pub struct JsonWriter {
 
 impl JsonWriter {
     /// A metadata record: `{"type":"TOPIC_RECORD","version":0,"data":{...}}`.
-    pub fn record(self, record: &DynamicRecord<'_>, out: &mut String) {
+    pub(crate) fn record(self, record: &DynamicRecord<'_>, out: &mut String) {
         begin_record(record.schema, record.frame.version, out);
         self.fields(&record.data, out);
         out.push('}');
@@ -49,7 +49,7 @@ impl JsonWriter {
     }
 
     /// Appends a value, applying `hide` to the fields of nested structs.
-    pub fn value(self, value: Value<'_>, out: &mut String) {
+    pub(crate) fn value(self, value: Value<'_>, out: &mut String) {
         match value {
             Value::Null => out.push_str("null"),
             Value::Bool(b) => out.push_str(if b { "true" } else { "false" }),
@@ -84,7 +84,7 @@ impl JsonWriter {
 }
 
 /// Adds what comes before the fields of a record in Kafka's JSON.
-pub fn begin_record(schema: &Record, version: i16, out: &mut String) {
+pub(crate) fn begin_record(schema: &Record, version: i16, out: &mut String) {
     out.add("{\"type\":\"").add(schema.kafka_name()).add("\",\"version\":").number(version).add(",\"data\":");
 }
 
@@ -110,7 +110,7 @@ pub fn struct_json(data: &Struct<'_>) -> String {
 
 /// Adds a quoted JSON string, escaped as Kafka's writer does: only what JSON demands.
 // Kafka: Jackson; control characters without a short form are `\u` with upper-case digits.
-pub fn add_string(out: &mut String, text: &str) {
+pub(crate) fn add_string(out: &mut String, text: &str) {
     let is_special = |b: u8| b < b' ' || b == b'"' || b == b'\\';
     // Few strings need escaping. A scan without an early exit can be vectorized.
     if !text.bytes().fold(false, |any, b| any | is_special(b)) {

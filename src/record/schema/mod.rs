@@ -13,7 +13,8 @@ mod notation;
 mod supplied;
 
 pub use load::{SchemaFile, load};
-pub use supplied::{SkippedFile, SuppliedSchemas};
+pub(crate) use supplied::SkippedFile;
+pub use supplied::SuppliedSchemas;
 
 use crate::base::ids::Uuid;
 use std::fmt;
@@ -64,7 +65,7 @@ impl Schemas {
     }
 
     /// The schema that knows the highest version of a metadata record.
-    pub fn newest(&self, api_key: i16) -> Option<&Arc<Record>> {
+    pub(crate) fn newest(&self, api_key: i16) -> Option<&Arc<Record>> {
         let (supplied, builtin_metadata) = (find(&self.supplied, api_key), self.builtin_metadata(api_key));
         match (supplied, builtin_metadata) {
             (Some(supplied), Some(builtin_metadata))
@@ -77,7 +78,7 @@ impl Schemas {
     }
 
     /// The built-in schema of a metadata record.
-    pub fn builtin_metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
+    pub(crate) fn builtin_metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
         find(&self.metadata, api_key)
     }
 
@@ -88,7 +89,7 @@ impl Schemas {
     }
 
     /// The name of a control or metadata record type, for display. `None` is a record whose type cannot be read.
-    pub fn type_name(&self, is_control: bool, key: Option<i16>) -> String {
+    pub(crate) fn type_name(&self, is_control: bool, key: Option<i16>) -> String {
         let Some(key) = key else { return "of unreadable type".to_owned() };
         match if is_control { self.control(key) } else { self.metadata(key) } {
             Some(record) => record.name().to_owned(),
@@ -98,7 +99,7 @@ impl Schemas {
     }
 
     /// The schema of a control record: types 2 to 6 have one, ABORT and COMMIT have none.
-    pub fn control(&self, type_id: i16) -> Option<&Arc<Record>> {
+    pub(crate) fn control(&self, type_id: i16) -> Option<&Arc<Record>> {
         find(&self.control, type_id)
     }
 
@@ -118,7 +119,7 @@ impl Schemas {
     }
 
     /// A metadata or control record by its schema name, such as `TopicRecord`.
-    pub fn by_name(&self, name: &str) -> Option<&Arc<Record>> {
+    pub(crate) fn by_name(&self, name: &str) -> Option<&Arc<Record>> {
         self.supplied.iter().chain(&self.metadata).chain(&self.control).find(|r| r.name() == name)
     }
 }
@@ -182,7 +183,7 @@ impl Struct {
     }
 
     /// The tagged field with this tag at any version.
-    pub fn tagged(&self, tag: u32) -> Option<(usize, &Field)> {
+    pub(crate) fn tagged(&self, tag: u32) -> Option<(usize, &Field)> {
         self.fields.iter().enumerate().find(|(_, f)| f.tag == Some(tag))
     }
 }
@@ -231,7 +232,7 @@ impl Field {
 
 impl Type {
     /// Whether it is a struct, or a list of structs.
-    pub fn has_structs(&self) -> bool {
+    pub(crate) fn has_structs(&self) -> bool {
         match self {
             Self::Array(item) => item.has_structs(),
             kind => matches!(kind, Self::Struct(_)),
@@ -303,7 +304,7 @@ pub struct Versions {
 }
 
 impl Versions {
-    pub const NONE: Self = Self { low: 0, high: -1 };
+    pub(crate) const NONE: Self = Self { low: 0, high: -1 };
 
     pub fn contains(&self, version: i16) -> bool {
         (self.low..=self.high).contains(&version)
@@ -347,7 +348,7 @@ impl fmt::Display for Versions {
 
 /// The type name of a record in Kafka's text forms: its schema name in upper snake case.
 // Kafka: MetadataRecordType; the constants are made by the message generator.
-pub fn kafka_name(schema_name: &str) -> String {
+pub(crate) fn kafka_name(schema_name: &str) -> String {
     snake_case(schema_name).to_ascii_uppercase()
 }
 

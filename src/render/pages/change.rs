@@ -9,7 +9,7 @@ use crate::model::{FieldChange, Id, Kind, Value};
 use crate::render::{Page, Row, Tone};
 
 /// The sign in front of a changed object, as in diff(1), and its color.
-pub fn action_mark(action: Action) -> (&'static str, Option<Tone>) {
+pub(crate) fn action_mark(action: Action) -> (&'static str, Option<Tone>) {
     match action {
         Action::Added => ("+", Some(Tone::Added)),
         Action::Removed => ("-", Some(Tone::Removed)),
@@ -19,7 +19,7 @@ pub fn action_mark(action: Action) -> (&'static str, Option<Tone>) {
     }
 }
 
-pub fn describe_action(action: Action) -> &'static str {
+pub(crate) fn describe_action(action: Action) -> &'static str {
     match action {
         Action::Added => "created",
         Action::Removed => "removed",
@@ -30,7 +30,11 @@ pub fn describe_action(action: Action) -> &'static str {
 }
 
 /// One row per field that has a value on either side: `leader  1 -> 2`.
-pub fn field_rows<'a>(id: Option<&Id>, fields: impl IntoIterator<Item = &'a FieldChange>, reveal: bool) -> Vec<Row> {
+pub(crate) fn field_rows<'a>(
+    id: Option<&Id>,
+    fields: impl IntoIterator<Item = &'a FieldChange>,
+    reveal: bool,
+) -> Vec<Row> {
     let is_level = matches!(id, Some(Id::Feature(name)) if **name == *METADATA_VERSION);
     let text = |value: &Value| match &if reveal { value.clone().revealed() } else { value.clone() } {
         Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
@@ -53,7 +57,7 @@ pub fn field_rows<'a>(id: Option<&Id>, fields: impl IntoIterator<Item = &'a Fiel
 }
 
 /// The color of an event in the history of an object.
-pub fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
+pub(crate) fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
     let is_offline = event.fields.iter().any(|field| field.name == "leader" && field.after == Some(Value::Null));
     match event.kind {
         ObjectEventKind::Removed
@@ -69,7 +73,7 @@ pub fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
 }
 
 /// An event in the history of an object on one line, unescaped: `partition orders-0 changed: leader 3 -> 2`.
-pub fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
+pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
     const MAX_FIELDS: usize = 4;
     if !event.kind.is_object_event() {
         return event.note.clone().unwrap_or_default();
@@ -93,7 +97,7 @@ pub fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
 
 impl Page {
     /// Adds one event in the history of an object, optionally with the position of its record.
-    pub fn event(&mut self, event: &ObjectEvent<'_>, reveal: bool, with_record: bool) {
+    pub(crate) fn event(&mut self, event: &ObjectEvent<'_>, reveal: bool, with_record: bool) {
         let note = event.note.as_deref();
         if !event.kind.is_object_event() {
             return self.line(format!("-- {} (offset {})", note.unwrap_or_default(), event.offset), Tone::Dim);
@@ -124,5 +128,5 @@ impl Page {
 }
 
 /// The answer to "who deleted the topic".
-pub const DELETED_BY_UNKNOWN: &str =
+pub(crate) const DELETED_BY_UNKNOWN: &str =
     "The metadata does not record the user; check kafka-authorizer.log on the controllers.";

@@ -259,7 +259,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 }
 
 /// Explains why a table of topics, partitions or brokers shows everything as down. `None` if any broker is up.
-pub fn stopped_cluster_note(image: &Image) -> Option<String> {
+pub(crate) fn stopped_cluster_note(image: &Image) -> Option<String> {
     let brokers = image.cluster().brokers();
     if brokers.is_empty() || brokers.values().any(|broker| !broker.fenced && !broker.in_controlled_shutdown) {
         return None;

@@ -26,7 +26,7 @@ const MAX_BATCH_RECORDS: i32 = 10_000;
 
 impl Page {
     /// The files of every node, then the quorum, the objects and the records of the copy to keep.
-    pub fn inventory(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
+    pub(crate) fn inventory(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
         for node in &cluster.nodes {
             self.blank_line();
             self.line(node.log.dir().unwrap_or(node.path()).to_string_lossy(), Tone::Heading);

@@ -9,7 +9,7 @@ use crate::render::{Page, Row, Tone};
 use std::collections::BTreeMap;
 
 /// How the logs of a cluster relate, if there is no problem between them.
-pub fn describe_agreement(cluster: &Cluster) -> String {
+pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     let (count, best) = (cluster.nodes.len(), cluster.best_node());
     let is_one_node = best.id().is_some() && cluster.nodes.iter().all(|node| node.id() == best.id());
     if count == 1 {
@@ -31,7 +31,7 @@ pub fn describe_agreement(cluster: &Cluster) -> String {
 
 impl Page {
     /// How far each node's log goes, and what is known to be committed.
-    pub fn log_table(&mut self, Assessment { cluster, .. }: &Assessment) {
+    pub(crate) fn log_table(&mut self, Assessment { cluster, .. }: &Assessment) {
         let nodes = cluster.histories.iter().flat_map(|history| &history.nodes);
         let mut rows: Vec<Row> = nodes.map(|&node| log_row(cluster, node)).collect();
         let history = cluster.history_of(cluster.best);
@@ -47,7 +47,7 @@ impl Page {
     }
 
     /// What was checked on each node, and what Kafka would do with it.
-    pub fn checked_files(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
+    pub(crate) fn checked_files(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
         for (index, node) in cluster.nodes.iter().enumerate() {
             let files = node.log.files().len() + node.log.snapshot_paths().count()
                 - usize::from(node.snapshot_end().is_some_and(|end| end.0 > 0));

@@ -4,7 +4,7 @@ use crate::plan::{Action, Assessment, Safety};
 use crate::render::{Row, Tone};
 
 /// What a start loses.
-pub fn loss_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
+pub(crate) fn loss_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
     let tone = if plan.safety == Safety::DoNotStart { Tone::Error } else { Tone::Warning };
     let mut label = "a start loses";
     plan.loss
@@ -15,7 +15,7 @@ pub fn loss_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
 }
 
 /// The numbered steps. The advice of a single problem is included if `shows` accepts the index of its cause.
-pub fn step_rows(Assessment { cluster, plan, .. }: &Assessment, shows: &dyn Fn(usize) -> bool) -> Vec<Row> {
+pub(crate) fn step_rows(Assessment { cluster, plan, .. }: &Assessment, shows: &dyn Fn(usize) -> bool) -> Vec<Row> {
     let steps = plan.steps.iter().filter(|step| match step.action {
         Action::Fix { cause, .. } => shows(cause),
         _ => true,
@@ -28,7 +28,7 @@ pub fn step_rows(Assessment { cluster, plan, .. }: &Assessment, shows: &dyn Fn(u
 }
 
 /// The advice for one cause, each fix under its condition.
-pub fn fix_rows(assessment: &Assessment, cause: usize) -> Vec<Row> {
+pub(crate) fn fix_rows(assessment: &Assessment, cause: usize) -> Vec<Row> {
     let mut label = "fix";
     let rows = assessment.fixes(cause).flat_map(|(fix, condition)| {
         let own = fix.when.map(str::to_owned).or_else(|| condition.map(|condition| condition.describe()));

@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 const MAX_ROWS: usize = 12;
 
 /// Lays out an answer. `verbose` adds each feature, who decides, and every node that blocks.
-pub fn preflight(preflight: &Preflight, verbose: bool) -> Page {
+pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
     let Some((answer, others)) = preflight.answers.split_first() else { return page };
     let layout = Layout { preflight, answer };

@@ -14,7 +14,7 @@ use std::path::Path;
 impl Page {
     /// Adds a cause, given by its index, with its consequences. Its fixes follow, unless the plan puts them in an order.
     /// `list` is the command that lists the affected partitions.
-    pub fn cause(&mut self, assessment: &Assessment, index: usize, list: Option<String>) {
+    pub(crate) fn cause(&mut self, assessment: &Assessment, index: usize, list: Option<String>) {
         let cause = &assessment.diagnosis.causes[index];
         let list = list.map(|command| Row::command("all of them", command));
         let kafka = cause.problem.kafka.as_ref().map(|kafka| Row::new("Kafka", kafka));
@@ -22,7 +22,7 @@ impl Page {
     }
 
     /// Like [`Page::cause`], with all the evidence and the first few symptoms.
-    pub fn cause_in_full(&mut self, assessment: &Assessment, index: usize) {
+    pub(crate) fn cause_in_full(&mut self, assessment: &Assessment, index: usize) {
         const MAX_SYMPTOMS: usize = 10;
         let (cluster, cause) = (&assessment.cluster, &assessment.diagnosis.causes[index]);
         let dir =
@@ -72,7 +72,7 @@ fn labeled_details(problem: &Problem) -> impl Iterator<Item = Row> {
 }
 
 /// The consequences and evidence of a cause, the most telling first.
-pub fn evidence_rows(cause: &Cause) -> Vec<Row> {
+pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     /// Enough to see what they have in common.
     const MAX_SYMPTOMS: usize = 2;
     let problem = &cause.problem;
@@ -162,7 +162,7 @@ fn object_rows(problem: &Problem, max: usize) -> Vec<Row> {
 }
 
 /// `offline   1 partition: orders-1`
-pub fn consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
+pub(crate) fn consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
     problem.consequences.iter().map(|consequence| {
         let count = counted(Thousands(consequence.partitions), "partition", "partitions");
         let name = match (&consequence.first, consequence.partitions) {
@@ -212,7 +212,7 @@ fn describe_offsets(first: Offset, last: Offset) -> String {
 }
 
 /// The filter that selects the partitions of a problem.
-pub fn partition_filter_for(code: Code) -> Option<&'static str> {
+pub(crate) fn partition_filter_for(code: Code) -> Option<&'static str> {
     Some(match code {
         Code::OFFLINE_PARTITION => "offline",
         Code::UNDER_REPLICATED_PARTITION => "underReplicated",

@@ -27,7 +27,7 @@ fn shorten(rows: &mut Vec<Row>, max: usize) {
 impl Page {
     /// One cluster in `lines` lines, before wrapping. They go to the steps first, then to the facts, other problems,
     /// and the evidence. `notes` are further rows that must not be missed.
-    pub fn summary(&mut self, assessment: &Assessment, mut notes: Vec<Row>, lines: usize) {
+    pub(crate) fn summary(&mut self, assessment: &Assessment, mut notes: Vec<Row>, lines: usize) {
         let Assessment { cluster, diagnosis, plan } = assessment;
         self.line(
             assessment.headline(),
@@ -71,7 +71,7 @@ impl Page {
     }
 
     /// Several clusters, a row each, the worst first.
-    pub fn summary_of_several(
+    pub(crate) fn summary_of_several(
         &mut self,
         all: &[Assessment],
         collisions: &[IdCollision],
@@ -114,7 +114,7 @@ impl Page {
 }
 
 /// The path of the copy that stands for a cluster, without what all paths have in common.
-pub fn cluster_label(assessment: &Assessment, all: &[Assessment]) -> String {
+pub(crate) fn cluster_label(assessment: &Assessment, all: &[Assessment]) -> String {
     node_label(assessment.cluster.best_node(), all)
 }
 
@@ -123,7 +123,7 @@ fn node_label(node: &Node, all: &[Assessment]) -> String {
 }
 
 /// What clusters that share an id or a beginning have to do with each other, in sentences.
-pub fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]) -> Vec<String> {
+pub(crate) fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]) -> Vec<String> {
     let nodes = |cluster: usize| {
         join_and(&all[cluster].cluster.nodes.iter().map(|node| node_label(node, all)).collect::<Vec<_>>())
     };
@@ -260,12 +260,12 @@ fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
 }
 
 /// What the answer could not take into account.
-pub fn not_seen_row(Assessment { diagnosis, .. }: &Assessment) -> Option<Row> {
+pub(crate) fn not_seen_row(Assessment { diagnosis, .. }: &Assessment) -> Option<Row> {
     (!diagnosis.not_seen.is_empty()).then(|| Row::new("not seen", diagnosis.not_seen.join("; ")))
 }
 
 /// `controller`, `broker`, both or neither, according to `image`.
-pub fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
+pub(crate) fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
     let Some(id) = node.id() else { return Vec::new() };
     let roles = Roles::from_image(image, id.0);
     let has_voted = image.quorum().voter_history().iter().flat_map(|set| &set.voters).any(|voter| voter.id == id);

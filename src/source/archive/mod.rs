@@ -19,7 +19,7 @@ use crate::base::ids::Position;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use compressed::{Compression, Decompressor};
 use member::DeferredMember;
-pub use retain::RetainPolicy;
+pub(crate) use retain::RetainPolicy;
 pub(crate) use retain::TOPIC_DATA;
 use std::collections::BTreeMap;
 use std::io::{self, Read as _};
@@ -43,7 +43,7 @@ const MAX_PIPED_TAR_BYTES: u64 = 256 << 30;
 
 /// An archive. Its members have the paths that they would have if the archive were a directory.
 #[derive(Debug)]
-pub struct Archive {
+pub(crate) struct Archive {
     path: Arc<Path>,
     format: ArchiveFormat,
     members: BTreeMap<PathBuf, Member>,
@@ -212,12 +212,12 @@ impl Archive {
     }
 
     /// The archive file.
-    pub fn path(&self) -> &Arc<Path> {
+    pub(crate) fn path(&self) -> &Arc<Path> {
         &self.path
     }
 
     /// Describes the format, with an article.
-    pub fn description(&self) -> &'static str {
+    pub(crate) fn description(&self) -> &'static str {
         match self.format {
             ArchiveFormat::Tar => "a tar archive",
             ArchiveFormat::CompressedTar(_) => "a compressed tar archive",
@@ -228,7 +228,7 @@ impl Archive {
     }
 
     /// Whether this is a single piped file rather than an archive.
-    pub fn is_single_stream(&self) -> bool {
+    pub(crate) fn is_single_stream(&self) -> bool {
         self.format == ArchiveFormat::File
     }
 
@@ -238,7 +238,7 @@ impl Archive {
     }
 
     /// All files in it, in the order of their paths.
-    pub fn files(&self) -> impl Iterator<Item = PathBuf> {
+    pub(crate) fn files(&self) -> impl Iterator<Item = PathBuf> {
         self.members.keys().map(|name| self.path.join(name))
     }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 /// Whether a streamed file is worth keeping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RetainPolicy {
+pub(crate) enum RetainPolicy {
     Retain,
     /// Discard: it is topic data, so its directory is a data partition.
     TopicData,

@@ -8,7 +8,7 @@ use std::fmt::{self, Write as _};
 /// The digits are those of JDK 19 and later: the fewest that read back as the same double, and of
 /// two-digit ones the nearest. Older JDKs sometimes print more (JDK-4511638).
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct JavaDouble(pub f64);
+pub(crate) struct JavaDouble(pub f64);
 
 impl fmt::Display for JavaDouble {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -6,7 +6,7 @@ use std::cmp::Ordering;
 /// names. It differs from the order of code points only between the characters from U+E000 to U+FFFF
 /// and those above, which Java writes as surrogates below them.
 #[inline]
-pub fn java_cmp(a: &str, b: &str) -> Ordering {
+pub(crate) fn java_cmp(a: &str, b: &str) -> Ordering {
     // Names often share a prefix, so skip it eight bytes at a time.
     let [(a_chunks, _), (b_chunks, _)] = [a, b].map(|text| text.as_bytes().as_chunks::<8>());
     let equal_chunks = a_chunks.iter().zip(b_chunks).take_while(|(x, y)| x == y);
@@ -24,7 +24,7 @@ pub fn java_cmp(a: &str, b: &str) -> Ordering {
 }
 
 /// A key that sorts numbers like their decimal strings: 10 before 2.
-pub fn decimal_sort_key(number: i32) -> (bool, u64, u32) {
+pub(crate) fn decimal_sort_key(number: i32) -> (bool, u64, u32) {
     const DIGITS: u32 = i32::MAX.ilog10();
     let magnitude = u64::from(number.unsigned_abs());
     let exponent = magnitude.checked_ilog10().unwrap_or(0);

@@ -69,7 +69,7 @@ impl Serialize for Timestamp {
 
 /// A human-readable time: `2026-01-01 14:00:00 UTC`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Utc(pub Timestamp);
+pub(crate) struct Utc(pub Timestamp);
 
 impl fmt::Display for Utc {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -125,7 +125,7 @@ impl fmt::Display for Rfc3339 {
 
 /// A time as people read it, in UTC and to the second: `2026-01-01 00:00:03`; with `{:#}` the time of day alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Clock(pub Timestamp);
+pub(crate) struct Clock(pub Timestamp);
 
 impl fmt::Display for Clock {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -142,7 +142,7 @@ impl fmt::Display for Clock {
 /// `2023-11-14T22:13:20.123Z[UTC]`, without the zeros at the end of a fraction.
 // Kafka: ProvenanceNode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct JavaTime(pub Timestamp);
+pub(crate) struct JavaTime(pub Timestamp);
 
 impl fmt::Display for JavaTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -166,7 +166,7 @@ impl fmt::Display for JavaTime {
 
 /// Text that is not a point in time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ParseTimeError(String);
+pub(crate) struct ParseTimeError(String);
 
 impl fmt::Display for ParseTimeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -180,7 +180,7 @@ impl std::error::Error for ParseTimeError {}
 ///
 /// # Errors
 /// When the text has another form, or names a date that does not exist.
-pub fn parse_time(text: &str) -> Result<Timestamp, ParseTimeError> {
+pub(crate) fn parse_time(text: &str) -> Result<Timestamp, ParseTimeError> {
     let parse = |text: &str| {
         let parse_as_utc = || TimeZone::UTC.to_timestamp(text.parse()?);
         let time = text.parse::<jiff::Timestamp>();

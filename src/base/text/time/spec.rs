@@ -11,7 +11,7 @@ const DAY: i64 = 24 * HOUR;
 
 /// Text that is not a valid time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ParseTimeSpecError;
+pub(crate) struct ParseTimeSpecError;
 
 impl fmt::Display for ParseTimeSpecError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -23,7 +23,7 @@ impl std::error::Error for ParseTimeSpecError {}
 
 /// A time as typed, which may be relative to the log. The numbers are milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TimeSpec {
+pub(crate) enum TimeSpec {
     /// RFC 3339, or a date with an optional time of day.
     Exact(Timestamp),
     /// `-2h30m`, `+10s`.
@@ -59,7 +59,7 @@ impl std::str::FromStr for TimeSpec {
 
 impl TimeSpec {
     /// Resolves relative to `here`, in a log that ends at `last`. A time of day past the end means the day before.
-    pub fn resolve(self, current: Timestamp, last: Timestamp) -> Timestamp {
+    pub(crate) fn resolve(self, current: Timestamp, last: Timestamp) -> Timestamp {
         let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY));
         Timestamp(match self {
             Self::Exact(time) => time.0,
@@ -77,7 +77,7 @@ impl TimeSpec {
 ///
 /// # Errors
 /// If the text is not a time.
-pub fn resolve_time(text: &str, current: Timestamp, last: Timestamp) -> Result<Timestamp, ParseTimeSpecError> {
+pub(crate) fn resolve_time(text: &str, current: Timestamp, last: Timestamp) -> Result<Timestamp, ParseTimeSpecError> {
     Ok(text.parse::<TimeSpec>()?.resolve(current, last))
 }
 

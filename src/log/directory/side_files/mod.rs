@@ -78,7 +78,7 @@ pub struct PartitionMetadata {
 
 /// Why a side file could not be loaded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum SideFileError {
+pub(crate) enum SideFileError {
     /// The current user lacks permission, which does not affect Kafka.
     Denied(PermissionDenied),
     /// It is unreadable or invalid, for Kafka too. Contains the reason.
@@ -95,7 +95,7 @@ impl MetaProperties {
     ///
     /// # Errors
     /// When it cannot be read or parsed.
-    pub fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
+    pub(crate) fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
         load_file(storage, path, parse_meta_properties).transpose()
     }
 }
@@ -110,7 +110,7 @@ impl PartitionMetadata {
     ///
     /// # Errors
     /// When it cannot be read or parsed.
-    pub fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
+    pub(crate) fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
         load_file(storage, path, parse_partition_metadata).transpose()
     }
 }
@@ -124,7 +124,7 @@ impl LeaderEpochs {
 
 impl SideFiles {
     /// The cluster id from `meta.properties`, if available.
-    pub fn cluster_id(&self) -> Option<&str> {
+    pub(crate) fn cluster_id(&self) -> Option<&str> {
         self.meta_properties.as_ref()?.cluster_id.as_deref()
     }
 

@@ -21,7 +21,7 @@ mod parser;
 #[cfg(test)]
 mod tests;
 
-pub use error::FilterError;
+pub(crate) use error::FilterError;
 
 use super::order::value_order;
 use super::rows::Table;
@@ -45,7 +45,7 @@ impl Filter {
     /// A substring search: in the topic name for topics and partitions, otherwise in all default columns. It ignores
     /// case unless `text` contains an uppercase letter. `topic-3` also finds a partition. A glob must match the whole
     /// value.
-    pub fn containing(text: &str, kind: Kind) -> Self {
+    pub(crate) fn containing(text: &str, kind: Kind) -> Self {
         let fields = searched_fields(kind);
         if let Some(glob) = Pattern::new(text) {
             let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Glob(glob.clone())));
@@ -64,7 +64,7 @@ impl Filter {
     }
 
     /// A search for a regular expression, in the same columns as [`Filter::containing`].
-    pub fn matching(regex: &regex::Regex, kind: Kind) -> Self {
+    pub(crate) fn matching(regex: &regex::Regex, kind: Kind) -> Self {
         let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Regex(regex.clone())));
         Self(Expression::Any(searched_fields(kind).into_iter().map(matches).collect()))
     }
@@ -75,7 +75,7 @@ impl Filter {
     }
 
     /// Whether a row is kept.
-    pub fn matches<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
+    pub(crate) fn matches<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
         self.0.eval(table, object)
     }
 }
