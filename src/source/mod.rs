@@ -12,8 +12,7 @@ mod growing;
 mod overlay;
 mod pipe;
 
-pub(crate) use archive::{Archive, RetainPolicy};
-pub(crate) use archive::{TOPIC_DATA, over_limit_message};
+pub(crate) use archive::{Archive, RetainPolicy, TOPIC_DATA, over_limit_message};
 pub(crate) use budget::{BudgetLease, MemoryBudget};
 pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, FilePermissions, Files};
 pub(crate) use overlay::Overlay;

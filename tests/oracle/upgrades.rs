@@ -1,9 +1,8 @@
 //! `preflight` answers what Kafka's own FeatureControlManager does, with QuorumFeatures and
 //! ClusterControlManager, on random clusters: the same decision, the same reason, the same nodes in the way.
 
-use crate::harness;
-use crate::made;
 use crate::random_history::random::Random;
+use crate::{harness, made};
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::base::problem::{Code, Severity};
 use kraftlens::internal::image::State;

@@ -1,9 +1,8 @@
 //! Decides which batches are applied: by default those reached through lengths and with a valid CRC; optionally
 //! everything readable, or only what Kafka would keep.
 
-use crate::log::FileKind;
-use crate::log::Log;
 use crate::log::batch::header::{BatchHeader, Codec};
+use crate::log::{FileKind, Log};
 
 use super::resync;
 use crate::base::error::Location;

@@ -3,8 +3,9 @@
 use super::{Node, TopicsBy, Tree};
 use crate::base::problem::Severity;
 use crate::base::text::{ByteSize, Thousands};
-use crate::image::BrokerState;
-use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, PartitionCounts, QuorumKind, TransactionEnd};
+use crate::image::{
+    BrokerState, KRAFT_VERSION, METADATA_VERSION, Partition, PartitionCounts, QuorumKind, TransactionEnd,
+};
 use crate::kafka::levels;
 use crate::model::{Id, Kind, Object, ObjectData, Value};
 use std::borrow::Cow;

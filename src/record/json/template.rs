@@ -6,9 +6,8 @@
 
 use super::JsonWriter;
 use crate::base::bytes::Cursor;
-use crate::record::Frame;
-use crate::record::dynamic;
 use crate::record::schema::{Field, Record, Schemas, Type};
+use crate::record::{Frame, dynamic};
 use std::sync::LazyLock;
 
 /// How to write one version of one built-in record type.

@@ -17,12 +17,11 @@ use crate::query::tree::Secrets;
 use crate::render::records::byte_fields::{ByteField, record_fields};
 use crate::render::records::redaction::REDACTED;
 use crate::source::RecordRef;
-use crate::tui::file_name;
 use crate::tui::keys::{Command, line_delta};
-use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::truncate::truncate_start;
+use crate::tui::{file_name, theme};
 use ratatui::style::Modifier;
 use std::ops::Range;
 

@@ -4,14 +4,13 @@
 use super::listing::{ListRow, ListView, Listing, RowSource};
 use super::{View, split_args};
 use crate::kafka::levels;
-use crate::model;
 use crate::predict::upgrade::{self, BlockingNode, KafkaVariant, Overrides, Request, UpgradeType, preflight};
 use crate::query::tree::{Node, level_name};
-use crate::render;
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
+use crate::{model, render};
 
 #[derive(Debug)]
 struct Features;

@@ -1,7 +1,8 @@
 //! The right answers of tests/cases: what is to be said of each directory, and that nothing is said of near misses.
 
-use crate::assessed::{alarms, assess_changed, assess_log, assess_only, assess_path, case, codes, describe, edits};
-use crate::assessed::{evidence, find};
+use crate::assessed::{
+    alarms, assess_changed, assess_log, assess_only, assess_path, case, codes, describe, edits, evidence, find,
+};
 use crate::support::samples;
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::base::problem::Severity::{self, Error, Warning};

@@ -1,7 +1,9 @@
 //! What must hold for the diagnosis of any directory, and for real clusters at every moment of their restarts.
 
-use crate::assessed::{assess_all, assess_changed, assess_log, assess_only, assess_path, case, codes, describe};
-use crate::assessed::{edits, evidence, find, starts};
+use crate::assessed::{
+    assess_all, assess_changed, assess_log, assess_only, assess_path, case, codes, describe, edits, evidence, find,
+    starts,
+};
 use crate::cli::{arg, kraftlens};
 use crate::started::copy_dir;
 use crate::support::{samples, walk};

@@ -1,8 +1,9 @@
 //! Copies of one log: the samples that real nodes left, the split quorum of the cases, and logs built to
 //! part in one way each.
 
-use crate::assessed::{alarms, assess_all, assess_changed, assess_paths, case, codes, describe, edits, evidence, find};
-use crate::assessed::{ids, starts};
+use crate::assessed::{
+    alarms, assess_all, assess_changed, assess_paths, case, codes, describe, edits, evidence, find, ids, starts,
+};
 use crate::support::{has_facts, project, samples, walk};
 use kraftlens::internal::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use kraftlens::internal::base::problem::Severity;

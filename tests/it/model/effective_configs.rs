@@ -4,8 +4,7 @@ use crate::made::{broker, cluster, config, state};
 use crate::support::project;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
-use kraftlens::internal::model::analysis::ConfigSource as S;
-use kraftlens::internal::model::analysis::{EffectiveConfigs, MinIsr};
+use kraftlens::internal::model::analysis::{ConfigSource as S, EffectiveConfigs, MinIsr};
 use std::sync::Arc;
 
 /// Where a config is set and what for, the strongest first.

@@ -1,8 +1,7 @@
 //! The commands of our prompt: Kafka's ten, and every command of the command line without its PATH.
 
 use super::complete::{self, Candidates, Target};
-use super::tokens;
-use super::{Interpreter, LineResult, LineStatus};
+use super::{Interpreter, LineResult, LineStatus, tokens};
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::tree::entries::{WorkingDir, report_not_directory};
