@@ -12,7 +12,7 @@ use kraftlens::internal::tui::HeadlessApp;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-#[path = "../tests/large/mod.rs"]
+#[path = "../tests/support/large/mod.rs"]
 mod large;
 
 const TOPICS: u32 = 100_000;

@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Instant;
 
-#[path = "../tests/large/mod.rs"]
+#[path = "../tests/support/large/mod.rs"]
 mod large;
 
 const KRAFTLENS: &str = env!("CARGO_BIN_EXE_kraftlens");

@@ -3,7 +3,7 @@
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
 
-#[path = "../tests/hostile/mod.rs"]
+#[path = "../tests/support/hostile/mod.rs"]
 mod hostile;
 
 fn main() {

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
+#[path = "support/large/mod.rs"]
 mod large;
 
 use kraftlens::internal::image::State;

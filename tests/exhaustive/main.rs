@@ -7,7 +7,7 @@
 
 #[cfg(feature = "tui")]
 mod browser;
-#[path = "../hostile/mod.rs"]
+#[path = "../support/hostile/mod.rs"]
 mod hostile;
 
 use kraftlens::internal::base::ids::Position;
@@ -36,9 +36,9 @@ const FILES: &[(&str, &str)] = &[
         "00000000000000000099-0000000001.checkpoint",
     ),
     // The middle one of three segments.
-    ("tests/cases/BR-05-directory-as-one-state/node/__cluster_metadata-0", "00000000000000000008.log"),
+    ("tests/cases/segments/three-segments-two-snapshots/node/__cluster_metadata-0", "00000000000000000008.log"),
     // With the static configs of a broker.
-    ("tests/cases/BR-43-effective-broker-config/__cluster_metadata-0", "00000000000000000000.log"),
+    ("tests/cases/configs/static-default-and-override/__cluster_metadata-0", "00000000000000000000.log"),
 ];
 
 /// The bytes of a batch that its CRC stands for, and the CRC itself.

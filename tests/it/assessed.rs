@@ -1,7 +1,6 @@
 //! Runs the whole pipeline on paths, and picks out of its answer what tests compare.
 
-use crate::started::copy_dir;
-use crate::support::project;
+use crate::support::copy_dir;
 use kraftlens::internal::base::problem::{Problem, Severity};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::{Cluster, Evidence, NodeRef, collect};
@@ -9,11 +8,6 @@ use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, assess};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-
-/// A path below `tests/cases`.
-pub(crate) fn case(name: &str) -> PathBuf {
-    project().join("tests/cases").join(name)
-}
 
 /// All nodes in these paths, each of which must be readable.
 pub(crate) fn evidence(paths: &[PathBuf], configs: &[ServerProperties]) -> Evidence {

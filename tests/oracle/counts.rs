@@ -1,7 +1,7 @@
 //! Counts of partitions that are offline, short of replicas and so on are those of Kafka's metrics and tools.
 
 use crate::harness;
-use crate::random_history::History;
+use crate::support::random_history::History;
 use crate::support::trees;
 use kraftlens::internal::image::State;
 use kraftlens::internal::model::analysis::PartitionCounts;

@@ -1,6 +1,7 @@
 //! Kafka replays the demo's day without a fault, and has the same tree.
 
-use crate::{demo, harness, nodes};
+use crate::harness;
+use crate::support::{demo, tree_diff};
 use std::fs;
 
 #[test]
@@ -17,7 +18,7 @@ fn demo_tree_matches_kafka() {
     harness::run(["trees".as_ref(), out.as_path(), &inputs[0], &inputs[1]]);
     for (number, input) in inputs.iter().enumerate() {
         assert_eq!(fs::read_to_string(out.join(format!("{number}.faults"))).unwrap(), "");
-        let expected = nodes::parse_kafka_tree(&fs::read_to_string(out.join(format!("{number}.jsonl"))).unwrap());
-        assert_eq!(nodes::our_tree(&nodes::open(input, None)), expected, "{}", input.display());
+        let expected = tree_diff::parse_kafka_tree(&fs::read_to_string(out.join(format!("{number}.jsonl"))).unwrap());
+        assert_eq!(tree_diff::our_tree(&tree_diff::open(input, None)), expected, "{}", input.display());
     }
 }

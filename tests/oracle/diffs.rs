@@ -2,8 +2,10 @@
 //! state and the snapshot that Kafka writes from it, exactly what Kafka's writer drops.
 
 use crate::harness;
-use crate::nodes::{TreeNodes, assert_diff_matches_trees, differences, only, open, our_tree, parse_kafka_tree};
-use crate::random_history::{History, LEVELS};
+use crate::support::random_history::{History, LEVELS};
+use crate::support::tree_diff::{
+    TreeNodes, assert_diff_matches_trees, differences, only, open, our_tree, parse_kafka_tree,
+};
 use crate::support::{samples, trees, walk};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::diff::{Action, Difference};

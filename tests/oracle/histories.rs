@@ -1,7 +1,7 @@
 //! Random valid histories: Kafka replays them without a fault, and kraftlens shows the same tree.
 
 use crate::harness;
-use crate::random_history::{History, LEVELS};
+use crate::support::random_history::{History, LEVELS};
 use crate::support::walk;
 use kraftlens::internal::base::ids::{Epoch, Offset};
 use kraftlens::internal::log::writer::{segment_name, snapshot_name};

@@ -2,7 +2,7 @@
 //! be if it was read at that moment, and at the end what Kafka makes of the files.
 
 use crate::harness;
-use crate::nodes::{open, our_tree, parse_kafka_tree};
+use crate::support::tree_diff::{open, our_tree, parse_kafka_tree};
 use kraftlens::internal::image::{LiveState, LiveUpdate};
 use kraftlens::internal::log::LogOptions;
 use std::fs;

@@ -4,30 +4,8 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
 
-#[allow(dead_code, reason = "the other test binary uses all of it")]
-#[path = "../it/support.rs"]
+#[path = "../support/mod.rs"]
 mod support;
-
-#[path = "../history/mod.rs"]
-mod random_history;
-
-#[allow(dead_code, reason = "the other test binary uses all of it")]
-#[path = "../made/mod.rs"]
-mod made;
-
-#[path = "../nodes/mod.rs"]
-mod nodes;
-
-#[path = "../started/mod.rs"]
-mod started;
-
-#[allow(dead_code, reason = "the other test binary uses the rest")]
-#[path = "../demo/mod.rs"]
-mod demo;
-
-#[allow(dead_code, reason = "the other test binary uses the rest")]
-#[path = "../quorum/mod.rs"]
-mod quorum;
 
 mod counts;
 mod demo_day;

@@ -1,6 +1,6 @@
 //! A few rows of `tests/cases/quorums.jsonl` are repeated: real controllers start on what a plan leaves of their disks.
 
-use crate::quorum::{Scenario, TOPICS, assess_dir, contains, follow, metadata_dir, real_outcomes};
+use crate::support::faulty_quorum::{Scenario, TOPICS, assess_dir, contains, follow, metadata_dir, real_outcomes};
 use crate::support::{project, walk};
 use std::fs;
 use std::path::Path;

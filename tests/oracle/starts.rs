@@ -1,7 +1,7 @@
 //! A few of the damaged directories of `tests/cases/damaged.jsonl` are started again: the table says what Kafka does.
 
 use crate::harness;
-use crate::started::starts;
+use crate::support::recorded_starts::starts;
 
 /// Controllers of static quorums, which start as their own only voter. Each takes a process of some seconds.
 #[test]

@@ -1,8 +1,9 @@
 //! `preflight` answers what Kafka's own FeatureControlManager does, with QuorumFeatures and
 //! ClusterControlManager, on random clusters: the same decision, the same reason, the same nodes in the way.
 
-use crate::random_history::random::Random;
-use crate::{harness, made};
+use crate::harness;
+use crate::support::builder;
+use crate::support::random_history::random::Random;
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::base::problem::{Code, Severity};
 use kraftlens::internal::image::State;
@@ -105,11 +106,11 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
     let mut records = Vec::new();
     // Logs that 3.0 to 3.2 began have none.
     if random.percent(97) {
-        records.push(made::feature(METADATA_VERSION, level));
+        records.push(builder::feature(METADATA_VERSION, level));
     }
     for (name, min, max) in release_ranges(software) {
         if name != METADATA_VERSION && name != "kraft.version" && random.percent(50) {
-            records.push(made::feature(&name, random.within(min.into(), max.into()) as i16));
+            records.push(builder::feature(&name, random.within(min.into(), max.into()) as i16));
         }
     }
     // Mostly a cluster whose nodes run one release, or little of it would ever be accepted.
@@ -164,7 +165,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
     if dynamic {
         let all: Vec<(i32, u8, &str)> = live.iter().map(|id| (*id, *id as u8, "host")).collect();
         records.push(record("KRaftVersionRecord", 0).set("KRaftVersion", 1i16));
-        records.push(made::voters(&all));
+        records.push(builder::voters(&all));
         configured.clear();
     }
     // The setting is told: in a dynamic quorum it may have been left there, with ids that are gone.
@@ -272,7 +273,7 @@ fn preflight_matches_kafka() {
         let random = &mut Random::new(seed);
         let generated = cluster(random, &mut shapes);
         let path = dir.path().join(seed.to_string());
-        made::write(&path, &generated.records);
+        builder::write(&path, &generated.records);
         let state = read(&path);
         // Below 3.7-IV0 no controller registers; here some did all the same, and no controller would load that.
         let errors = state.defects().stored().iter();

@@ -1,7 +1,7 @@
 //! Random record values, whole and damaged: kraftlens has for each the text that kafka-dump-log prints.
 
 use crate::harness;
-use crate::random_history::random::Random;
+use crate::support::random_history::random::Random;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::record::json::record_json;

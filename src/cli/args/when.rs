@@ -78,7 +78,7 @@ impl When {
 #[test]
 fn canceled_search_fails() {
     use crate::image::Progress as _;
-    let path = Path::new("tests/cases/RF-01-cluster-that-was-stopped/one-broker-down");
+    let path = Path::new("tests/cases/brokers/cluster-stopped/one-broker-down");
     let common = <crate::cli::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).common;
     assert!(When::LastHealthy.resolve(path, &common).is_ok());
     common.stop.store(true, std::sync::atomic::Ordering::Relaxed);

@@ -1,8 +1,8 @@
 //! What is advised: that it helps in this case, and names what it is about.
 
 use super::input;
-use crate::cli::{self, arg, copy_dir, items, kraftlens, only_cluster, start_order};
-use crate::support::{has_facts, samples, walk};
+use crate::cli::{self, arg, items, kraftlens, only_cluster, start_order};
+use crate::support::{copy_dir, has_facts, samples, walk};
 use serde_json::Value;
 use std::path::Path;
 
@@ -18,46 +18,44 @@ fn steps(case: &str, properties: Option<&str>) -> String {
     items(&only_cluster(&args)["plan"]["steps"]).iter().map(line).collect()
 }
 
-/// NB-02, NB-05: what is wrong with a file is not always mended in it.
+/// What is wrong with a file is not always mended in it.
 #[test]
 fn each_config_fault_gets_its_own_fix() {
-    let renamed = "NB-02-voters-under-names-of-an-old-domain";
+    let renamed = "quorum/voter-hostnames-changed";
     let plan = steps(&format!("{renamed}/controller-1"), Some(&format!("{renamed}/controller-1.properties")));
     assert!(plan.contains("/etc/hosts"), "{plan}");
-    let scaled = "NB-05-a-static-quorum-that-was-scaled-out";
+    let scaled = "quorum/static-quorum-scaled-out";
     let with = |file: &str| steps(&format!("{scaled}/node-0"), Some(&format!("{scaled}/{file}")));
     let plan = with("five.properties");
     assert!(plan.contains("stop all") && plan.contains("quorum-state"), "{plan}");
     assert!(!plan.contains("bootstrap"), "{plan}");
     assert_eq!(with("three.properties"), "");
 }
-
-/// RF-06, RF-18, KF-10, BR-25.
 #[test]
 fn plan_omits_steps_that_do_not_help() {
-    let few = steps("RF-06-min-isr-above-the-replicas/one-replica-3.6", None);
+    let few = steps("partitions/min-isr-above-replicas/one-replica-3.6", None);
     assert!(few.contains("add replicas") && !few.contains("out of sync"), "{few}");
-    let down = steps("RF-06-min-isr-above-the-replicas/two-are-down", None);
+    let down = steps("partitions/min-isr-above-replicas/two-are-down", None);
     assert!(!down.contains("add replicas"), "{down}");
-    let one_address = steps("RF-18-brokers-at-one-address/one-address", None);
+    let one_address = steps("brokers/same-advertised-address/one-address", None);
     assert!(one_address.contains("advertised.listeners") && !one_address.contains("unregister"), "{one_address}");
-    let migration = |part: &str| steps(&format!("KF-10-migration-state-that-skipped-its-steps/{part}"), None);
+    let migration = |part: &str| steps(&format!("migration/skipped-steps/{part}"), None);
     let finish = "Do not finish";
     assert!(!migration("finished-at-once").contains(finish) && migration("state-without-a-copy").contains(finish));
     // Controllers 3, 4 and 5 are no static voters any more.
-    let left = steps("BR-25-controllers-that-block-an-upgrade", None);
+    let left = steps("upgrades/blocked-by-old-controllers", None);
     assert!(!left.contains("controller.quorum.voters") && left.contains("--controller-id 3"), "{left}");
 }
 
-/// BR-41, BR-42, BR-54, KF-07: a command can be pasted as it stands.
+/// A command can be pasted as it stands.
 #[test]
 fn commands_name_their_objects() {
     for (case, named) in [
-        ("BR-41-elr-and-min-isr/after-both", "--entity-name 0 --delete-config min.insync.replicas"),
-        ("BR-42-leaderless-partitions", "partition:orders-3"),
-        ("BR-54-migration-left-a-broker", "--id 2"),
-        ("KF-07-values-that-brokers-ignore", "--entity-name 1 --delete-config log.retention.ms"),
-        ("KF-07-values-that-brokers-ignore", "--entity-name 1 --delete-config message.max.bytes"),
+        ("partitions/elr-cleared/after-both", "--entity-name 0 --delete-config min.insync.replicas"),
+        ("partitions/offline", "partition:orders-3"),
+        ("migration/broker-left-in-zookeeper-mode", "--id 2"),
+        ("configs/values-that-brokers-ignore", "--entity-name 1 --delete-config log.retention.ms"),
+        ("configs/values-that-brokers-ignore", "--entity-name 1 --delete-config message.max.bytes"),
     ] {
         let steps = steps(case, None);
         assert!(steps.contains(named), "{case}: {steps}");
@@ -69,7 +67,7 @@ fn commands_name_their_objects() {
 
 #[test]
 fn commands_suggested_by_info_run() {
-    for case in ["BR-17-two-histories", "BR-54-migration-left-a-broker"] {
+    for case in ["copies/two-histories", "migration/broker-left-in-zookeeper-mode"] {
         let output = kraftlens(["info", arg(&input(case))]).out;
         let (_, more) = output.split_once("More: ").unwrap();
         let commands = more.split('`').filter_map(|part| part.strip_prefix("kraftlens "));
@@ -81,10 +79,10 @@ fn commands_suggested_by_info_run() {
     }
 }
 
-/// KF-07: what brokers ignore is not in force.
+/// What brokers ignore is not in force.
 #[test]
 fn ignored_value_falls_back_to_next_source() {
-    let case = input("KF-07-values-that-brokers-ignore");
+    let case = input("configs/values-that-brokers-ignore");
     let ran =
         kraftlens(["list", "effective-configs", arg(&case), "--columns", "broker,name,value,source", "-o", "csv"]);
     let rows: Vec<&str> = ran.out.lines().skip(1).collect();
@@ -132,7 +130,7 @@ fn damaged_voter_needed_for_election_keeps_its_log() {
     let needed = compared(&[&two.join("controller-3001"), &damaged(&two.join("controller-3002"), "needed")]);
     assert_eq!(start_order(&needed), [[3001, 3002]], "{needed}");
     assert!(cli::steps(&needed, "edit").iter().all(|step| step["action"]["edit"]["kind"] == "copy-log"), "{needed}");
-    let three = input("RF-11-last-election-on-one-node/stopped-in-turn");
+    let three = input("elections/last-election-on-one-node/stopped-in-turn");
     let spare = compared(&[&damaged(&three.join("n1"), "spare"), &three.join("n2"), &three.join("n3")]);
     assert!(cli::steps(&spare, "edit").is_empty() && spare["plan"]["safety"] == "safe", "{spare}");
     assert!([needed, spare].iter().all(|cluster| cli::steps(cluster, "backup").len() == 1));

@@ -7,7 +7,7 @@ use kraftlens::internal::base::problem::{Code, Severity};
 
 #[test]
 fn flipped_bit_loses_one_batch() {
-    let case = Case::open_log("BR-09-checksum-fault");
+    let case = Case::open_log("segments/crc-mismatch");
     let fault = case.sole_problem(Code::CrcMismatch, Severity::Error);
     assert_eq!(fault.location.position, Some(Position(432)), "{}", case.context("position"));
     assert_eq!(fault.found.as_deref(), Some("3200845775"), "{}", case.context("stored CRC"));
@@ -39,7 +39,7 @@ fn flipped_bit_loses_one_batch() {
 #[test]
 fn zero_tail_loses_no_records() {
     for (part, bytes) in [("a", 4096), ("b", 10)] {
-        let case = Case::open_log(&format!("BR-10-zero-tail/{part}"));
+        let case = Case::open_log(&format!("segments/zero-tail/{part}"));
         let tail = case.sole_problem(Code::ZeroTail, Severity::Warning);
         assert_eq!(tail.location.position, Some(Position(1332)), "{}", case.context("position"));
         let lost = tail.lost.as_ref().and_then(|l| l.bytes);
@@ -54,7 +54,7 @@ fn zero_tail_loses_no_records() {
 
 #[test]
 fn batch_after_zeros_is_salvageable_but_not_applied() {
-    let case = Case::open_log("BR-10-zero-tail/c");
+    let case = Case::open_log("segments/zero-tail/c");
     let hole = case.sole_problem(Code::NotABatch, Severity::Error);
     assert_eq!(hole.location.position, Some(Position(1332)), "{}", case.context("position"));
     let lost = hole.lost.as_ref().unwrap();
@@ -83,7 +83,7 @@ fn truncated_batch_reports_lost_bytes_and_records() {
         ("b", 177, 215, Some(5), all, 2),
         ("c", 391, 1, Some(5), all, 4),
     ] {
-        let case = Case::open_log(&format!("BR-12-half-written-last-batch/{part}"));
+        let case = Case::open_log(&format!("segments/half-written-last-batch/{part}"));
         let cut = case.sole_problem(Code::TruncatedBatch, Severity::Warning);
         assert_eq!(cut.location.position, Some(Position(940)), "{}", case.context("position"));
         let lost = cut.lost.as_ref().unwrap();

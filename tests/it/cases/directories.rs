@@ -1,8 +1,8 @@
 //! Which files make the state, and what else a directory may hold.
 
 use super::{Case, LOG, contains_all, input};
-use crate::cli::{arg, copy_dir, kraftlens, only_cluster};
-use crate::support::walk;
+use crate::cli::{arg, kraftlens, only_cluster};
+use crate::support::{copy_dir, walk};
 use kraftlens::internal::base::ids::{Epoch, Offset};
 use kraftlens::internal::base::problem::{Code, Severity};
 use kraftlens::internal::log::FileKind;
@@ -11,7 +11,7 @@ use std::time::SystemTime;
 
 #[test]
 fn control_records_are_no_damage() {
-    let running = Case::open_log("BR-01-healthy-control-records/running");
+    let running = Case::open_log("snapshots/healthy-control-records/running");
     running.assert_no_problems();
     running.assert_provenance(273, 1, "2026-01-01T00:01:30Z");
     let snapshot = running.log.snapshot().unwrap();
@@ -44,7 +44,7 @@ fn control_records_are_no_damage() {
 
 #[test]
 fn formatted_node_reports_never_started() {
-    let formatted = Case::open_log("BR-01-healthy-control-records/formatted");
+    let formatted = Case::open_log("snapshots/healthy-control-records/formatted");
     formatted.assert_no_problems();
     assert_eq!(formatted.state.image().provenance().offset, Offset(-1), "{}", formatted.context("offset"));
     let time = formatted.log.snapshot().unwrap().header_time().unwrap();
@@ -55,7 +55,7 @@ fn formatted_node_reports_never_started() {
 
 #[test]
 fn wrong_file_is_identified_by_content() {
-    let metadata = "BR-02-wrong-file-given/__cluster_metadata-0";
+    let metadata = "disks/wrong-file-given/__cluster_metadata-0";
     for (path, description) in [
         (format!("{metadata}/00000000000000000017.snapshot"), "producer state snapshot"),
         (format!("{metadata}/00000000000000000000.index"), "offset index"),
@@ -63,18 +63,18 @@ fn wrong_file_is_identified_by_content() {
         (format!("{metadata}/leader-epoch-checkpoint"), "leader-epoch-checkpoint"),
         (format!("{metadata}/quorum-state"), "quorum-state"),
         (format!("{metadata}/partition.metadata"), "partition.metadata"),
-        ("BR-02-wrong-file-given/meta.properties".to_owned(), "identity"),
-        ("BR-02-wrong-file-given/empty.log".to_owned(), "empty file"),
-        ("BR-02-wrong-file-given/photo.png".to_owned(), "PNG"),
-        ("BR-02-wrong-file-given/orders-0/00000000000000000000.log".to_owned(), "topic"),
+        ("disks/wrong-file-given/meta.properties".to_owned(), "identity"),
+        ("disks/wrong-file-given/empty.log".to_owned(), "empty file"),
+        ("disks/wrong-file-given/photo.png".to_owned(), "PNG"),
+        ("disks/wrong-file-given/orders-0/00000000000000000000.log".to_owned(), "topic"),
     ] {
         assert_refused(&path, description);
     }
-    let dir = "BR-02-wrong-file-given/wrong-suffix";
+    let dir = "disks/wrong-file-given/wrong-suffix";
     let mut identified = Vec::new();
     for file in walk(&input(dir)) {
         let ran = kraftlens(["info", arg(&file)]);
-        assert_eq!((ran.status, ran.out.as_str()), (2, ""), "BR-02: {file:?} is refused");
+        assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{file:?} is refused");
         for what in ["PNG", "producer state snapshot", "quorum-state", "offset index"] {
             if ran.err.contains(&format!("a {what}")) || ran.err.contains(&format!("an {what}")) {
                 identified.push(what);
@@ -83,7 +83,7 @@ fn wrong_file_is_identified_by_content() {
     }
     identified.sort_unstable();
     let wanted = ["PNG", "offset index", "producer state snapshot", "quorum-state"];
-    assert_eq!(identified, wanted, "BR-02: content tells, not the suffix");
+    assert_eq!(identified, wanted, "content tells, not the suffix");
     let right = Case::open(&format!("{metadata}/00000000000000000000.log"));
     right.assert_no_problems();
     right.assert_provenance(16, 1, "2026-01-01T00:00:01.250Z");
@@ -105,20 +105,20 @@ fn assert_refused(path: &str, description: &str) {
 fn reading_changes_no_file() {
     let dir = tempfile::tempdir().unwrap();
     let node = dir.path().join("node");
-    copy_dir(&input("BR-05-directory-as-one-state/node"), &node);
+    copy_dir(&input("segments/three-segments-two-snapshots/node"), &node);
     let wanted = kraftlens(["info", arg(&node)]);
-    assert_eq!(wanted.status, 0, "BR-04: it opens");
+    assert_eq!(wanted.status, 0, "it opens");
     let lock = std::fs::File::create(node.join(".lock")).unwrap();
     lock.lock().unwrap();
     let before = contents(&node);
     let locked = kraftlens(["info", arg(&node)]);
-    assert_eq!((locked.status, &locked.out), (0, &wanted.out), "BR-04: a lock changes nothing");
-    assert_eq!(contents(&node), before, "BR-04: looking leaves all as it was");
+    assert_eq!((locked.status, &locked.out), (0, &wanted.out), "a lock changes nothing");
+    assert_eq!(contents(&node), before, "looking leaves all as it was");
     for path in walk(&node) {
         set_read_only(&path);
     }
     let frozen = kraftlens(["info", arg(&node)]);
-    assert_eq!((frozen.status, &frozen.out), (0, &wanted.out), "BR-04: nothing need be writable");
+    assert_eq!((frozen.status, &frozen.out), (0, &wanted.out), "nothing need be writable");
 }
 
 fn contents(dir: &Path) -> Vec<(std::path::PathBuf, Vec<u8>, SystemTime)> {
@@ -140,8 +140,8 @@ fn set_read_only(path: &Path) {
 
 #[test]
 fn dir_is_snapshot_plus_later_log() {
-    let node = Case::open("BR-05-directory-as-one-state/node");
-    let dir = Case::open_log("BR-05-directory-as-one-state/node");
+    let node = Case::open("segments/three-segments-two-snapshots/node");
+    let dir = Case::open_log("segments/three-segments-two-snapshots/node");
     for case in [&node, &dir] {
         case.assert_no_problems();
         case.assert_provenance(20, 2, "2026-01-01T00:00:03.250Z");
@@ -186,7 +186,7 @@ fn dir_is_snapshot_plus_later_log() {
 
 #[test]
 fn single_segment_reports_missing_history() {
-    let segment = |base: u64| format!("BR-05-directory-as-one-state/node/{LOG}/{base:020}.log");
+    let segment = |base: u64| format!("segments/three-segments-two-snapshots/node/{LOG}/{base:020}.log");
     let first = Case::open(&segment(0));
     first.assert_no_problems();
     first.assert_provenance(7, 1, "2026-01-01T00:00:00.500Z");
@@ -203,7 +203,7 @@ fn single_segment_reports_missing_history() {
 
 #[test]
 fn log_with_deleted_old_segments_is_complete() {
-    let case = Case::open("BR-07-state-of-an-old-cluster/node");
+    let case = Case::open("segments/old-segments-deleted/node");
     case.assert_no_problems();
     case.assert_provenance(57_054_846, 12, "2026-01-01T00:00:30Z");
     let base = FileKind::Snapshot { end: Offset(57_054_787), epoch: Epoch(12) };
@@ -240,7 +240,7 @@ fn log_with_deleted_old_segments_is_complete() {
 
 #[test]
 fn log_start_above_zero_needs_covering_snapshot() {
-    let a = Case::open_log("BR-08-log-starts-above-zero/a");
+    let a = Case::open_log("segments/log-starts-above-zero/a");
     a.assert_problems(Severity::Error, &[(Code::StateBeforeUnknown, 100)]);
     a.assert_problems(Severity::Warning, &[(Code::UnknownTopic, 100)]);
     a.assert_topics(&["late"]);
@@ -253,7 +253,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
     a.assert_info_codes(&["state-before-unknown"]);
     a.assert_info_shows_error(&["before offset 100", "metadata.version unknown"]);
 
-    let b = Case::open_log("BR-08-log-starts-above-zero/b");
+    let b = Case::open_log("segments/log-starts-above-zero/b");
     b.assert_problems(Severity::Error, &[(Code::StateBeforeUnknown, 100)]);
     let hole = b.problems(Severity::Error)[0].lost.as_ref().unwrap();
     assert_eq!(hole.records, Some(50), "{}", b.context("how many are missing"));
@@ -263,7 +263,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
     b.assert_info_codes(&["state-before-unknown"]);
     b.assert_info_shows_error(&[" 50 to 99 "]);
 
-    let c = Case::open_log("BR-08-log-starts-above-zero/c");
+    let c = Case::open_log("segments/log-starts-above-zero/c");
     c.assert_no_problems();
     c.assert_provenance(119, 1, "2026-01-01T00:00:01.500Z");
     c.assert_topics(&["late", "orders"]);
@@ -274,7 +274,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
     c.assert_info_codes(&[]);
     c.assert_info_shows(&[]);
 
-    let d = Case::open_log("BR-08-log-starts-above-zero/d");
+    let d = Case::open_log("segments/log-starts-above-zero/d");
     let ahead = d.sole_problem(Code::SnapshotAhead, Severity::Info);
     assert!(ahead.summary.contains("120 to 139"), "{}", d.context("only in the snapshot"));
     assert!(ahead.kafka.as_deref().unwrap().contains(" 140"), "{}", d.context("where Kafka begins again"));
@@ -287,7 +287,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
 
 #[test]
 fn snapshot_inside_batch_applies_only_later_records() {
-    let case = Case::open_log("BR-14-snapshot-inside-a-batch");
+    let case = Case::open_log("snapshots/ends-inside-a-batch");
     let inside = case.sole_problem(Code::SnapshotInsideBatch, Severity::Info);
     assert!(contains_all(&inside.summary, &["105", "100 to 109"]), "{}", case.context("which batch"));
     assert_eq!(case.batch_position(inside), 171, "{}", case.context("its position"));

@@ -4,7 +4,7 @@ use super::Case;
 
 #[test]
 fn stalled_migration_shows_state_and_readiness() {
-    let case = Case::open_log("BR-52-migration-that-waits");
+    let case = Case::open_log("migration/waits-to-begin");
     case.assert_no_problems();
     let migration = case.fields("/quorum/zk-migration");
     assert_eq!(migration["state"], "PRE_MIGRATION", "{}", case.context("state"));
@@ -26,7 +26,7 @@ fn stalled_migration_shows_state_and_readiness() {
 
 #[test]
 fn finished_migration_shows_remaining_zk_broker() {
-    let case = Case::open_log("BR-54-migration-left-a-broker");
+    let case = Case::open_log("migration/broker-left-in-zookeeper-mode");
     let migration = case.fields("/quorum/zk-migration");
     assert_eq!(migration["state"], "POST_MIGRATION", "{}", case.context("state"));
     assert_eq!(migration["code"], 3, "{}", case.context("its number"));

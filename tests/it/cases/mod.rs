@@ -14,7 +14,8 @@ mod state;
 mod transactions;
 mod versions;
 
-use crate::cli::{arg, case as input, kraftlens, only_cluster};
+use crate::cli::{arg, kraftlens, only_cluster};
+use crate::support::case as input;
 use kraftlens::internal::base::problem::{Code, Defect, Severity};
 use kraftlens::internal::base::text::Rfc3339;
 use kraftlens::internal::image::State;

@@ -2,22 +2,20 @@
 
 use super::input;
 use crate::cli::{arg, codes, kraftlens, only_cluster};
-
-/// KF-09, NB-04, NB-10, RF-08, RF-15 and near misses.
 #[test]
 fn log_dir_cases_report_expected_codes() {
     for (case, expected) in [
-        ("KF-09-disks-in-the-wrong-machines/controller-5", &["replaced-voter-directory"][..]),
-        ("KF-09-disks-in-the-wrong-machines/controller-6", &["replaced-voter-directory"]),
-        ("KF-09-disks-in-the-wrong-machines/broker-21", &["foreign-log-directory"]),
-        ("KF-09-disks-in-the-wrong-machines/controller-4", &[]),
-        ("NB-04-two-of-three-run-and-none-leads/node-0", &["replaced-voter-directory"]),
-        ("NB-04-two-of-three-run-and-none-leads/node-2", &[]),
-        ("NB-10-a-topic-named-like-the-metadata/node-1", &["reserved-topic"]),
-        ("RF-08-metadata-log-left-out/without-its-log", &["missing-end"]),
-        ("RF-08-metadata-log-left-out/just-formatted", &[]),
-        ("RF-15-log-directories-further-down/collected", &[]),
-        ("RF-15-log-directories-further-down/no-identity", &["no-identity"]),
+        ("disks/in-the-wrong-machines/controller-5", &["replaced-voter-directory"][..]),
+        ("disks/in-the-wrong-machines/controller-6", &["replaced-voter-directory"]),
+        ("disks/in-the-wrong-machines/broker-21", &["foreign-log-directory"]),
+        ("disks/in-the-wrong-machines/controller-4", &[]),
+        ("quorum/two-of-three-run-and-none-leads/node-0", &["replaced-voter-directory"]),
+        ("quorum/two-of-three-run-and-none-leads/node-2", &[]),
+        ("disks/topic-named-cluster-metadata/node-1", &["reserved-topic"]),
+        ("disks/metadata-log-missing/without-its-log", &["missing-end"]),
+        ("disks/metadata-log-missing/just-formatted", &[]),
+        ("disks/nested-log-dirs/collected", &[]),
+        ("disks/nested-log-dirs/no-identity", &["no-identity"]),
     ] {
         for command in ["verify", "audit"] {
             let mut cluster = only_cluster(&[command, arg(&input(case))]);
@@ -27,7 +25,7 @@ fn log_dir_cases_report_expected_codes() {
     }
 }
 
-/// RF-15: a directory that never was a log directory is wrong usage, and no broken node.
+/// A directory that never was a log directory is wrong usage, and no broken node.
 #[test]
 fn unrelated_dir_is_usage_error() {
     let dir = tempfile::tempdir().unwrap();

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 #[test]
 fn kafka_3_0_log_has_no_metadata_version() {
-    let case = Case::open_log("BR-21-old-archives/a-release-3-0");
+    let case = Case::open_log("records/old-formats/a-release-3-0");
     let level = case.sole_problem(Code::NoMetadataVersion, Severity::Warning);
     assert!(level.summary.contains("not recorded"), "{}", case.context("not recorded"));
     let kafka = level.kafka.as_deref().unwrap();
@@ -30,7 +30,7 @@ fn kafka_3_0_log_has_no_metadata_version() {
 
 #[test]
 fn kafka_2_8_preview_records_are_not_applied() {
-    let case = Case::open_log("BR-21-old-archives/b-preview-2-8");
+    let case = Case::open_log("records/old-formats/b-preview-2-8");
     case.assert_problems(Severity::Error, &[1, 2, 3].map(|offset| (Code::PreviewFrame, offset)));
     case.assert_problems(Severity::Warning, &[]);
     for problem in case.problems(Severity::Error) {
@@ -48,7 +48,7 @@ fn kafka_2_8_preview_records_are_not_applied() {
 
 #[test]
 fn withdrawn_record_types_are_reported() {
-    let case = Case::open_log("BR-21-old-archives/c-withdrawn-records");
+    let case = Case::open_log("records/old-formats/c-withdrawn-records");
     case.assert_problems(
         Severity::Warning,
         &[

@@ -11,7 +11,7 @@ fn split_quorum_dirs_each_show_own_history() {
         ("controller-1", 46, 3, &["__consumer_offsets", "audit", "orders", "shared"][..]),
         ("controller-2", 45, 4, &["__consumer_offsets", "orders"]),
     ] {
-        let case = Case::open_log(&format!("BR-17-two-histories/{part}"));
+        let case = Case::open_log(&format!("copies/two-histories/{part}"));
         case.assert_no_problems();
         let p = case.state.image().provenance();
         assert_eq!((p.offset.0, p.epoch.0), (offset, epoch), "{}", case.context("ends at"));
@@ -25,7 +25,7 @@ fn split_quorum_dirs_each_show_own_history() {
         assert_eq!(cluster, "oOvQ5XjpT86iArlF57tUuw", "{}", case.context("cluster.id"));
     }
     let id = |case: &Case, topic: &str| case.field(&format!("/image/topics/byName/{topic}"), "id");
-    let first = Case::open_log("BR-17-two-histories/controller-1");
+    let first = Case::open_log("copies/two-histories/controller-1");
     for (topic, wanted) in [
         ("orders", "9pPqnw4KQE6VFsWMWUab1A"),
         ("__consumer_offsets", "SdM6nnMySGKy21KmT2tlFQ"),
@@ -33,7 +33,7 @@ fn split_quorum_dirs_each_show_own_history() {
     ] {
         assert_eq!(id(&first, topic), wanted, "{}", first.context(topic));
     }
-    let second = Case::open_log("BR-17-two-histories/controller-2");
+    let second = Case::open_log("copies/two-histories/controller-2");
     for (topic, wanted) in [("orders", "m-vPc9tZQRaKJkF7EO_2Bw"), ("__consumer_offsets", "y_28PgYBRYCAbKwyUvZioA")] {
         assert_eq!(id(&second, topic), wanted, "{}", second.context(topic));
     }
@@ -41,7 +41,7 @@ fn split_quorum_dirs_each_show_own_history() {
 
 #[test]
 fn removed_controllers_stay_registered() {
-    let case = Case::open_log("BR-25-controllers-that-block-an-upgrade");
+    let case = Case::open_log("upgrades/blocked-by-old-controllers");
     case.assert_problems(Severity::Error, &[]);
     case.assert_problems(Severity::Warning, &[]);
     case.assert_children("/image/cluster/controllers", &["3", "4", "5", "90", "91", "92"], "controllers");
@@ -67,7 +67,7 @@ fn removed_controllers_stay_registered() {
 
 #[test]
 fn fenced_brokers_stay_registered() {
-    let case = Case::open_log("BR-27-brokers-that-are-gone");
+    let case = Case::open_log("brokers/gone-but-registered");
     case.assert_problems(Severity::Error, &[]);
     case.assert_children("/image/cluster/brokers", &["1000", "1001", "1002", "1003"], "brokers");
     for (id, fenced, max) in [(1000, false, 19), (1001, false, 19), (1002, true, 14), (1003, true, 14)] {
@@ -92,7 +92,7 @@ fn fenced_brokers_stay_registered() {
 
 #[test]
 fn dynamic_quorum_voters_come_from_log() {
-    let case = Case::open("BR-32-static-or-dynamic-quorum/dynamic/data");
+    let case = Case::open("quorum/static-or-dynamic/dynamic/data");
     case.assert_no_problems();
     let version = case.fields("/quorum/kraft.version");
     assert_eq!(version["level"], 1, "{}", case.context("kraft.version"));
@@ -112,7 +112,7 @@ fn dynamic_quorum_voters_come_from_log() {
 
 #[test]
 fn static_quorum_voters_come_from_leader_change() {
-    let case = Case::open("BR-32-static-or-dynamic-quorum/static/data");
+    let case = Case::open("quorum/static-or-dynamic/static/data");
     case.assert_no_problems();
     assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.context("kraft.version"));
     assert!(case.state.image().quorum().voters().is_none(), "{}", case.context("no voters in the log"));
@@ -128,7 +128,7 @@ fn static_quorum_voters_come_from_leader_change() {
 
 #[test]
 fn metadata_disk_identity_and_registered_dirs_are_shown() {
-    let case = Case::open("BR-38-identity-mismatch/node-1001/disk-a");
+    let case = Case::open("disks/identity-mismatch/node-1001/disk-a");
     case.assert_no_problems();
     let identity = case.fields("/files/meta.properties");
     assert_eq!(identity["clusterId"], "XuKV9HAAQNGKQ3zEPwcnPw", "{}", case.context("cluster.id"));
@@ -147,7 +147,7 @@ fn metadata_disk_identity_and_registered_dirs_are_shown() {
         assert_eq!(broker["originOffset"], offset, "{}", case.context("registered at"));
     }
     // Disks without a log are named, and what holds the log is found from above.
-    let ran = kraftlens(["info", "-v", "--fail-on=error", arg(&input("BR-38-identity-mismatch/node-1001"))]);
+    let ran = kraftlens(["info", "-v", "--fail-on=error", arg(&input("disks/identity-mismatch/node-1001"))]);
     assert_eq!(ran.status, 1, "{}", case.context("from the node's folder"));
     assert!(ran.out.contains("LlXnk0FXT5CWQ-AJF7_A0A"), "{}", case.context("its directory"));
 }

@@ -9,7 +9,7 @@ use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 
 #[test]
 fn change_with_wrong_broker_epoch_is_not_applied() {
-    let case = Case::open_log("BR-16-broker-epoch-mismatch/a-change");
+    let case = Case::open_log("records/broker-epoch-mismatch/a-change");
     let conflict = case.sole_problem(Code::BrokerEpochMismatch, Severity::Error);
     assert!(contains_all(&conflict.summary, &["9915562", "9914910"]), "{}", case.context("both epochs"));
     let (other, _) = conflict.conflict.as_ref().unwrap();
@@ -27,7 +27,7 @@ fn change_with_wrong_broker_epoch_is_not_applied() {
 
 #[test]
 fn fencing_with_wrong_epoch_is_not_applied() {
-    let case = Case::open_log("BR-16-broker-epoch-mismatch/b-fence-unfence");
+    let case = Case::open_log("records/broker-epoch-mismatch/b-fence-unfence");
     let code = Code::BrokerEpochMismatch;
     case.assert_problems(Severity::Error, &[(code, 5), (code, 6)]);
     case.assert_problems(Severity::Warning, &[]);
@@ -48,7 +48,7 @@ fn assert_broker_3_unchanged(case: &Case, epoch: i64) {
 
 #[test]
 fn records_for_unregistered_broker_are_errors() {
-    let case = Case::open_log("BR-16-broker-epoch-mismatch/c-never-registered");
+    let case = Case::open_log("records/broker-epoch-mismatch/c-never-registered");
     case.assert_problems(Severity::Error, &[5, 6, 7].map(|offset| (Code::UnknownBroker, offset)));
     for problem in case.problems(Severity::Error) {
         let parts = ["broker 9", "not registered"];
@@ -61,7 +61,7 @@ fn records_for_unregistered_broker_are_errors() {
 
 #[test]
 fn vendor_record_types_are_shown_raw() {
-    let case = Case::open_log("BR-24-very-large-batches");
+    let case = Case::open_log("records/vendor-record-types");
     let code = Code::UnknownRecordType;
     case.assert_problems(Severity::Warning, &[(code, 6), (code, 7), (code, 8), (code, 9)]);
     case.assert_problems(Severity::Error, &[]);
@@ -85,7 +85,7 @@ fn vendor_record_types_are_shown_raw() {
 
 #[test]
 fn last_of_alternating_registrations_wins() {
-    let case = Case::open_log("BR-30-flapping-registration");
+    let case = Case::open_log("brokers/flapping-registration");
     case.assert_problems(Severity::Error, &[]);
     let registrations = tally(&case, 0);
     // 201 of broker 1, one each of brokers 0 and 2.
@@ -101,7 +101,7 @@ fn last_of_alternating_registrations_wins() {
 
 #[test]
 fn every_record_type_is_known() {
-    let case = Case::open_log("BR-46-acls-and-every-record-type/every-type");
+    let case = Case::open_log("records/acls-and-every-type/every-type");
     case.assert_no_problems();
     let kinds: Vec<_> = case.state.log_tally().metadata().map(|(key, _)| key).collect();
     let wanted: Vec<_> = (0..=29).filter(|key| ![6, 13, 16].contains(key)).collect();
@@ -140,7 +140,7 @@ fn every_record_type_is_known() {
 
 #[test]
 fn idle_log_is_mostly_no_op() {
-    let case = Case::open_log("BR-50-idle-cluster-growth");
+    let case = Case::open_log("segments/idle-log-of-no-ops");
     case.assert_no_problems();
     case.assert_provenance(1602, 1, "2026-01-01T00:05:01Z");
     let log = case.state.log_tally();
@@ -153,7 +153,7 @@ fn idle_log_is_mostly_no_op() {
     case.assert_topics(&["audit", "orders"]);
     case.assert_children("/image/configs", &[], "no config is left");
     assert_eq!(case.field("/image/topics/byName/audit", "partitions"), 0, "{}", case.context("audit"));
-    let dir = input(&format!("BR-50-idle-cluster-growth/{LOG}/00000000000000001000.log"));
+    let dir = input(&format!("segments/idle-log-of-no-ops/{LOG}/00000000000000001000.log"));
     let ran = kraftlens(["records", arg(&dir)]);
     let real = |line: &&str| ["topic audit", "config "].iter().any(|w| line.contains(w));
     assert_eq!(ran.out.lines().filter(real).count(), 3, "{}", case.context("three real records"));
@@ -179,8 +179,8 @@ fn oversized_batch_is_reported() {
     let dir = tempfile::tempdir().unwrap();
     std::fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
     let ran = kraftlens(["info", "-v", arg(dir.path())]);
-    assert_eq!(ran.status, 0, "BR-24: a large batch is sound");
+    assert_eq!(ran.status, 0, "a large batch is sound");
     let output = ran.out.split_whitespace().collect::<Vec<_>>().join(" ");
     let parts = [" 0 to 17445 ", "byte 0", "17,446 records", "10,000"];
-    assert!(contains_all(&output, &parts), "BR-24: it is named: {}", ran.out);
+    assert!(contains_all(&output, &parts), "it is named: {}", ran.out);
 }

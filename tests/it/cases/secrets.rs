@@ -7,7 +7,7 @@ use serde_json::json;
 
 #[test]
 fn acls_are_listed_by_id() {
-    let case = Case::open_log("BR-46-acls-and-every-record-type/acls");
+    let case = Case::open_log("records/acls-and-every-type/acls");
     case.assert_no_problems();
     let [alice, bob] = ["faJ0kAuQSZqhFQjsoVLr8w", "RzUBjR_9TDehzprrthP04A"];
     case.assert_children("/image/acls/byId", &[bob, alice], "the second one is removed");
@@ -28,7 +28,7 @@ fn acls_are_listed_by_id() {
 
 #[test]
 fn tokens_expire_by_log_time() {
-    let case = Case::open_log("BR-49-tokens-and-secrets");
+    let case = Case::open_log("security/tokens-and-secrets");
     case.assert_problems(Severity::Error, &[]);
     assert_eq!(
         case.kafka_text("/image/configs/TOPIC:orders/retention.ms").trim(),
@@ -60,7 +60,7 @@ fn tokens_expire_by_log_time() {
 
 #[test]
 fn no_command_shows_secrets() {
-    let dir = input("BR-49-tokens-and-secrets");
+    let dir = input("security/tokens-and-secrets");
     let dir = arg(&dir);
     let path = format!("{dir}/{}", super::LOG);
     let secrets = [
@@ -85,13 +85,13 @@ fn no_command_shows_secrets() {
         &["records", &path, "--format", "dump-log"],
     ] {
         let ran = kraftlens(args);
-        assert_eq!(ran.status, 0, "BR-49: {args:?}: {}", ran.err);
+        assert_eq!(ran.status, 0, "{args:?}: {}", ran.err);
         let all = format!("{}{}", ran.out, ran.err);
         for secret in secrets {
             let shown = all.to_ascii_lowercase().contains(&secret.to_ascii_lowercase());
-            assert!(!shown, "BR-49: {args:?} shows {secret}");
+            assert!(!shown, "{args:?} shows {secret}");
         }
         seen += usize::from(all.contains("remote.store.password"));
     }
-    assert!(seen >= 6, "BR-49: names of secret keys stay visible");
+    assert!(seen >= 6, "names of secret keys stay visible");
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 #[test]
 fn duplicate_topic_name_keeps_both_ids() {
-    let case = Case::open_log("BR-17-two-histories/one-log");
+    let case = Case::open_log("copies/two-histories/one-log");
     let [a, b] = ["slfoSOhPRbO9qUtxlEq3YQ", "QzfzwnS5SQicTjoRQIs8Jg"];
     let twice = case.sole_problem(Code::DuplicateTopicName, Severity::Error);
     assert!(contains_all(&twice.summary, &["__consumer_offsets", a, b]), "{}", case.context("both ids"));
@@ -32,7 +32,7 @@ fn duplicate_topic_name_keeps_both_ids() {
 
 #[test]
 fn log_beside_partition_dirs_is_read() {
-    let case = Case::open_log("BR-35-partition-without-topic-id/data");
+    let case = Case::open_log("disks/partition-without-topic-id/data");
     case.assert_no_problems();
     assert_eq!(case.field("/image/topics/byName/orders", "id"), "SLv6ZqGcT4a0qgAT-nhGQQ", "{}", case.context("id"));
     for partition in [0, 1] {
@@ -40,7 +40,7 @@ fn log_beside_partition_dirs_is_read() {
         assert_eq!(p["replicas"], json!([1]), "{}", case.context("replicas"));
         assert_eq!(p["directories"], json!(["pwCWj9KqQ1CAoT9D8-Vljg"]), "{}", case.context("directory"));
     }
-    let case = Case::open_log("BR-36-disk-against-metadata/data");
+    let case = Case::open_log("disks/partitions-differ-from-metadata/data");
     case.assert_no_problems();
     for (topic, id, partitions) in [
         ("test-topic", "xTpfpobnRA6px8HaxVRzZg", 4),
@@ -60,7 +60,7 @@ fn log_beside_partition_dirs_is_read() {
 #[test]
 fn reserved_directory_ids_are_shown_by_name() {
     let [migrating, unassigned, lost] = ["AAAAAAAAAAAAAAAAAAAAAA", "AAAAAAAAAAAAAAAAAAAAAQ", "AAAAAAAAAAAAAAAAAAAAAg"];
-    let a = Case::open_log("BR-39-reserved-directory-ids/a-level-14");
+    let a = Case::open_log("partitions/reserved-directory-ids/a-level-14");
     a.assert_no_problems();
     let p = a.fields("/image/topics/byName/orders/0");
     assert_eq!(p["replicas"], json!([1, 2, 3, 4]), "{}", a.context("replicas"));
@@ -69,7 +69,7 @@ fn reserved_directory_ids_are_shown_by_name() {
     a.assert_info_codes(&[]);
     a.assert_info_shows(&["1 being reassigned"]);
 
-    let b = Case::open_log("BR-39-reserved-directory-ids/b-level-19");
+    let b = Case::open_log("partitions/reserved-directory-ids/b-level-19");
     b.assert_no_problems();
     let p = b.fields("/image/topics/byName/orders/0");
     let real = "pwCWj9KqQ1CAoT9D8-Vljg";
@@ -77,7 +77,7 @@ fn reserved_directory_ids_are_shown_by_name() {
     let ran = kraftlens(["cat", arg(&input(&b.name)), "/image/topics/byName/orders/0"]);
     assert!(ran.out.contains(&format!("{real}, UNASSIGNED, LOST")), "{}", b.context("by name"));
 
-    let c = Case::open_log("BR-39-reserved-directory-ids/c-length-mismatch");
+    let c = Case::open_log("partitions/reserved-directory-ids/c-length-mismatch");
     let code = Code::DirectoryCountMismatch;
     c.assert_problems(Severity::Error, &[(code, 9), (code, 12)]);
     for problem in c.problems(Severity::Error) {
@@ -93,7 +93,7 @@ fn reserved_directory_ids_are_shown_by_name() {
 #[test]
 fn clear_elr_record_empties_elr() {
     for (part, b0_elr, b0_epoch) in [("after-first", json!([2]), 7), ("after-both", json!([]), 8)] {
-        let case = Case::open_log(&format!("BR-41-elr-and-min-isr/{part}"));
+        let case = Case::open_log(&format!("partitions/elr-cleared/{part}"));
         case.assert_problems(Severity::Error, &[]);
         let a0 = case.fields("/image/topics/byName/a/0");
         assert_eq!(a0["isr"], json!([0]), "{}", case.context("a-0 isr"));
@@ -119,7 +119,7 @@ fn clear_elr_record_empties_elr() {
 
 #[test]
 fn offline_partitions_show_isr_and_elr() {
-    let case = Case::open_log("BR-42-leaderless-partitions");
+    let case = Case::open_log("partitions/offline");
     case.assert_problems(Severity::Error, &[]);
     for (n, leader, isr, elr, known) in [
         (0, Value::Null, json!([]), json!([2]), json!([])),
@@ -143,7 +143,7 @@ fn offline_partitions_show_isr_and_elr() {
 
 #[test]
 fn static_default_and_override_keep_their_origins() {
-    let case = Case::open_log("BR-43-effective-broker-config");
+    let case = Case::open_log("configs/static-default-and-override");
     // "A 4.4.0 controller stops on it", which is all that is to say.
     case.assert_problems(Severity::Info, &[(Code::DraftVersion, 59)]);
     case.assert_problems(Severity::Warning, &[]);
@@ -174,7 +174,7 @@ fn static_default_and_override_keep_their_origins() {
 
 #[test]
 fn default_empty_and_named_quota_entities_differ() {
-    let case = Case::open_log("BR-45-default-quotas");
+    let case = Case::open_log("configs/default-quotas");
     case.assert_no_problems();
     let mut found = Vec::new();
     for entity in case.names("/image/clientQuotas") {
@@ -200,7 +200,7 @@ fn default_empty_and_named_quota_entities_differ() {
 
 #[test]
 fn fresh_cluster_shows_empty_dirs() {
-    let case = Case::open_log("BR-47-fresh-cluster");
+    let case = Case::open_log("records/nearly-empty-cluster");
     case.assert_no_problems();
     for path in [
         "/image/topics/byName",

@@ -4,7 +4,7 @@ use super::Case;
 use kraftlens::internal::base::problem::{Code, Severity};
 
 fn case(part: &str) -> Case {
-    Case::open_log(&format!("BR-23-open-and-broken-transactions/{part}"))
+    Case::open_log(&format!("records/open-and-broken-transactions/{part}"))
 }
 
 #[test]

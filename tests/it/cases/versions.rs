@@ -5,7 +5,7 @@ use kraftlens::internal::base::problem::{Code, Severity};
 
 #[test]
 fn raised_level_shows_its_origin() {
-    let case = Case::open_log("BR-19-level-raised-then-downgraded/a-as-reported");
+    let case = Case::open_log("upgrades/level-raised/a-as-reported");
     case.assert_no_problems();
     case.assert_provenance(1612, 1, "2026-01-01T00:00:05.250Z");
     level_is_20_since_1609(&case);
@@ -14,7 +14,7 @@ fn raised_level_shows_its_origin() {
 
 #[test]
 fn record_version_ahead_of_level_warns() {
-    let case = Case::open_log("BR-19-level-raised-then-downgraded/b-newer-record");
+    let case = Case::open_log("upgrades/level-raised/b-newer-record");
     let ahead = case.sole_problem(Code::VersionAheadOfLevel, Severity::Warning);
     assert_eq!(ahead.location.offset.unwrap().0, 1613, "{}", case.context("where"));
     let parts = ["PartitionRecord", "version 2", "20", "23", "4.0-IV1"];
@@ -39,7 +39,7 @@ fn level_is_20_since_1609(case: &Case) {
 #[test]
 fn snapshot_without_controllers_defines_state() {
     for (part, level, codes) in [("level-16", 16, &["snapshot-differs"][..]), ("level-14", 14, &[])] {
-        let case = Case::open_log(&format!("BR-29-checkpoint-lost-controllers/{part}"));
+        let case = Case::open_log(&format!("snapshots/controllers-missing/{part}"));
         case.assert_problems(Severity::Error, &[]);
         case.assert_problems(Severity::Warning, &[]);
         assert_eq!(case.field("/image/features/metadataVersion", "level"), level, "{}", case.context("level"));

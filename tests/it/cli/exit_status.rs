@@ -80,7 +80,7 @@ fn exit_status_and_stderr() {
         (ls(&text), 2, &["README.md: a text file", "\nhint: "]),
         (ls(&empty), 2, &["no metadata", "\nhint: "]),
         (
-            ls(&project().join("tests/cases/NB-01-static-voters-gone-from-the-file")),
+            ls(&project().join("tests/cases/quorum/static-voters-dropped-from-config")),
             2,
             &[
                 "2 different clusters",
@@ -181,7 +181,7 @@ fn closed_pipe_is_not_an_error() {
 #[test]
 fn verdict_survives_closed_pipe_and_quiet() {
     let dynamic = "sample-snapshots/kafka-4.3.1-dynamic/controller-3001";
-    let outage = "tests/cases/RF-01-cluster-that-was-stopped/one-broker-down";
+    let outage = "tests/cases/brokers/cluster-stopped/one-broker-down";
     for (args, status) in [
         (&["diff", dynamic, "--from", "6500", "-v"][..], 1),
         (&["diff", dynamic, "--from", "6500", "-o", "json"], 1),
@@ -316,10 +316,10 @@ fn offset_past_end_is_refused_and_time_is_clamped() {
 #[test]
 fn info_headline_shows_first_problem() {
     for (case, code) in [
-        ("BR-54-migration-left-a-broker", "migration-left-broker"),
-        ("BR-39-reserved-directory-ids/b-level-19", "lost-directory"),
-        ("BR-52-migration-that-waits", "migration-waits"),
-        ("BR-30-flapping-registration", "flapping-node"),
+        ("migration/broker-left-in-zookeeper-mode", "migration-left-broker"),
+        ("partitions/reserved-directory-ids/b-level-19", "lost-directory"),
+        ("migration/waits-to-begin", "migration-waits"),
+        ("brokers/flapping-registration", "flapping-node"),
     ] {
         let ran = kraftlens(["info", &format!("tests/cases/{case}")]);
         let head = ran.out.split("\n\n").next().unwrap();
@@ -390,7 +390,7 @@ fn near_misses_get_suggestions() {
 /// The table of the case's right answer, with what is only in the log after the newest snapshot.
 #[test]
 fn effective_configs_are_listed() {
-    let case = "tests/cases/BR-43-effective-broker-config";
+    let case = "tests/cases/configs/static-default-and-override";
     let list_args = ["list", "effective-configs", case, "--where", "name = num.io.threads"];
     let columns = ["--columns", "broker,value,source,originOffset,afterSnapshot"];
     let ran = kraftlens(list_args.iter().chain(&columns));

@@ -1,7 +1,7 @@
 //! JSON answers have the documented shapes.
 
 use super::{arg, kraftlens};
-use crate::support::{project, samples, small_trees, walk};
+use crate::support::{all_cases, project, samples, small_trees, walk};
 use serde_json::Value;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -172,7 +172,7 @@ fn answers_fit_their_schemas() {
     let growth = Schema::read("growth.json");
     let mut dirs: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
     dirs.push(samples().join("every-record"));
-    dirs.push(project().join("tests/cases/BR-29-checkpoint-lost-controllers/level-16"));
+    dirs.push(project().join("tests/cases/snapshots/controllers-missing/level-16"));
     for dir in &dirs {
         let path = arg(dir);
         for (schema, args) in [
@@ -197,14 +197,11 @@ fn answers_fit_their_schemas() {
 #[test]
 fn diagnoses_of_all_cases_fit_their_schema() {
     let schema = Schema::read("audit.json");
-    let cases = std::fs::read_dir(project().join("tests/cases")).unwrap().map(|entry| entry.unwrap().path());
     let clusters = ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"].map(|name| samples().join(name));
-    for (path, command) in
-        cases.filter(|path| path.is_dir()).chain(clusters).zip(["audit", "info", "verify"].iter().cycle())
-    {
+    for (path, command) in all_cases().into_iter().chain(clusters).zip(["audit", "info", "verify"].iter().cycle()) {
         assert_eq!(schema.check(&super::run_json(&[command, arg(&path)])), Ok(()), "{command} {}", path.display());
     }
-    let compared = super::run_json(&["compare", "tests/cases/BR-08-log-starts-above-zero"]);
+    let compared = super::run_json(&["compare", "tests/cases/segments/log-starts-above-zero"]);
     assert_eq!(schema.check(&compared), Ok(()));
 }
 
@@ -212,8 +209,8 @@ fn diagnoses_of_all_cases_fit_their_schema() {
 fn preflights_fit_their_schema() {
     let schema = Schema::read("preflight.json");
     let mut dirs: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
-    dirs.push(project().join("tests/cases/BR-25-controllers-that-block-an-upgrade"));
-    dirs.push(project().join("tests/cases/BR-27-brokers-that-are-gone"));
+    dirs.push(project().join("tests/cases/upgrades/blocked-by-old-controllers"));
+    dirs.push(project().join("tests/cases/brokers/gone-but-registered"));
     for dir in &dirs {
         for tokens in [
             &["4.4"][..],

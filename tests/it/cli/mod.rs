@@ -9,13 +9,13 @@ mod json_schemas;
 mod samples;
 mod secrets;
 
-use crate::support::{project, walk};
+use crate::support::project;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::record::RecordBuilder;
 use serde_json::Value;
 use std::ffi::OsStr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Output};
 
 /// How a run ended.
@@ -79,20 +79,6 @@ pub(super) fn steps<'a>(cluster: &'a Value, kind: &str) -> Vec<&'a Value> {
 pub(super) fn start_order(cluster: &Value) -> Vec<Vec<i64>> {
     let id = |index: &Value| cluster["nodes"][index.as_u64().unwrap() as usize]["nodeId"].as_i64().unwrap();
     steps(cluster, "start").into_iter().map(|step| items(&step["action"]["nodes"]).iter().map(id).collect()).collect()
-}
-
-/// The path of an input in tests/cases.
-pub(super) fn case(name: &str) -> PathBuf {
-    project().join("tests/cases").join(name)
-}
-
-/// Copies all files below a directory.
-pub(super) fn copy_dir(from: &Path, to: &Path) {
-    for file in walk(from) {
-        let new = to.join(file.strip_prefix(from).unwrap());
-        std::fs::create_dir_all(new.parent().unwrap()).unwrap();
-        std::fs::copy(&file, &new).unwrap();
-    }
 }
 
 /// Whether a text shows a string of a JSON answer, however it is wrapped or capitalized.

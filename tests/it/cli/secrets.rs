@@ -1,7 +1,7 @@
 //! Canaries: secrets planted in every place that is masked, looked for in every answer.
 
 use super::{arg, kraftlens, write_raw_segment};
-use crate::made;
+use crate::support::builder;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
@@ -241,7 +241,7 @@ fn filters_do_not_match_masked_values() {
 #[test]
 fn diff_masks_secrets_of_new_topic() {
     let temp = tempfile::tempdir().unwrap();
-    made::write(temp.path(), &[made::topic("t", made::T), made::config(2, "t", "db.pwd", Some("canary"))]);
+    builder::write(temp.path(), &[builder::topic("t", builder::T), builder::config(2, "t", "db.pwd", Some("canary"))]);
     let shows = |flag| kraftlens(["history", arg(temp.path()), flag]).out.contains("canary");
     assert_eq!(["-otext", "--reveal"].map(shows), [false, true]);
 }

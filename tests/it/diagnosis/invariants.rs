@@ -1,11 +1,10 @@
 //! What must hold for the diagnosis of any directory, and for real clusters at every moment of their restarts.
 
 use crate::assessed::{
-    assess_all, assess_changed, assess_log, assess_only, assess_path, case, codes, describe, edits, evidence, find,
-    starts,
+    assess_all, assess_changed, assess_log, assess_only, assess_path, codes, describe, edits, evidence, find, starts,
 };
 use crate::cli::{arg, kraftlens};
-use crate::started::copy_dir;
+use crate::support::{case, copy_dir};
 use crate::support::{samples, walk};
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::base::problem::Code;
@@ -18,8 +17,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 const METADATA: &str = "__cluster_metadata-0";
-const THREE_VOTERS: &str = "RF-11-last-election-on-one-node/stopped-in-turn";
-const EMPTY_AND_LAGGING: &str = "NB-12-an-empty-disk-beside-a-lagging-one";
+const THREE_VOTERS: &str = "elections/last-election-on-one-node/stopped-in-turn";
+const EMPTY_AND_LAGGING: &str = "quorum/empty-disk-beside-a-lagging-one";
 
 /// Inverts a byte of a node's first segment.
 fn damage(node: &Path, position: usize) {
@@ -51,8 +50,8 @@ fn open(path: &Path) -> Arc<Log> {
 #[test]
 fn partial_checks_point_to_audit() {
     for (command, broken, sound) in [
-        ("verify", "KF-04-level-too-old-for-the-software/level-6", "RF-10-checkpoint-ahead-of-its-log/one-of-three"),
-        ("compare", "NB-13-sound-disks-after-a-cold-start", "restarts/kafka-4.4.0"),
+        ("verify", "upgrades/level-too-old-for-kafka-4/level-6", "snapshots/ahead-of-the-log/one-of-three"),
+        ("compare", "elections/hang-after-cold-start", "brokers/healthy-restarts/kafka-4.4.0"),
     ] {
         assert!(kraftlens([command, arg(&case(broken))]).out.contains("kraftlens audit"), "{command}");
         let ran = kraftlens([command, arg(&case(sound))]);
@@ -71,7 +70,7 @@ fn no_step_needs_leader_without_quorum() {
         })
     };
     let state = r#"{"clusterId":"","leaderId":-1,"leaderEpoch":900,"votedId":-1,"appliedOffset":0,"currentVoters":[],"data_version":0}"#;
-    for name in ["BR-42-leaderless-partitions", "KF-07-values-that-brokers-ignore"] {
+    for name in ["partitions/offline", "configs/values-that-brokers-ignore"] {
         assert!(needs_leader(&assess_path(&case(name))), "{name}");
         let answer =
             assess_changed(&case(name), |node| fs::write(node.join(METADATA).join("quorum-state"), state).unwrap());
@@ -83,7 +82,11 @@ fn no_step_needs_leader_without_quorum() {
 /// Three combined nodes were stopped together, killed, suspended and stopped in turn. A copy can be taken at any time.
 #[test]
 fn healthy_restarts_raise_no_alarm() {
-    for node in ["restarts/kafka-4.4.0/k3", "restarts/kafka-3.7.2/k3", "restarts/kafka-3.5.2/k3"] {
+    for node in [
+        "brokers/healthy-restarts/kafka-4.4.0/k3",
+        "brokers/healthy-restarts/kafka-3.7.2/k3",
+        "brokers/healthy-restarts/kafka-3.5.2/k3",
+    ] {
         let log = open(&case(node)).reopen(None, BaseSnapshot::Earliest).unwrap();
         // An idle batch has 72 bytes.
         for batch in log.batches().filter(|batch| {
@@ -98,7 +101,7 @@ fn healthy_restarts_raise_no_alarm() {
 
 #[test]
 fn partial_copy_has_one_problem() {
-    let node = case("restarts/kafka-4.4.0/k1");
+    let node = case("brokers/healthy-restarts/kafka-4.4.0/k1");
     let log = |node: &Path| node.join(METADATA).join("00000000000000000000.log");
     for answer in [
         assess_changed(&node, |node| fs::remove_file(log(node)).unwrap()),
@@ -113,7 +116,7 @@ fn partial_copy_has_one_problem() {
 #[test]
 fn metadata_advice_is_not_applied_to_partitions() {
     let append = |text: &'static str| {
-        assess_changed(&case("restarts/kafka-4.4.0/k1"), |node| {
+        assess_changed(&case("brokers/healthy-restarts/kafka-4.4.0/k1"), |node| {
             for file in walk(node).iter().filter(|file| file.ends_with("partition.metadata")) {
                 fs::write(file, fs::read_to_string(file).unwrap() + text).unwrap();
             }
@@ -164,22 +167,22 @@ fn configured_roles_and_dirs_are_checked() {
 #[test]
 fn backup_reports_its_end_and_contents() {
     let backup = |name| BackupStatus::from_state(&State::read(open(&case(name))));
-    let secrets = backup("BR-49-tokens-and-secrets");
+    let secrets = backup("security/tokens-and-secrets");
     assert_eq!((secrets.secret_configs, secrets.scram_credentials, secrets.missing[0]), (3, 1, "meta.properties"));
-    assert_eq!(backup("BR-09-checksum-fault").complete_up_to, Some(Offset(5)));
-    assert_eq!(backup("BR-08-log-starts-above-zero/a").complete_up_to, None);
-    let complete = backup("NB-03-one-voter-left-of-three/controller-1");
+    assert_eq!(backup("segments/crc-mismatch").complete_up_to, Some(Offset(5)));
+    assert_eq!(backup("segments/log-starts-above-zero/a").complete_up_to, None);
+    let complete = backup("quorum/one-voter-left-of-three/controller-1");
     assert_eq!((complete.complete_up_to, complete.missing.len()), (Some(Offset(149)), 0));
 }
 
-/// BR-54: the migration is finished, and broker 2 was left in ZooKeeper mode. KF-10: it is still going on.
+/// The migration is finished, and broker 2 was left in ZooKeeper mode. In the near miss it is still running.
 #[test]
 fn preflight_and_audit_agree_on_migration() {
     use kraftlens::internal::predict::upgrade::{FeatureState, Overrides};
     let left =
         |name| FeatureState::from_image(State::read(open(&case(name))).image(), &Overrides::default()).left_behind;
-    assert_eq!(left("BR-54-migration-left-a-broker"), [2]);
-    assert_eq!(left("KF-10-migration-state-that-skipped-its-steps/in-order"), [0; 0]);
+    assert_eq!(left("migration/broker-left-in-zookeeper-mode"), [2]);
+    assert_eq!(left("migration/skipped-steps/in-order"), [0; 0]);
 }
 
 #[test]
@@ -221,11 +224,11 @@ fn missing_replica_is_reported_in_its_last_dir() {
     assert!(codes(&unknown).is_empty() && unknown.diagnosis.has_code(Code::AbsentDirectory), "{}", describe(&unknown));
 }
 
-/// NB-08: SCRAM users come with level 11.
+/// SCRAM users come with level 11.
 #[test]
 fn upgrade_lists_new_features() {
     let brings_scram = |name| {
-        kraftlens(["preflight", arg(&case("NB-08-scram-below-its-level").join(name)), "3.7"]).out.contains("SCRAM")
+        kraftlens(["preflight", arg(&case("security/scram-needs-newer-level").join(name)), "3.7"]).out.contains("SCRAM")
     };
     assert!(brings_scram("too-old") && !brings_scram("old-enough"));
 }
@@ -249,12 +252,12 @@ fn controller_without_meta_properties_is_not_ready() {
     assert!(!is_missed(assess_path(&node)));
 }
 
-/// BR-42: orders-3 had an unclean election, and only broker 5 can be elected for orders-2.
+/// orders-3 had an unclean election, and only broker 5 can be elected for orders-2.
 #[test]
 fn advice_is_not_contradictory() {
     use kraftlens::internal::model::analysis::EffectiveConfigs;
     use kraftlens::internal::predict::outage::Outage;
-    let log = open(&case("BR-42-leaderless-partitions"));
+    let log = open(&case("partitions/offline"));
     let fix = &assess_log(Arc::clone(&log)).diagnosis.causes[0].problem.fixes[0];
     assert!(fix.action.contains("orders-3"), "{fix:?}");
     let state = State::read(log);
@@ -262,7 +265,7 @@ fn advice_is_not_contradictory() {
     assert!(without[&5].is_harmful() && !without[&6].is_harmful());
 }
 
-/// NB-12 with a bad byte on the only node that has offsets 640 to 899. Started as it is, Kafka lost two topics.
+/// A bad byte on the only node that has offsets 640 to 899. Started as it is, Kafka lost two topics.
 #[test]
 fn records_after_damage_prevent_start() {
     let damaged = |node: &str| assess_changed(&case(EMPTY_AND_LAGGING), |all| damage(&all.join(node), 2000));
@@ -299,10 +302,10 @@ fn restored_wiped_and_reformatted_voters_are_not_started() {
     assert_eq!(codes(&restored(&[3002])), [""; 0]);
     let wiped = assess_changed(&sample, |all| fs::remove_dir_all(log(all, 3002)).unwrap());
     assert!(gets_log(&wiped, 3002, "controller-3001"), "{}", describe(&wiped));
-    // BR-01 has a disk that was formatted with node 1 as the only voter.
+    // This disk was formatted with node 1 as the only voter.
     let standalone = assess_changed(&case(THREE_VOTERS), |all| {
         fs::remove_dir_all(all.join("n1").join(METADATA)).unwrap();
-        copy_dir(&case("BR-01-healthy-control-records/formatted"), &all.join("n1"));
+        copy_dir(&case("snapshots/healthy-control-records/formatted"), &all.join("n1"));
     });
     assert_eq!(codes(&standalone), ["standalone-voter"], "{}", describe(&standalone));
     assert_eq!(starts(&standalone), [vec![2, 3], vec![1]]);
@@ -312,7 +315,7 @@ fn restored_wiped_and_reformatted_voters_are_not_started() {
 #[test]
 fn zeroed_offset_checkpoint_stops_broker() {
     let with = |text: &'static str| {
-        codes(&assess_changed(&case("restarts/kafka-4.4.0/k1"), |node| {
+        codes(&assess_changed(&case("brokers/healthy-restarts/kafka-4.4.0/k1"), |node| {
             fs::write(node.join("replication-offset-checkpoint"), text).unwrap()
         }))
     };
@@ -320,13 +323,13 @@ fn zeroed_offset_checkpoint_stops_broker() {
     assert_eq!(with(""), [""; 0]);
 }
 
-/// BR-19: metadata.version was raised to 3.8-IV0.
+/// metadata.version was raised to 3.8-IV0.
 #[test]
 fn level_is_checked_against_release() {
     let with = |release: &str| {
         let mut options = DiagnoseOptions::default();
         options.rules.overrides.release = release.parse().ok();
-        codes(&assess_only(evidence(&[case("BR-19-level-raised-then-downgraded/a-as-reported")], &[]), &options))
+        codes(&assess_only(evidence(&[case("upgrades/level-raised/a-as-reported")], &[]), &options))
     };
     assert_eq!(with("3.7"), ["unsupported-feature"]);
     assert_eq!(with("3.8"), [""; 0]);
@@ -367,7 +370,7 @@ fn wrong_cluster_id_is_reported_for_expecting_cluster() {
     assert_eq!([3, 1, 7].map(formatted), [true, false, false]);
     // The cluster.id of disk-c, the duplicate directory.id of node 1003, and node 1389.
     assert_eq!(
-        all_codes(&case("BR-38-identity-mismatch")),
+        all_codes(&case("disks/identity-mismatch")),
         ["identity-mismatch", "identity-mismatch", "unregistered-node"]
     );
 }
@@ -399,36 +402,36 @@ fn broker_down_before_shutdown_is_found_in_snapshot() {
     assert!(unknown.diagnosis.caveat().is_some() && codes(&unknown).is_empty());
 }
 
-/// KF-09: broker 21 has the disk of another broker. RF-01: a broker is down, which does not stop this node.
+/// Broker 21 has the disk of another broker. In the near miss a broker is down, which does not stop this node.
 #[test]
 fn verify_fails_for_intact_files_that_do_not_start() {
     let status = |name| kraftlens(["verify", arg(&case(name))]).status;
-    assert_eq!(status("KF-09-disks-in-the-wrong-machines/broker-21"), 1);
-    assert_eq!(status("RF-01-cluster-that-was-stopped/one-broker-down"), 0);
+    assert_eq!(status("disks/in-the-wrong-machines/broker-21"), 1);
+    assert_eq!(status("brokers/cluster-stopped/one-broker-down"), 0);
 }
 
-/// BR-16: three logs without a cluster.id, each with an error.
+/// Three logs without a cluster.id, each with an error.
 #[test]
 fn copies_that_cannot_be_compared_are_audited_one_by_one() {
-    let codes = all_codes(&case("BR-16-broker-epoch-mismatch"));
+    let codes = all_codes(&case("records/broker-epoch-mismatch"));
     assert_eq!(codes, ["broker-epoch-mismatch", "broker-epoch-mismatch", "unknown-broker"]);
 }
 
 #[test]
 fn large_cluster_is_diagnosed() {
     let dir = tempfile::tempdir().unwrap();
-    let padding = crate::made::config(2, "t", "padding", Some(&"x".repeat(32_000)));
-    let mut records = crate::made::cluster();
+    let padding = crate::support::builder::config(2, "t", "padding", Some(&"x".repeat(32_000)));
+    let mut records = crate::support::builder::cluster();
     // More than the size up to which every record is decoded.
     records.extend(vec![padding; (32 << 20) / 32_000 + 1]);
-    records.push(crate::made::partition(crate::made::T, 7, &[1, 1]));
-    crate::made::write(dir.path(), &records);
+    records.push(crate::support::builder::partition(crate::support::builder::T, 7, &[1, 1]));
+    crate::support::builder::write(dir.path(), &records);
     assert!(find(&assess_path(dir.path()), "broken-partition").is_some());
 }
 
 #[test]
 fn zeroed_page_is_one_problem_with_loss_from_first_batch() {
-    let answer = assess_changed(&case("restarts/kafka-4.4.0/k2"), |node| {
+    let answer = assess_changed(&case("brokers/healthy-restarts/kafka-4.4.0/k2"), |node| {
         let file = node.join(METADATA).join("00000000000000000000.log");
         let mut bytes = fs::read(&file).unwrap();
         bytes[8192..12288].fill(0);
@@ -442,7 +445,7 @@ fn zeroed_page_is_one_problem_with_loss_from_first_batch() {
 #[test]
 fn missing_identity_does_not_change_cluster_diagnosis() {
     let remove = |node: &Path| fs::remove_file(node.join("meta.properties")).unwrap();
-    assert_eq!(codes(&assess_changed(&case("restarts/kafka-3.5.2/k3"), remove)), ["no-identity"]);
+    assert_eq!(codes(&assess_changed(&case("brokers/healthy-restarts/kafka-3.5.2/k3"), remove)), ["no-identity"]);
 }
 
 /// Two of three that are started with truncated logs elect one of them.

@@ -186,10 +186,10 @@ fn offline_partition_of_new_topic_is_named() {
     assert!(has_facts(line, &["high", "offline"]), "{line}");
 }
 
-/// KF-20: after a recovery, a later state can have a lower offset.
+/// After a recovery, a later state can have a lower offset.
 #[test]
 fn reverse_order_needs_time_to_agree() {
-    let path = |name| format!("tests/cases/KF-20-a-later-state-with-a-lower-offset/{name}");
+    let path = |name| format!("tests/cases/copies/node-reset-to-old-image/{name}");
     for (second, is_reversed) in [("friday", false), ("vm-image", true)] {
         let ran = kraftlens(["diff", &path("thursday"), &path(second)]);
         assert_eq!((ran.out + &ran.err).contains("Swap"), is_reversed, "{second}");
@@ -237,7 +237,7 @@ fn truncated_snapshot_is_damage_not_deletion() {
 
 #[test]
 fn lost_record_is_not_reported_as_change() {
-    use crate::made::{cluster, config, write};
+    use crate::support::builder::{cluster, config, write};
     let temp = tempfile::tempdir().unwrap();
     let [intact, damaged] = ["intact", "damaged"].map(|name| temp.path().join(name));
     let set = |key, value| config(2, "t", key, Some(value));
@@ -282,7 +282,7 @@ fn csv_matches_jsonl_rows() {
 
 #[test]
 fn two_clusters_are_compared_by_name() {
-    use crate::made::{D1, D2, T, U, broker, config, feature, partition, topic, write};
+    use crate::support::builder::{D1, D2, T, U, broker, config, feature, partition, topic, write};
     let build = |topic_id, directory, retention: &str| {
         let dir = tempfile::tempdir().unwrap();
         let records = [
@@ -314,7 +314,7 @@ fn two_clusters_are_compared_by_name() {
 /// Broker 2 goes down at offset 6 with the only replica of a partition.
 #[test]
 fn last_healthy_state_is_found() {
-    use crate::made::{T, U, broker, config, feature, partition, partition_change, topic, write};
+    use crate::support::builder::{T, U, broker, config, feature, partition, partition_change, topic, write};
     let dir = tempfile::tempdir().unwrap();
     let fence = record("BrokerRegistrationChangeRecord", 0).set("BrokerId", 2).set("BrokerEpoch", 10i64);
     let mut records = vec![
@@ -338,14 +338,14 @@ fn last_healthy_state_is_found() {
     assert_eq!((&first["event"], &first["object"]), (&"broker-down".into(), &"broker:2".into()));
 }
 
-/// BR-27: brokers 1002 and 1003 are fenced at 12 and 13, which is no error.
+/// Brokers 1002 and 1003 are fenced at 12 and 13, which is no error.
 #[test]
 fn last_healthy_precedes_warnings_too() {
     let build = |case: &str| {
         let path = project().join(case);
         kraftlens(["diff", arg(&path), "--from", "last-healthy", "--format", "json"])
     };
-    let ran = build("tests/cases/BR-27-brokers-that-are-gone");
+    let ran = build("tests/cases/brokers/gone-but-registered");
     let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
     assert_eq!(answer["before"]["offset"], 11);
 }

@@ -7,8 +7,10 @@ mod properties;
 pub(crate) mod recipes;
 mod risk;
 
-use crate::nodes::{TreeNodes, assert_diff_matches_trees, differences, only, open, our_tree, parse_kafka_tree};
-use crate::random_history::{History, LEVELS};
+use crate::support::random_history::{History, LEVELS};
+use crate::support::tree_diff::{
+    TreeNodes, assert_diff_matches_trees, differences, only, open, our_tree, parse_kafka_tree,
+};
 use crate::support::{samples, trees};
 use kraftlens::internal::diff::{Action, Selection, SelectionTerm};
 use kraftlens::internal::image::State;
@@ -184,11 +186,11 @@ fn terms_select_kinds_objects_paths_and_fields() {
 /// Its partitions are the same, and so is its name.
 #[test]
 fn mirror_change_alone_is_found() {
-    let mut records = crate::made::cluster();
-    let before = crate::made::state(&records);
+    let mut records = crate::support::builder::cluster();
+    let before = crate::support::builder::state(&records);
     let mirror = record("MirrorTopicStateChangeRecord", 0).set("TopicName", "t");
     records.push(mirror.set("MirrorName", Some("m")).set("DesiredState", 3i8));
-    let all = differences(&before, &crate::made::state(&records), &Selection::default());
+    let all = differences(&before, &crate::support::builder::state(&records), &Selection::default());
     let [difference] = all.as_slice() else { panic!("{all:?}") };
     let fields: Vec<_> = difference.fields.iter().map(|f| (&*f.name, f.after.as_ref().unwrap().inline())).collect();
     assert_eq!(difference.notation(), "topic:t");
@@ -214,7 +216,7 @@ fn printed_notation_selects_its_difference() {
 
 #[test]
 fn routine_changes_do_not_hide_high_risks() {
-    use crate::made::{T, partition, partition_change, state, topic};
+    use crate::support::builder::{T, partition, partition_change, state, topic};
     // More leader changes than are shown, and more than are counted separately.
     for pairs in [30, 1100] {
         let last = 2 * pairs;

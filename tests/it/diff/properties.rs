@@ -1,9 +1,9 @@
 //! What scripts rely on, over random histories.
 
 use crate::cli::{arg, kraftlens};
-use crate::nodes::{differences, open};
-use crate::random_history::{History, LEVELS};
+use crate::support::random_history::{History, LEVELS};
 use crate::support::samples;
+use crate::support::tree_diff::{differences, open};
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::diff::{Comparison, RiskLevel, Selection, write_state_lines};
 use kraftlens::internal::image::State;

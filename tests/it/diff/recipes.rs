@@ -1,6 +1,6 @@
 //! The recipes of `docs/scripts.md`, run by bash as they are printed there.
 
-use crate::made::{T, U, acl, cluster, config, partition, partition_change, producer_ids, topic, write};
+use crate::support::builder::{T, U, acl, cluster, config, partition, partition_change, producer_ids, topic, write};
 use crate::support::{project, samples};
 use kraftlens::internal::record::RecordBuilder;
 use std::path::Path;
@@ -53,9 +53,7 @@ fn nightly_check_reports_drift_without_flapping() {
 
 #[test]
 fn nightly_audit_ignores_half_written_batch() {
-    for (case, status) in
-        [("BR-12-half-written-last-batch/a", 0), ("RF-01-cluster-that-was-stopped/one-broker-down", 1)]
-    {
+    for (case, status) in [("segments/half-written-last-batch/a", 0), ("brokers/cluster-stopped/one-broker-down", 1)] {
         let temp = tempfile::tempdir().unwrap();
         std::os::unix::fs::symlink(project().join("tests/cases").join(case), temp.path().join("kafka")).unwrap();
         assert_eq!(run("A nightly", 2, temp.path()).0, status, "{case}");
@@ -79,7 +77,7 @@ fn gate_fails_on_high_risks_only() {
 
 #[test]
 fn production_is_compared_with_its_standby_by_name() {
-    use crate::made::feature;
+    use crate::support::builder::feature;
     let temp = tempfile::tempdir().unwrap();
     let write = |name: &str, id, partitions: &[&[i32]], more: Vec<RecordBuilder>| {
         let mut records = vec![feature("metadata.version", 25), topic("orders", id)];

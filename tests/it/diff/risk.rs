@@ -1,7 +1,7 @@
 //! Every kind of risk, by a change of a small cluster that brings it.
 
-use crate::made::*;
-use crate::nodes::differences;
+use crate::support::builder::*;
+use crate::support::tree_diff::differences;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::diff::{RiskAssessor, RiskCode as R, Selection};
 use kraftlens::internal::record::{RecordBuilder, record};
@@ -213,7 +213,7 @@ fn renumbered_acl_has_no_risk() {
     let mut records = cluster();
     records.extend([remove_acl(ALLOW), acl(U, ("t", 3), ("User:alice", "*"), 3, 3)]);
     let after = state(&records);
-    let selection = Selection { include_volatile: true, ..crate::nodes::only(&["acl"]) };
+    let selection = Selection { include_volatile: true, ..crate::support::tree_diff::only(&["acl"]) };
     let all = differences(&before, &after, &selection);
     assert_eq!(all.len(), 1);
     assert_eq!(RiskAssessor::new(&before, &after).assess(&all[0]), []);

@@ -2,9 +2,9 @@
 //! part in one way each.
 
 use crate::assessed::{
-    alarms, assess_all, assess_changed, assess_paths, case, codes, describe, edits, evidence, find, ids, starts,
+    alarms, assess_all, assess_changed, assess_paths, codes, describe, edits, evidence, find, ids, starts,
 };
-use crate::support::{has_facts, project, samples, walk};
+use crate::support::{all_cases, case, has_facts, samples, walk};
 use kraftlens::internal::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
@@ -163,8 +163,8 @@ impl NodeBuilder {
 
 const VOTERS: [i32; 3] = [1, 2, 3];
 const FIVE_VOTERS: [i32; 5] = [1, 2, 3, 4, 5];
-const STOPPED_IN_TURN: &str = "RF-11-last-election-on-one-node/stopped-in-turn";
-const EMPTY_AND_LAGGING: &str = "NB-12-an-empty-disk-beside-a-lagging-one";
+const STOPPED_IN_TURN: &str = "elections/last-election-on-one-node/stopped-in-turn";
+const EMPTY_AND_LAGGING: &str = "quorum/empty-disk-beside-a-lagging-one";
 const NODES: [&str; 3] = ["n1", "n2", "n3"];
 const CONTROLLERS: [&str; 3] = ["controller-1", "controller-2", "controller-3"];
 
@@ -206,7 +206,7 @@ fn static_sample_is_one_history_with_duplicate_disk() {
 
 #[test]
 fn disjoint_votes_prove_split_brain() {
-    let answer = assess_case("BR-17-two-histories", &CONTROLLERS[..2]);
+    let answer = assess_case("copies/two-histories", &CONTROLLERS[..2]);
     let [fork] = answer.cluster.forks.as_slice() else { panic!("{}", describe(&answer)) };
     assert_eq!((fork.kind, codes(&answer)[0]), (ForkKind::SplitBrain, "split-brain"));
     assert_eq!(ids(&answer.cluster, &fork.nodes), [2, 1]);
@@ -398,13 +398,13 @@ fn minority_leader_history_is_not_best() {
     assert_eq!((rejected(&cluster), best(&cluster)), (vec![], 3));
 }
 
-/// RF-12, RF-13, RF-14: one cluster.id is no proof of one cluster.
+/// One cluster.id is no proof of one cluster.
 #[test]
 fn records_distinguish_clusters() {
     for (name, dirs, relation) in [
-        ("RF-12-old-copy-beside-its-successors", &["old", "n1", "n2", "n3"][..], Relation::Replaced),
-        ("RF-13-strangers-with-one-cluster-id", &["shop", "office"], Relation::Strangers),
-        ("RF-14-node-formatted-anew", &["january", "february", "march"], Relation::FormattedAgain),
+        ("copies/old-cluster-beside-its-successor", &["old", "n1", "n2", "n3"][..], Relation::Replaced),
+        ("copies/unrelated-with-one-cluster-id", &["shop", "office"], Relation::Strangers),
+        ("copies/node-reformatted", &["january", "february", "march"], Relation::FormattedAgain),
     ] {
         let found = collect_case(name, dirs);
         let [collision] = found.collisions.as_slice() else { panic!("{name}: {:?}", found.collisions) };
@@ -413,21 +413,21 @@ fn records_distinguish_clusters() {
         let paths: Vec<_> = newer.nodes.iter().map(|node| node.path().to_owned()).collect();
         assert_eq!((paths, forks(newer)), (paths_below(&case(name), &dirs[1..]), vec![]), "{name}");
     }
-    let torn = assess_case("RF-13-strangers-with-one-cluster-id/one-quorum-torn", &NODES[..2]).cluster;
+    let torn = assess_case("copies/unrelated-with-one-cluster-id/one-quorum-torn", &NODES[..2]).cluster;
     // Nothing on the disks says which side is right.
     assert_eq!((forks(&torn), torn.forks[0].rejected), (vec![ForkKind::SplitBrain], None));
 }
 
-/// RF-02, RF-03, RF-18, KF-03, KF-04, BR-32: node 1 goes on in both, with the same disk. No quorum was split there.
+/// Node 1 goes on in both, with the same disk. No quorum was split there.
 #[test]
 fn node_in_two_histories_is_a_clone() {
     for (name, dirs) in [
-        ("RF-02-only-broker-is-stopped-not-gone", ["gone-for-days", "stopped"]),
-        ("RF-03-pause-without-a-snapshot", ["off-for-three-hours", "five-hours-on"]),
-        ("RF-18-brokers-at-one-address", ["one-address", "one-host-three-ports"]),
-        ("KF-03-one-unknown-record-among-good-ones", ["unknown-tag", "unknown-type"]),
-        ("KF-04-level-too-old-for-the-software", ["level-6", "level-7"]),
-        ("BR-32-static-or-dynamic-quorum", ["dynamic/data", "static/data"]),
+        ("brokers/only-broker-stopped", ["gone-for-days", "stopped"]),
+        ("snapshots/none-during-downtime", ["off-for-three-hours", "five-hours-on"]),
+        ("brokers/same-advertised-address", ["one-address", "one-host-three-ports"]),
+        ("records/one-unknown-record", ["unknown-tag", "unknown-type"]),
+        ("upgrades/level-too-old-for-kafka-4", ["level-6", "level-7"]),
+        ("quorum/static-or-dynamic", ["dynamic/data", "static/data"]),
     ] {
         let found = collect_case(name, &dirs);
         let relations: Vec<_> = found.collisions.iter().map(|pair| pair.relation).collect();
@@ -439,8 +439,7 @@ fn node_in_two_histories_is_a_clone() {
 #[test]
 fn answer_is_independent_of_path_order() {
     let mut compared = 0;
-    let cases = std::fs::read_dir(project().join("tests/cases")).unwrap().map(|entry| entry.unwrap().path());
-    for case in cases.filter(|path| path.is_dir()) {
+    for case in all_cases() {
         let logs =
             walk(&case).into_iter().filter(|path| path.extension().is_some_and(|e| e == "log" || e == "checkpoint"));
         let mut dirs: Vec<_> = logs.filter_map(|path| Some(path.parent()?.to_owned())).collect();
@@ -463,20 +462,20 @@ fn answer_is_independent_of_path_order() {
     assert!(compared > 30, "only {compared} cases");
 }
 
-/// RF-17: how an id is written does not make another cluster.
+/// How an id is written does not make another cluster.
 #[test]
 fn one_cluster_may_have_two_ids() {
-    let cluster = assess_case("RF-17-odd-cluster-ids", &["plain", "wrapped", "other"]).cluster;
+    let cluster = assess_case("disks/odd-cluster-ids", &["plain", "wrapped", "other"]).cluster;
     assert_eq!((cluster.nodes.len(), forks(&cluster)), (3, vec![]));
     assert!(cluster.best_node().path().ends_with("wrapped"));
 }
 
-/// RF-11, NB-12: what is safe, and who has to start first.
+/// What is safe, and who has to start first.
 #[test]
 fn records_that_all_voters_hold_are_safe() {
     let in_turn = assess_case(STOPPED_IN_TURN, &NODES);
     assert_eq!((committed(&in_turn.cluster), offsets_at_risk(&in_turn)), ((400, Some(CommitProof::AllVoters)), None));
-    let more = assess_case("RF-11-last-election-on-one-node/one-has-more", &NODES);
+    let more = assess_case("elections/last-election-on-one-node/one-has-more", &NODES);
     assert!(committed(&more.cluster).0 == 400 && offsets_at_risk(&more).is_some(), "{}", describe(&more));
     let lagging = assess_case(EMPTY_AND_LAGGING, &CONTROLLERS);
     assert_eq!((best(&lagging.cluster), offsets_at_risk(&lagging)), (1, Some((640, 899))));
@@ -519,11 +518,11 @@ fn absent_voters_are_inspected_before_wiped_voter_starts() {
     assert_eq!(codes(&assess([long(1), short(2)])), [""; 0]);
 }
 
-/// NB-03, NB-04: a voter is an id and a directory.
+/// A voter is an id and a directory.
 #[test]
 fn votes_are_counted_by_disks() {
-    let burnt = assess_case("NB-03-one-voter-left-of-three", &["controller-1", "controller-4", "controller-5"]);
-    let replaced = assess_case("NB-04-two-of-three-run-and-none-leads", &["node-0", "node-2"]);
+    let burnt = assess_case("quorum/one-voter-left-of-three", &["controller-1", "controller-4", "controller-5"]);
+    let replaced = assess_case("quorum/two-of-three-run-and-none-leads", &["node-0", "node-2"]);
     for (answer, voter) in [(&burnt, 1), (&replaced, 2)] {
         let election = Election::new(&answer.cluster);
         assert_eq!((ids(&answer.cluster, &election.voting_nodes()), election.voters.majority()), (vec![voter], 2));
@@ -532,10 +531,10 @@ fn votes_are_counted_by_disks() {
     assert_eq!(committed(&replaced.cluster).1, None);
 }
 
-/// NB-05: node 0 knows three voters and node 3 five. All voters of RF-11 know the same.
+/// Node 0 knows three voters and node 3 five. In the near miss all voters know the same.
 #[test]
 fn static_voter_lists_may_differ() {
-    let scaled = assess_case("NB-05-a-static-quorum-that-was-scaled-out", &["node-0", "node-3"]);
+    let scaled = assess_case("quorum/static-quorum-scaled-out", &["node-0", "node-3"]);
     assert_eq!(codes(&scaled)[0], "voter-lists-differ");
     assert_eq!(scaled.cluster.nodes[0].voter_ids(), [0, 1, 2].map(NodeId));
     assert_eq!(codes(&assess_case(STOPPED_IN_TURN, &NODES)), [""; 0]);
@@ -554,18 +553,18 @@ fn copy_without_identity_may_be_any_voter() {
     assert!(codes(&answer).is_empty() && find(&answer, "too-few-voters").is_none(), "{}", describe(&answer));
 }
 
-/// KF-02: its next fetch begins inside a batch of the leader.
+/// Its next fetch begins inside a batch of the leader.
 #[test]
 fn copy_ending_inside_batch_cannot_follow() {
-    let answer = assess_case("KF-02-follower-that-ends-inside-a-batch", &NODES);
+    let answer = assess_case("copies/same-records-other-batches", &NODES);
     assert_eq!(codes(&answer), ["log-ends-inside-batch"], "{}", describe(&answer));
     assert!(matches!(edits(&answer)[..], [(3, FileEdit::MoveAway { .. })]), "{}", describe(&answer));
 }
 
-/// NB-11: two directories of one node are no quorum, and nothing is lost by starting it.
+/// Two directories of one node are no quorum, and nothing is lost by starting it.
 #[test]
 fn newest_of_two_metadata_dirs_is_best() {
-    let answer = assess_case("NB-11-two-metadata-folders-in-one-node/node-1", &["disk-a", "disk-b"]);
+    let answer = assess_case("disks/two-metadata-dirs/node-1", &["disk-a", "disk-b"]);
     assert!(answer.cluster.best_node().path().ends_with("disk-b"));
     assert_eq!(
         (codes(&answer), answer.plan.safety),

@@ -1,9 +1,9 @@
 //! Log directories: the cases, the samples, and a small node whose disks are spoilt in one way each. What Kafka does
 //! at start was seen by starting Kafka 4.4.0 on disks that were spoilt so.
 
-use crate::assessed::{assess_changed, assess_only, assess_path, assess_paths, case, describe, evidence, find};
-use crate::made::{D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write};
-use crate::started::copy_dir;
+use crate::assessed::{assess_changed, assess_only, assess_path, assess_paths, describe, evidence, find};
+use crate::support::builder::{D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write};
+use crate::support::{case, copy_dir};
 use crate::support::{has_facts, samples};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::base::problem::{Problem, Severity, StartupEffect};
@@ -48,7 +48,7 @@ fn can_start(answer: &Assessment) -> bool {
 
 #[test]
 fn dir_without_topic_id_is_only_problem() {
-    let answer = assess_path(&case("BR-35-partition-without-topic-id/data"));
+    let answer = assess_path(&case("disks/partition-without-topic-id/data"));
     assert_eq!(codes(&answer), ["warning no-topic-id"]);
     assert_eq!(dirs(&answer), [["orders-0", "right", "opens"], ["orders-1", "no-topic-id", "puts-aside"]]);
     // The id by its name is a guess, and told as one.
@@ -59,7 +59,7 @@ fn dir_without_topic_id_is_only_problem() {
 
 #[test]
 fn seven_dirs_get_seven_classes() {
-    let answer = assess_path(&case("BR-36-disk-against-metadata/data"));
+    let answer = assess_path(&case("disks/partitions-differ-from-metadata/data"));
     assert_eq!(
         dirs(&answer),
         [
@@ -86,7 +86,7 @@ fn seven_dirs_get_seven_classes() {
 /// Node 1001 has a disk of another cluster, node 1003 one directory.id twice, and 1389 is not registered.
 #[test]
 fn wrong_identities_are_reported_per_node() {
-    let answer = assess_path(&case("BR-38-identity-mismatch"));
+    let answer = assess_path(&case("disks/identity-mismatch"));
     let nodes_with = |code: &str| -> Vec<i32> {
         let causes = answer.diagnosis.causes.iter().filter(|cause| cause.problem.code.as_str() == code);
         causes.flat_map(|cause| crate::assessed::ids(&answer.cluster, &cause.nodes)).collect()
@@ -95,7 +95,7 @@ fn wrong_identities_are_reported_per_node() {
     assert_eq!(nodes_with("unregistered-node"), [1389], "{}", describe(&answer));
     assert_eq!(nodes_with("no-directory-id"), [1002, 1389], "{}", describe(&answer));
     // The two that agree. The registration knows a third, but this copy has no partitions at all.
-    let two = assess_changed(&case("BR-38-identity-mismatch/node-1001"), |node| {
+    let two = assess_changed(&case("disks/identity-mismatch/node-1001"), |node| {
         fs::remove_dir_all(node.join("disk-c")).unwrap();
     });
     assert!(codes(&two).is_empty() && can_start(&two), "{}", describe(&two));
@@ -106,7 +106,7 @@ fn wrong_identities_are_reported_per_node() {
 fn missing_replicas_keep_reserved_directory_id() {
     // The directory of node 1 is registered, and is none of these.
     for (node, directory) in [(1, None), (2, Some(Uuid::UNASSIGNED)), (3, Some(Uuid::LOST))] {
-        let answer = assess_changed(&case("BR-39-reserved-directory-ids/b-level-19"), |dir| {
+        let answer = assess_changed(&case("partitions/reserved-directory-ids/b-level-19"), |dir| {
             let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\n");
             fs::write(dir.join("meta.properties"), text).unwrap();
         });
@@ -451,7 +451,7 @@ fn replaced_disk_loses_only_last_copies() {
 /// Kafka 4.4.0 does not start as a broker with such a directory, and as a controller begins an empty log.
 #[test]
 fn renamed_metadata_dir_is_reported() {
-    let node = case("RF-16-nothing-uncommitted-on-a-single-voter/one-voter");
+    let node = case("quorum/single-voter-commits-everything/one-voter");
     let names =
         |node: &std::path::Path| ["__cluster_metadata-0", "__cluster_metadata-0.bak"].map(|name| node.join(name));
     let renamed = assess_changed(&node, |node| fs::rename(&names(node)[0], &names(node)[1]).unwrap());

@@ -18,7 +18,7 @@ fn case(name: &str) -> LogActivity {
 
 #[test]
 fn idle_cluster_growth_per_day() {
-    let growth = case("BR-50-idle-cluster-growth");
+    let growth = case("segments/idle-log-of-no-ops");
     assert_eq!((growth.record_count(), growth.batch_count), (603, 603));
     let idle = growth.no_ops();
     assert_eq!((idle.records, idle.bytes), (600, 600 * 72));
@@ -31,7 +31,7 @@ fn idle_cluster_growth_per_day() {
 
 #[test]
 fn flapping_broker_lists_its_processes() {
-    let growth = case("BR-30-flapping-registration");
+    let growth = case("brokers/flapping-registration");
     let found: Vec<_> = growth.flapping_nodes().collect();
     let [(node, flapping)] = found.as_slice() else {
         panic!("{found:?}");

@@ -1,8 +1,8 @@
 //! The events and intervals of a cluster. Offsets of samples are those that kafka-dump-log prints.
 
 use crate::cli::{arg, kraftlens};
-use crate::made::{T, U, broker, config, controller, feature, partition, partition_change, topic};
-use crate::random_history::{History, LEVELS};
+use crate::support::builder::{T, U, broker, config, controller, feature, partition, partition_change, topic};
+use crate::support::random_history::{History, LEVELS};
 use crate::support::samples;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::history::{ClusterHistory, HistoryOptions, IntervalKind};
@@ -198,7 +198,7 @@ fn node_events_keep_order_within_one_second() {
 /// A broker that leads nothing stops with a single record, like one that crashes.
 #[test]
 fn clean_shutdown_file_distinguishes_stop_from_crash() {
-    let case = crate::support::project().join("tests/cases/RF-22-shutdown-that-did-not-finish/clean-without-topics");
+    let case = crate::support::project().join("tests/cases/brokers/unfinished-shutdown/clean-without-topics");
     assert_eq!(read(&case).events.last().unwrap().name(), "broker-stopped");
 }
 

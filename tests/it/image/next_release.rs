@@ -1,7 +1,7 @@
 //! The release in the making: what its records do, by kafka-4.5's own description of them.
 
 use crate::cli::write_raw_segment;
-use crate::made::{T, acl, config, feature, partition, partition_change, topic};
+use crate::support::builder::{T, acl, config, feature, partition, partition_change, topic};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::base::problem::{Code, Severity};
 use kraftlens::internal::image::State;

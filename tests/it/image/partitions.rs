@@ -1,7 +1,7 @@
 //! What an image keeps so that it can answer fast for millions of partitions is what their records say.
 
-use crate::made::{T, partition, partition_change, state, topic};
-use crate::random_history::History;
+use crate::support::builder::{T, partition, partition_change, state, topic};
+use crate::support::random_history::History;
 use kraftlens::internal::base::ids::{Offset, Uuid};
 use kraftlens::internal::image::{BrokerList, Image, PartitionCounts, Stride, Timeline};
 use kraftlens::internal::log::LogOptions;

@@ -1,8 +1,8 @@
 //! The random histories themselves: repeatable, and sound as kraftlens sees them. What Kafka makes of them
 //! is compared by the target `oracle`.
 
-use crate::random_history::{History, LEVELS};
 use crate::support;
+use crate::support::random_history::{History, LEVELS};
 use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::history::{HistoryBounds, ObjectEvent, ObjectHistory as Events};
 use kraftlens::internal::image::{BrokerList, State};
@@ -111,8 +111,13 @@ fn bulk_replay_matches_record_by_record_replay() {
         check(&path);
     }
     // Enough changes to be split among threads, some of them for topics and partitions that do not exist.
-    crate::large::write_snapshot(dir.path(), 150, 20);
-    crate::large::write_partition_changes(dir.path(), &Vec::from_iter((0..153).map(crate::large::topic_id)), 21, 3);
+    crate::support::large::write_snapshot(dir.path(), 150, 20);
+    crate::support::large::write_partition_changes(
+        dir.path(),
+        &Vec::from_iter((0..153).map(crate::support::large::topic_id)),
+        21,
+        3,
+    );
     check(dir.path());
     assert!(partitions > 3500, "{partitions}");
 }
@@ -120,8 +125,8 @@ fn bulk_replay_matches_record_by_record_replay() {
 #[test]
 fn history_stops_at_batch_where_output_fails() {
     let dir = tempfile::tempdir().unwrap();
-    crate::large::write_snapshot(dir.path(), 1, 20);
-    crate::large::write_partition_changes(dir.path(), &[crate::large::topic_id(0)], 20, 1);
+    crate::support::large::write_snapshot(dir.path(), 1, 20);
+    crate::support::large::write_partition_changes(dir.path(), &[crate::support::large::topic_id(0)], 20, 1);
     let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
     let events = |fails: bool| {
         let (failed, mut count) = (std::cell::OnceCell::<std::io::Error>::new(), 0);

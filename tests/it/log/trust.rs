@@ -1,19 +1,15 @@
 //! `--untrusted` and `--as-kafka`: what of a damaged log is applied.
 
 use crate::cli::{RunOutput, arg, kraftlens};
-use crate::support::project;
+use crate::support::case;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::log::{Log, LogOptions, Trust};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
-
-fn case(relative: &str) -> PathBuf {
-    project().join("tests/cases").join(relative)
-}
 
 fn read(path: &Path, trust: Trust) -> State {
     let options = LogOptions { trust, ..LogOptions::default() };
@@ -38,10 +34,10 @@ pub(crate) fn run(command: &[&str], path: &Path) -> RunOutput {
     kraftlens(args)
 }
 
-// cases/BR-09: the right answer, and what Kafka 4.4.0 does with it.
+// The right answer, and what Kafka 4.4.0 does with it.
 #[test]
 fn br_09_bad_batch_is_applied_only_if_untrusted() {
-    let path = case("BR-09-checksum-fault/__cluster_metadata-0");
+    let path = case("segments/crc-mismatch/__cluster_metadata-0");
     let state = read(&path, Trust::Untrusted);
     assert_eq!(topics(&state), ["audit", "nrders", "payments"]);
     let named = state.image().topics().by_name("nrders").unwrap();
@@ -59,12 +55,12 @@ fn br_09_bad_batch_is_applied_only_if_untrusted() {
 #[test]
 fn br_10_batches_after_zeros_are_applied_only_if_untrusted() {
     for part in ["a", "b", "c"] {
-        let path = case(&format!("BR-10-zero-tail/{part}/__cluster_metadata-0"));
+        let path = case(&format!("segments/zero-tail/{part}/__cluster_metadata-0"));
         let state = read(&path, Trust::AsKafka);
         assert_eq!(state.image().log().log_end(), Some(Offset(17)), "{part}");
         assert_eq!(topics(&state).len(), 4, "{part}");
     }
-    let path = case("BR-10-zero-tail/c/__cluster_metadata-0");
+    let path = case("segments/zero-tail/c/__cluster_metadata-0");
     let state = read(&path, Trust::Untrusted);
     let names = topics(&state);
     assert_eq!(names, ["after", "audit", "orders", "payments", "refunds"]);
@@ -74,7 +70,7 @@ fn br_10_batches_after_zeros_are_applied_only_if_untrusted() {
 #[test]
 fn br_12_complete_records_of_truncated_batch_are_salvaged() {
     for (part, offset, partitions) in [("a", 11, None), ("b", 13, Some(1)), ("c", 15, Some(3))] {
-        let path = case(&format!("BR-12-half-written-last-batch/{part}/__cluster_metadata-0"));
+        let path = case(&format!("segments/half-written-last-batch/{part}/__cluster_metadata-0"));
         let state = read(&path, Trust::Untrusted);
         assert_eq!(state.image().provenance().offset, Offset(offset), "{part}");
         let refunds = state.image().topics().by_name("refunds");
@@ -90,7 +86,7 @@ fn br_12_complete_records_of_truncated_batch_are_salvaged() {
 #[test]
 fn br_08_as_kafka_selects_same_snapshot() {
     let read_case = |part: &str| {
-        let path = format!("BR-08-log-starts-above-zero/{part}/__cluster_metadata-0");
+        let path = format!("segments/log-starts-above-zero/{part}/__cluster_metadata-0");
         read(&case(&path), Trust::AsKafka)
     };
     assert_eq!(topics(&read_case("b")), ["late"], "50-1 ends before the log");
@@ -134,7 +130,7 @@ fn as_kafka_drops_segments_after_first_bad_batch() {
 
 #[test]
 fn every_view_reports_trust_mode() {
-    let path = case("BR-09-checksum-fault/__cluster_metadata-0");
+    let path = case("segments/crc-mismatch/__cluster_metadata-0");
     for (flag, trust, fact) in
         [("--untrusted", Trust::Untrusted, "1 batch"), ("--as-kafka", Trust::AsKafka, "byte 432")]
     {
@@ -154,7 +150,7 @@ fn every_view_reports_trust_mode() {
 
 #[test]
 fn records_mark_applied_batches() {
-    let path = case("BR-09-checksum-fault/__cluster_metadata-0");
+    let path = case("segments/crc-mismatch/__cluster_metadata-0");
     let marks = |flag: &[&str]| {
         let mut args = vec!["records"];
         args.extend(flag);

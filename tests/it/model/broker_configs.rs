@@ -2,7 +2,7 @@
 //! samples' READMEs and of the demo's script.
 
 use crate::cli::{arg, kraftlens, run_json};
-use crate::made::{self, broker, config, controller, feature, voters};
+use crate::support::builder::{self, broker, config, controller, feature, voters};
 use kraftlens::internal::model::analysis::{ControllerEvent, ControllerLifecycle, ControllerState, NodeHistory};
 use kraftlens::internal::record::record;
 use serde_json::{Value, json};
@@ -63,7 +63,7 @@ fn server_properties_supply_unreported_static_configs() {
     let log = dir.path().join("log");
     let released = |id| record("RegisterBrokerRecord", 3).set("BrokerId", id);
     let for_all = config(4, "", "log.retention.ms", Some("1000"));
-    made::write(&log, &[feature("metadata.version", 25), released(1), released(2), released(3), for_all]);
+    builder::write(&log, &[feature("metadata.version", 25), released(1), released(2), released(3), for_all]);
     let files = [
         write_file(dir.path(), "1", "node.id=1\nnum.io.threads=8\nssl.key.password=hunter2\nlog.preallocate=FALSE"),
         write_file(dir.path(), "2", "node.id=2\nssl.key.password=swordfish\nlog.retention.hours=72"),
@@ -92,7 +92,7 @@ fn server_properties_supply_unreported_static_configs() {
 fn ignored_dynamic_config_overrides_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let threads = |id, value| broker(id, 0, 33, "a", &[("num.io.threads", Some(value))]);
-    made::write(dir.path(), &[threads(1, "8"), threads(2, "4"), config(4, "", "num.io.threads", Some("many"))]);
+    builder::write(dir.path(), &[threads(1, "8"), threads(2, "4"), config(4, "", "num.io.threads", Some("many"))]);
     assert_eq!(rows(&["config-differences", arg(dir.path())], "differs,brokers"), json!([[true, [2]]]));
 }
 
@@ -115,7 +115,7 @@ fn demo_lists_decommission_time() {
 
 #[test]
 fn controller_lifecycle_lists_events_in_order() {
-    let state = made::state(&[
+    let state = builder::state(&[
         feature("metadata.version", 33),
         voters(&[(1, 1, "a")]),
         controller(2, 0, false),

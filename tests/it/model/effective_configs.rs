@@ -1,6 +1,6 @@
 //! What a node takes a config for.
 
-use crate::made::{broker, cluster, config, state};
+use crate::support::builder::{broker, cluster, config, state};
 use crate::support::project;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
@@ -19,7 +19,7 @@ fn set(source: S, value: &str) -> (S, Option<String>) {
 /// The table of the case's right answer.
 #[test]
 fn broker_config_follows_precedence() {
-    let case = project().join("tests/cases/BR-43-effective-broker-config");
+    let case = project().join("tests/cases/configs/static-default-and-override");
     let log = Log::open(&case, &LogOptions::default()).unwrap();
     let state = State::read(Arc::new(log));
     let configs = EffectiveConfigs::new(state.image(), None);
@@ -37,7 +37,7 @@ fn topic_config_falls_back_to_leader() {
     records.extend([
         config(4, "2", "log.retention.ms", Some("300000")),
         config(4, "", "log.retention.ms", Some("-1")),
-        // The broker ignores it, as in case KF-07.
+        // The broker ignores it.
         config(4, "4", "log.retention.ms", Some("")),
         broker(4, 3, 33, "d", &[("log.retention.hours", Some("2"))]),
     ]);

@@ -1,6 +1,6 @@
 //! Every record type and every kind of objects is everywhere: what a part of the program forgets of a new one fails here.
 
-use crate::made::{feature, state};
+use crate::support::builder::{feature, state};
 use kraftlens::internal::diff::{Selection, diff};
 use kraftlens::internal::model::{Kind, ids};
 use kraftlens::internal::query::tree::{Secrets, Tree};

@@ -1,8 +1,7 @@
 //! The cases about whole clusters. Each `expect.md` gives the right answer, and what Kafka did.
 
-use crate::quorum::{assess_dir, follow};
-use crate::started::copy_dir;
-use crate::support::project;
+use crate::support::faulty_quorum::{assess_dir, follow};
+use crate::support::{case, copy_dir};
 use kraftlens::internal::base::ids::Timestamp;
 use kraftlens::internal::base::problem::{Code, Severity};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
@@ -11,14 +10,6 @@ use kraftlens::internal::log::writer::{SnapshotWriter, snapshot_name};
 use kraftlens::internal::log::{LogOptions, ServerProperties};
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety, assess};
 use std::fs;
-use std::path::PathBuf;
-
-/// `RF-20/never-met` is that input of the case whose name begins with RF-20.
-fn input(name: &str) -> PathBuf {
-    let (id, rest) = name.split_once('/').unwrap_or((name, ""));
-    let mut cases = fs::read_dir(project().join("tests/cases")).unwrap().map(|entry| entry.unwrap());
-    cases.find(|case| case.file_name().to_str().unwrap().starts_with(id)).unwrap().path().join(rest)
-}
 
 fn alarms(assessment: &Assessment) -> Vec<(Code, Severity)> {
     assessment.diagnosis.problems().map(|cause| (cause.problem.code, cause.problem.severity)).collect()
@@ -29,28 +20,28 @@ fn each_fault_raises_one_alarm() {
     use Safety::{DoNotStart, Safe, Unknown};
     use Severity::{Error, Warning};
     for (name, code, severity, safety) in [
-        ("RF-20/first-epoch-differs", Code::SplitBrain, Error, DoNotStart),
-        ("RF-24/all-short", Code::MissingEnd, Error, DoNotStart),
-        ("RF-24/all-without-segments", Code::MissingEnd, Error, DoNotStart),
-        ("RF-24/all-emptied", Code::MissingEnd, Error, DoNotStart),
-        ("RF-24/one-short", Code::MissingEnd, Warning, Safe),
-        ("RF-26/deleted-meanwhile", Code::BROKER_DOWN, Warning, Safe),
-        ("RF-29/stranger/disk2", Code::MissingEnd, Error, DoNotStart),
-        ("RF-30/record-that-cannot-be-read", Code::BadRecord, Error, DoNotStart),
-        ("RF-30/record-that-was-never-written", Code::UnknownPartition, Error, DoNotStart),
-        ("RF-30/bootstrap-of-zeros", Code::BadSideFile, Error, Safe),
-        ("RF-30/all-files-empty", Code::MissingEnd, Error, Unknown),
-        ("KF-12/no-leader", Code::NeverElected, Warning, Safe),
-        ("KF-12/two-ids", Code::ClusterIdMismatch, Error, Safe),
-        ("KF-13/stale", Code::SnapshotDiffers, Error, Safe),
-        ("KF-20", Code::NodeReset, Warning, Safe),
-        ("NB-12", Code::RecordsAtRisk, Error, Safe),
-        ("NB-21/wiped", Code::ReformattedVoter, Error, Safe),
-        ("NB-23/one-file-of-root.tar", Code::WrongOwner, Error, Safe),
-        ("NB-24/as-zookeeper-left-it", Code::ZookeeperDirectory, Error, DoNotStart),
-        ("NB-24/formatted-over", Code::MissingEnd, Error, DoNotStart),
+        ("quorum/one-voter-grown-to-three/first-epoch-differs", Code::SplitBrain, Error, DoNotStart),
+        ("copies/all-lack-the-same-end/all-short", Code::MissingEnd, Error, DoNotStart),
+        ("copies/all-lack-the-same-end/all-without-segments", Code::MissingEnd, Error, DoNotStart),
+        ("copies/all-lack-the-same-end/all-emptied", Code::MissingEnd, Error, DoNotStart),
+        ("copies/all-lack-the-same-end/one-short", Code::MissingEnd, Warning, Safe),
+        ("disks/topic-deleted-while-broker-down/deleted-meanwhile", Code::BROKER_DOWN, Warning, Safe),
+        ("disks/foreign-dir-beside-log-dir/stranger/disk2", Code::MissingEnd, Error, DoNotStart),
+        ("segments/one-fault-many-symptoms/record-that-cannot-be-read", Code::BadRecord, Error, DoNotStart),
+        ("segments/one-fault-many-symptoms/record-that-was-never-written", Code::UnknownPartition, Error, DoNotStart),
+        ("segments/one-fault-many-symptoms/bootstrap-of-zeros", Code::BadSideFile, Error, Safe),
+        ("segments/one-fault-many-symptoms/all-files-empty", Code::MissingEnd, Error, Unknown),
+        ("elections/started-but-never-elected/no-leader", Code::NeverElected, Warning, Safe),
+        ("elections/started-but-never-elected/two-ids", Code::ClusterIdMismatch, Error, Safe),
+        ("snapshots/stale-value/stale", Code::SnapshotDiffers, Error, Safe),
+        ("copies/node-reset-to-old-image", Code::NodeReset, Warning, Safe),
+        ("quorum/empty-disk-beside-a-lagging-one", Code::RecordsAtRisk, Error, Safe),
+        ("quorum/only-controller-lost-its-disk/wiped", Code::ReformattedVoter, Error, Safe),
+        ("snapshots/owned-by-root/one-file-of-root.tar", Code::WrongOwner, Error, Safe),
+        ("migration/kraft-on-zookeeper-disk/as-zookeeper-left-it", Code::ZookeeperDirectory, Error, DoNotStart),
+        ("migration/kraft-on-zookeeper-disk/formatted-over", Code::MissingEnd, Error, DoNotStart),
     ] {
-        let assessment = assess_dir(&input(name));
+        let assessment = assess_dir(&case(name));
         assert_eq!((alarms(&assessment), assessment.plan.safety), (vec![(code, severity)], safety), "{name}");
     }
 }
@@ -58,29 +49,29 @@ fn each_fault_raises_one_alarm() {
 #[test]
 fn near_misses_raise_no_alarm() {
     for name in [
-        "RF-20/first-record-differs",
-        "RF-29/second-disk",
-        "RF-29/second-disk/disk2",
-        "KF-12/only-formatted",
-        "KF-12/no-leader/node-4",
-        "KF-13/equal",
-        "NB-21/kept",
-        "NB-23/one-owner.tar",
-        "NB-24/new-disk",
+        "quorum/one-voter-grown-to-three/first-record-differs",
+        "disks/foreign-dir-beside-log-dir/second-disk",
+        "disks/foreign-dir-beside-log-dir/second-disk/disk2",
+        "elections/started-but-never-elected/only-formatted",
+        "elections/started-but-never-elected/no-leader/node-4",
+        "snapshots/stale-value/equal",
+        "quorum/only-controller-lost-its-disk/kept",
+        "snapshots/owned-by-root/one-owner.tar",
+        "migration/kraft-on-zookeeper-disk/new-disk",
     ] {
-        assert_eq!(alarms(&assess_dir(&input(name))), [], "{name}");
+        assert_eq!(alarms(&assess_dir(&case(name))), [], "{name}");
     }
 }
 
 #[test]
 fn logs_that_never_met_are_not_started_together() {
-    let assessment = assess_dir(&input("RF-20/never-met"));
+    let assessment = assess_dir(&case("quorum/one-voter-grown-to-three/never-met"));
     assert_eq!((alarms(&assessment)[0].0, assessment.plan.safety), (Code::SplitBrain, Safety::DoNotStart));
 }
 
 #[test]
 fn unknown_topic_dir_is_announced_as_lost() {
-    let assessment = assess_dir(&input("RF-26/never-known"));
+    let assessment = assess_dir(&case("disks/topic-deleted-while-broker-down/never-known"));
     assert!(assessment.diagnosis.has_code(Code::BROKER_DOWN));
     assert!(alarms(&assessment).contains(&(Code::OrphanDirectory, Severity::Warning)));
     assert_eq!(assessment.plan.loss.replicas.iter().map(|replica| &replica.topic).collect::<Vec<_>>(), ["drafts"]);
@@ -88,14 +79,14 @@ fn unknown_topic_dir_is_announced_as_lost() {
 
 #[test]
 fn truncation_names_lost_objects() {
-    let assessment = assess_dir(&input("BR-09"));
+    let assessment = assess_dir(&case("segments/crc-mismatch"));
     let details = &assessment.diagnosis.causes[0].problem.details;
     assert!(details.iter().any(|(_, objects)| objects.contains("topic:audit")), "{details:?}");
 }
 
 #[test]
 fn wiped_controller_gets_longest_broker_log() {
-    let root = input("NB-21/wiped");
+    let root = case("quorum/only-controller-lost-its-disk/wiped");
     let steps = assess_dir(&root).plan.steps;
     let edits = steps.iter().filter_map(|step| match &step.action {
         Action::Edit { edit, .. } => Some(edit),
@@ -105,12 +96,12 @@ fn wiped_controller_gets_longest_broker_log() {
     assert_eq!(edits.collect::<Vec<_>>(), [&FileEdit::CopyLog { from, to }]);
 }
 
-/// NB-12: only node 1 has offsets 640 to 899. A second fault must not hide that.
+/// Only node 1 has offsets 640 to 899. A second fault must not hide that.
 #[test]
 fn second_fault_does_not_hide_records_at_risk() {
     let with = |file: &str, change: &dyn Fn(&mut Vec<u8>)| {
         let temp = tempfile::tempdir().unwrap();
-        copy_dir(&input("NB-12"), temp.path());
+        copy_dir(&case("quorum/empty-disk-beside-a-lagging-one"), temp.path());
         let mut bytes = fs::read(temp.path().join(file)).unwrap();
         change(&mut bytes);
         fs::write(temp.path().join(file), bytes).unwrap();
@@ -135,7 +126,7 @@ fn second_fault_does_not_hide_records_at_risk() {
 /// The nodes of a healthy cluster, to be damaged.
 fn healthy_cluster() -> tempfile::TempDir {
     let temp = tempfile::tempdir().unwrap();
-    copy_dir(&input("NB-21/kept"), temp.path());
+    copy_dir(&case("quorum/only-controller-lost-its-disk/kept"), temp.path());
     temp
 }
 
@@ -165,21 +156,24 @@ fn records_that_only_a_snapshot_has_are_at_risk() {
     let dir = temp.path().join("broker-1/__cluster_metadata-0");
     let (end, time) = (assess_dir(temp.path()).cluster.best_node().log_end(), Timestamp(0));
     let mut snapshot = SnapshotWriter::new(end.0, time, time, &[]);
-    snapshot.push(&crate::made::feature("metadata.version", 25).to_bytes().unwrap());
+    snapshot.push(&crate::support::builder::feature("metadata.version", 25).to_bytes().unwrap());
     fs::write(dir.join(snapshot_name(end.1.plus(40), end.0)), snapshot.finish()).unwrap();
     assert!(assess_dir(temp.path()).diagnosis.has_code(Code::RecordsAtRisk));
 }
 
 #[test]
 fn config_is_not_checked_against_log_that_plan_moves_away() {
-    let config = ServerProperties::read(&input("NB-11/node-1.properties")).unwrap();
-    let mut clusters = collect(&[input("NB-11/node-1")], &[config], &LogOptions::default()).clusters;
+    let config = ServerProperties::read(&case("disks/two-metadata-dirs/node-1.properties")).unwrap();
+    let mut clusters = collect(&[case("disks/two-metadata-dirs/node-1")], &[config], &LogOptions::default()).clusters;
     let assessment = assess(clusters.remove(0), &DiagnoseOptions::default(), &()).unwrap();
     assert_eq!(alarms(&assessment), [(Code::TwoMetadataLogs, Severity::Error)]);
 }
 
 #[test]
 fn only_what_one_side_lacks_is_lost() {
-    assert_eq!(assess_dir(&input("RF-20/first-epoch-differs")).plan.loss.objects, ["topic:drafts"]);
-    assert!(assess_dir(&input("KF-15/disk-of-broker-2")).plan.loss.is_empty());
+    assert_eq!(
+        assess_dir(&case("quorum/one-voter-grown-to-three/first-epoch-differs")).plan.loss.objects,
+        ["topic:drafts"]
+    );
+    assert!(assess_dir(&case("migration/controller-with-broker-id/disk-of-broker-2")).plan.loss.is_empty());
 }

@@ -1,7 +1,7 @@
 //! Plans for every pair of faults, carried out on the files. A model of Raft that reads the bytes by itself judges them,
 //! and so does a table of what real nodes did.
 
-use crate::quorum::{
+use crate::support::faulty_quorum::{
     Scenario, TOPICS, apply, assess_dir, checksum, contains, directory_id, follow, metadata_dir, real_outcomes,
 };
 use kraftlens::internal::base::problem::Severity;

@@ -1,7 +1,7 @@
 //! `diff --format commands`: what the script hands to Kafka's tools when bash runs it, word by word.
 
 use crate::cli::{arg, kraftlens};
-use crate::made::*;
+use crate::support::builder::*;
 use crate::support::has_facts;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::record::{RecordBuilder, record};

@@ -3,18 +3,11 @@
 use crate::cli::inputs::archives::write_tar;
 use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::run_json;
-use crate::started::copy_dir;
-use crate::support::{project, samples};
+use crate::support::samples;
+use crate::support::{all_cases, copy_dir, subdirs};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
-
-fn subdirs(dir: &Path) -> Vec<PathBuf> {
-    let mut all: Vec<PathBuf> = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()).collect();
-    all.retain(|path| path.is_dir());
-    all.sort();
-    all
-}
 
 fn is_node(dir: &Path) -> bool {
     dir.join("meta.properties").exists() || dir.join("__cluster_metadata-0").exists()
@@ -88,9 +81,9 @@ fn differences(input: &Path) -> Vec<&'static str> {
 
 #[test]
 fn every_case_gets_one_answer() {
-    let mut all = inputs(&project().join("tests/cases"));
+    let mut all: Vec<PathBuf> = all_cases().iter().flat_map(|case| inputs(case)).collect();
     all.extend(inputs(&samples().join("demo")));
-    assert!(all.iter().any(|input| input.ends_with("NB-12-an-empty-disk-beside-a-lagging-one")));
+    assert!(all.iter().any(|input| input.ends_with("quorum/empty-disk-beside-a-lagging-one")));
     let failures = all.iter().map(|input| (input, differences(input))).filter(|(_, how)| !how.is_empty());
     let failures: Vec<String> = failures.map(|(input, how)| format!("{}: {how:?}", input.display())).collect();
     assert!(failures.is_empty(), "{}", failures.join("\n"));

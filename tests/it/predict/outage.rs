@@ -1,7 +1,7 @@
 //! A cluster without some of its parts: the samples tell what became of their partitions when brokers
 //! really went, and small clusters have each case and its near miss.
 
-use crate::made::{
+use crate::support::builder::{
     D1, D2, T, broker, cluster, config, controller, feature, partition, partition_change, state, topic, voters,
 };
 use crate::support::{has_facts, samples};

@@ -2,7 +2,7 @@
 //! `tests/cases/damaged.jsonl` what came of samples that were damaged at random.
 
 use crate::assessed::{assess_only, describe};
-use crate::started::{RecordedStart, starts};
+use crate::support::recorded_starts::{RecordedStart, starts};
 use kraftlens::internal::base::problem::{Code, StartupEffect};
 use kraftlens::internal::diagnosis::{Cause, DiagnoseOptions};
 use kraftlens::internal::evidence::collect;
@@ -54,13 +54,13 @@ fn log_recovery_matches_kafka() {
 /// What keeps these from coming up is not in the metadata: other directories and identities of the log directories,
 /// which the diagnosis reports, and a registration that the controllers refuse.
 const OUTSIDE_METADATA: &[&str] = &[
-    "cases/BR-02-wrong-file-given",
-    "cases/BR-38-identity-mismatch/node-1001",
-    "cases/KF-09-disks-in-the-wrong-machines/broker-21",
+    "cases/disks/wrong-file-given",
+    "cases/disks/identity-mismatch/node-1001",
+    "cases/disks/in-the-wrong-machines/broker-21",
     // Its level is in confluent.metadata.version, which only Confluent Server reads.
-    "cases/RF-25-tags-of-confluent-server/confluent",
+    "cases/records/confluent-tags/confluent",
     // An ELR at a level that cannot hold it: the broker waits for ever to be caught up.
-    "cases/BR-19-level-raised-then-downgraded/b-newer-record/__cluster_metadata-0",
+    "cases/upgrades/level-raised/b-newer-record/__cluster_metadata-0",
 ];
 
 /// Lines of `damaged.jsonl` that are judged by role: without a metadata.version only controllers stop.

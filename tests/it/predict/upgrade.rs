@@ -1,11 +1,11 @@
 //! `preflight` on the samples and cases: what their READMEs promise, through the command.
 
 use crate::cli::{arg, kraftlens};
-use crate::made;
-use crate::support::{project, samples};
+use crate::support::samples;
+use crate::support::{builder, case};
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 use serde_json::{Value, json};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// What the command answers in JSON, which has to agree with its exit status.
 fn answer(path: &Path, request: &[&str]) -> Value {
@@ -54,10 +54,6 @@ fn without_bootstrap(command: &Value) -> Option<String> {
     let index = args.iter().position(|arg_text| arg_text.starts_with("--bootstrap-")).unwrap();
     args.drain(index..index + 2);
     Some(args.join(" "))
-}
-
-fn case(name: &str) -> PathBuf {
-    project().join("tests/cases").join(name)
 }
 
 #[test]
@@ -130,10 +126,10 @@ fn decommissioned_static_voter_blocks_only_patched() {
     assert_eq!(accepted_by_variant(&none), (true, true));
 }
 
-// BR-25: blocked by controllers 3, 4, 5 and nothing else; brokers 0-2 and controllers 90-92 allow 21.
+// Blocked by controllers 3, 4, 5 and nothing else; brokers 0-2 and controllers 90-92 allow 21.
 #[test]
 fn only_former_controllers_block() {
-    let case = case("BR-25-controllers-that-block-an-upgrade");
+    let case = case("upgrades/blocked-by-old-controllers");
     for level in ["21", "3.9-IV0", "3.9", "20"] {
         let answer = answer(&case, &[&format!("metadata.version={level}")]);
         let expected: Vec<_> = [3, 4, 5].map(|id| ("controller".to_owned(), id, 19)).into();
@@ -153,11 +149,11 @@ fn only_former_controllers_block() {
     assert_eq!(accepted_by_variant(&same), (true, true));
 }
 
-// BR-27: blocked by brokers 1002 and 1003, whatever their fencing; 1002 is safe to unregister, 1003 holds
+// Blocked by brokers 1002 and 1003, whatever their fencing; 1002 is safe to unregister, 1003 holds
 // two replicas.
 #[test]
 fn fenced_old_brokers_block() {
-    let case = case("BR-27-brokers-that-are-gone");
+    let case = case("brokers/gone-but-registered");
     let answer = answer(&case, &["3.7"]);
     let expected: Vec<_> = [1002, 1003].map(|id| ("broker".to_owned(), id, 14)).into();
     assert_eq!(blockers(&answer, 0), expected);
@@ -182,11 +178,11 @@ fn stopped_cluster_gets_no_unregister_advice() {
     assert_eq!(actions, ["run-release"; 6]);
 }
 
-// BR-19: raised from 19 to 20, which changed no record: the way back is open, for a downgrade.
+// Raised from 19 to 20, which changed no record: the way back is open, for a downgrade.
 #[test]
 fn level_without_metadata_change_can_be_downgraded() {
     for input in ["a-as-reported", "b-newer-record"] {
-        let case = case("BR-19-level-raised-then-downgraded").join(input);
+        let case = case("upgrades/level-raised").join(input);
         let upgrade = answer(&case, &["metadata.version=19"]);
         assert_eq!(accepted_by_variant(&upgrade), (false, false));
         let refusal = &upgrade["readings"][0]["changes"][0]["refusals"][0];
@@ -209,25 +205,25 @@ fn level_without_metadata_change_can_be_downgraded() {
     }
 }
 
-// BR-52 and BR-54: ZooKeeper migration decides nothing since 4.0; registrations do.
+// ZooKeeper migration decides nothing since 4.0; registrations do.
 #[test]
 fn migration_state_does_not_block_3x_levels() {
-    let waits = answer(&case("BR-52-migration-that-waits"), &["metadata.version=19"]);
+    let waits = answer(&case("migration/waits-to-begin"), &["metadata.version=19"]);
     assert_eq!(accepted_by_variant(&waits), (true, true));
     assert_eq!(waits["notes"], json!([]));
-    let left = answer(&case("BR-54-migration-left-a-broker"), &["metadata.version=14"]);
+    let left = answer(&case("migration/broker-left-in-zookeeper-mode"), &["metadata.version=14"]);
     assert_eq!(accepted_by_variant(&left), (true, true));
     assert_eq!(left["notes"][0]["name"], "controllers-not-checked");
 }
 
-/// BR-52 waits for its migration to begin, and Kafka 4 cannot finish one. The sample never had one.
+/// The case waits for its migration to begin, and Kafka 4 cannot finish one. The sample never had one.
 #[test]
 fn migration_must_finish_before_kafka_4() {
     let first = |path: &Path| {
         let answer = answer(path, &["4.0"]);
         answer["readings"][0]["remedy"]["actions"][0]["action"].clone()
     };
-    assert_eq!(first(&case("BR-52-migration-that-waits")), "finish-migration");
+    assert_eq!(first(&case("migration/waits-to-begin")), "finish-migration");
     assert_eq!(first(&samples().join("kafka-3.9.2-static/controller-3001")), "run-release");
 }
 
@@ -261,19 +257,19 @@ fn answer_names_source_of_active_controller_release() {
     assert_eq!(stock["readings"].as_array().unwrap().len(), 1);
 }
 
-// KF-04: 4.0 and later read levels from 7 on. NB-08: the only node registered levels 1 to 19, which is 3.7.
+// 4.0 and later read levels from 7 on. In the second case the only node registered levels 1 to 19, which is 3.7.
 #[test]
 fn old_cluster_upgrades_in_steps() {
     let actions = |answer: &Value| {
         let actions = answer["readings"][0]["remedy"]["actions"].as_array().unwrap().iter();
         actions.map(|action| action["action"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };
-    let old = case("KF-04-level-too-old-for-the-software");
+    let old = case("upgrades/level-too-old-for-kafka-4");
     let four = answer(&old.join("level-6"), &["4.0"]);
     assert_eq!(actions(&four)[0], "raise-first");
     assert_eq!(commands(&four, 0), ["kafka-features.sh upgrade --metadata 3.9"]);
     assert!(!actions(&answer(&old.join("level-7"), &["4.0"])).contains(&"raise-first".to_owned()));
-    let scram = answer(&case("NB-08-scram-below-its-level").join("too-old"), &["3.7"]);
+    let scram = answer(&case("security/scram-needs-newer-level").join("too-old"), &["3.7"]);
     assert_eq!((&scram["accepted"], &scram["cluster"]["activeController"]["release"]), (&true.into(), &"3.7".into()));
     assert_eq!(scram["cluster"]["activeController"]["source"], "brokers");
     assert_eq!(
@@ -323,9 +319,9 @@ fn answer_fits_one_screen() {
 #[test]
 fn thousand_old_brokers_are_summarized() {
     let temp = tempfile::tempdir().unwrap();
-    let mut records = vec![made::feature("metadata.version", 25)];
-    records.extend((1..=1000).map(|id| made::broker(id, 3, 25, "a", &[])));
-    made::write(temp.path(), &records);
+    let mut records = vec![builder::feature("metadata.version", 25)];
+    records.extend((1..=1000).map(|id| builder::broker(id, 3, 25, "a", &[])));
+    builder::write(temp.path(), &records);
     for asked in ["metadata.version=33", "4.4"] {
         let ran = kraftlens(["preflight", arg(temp.path()), asked]);
         assert!(ran.out.lines().next().unwrap().contains("1,000 brokers"), "{}", ran.out);
@@ -336,7 +332,7 @@ fn thousand_old_brokers_are_summarized() {
 /// Brokers of 4.1 and later do not start with what 3.9 allowed.
 #[test]
 fn upgrade_to_4_notes_refused_topic_configs() {
-    use made::{T, broker, config, feature, partition, topic, write};
+    use builder::{T, broker, config, feature, partition, topic, write};
     let notes = |bytes: &str, level: &str| {
         let dir = tempfile::tempdir().unwrap();
         let records = [
@@ -392,8 +388,8 @@ fn old_node(role: &str, id: i32, level: i16) -> RecordBuilder {
 fn static_quorum(level: i16, brokers: Vec<RecordBuilder>) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     let leader = record("LeaderChangeMessage", 0).set("LeaderId", 1).set("Voters", [fields().set("VoterId", 1)]);
-    let records = [leader, made::feature("metadata.version", 21), old_node("Controller", 1, level)];
-    made::write(dir.path(), &[&records[..], &brokers].concat());
+    let records = [leader, builder::feature("metadata.version", 21), old_node("Controller", 1, level)];
+    builder::write(dir.path(), &[&records[..], &brokers].concat());
     dir
 }
 
@@ -417,11 +413,9 @@ fn unknown_leader_gets_release_of_voters() {
     assert_eq!(answer["cluster"]["activeController"]["release"], "4.3");
     assert!(!kraftlens(["preflight", arg(&sample), "mirror.version=1", "-v"]).out.contains("4.4"));
 }
-
-// KF-25
 #[test]
 fn dynamic_quorum_needs_4_1_on_every_voter() {
-    let case = case("KF-25-the-whole-way-to-a-dynamic-quorum");
+    let case = case("upgrades/static-to-dynamic-quorum");
     for input in ["one-runs-3.7", "one-runs-3.9"] {
         let actions = &answer(&case.join(input), &["kraft.version=1"])["readings"][0]["remedy"]["actions"];
         let upgrade = json!({"action": "run-release", "node": {"role": "controller", "id": 9}, "release": "4.1"});
@@ -479,7 +473,7 @@ fn files_are_checked_where_brokers_report_nothing() {
 fn retirement_follows_stock_and_patched_rules() {
     let marked = samples().join("marked-controllers");
     let (demo, static_log) = (samples().join("demo"), marked.join("static-quorum-log"));
-    let before_registration = case("BR-27-brokers-that-are-gone");
+    let before_registration = case("brokers/gone-but-registered");
     for (path, request, outcome, accepted, safe) in [
         // Below level 33.
         (&marked.join("stale-unmarked"), "--decommission 3000", "decommissions", true, true),
@@ -513,8 +507,8 @@ fn target_is_checked_after_decommissioning() {
     assert_eq!(answer(&stale, &["4.2", "--reading", "patched"])["accepted"], false);
     let after = answer(&stale, &["4.2", "--decommission", "3000"]);
     assert_eq!((&after["accepted"], &after["readings"][0]["reading"]), (&json!(true), &json!("patched")));
-    // BR-25 has three controllers that block.
-    let three = case("BR-25-controllers-that-block-an-upgrade");
+    // Three controllers block.
+    let three = case("upgrades/blocked-by-old-controllers");
     let one_left = answer(&three, &["3.9", "--decommission", "3", "--decommission", "4"]);
     assert_eq!(blockers(&one_left, 0), [("controller".to_owned(), 5, 19)]);
 }

@@ -1,7 +1,7 @@
 //! `sample-snapshots/demo` is what its script writes, and kraftlens finds the story in it and nothing else.
 
 use crate::cli::{codes, items, kraftlens, run_json};
-use crate::demo;
+use crate::support::demo;
 use crate::support::{samples, walk};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -27,7 +27,7 @@ fn split_command_line(line: &str) -> Vec<String> {
 
 #[test]
 fn readme_shows_real_output() {
-    check("README.md", ("node1", "tests/cases/RF-01-cluster-that-was-stopped/one-broker-down"), 3);
+    check("README.md", ("node1", "tests/cases/brokers/cluster-stopped/one-broker-down"), 3);
 }
 
 #[test]

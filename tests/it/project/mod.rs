@@ -1,5 +1,6 @@
 //! Checks of the repository as a whole.
 
+mod case_index;
 #[cfg(feature = "cli")]
 pub(crate) mod demo_sample;
 pub(crate) mod doc_examples;

@@ -2,7 +2,7 @@
 
 use crate::cli::{arg, kraftlens};
 use crate::history::cluster::copy_of_retained_log;
-use crate::made::{ALLOW, DENY, T, U, acl, cluster, state};
+use crate::support::builder::{ALLOW, DENY, T, U, acl, cluster, state};
 use crate::support::samples;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::model::{DerivedState, Id};

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 /// Three partitions without a leader, brokers that are gone or waited for.
 fn case() -> PathBuf {
-    project().join("tests/cases/BR-42-leaderless-partitions")
+    project().join("tests/cases/partitions/offline")
 }
 
 fn audit(more: &[&str]) -> RunOutput {
@@ -32,14 +32,14 @@ fn fail_on_sets_severity_threshold() {
     ] {
         assert_eq!(audit(&more).status, status, "{more:?}");
     }
-    let tokens = project().join("tests/cases/BR-49-tokens-and-secrets");
+    let tokens = project().join("tests/cases/security/tokens-and-secrets");
     let info = ["audit", arg(&tokens), "--rule", "dropped-config"];
     assert_eq!((kraftlens(info).status, kraftlens([&info[..], &["--fail-on", "info"]].concat()).status), (0, 1));
 }
 
 #[test]
 fn damage_fails_like_other_errors() {
-    let damaged = project().join("tests/cases/BR-09-checksum-fault");
+    let damaged = project().join("tests/cases/segments/crc-mismatch");
     let run = |more: &[&str]| {
         let args = ["audit", arg(&damaged)].into_iter().chain(more.iter().copied());
         kraftlens(args)
@@ -102,12 +102,12 @@ fn baseline_suppresses_accepted_problems() {
 fn baseline_accepts_damage_by_location() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("accepted.json");
-    let damaged = project().join("tests/cases/BR-16-broker-epoch-mismatch/b-fence-unfence");
+    let damaged = project().join("tests/cases/records/broker-epoch-mismatch/b-fence-unfence");
     let (file, damaged) = (arg(&file), arg(&damaged));
     assert_eq!(kraftlens(["audit", damaged, "--write-baseline", file]).status, 1);
     assert_eq!(kraftlens(["audit", damaged, "--baseline", file]).status, 0);
     // The other case has the same kind of problem in other places.
-    let other = project().join("tests/cases/BR-16-broker-epoch-mismatch/a-change");
+    let other = project().join("tests/cases/records/broker-epoch-mismatch/a-change");
     assert_eq!(kraftlens(["audit", arg(&other), "--baseline", file]).status, 1);
 }
 
@@ -154,7 +154,7 @@ fn baseline_is_written_only_to_regular_files() {
 /// The name of the directory stands in an attribute, and a terminal's control characters stand nowhere in XML.
 #[test]
 fn junit_escapes_input() {
-    let case = project().join("tests/cases/BR-42-leaderless-partitions");
+    let case = project().join("tests/cases/partitions/offline");
     let dir = tempfile::tempdir().unwrap();
     let named = dir.path().join("a\"<b>&\u{1b}[31m\u{202e}");
     std::os::unix::fs::symlink(case, &named).unwrap();
@@ -182,8 +182,8 @@ fn every_problem_is_explained() {
 #[test]
 fn newest_snapshot_damage_is_reported_even_if_log_covers_it() {
     let dir = tempfile::tempdir().unwrap();
-    let from = project().join("tests/cases/BR-05-directory-as-one-state/node");
-    crate::cli::copy_dir(&from, dir.path());
+    let from = project().join("tests/cases/segments/three-segments-two-snapshots/node");
+    crate::support::copy_dir(&from, dir.path());
     let folder = dir.path().join("__cluster_metadata-0");
     let newest = folder.join("00000000000000000016-0000000002.checkpoint");
     let intact = std::fs::read(&newest).unwrap();
@@ -203,7 +203,7 @@ fn newest_snapshot_damage_is_reported_even_if_log_covers_it() {
 /// A broker that registered before the log begins is not there, and is no error.
 #[test]
 fn problem_that_may_predate_log_is_info() {
-    let begins_late = project().join("tests/cases/BR-08-log-starts-above-zero/a");
+    let begins_late = project().join("tests/cases/segments/log-starts-above-zero/a");
     let cluster = only_cluster(&["audit", arg(&begins_late)]);
     assert_eq!(codes(&cluster), ["state-before-unknown"]);
     let symptoms = items(&cluster["problems"][0]["symptoms"]).iter();
@@ -227,7 +227,7 @@ fn empty_log_is_info_without_time() {
 
 #[test]
 fn list_problems_matches_audit() {
-    for name in ["BR-42-leaderless-partitions", "BR-09-checksum-fault", "NB-12-an-empty-disk-beside-a-lagging-one"] {
+    for name in ["partitions/offline", "segments/crc-mismatch", "quorum/empty-disk-beside-a-lagging-one"] {
         let path = project().join("tests/cases").join(name);
         let codes = |args: &[&str]| -> std::collections::BTreeSet<String> {
             let rows = kraftlens([args, &[arg(&path), "-o", "jsonl"]].concat()).out;

@@ -1,16 +1,14 @@
 //! The short answer of `info`.
 
-use crate::cli::{arg, case, codes, items, kraftlens, only_cluster, run_json, shows, start_order};
-use crate::support::{project, samples};
-use std::path::PathBuf;
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json, shows, start_order};
+use crate::support::{all_cases, case, samples, subdirs};
 
 #[test]
 fn healthy_cluster_fits_fifteen_lines() {
-    let cases = project().join("tests/cases");
     for path in [
-        cases.join("RF-01-cluster-that-was-stopped/three-nodes-stopped"),
-        cases.join("RF-08-metadata-log-left-out/just-formatted"),
-        cases.join("RF-11-last-election-on-one-node/stopped-in-turn"),
+        case("brokers/cluster-stopped/three-nodes-stopped"),
+        case("disks/metadata-log-missing/just-formatted"),
+        case("elections/last-election-on-one-node/stopped-in-turn"),
         samples().join("kafka-3.9.2-static/before-upgrade-controller-3001"),
         samples().join("kafka-4.3.1-dynamic"),
         samples().join("kafka-4.4.0-dynamic"),
@@ -26,29 +24,26 @@ fn healthy_cluster_fits_fifteen_lines() {
 /// Every case and sample as a whole, and every directory directly in it.
 #[test]
 fn every_case_and_sample_fits_fifteen_lines() {
-    let below = |path: &PathBuf| {
-        std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_dir())
-    };
-    let cases: Vec<PathBuf> = [project().join("tests/cases"), samples()].iter().flat_map(below).collect();
-    let parts = cases.iter().flat_map(below).filter(|path| !path.ends_with("__cluster_metadata-0"));
+    let cases = [all_cases(), subdirs(&samples())].concat();
+    let parts = cases.iter().flat_map(|case| subdirs(case)).filter(|path| !path.ends_with("__cluster_metadata-0"));
     for path in parts.chain(cases.iter().cloned()) {
         let ran = kraftlens(["info", arg(&path)]);
         assert!(ran.out.lines().count() <= 15, "{}:\n{}", path.display(), ran.out);
     }
 }
 
-/// The records decide which copies belong together, not the cluster.id. RF-14: March continues February, and January
+/// The records decide which copies belong together, not the cluster.id. March continues February, and January
 /// was before the node was formatted again.
 #[test]
 fn copies_are_grouped_by_their_records() {
     for (name, expected) in [
         (
-            "RF-13-strangers-with-one-cluster-id",
+            "copies/unrelated-with-one-cluster-id",
             &[("office", 1, false), ("one-quorum-torn", 2, true), ("shop", 1, false)][..],
         ),
-        ("RF-14-node-formatted-anew", &[("january", 1, false), ("march", 2, false)]),
-        ("RF-12-old-copy-beside-its-successors/one-left-behind", &[("n1", 3, false)]),
-        ("BR-17-two-histories", &[("controller-2", 2, true), ("one-log", 1, false)]),
+        ("copies/node-reformatted", &[("january", 1, false), ("march", 2, false)]),
+        ("copies/old-cluster-beside-its-successor/one-left-behind", &[("n1", 3, false)]),
+        ("copies/two-histories", &[("controller-2", 2, true), ("one-log", 1, false)]),
     ] {
         let (answer, text) = (run_json(&["info", arg(&case(name))]), kraftlens(["info", arg(&case(name))]).out);
         let mut found = Vec::new();
@@ -63,14 +58,14 @@ fn copies_are_grouped_by_their_records() {
         found.sort_unstable();
         assert_eq!(found, expected, "{name}");
     }
-    let text = kraftlens(["info", arg(&case("RF-14-node-formatted-anew"))]).out;
+    let text = kraftlens(["info", arg(&case("copies/node-reformatted"))]).out;
     assert!(text.find("march").unwrap() < text.find("january").unwrap(), "the current node comes first: {text}");
 }
 
-/// NB-12 with the new disk as Kafka 4.x formats it, as Kafka 3.2 does, and with that of a broker, which has no vote.
+/// An empty disk beside a lagging one: as Kafka 4.x formats it, as Kafka 3.2 does, and with that of a broker, which has no vote.
 #[test]
 fn freshly_formatted_disk_has_vote() {
-    let case = case("NB-12-an-empty-disk-beside-a-lagging-one");
+    let case = case("quorum/empty-disk-beside-a-lagging-one");
     let bootstrap = "00000000000000000000-0000000000.checkpoint";
     for (id, has_bootstrap) in [(3, true), (3, false), (7, true)] {
         let dir = tempfile::tempdir().unwrap();

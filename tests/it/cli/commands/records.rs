@@ -289,7 +289,7 @@ fn deleted_topic_is_found_by_name() {
 
 #[test]
 fn partitions_in_one_batch_are_named_after_their_own_topic() {
-    use crate::made::{T, U, partition, topic};
+    use crate::support::builder::{T, U, partition, topic};
     let numbers = [(T, -1), (T, 10), (T, 2), (U, 3), (T, 4)];
     let mut batch = BatchWriter::new(Offset(0), Epoch(1), Timestamp(1));
     for record in [topic("a-1", T), topic("\"b-", U)].into_iter().chain(numbers.map(|(id, n)| partition(id, n, &[1]))) {

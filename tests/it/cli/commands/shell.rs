@@ -344,7 +344,7 @@ fn prompt_works_without_state_dir() {
 #[test]
 fn names_are_completed_among_a_hundred_thousand() {
     let dir = tempfile::tempdir().unwrap();
-    let file = crate::large::write_snapshot(dir.path(), 100_000, 1);
+    let file = crate::support::large::write_snapshot(dir.path(), 100_000, 1);
     let state = State::read(Arc::new(Log::open(&file, &LogOptions::default()).unwrap()));
     let tree = Tree::new(&state, Secrets::Masked);
     for (by, prefix, total, common) in [

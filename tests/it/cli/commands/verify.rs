@@ -1,12 +1,12 @@
 //! `verify` as people and programs read it.
 
-use crate::cli::{arg, case, codes, items, kraftlens, only_cluster, problems};
-use crate::support::{has_facts, samples};
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems};
+use crate::support::{case, has_facts, samples};
 use serde_json::json;
 
 #[test]
 fn damage_is_reported_with_location_and_loss() {
-    let path = case("BR-09-checksum-fault");
+    let path = case("segments/crc-mismatch");
     let ran = kraftlens(["verify", arg(&path), "-v"]);
     assert_eq!(ran.status, 1, "{}", ran.err);
     for facts in [&["crc-mismatch"][..], &["1531973259"], &["3200845775"], &["6 batches"], &["offsets 6 to 12"]] {
@@ -41,14 +41,14 @@ fn intact_files_pass_together_and_alone() {
 
 #[test]
 fn batch_after_unreadable_bytes_is_listed() {
-    let cluster = only_cluster(&["verify", arg(&case("BR-10-zero-tail/c"))]);
+    let cluster = only_cluster(&["verify", arg(&case("segments/zero-tail/c"))]);
     let readable = &problems(&cluster)[0]["readable"][0];
     assert!(readable["position"] == 5428 && readable["records"] == 2, "{cluster}");
 }
 
 #[test]
 fn state_problem_is_mentioned_but_is_not_damage() {
-    let path = case("BR-42-leaderless-partitions");
+    let path = case("partitions/offline");
     let (audit, verify) = (only_cluster(&["audit", arg(&path)]), only_cluster(&["verify", arg(&path)]));
     assert!(audit["severity"] == "error" && problems(&audit).iter().all(|problem| problem["damage"] == false));
     assert_eq!(verify["hidden"], codes(&audit).len() - codes(&verify).len());
@@ -76,10 +76,10 @@ fn thousands_of_one_kind_are_counted_on_one_screen() {
     assert!(found > 1000 && reported >= found, "{reported} of {found}");
 }
 
-/// BR-36: directories that Kafka set apart.
+/// Directories that Kafka set apart.
 #[test]
 fn stray_deleted_and_future_directories_are_named() {
-    let ran = kraftlens(["verify", arg(&case("BR-36-disk-against-metadata/data"))]);
+    let ran = kraftlens(["verify", arg(&case("disks/partitions-differ-from-metadata/data"))]);
     for name in [
         "orders-0.26c13a46b2188ad7f01d83e2bfe25a77-stray",
         "orders-1.099af53f601532dbd31e0ea99ffdeb64-delete",

@@ -1,7 +1,7 @@
 //! Several copies below one path: what is read of them, what they are to each other, and what to do.
 
-use crate::cli::{arg, case, codes, copy_dir, items, kraftlens, only_cluster, problems, run_json, start_order, steps};
-use crate::support::samples;
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json, start_order, steps};
+use crate::support::{case, copy_dir, samples};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -41,14 +41,14 @@ fn single_state_commands_read_newest_copy() {
     }
 }
 
-/// BR-17: two quorums with one past, and a third log. NB-01: two clusters.
+/// Two quorums with one past and a third log; then two clusters.
 #[test]
 fn diverged_copies_are_listed_as_choices() {
     let split = tempfile::tempdir().unwrap();
     for name in ["controller-1", "controller-2"] {
-        copy_dir(&case("BR-17-two-histories").join(name), &split.path().join(name));
+        copy_dir(&case("copies/two-histories").join(name), &split.path().join(name));
     }
-    let clusters = case("NB-01-static-voters-gone-from-the-file");
+    let clusters = case("quorum/static-voters-dropped-from-config");
     for (path, choices) in
         [(split.path(), ["controller-1", "controller-2"]), (clusters.as_path(), ["controller-0", "dynamic-0"])]
     {
@@ -62,10 +62,10 @@ fn diverged_copies_are_listed_as_choices() {
     }
 }
 
-/// NB-12: each copy is sound, and the cluster is not safe.
+/// Each copy is sound, and the cluster is not safe.
 #[test]
 fn diagnosis_uses_all_copies() {
-    let path = case("NB-12-an-empty-disk-beside-a-lagging-one");
+    let path = case("quorum/empty-disk-beside-a-lagging-one");
     for command in ["info", "audit", "verify", "compare"] {
         let cluster = only_cluster(&[command, arg(&path)]);
         let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
@@ -77,7 +77,7 @@ fn diagnosis_uses_all_copies() {
     }
     // A copy that ends earlier says nothing of the cluster as it is: broker 2 was down then.
     let dir = tempfile::tempdir().unwrap();
-    let sound = case("RF-01-cluster-that-was-stopped/three-nodes-stopped");
+    let sound = case("brokers/cluster-stopped/three-nodes-stopped");
     copy_dir(&sound, &dir.path().join("a"));
     assert_eq!(kraftlens(["audit", arg(dir.path())]).status, 0);
 }
@@ -86,11 +86,11 @@ fn diagnosis_uses_all_copies() {
 #[test]
 fn last_of_many_copies_is_checked() {
     let dir = tempfile::tempdir().unwrap();
-    let sound = case("RF-01-cluster-that-was-stopped/one-node-stopped");
+    let sound = case("brokers/cluster-stopped/one-node-stopped");
     for n in 10..30 {
         copy_dir(&sound, &dir.path().join(format!("c{n}")));
     }
-    copy_dir(&case("BR-42-leaderless-partitions"), &dir.path().join("c30"));
+    copy_dir(&case("partitions/offline"), &dir.path().join("c30"));
     let ran = kraftlens(["info", arg(dir.path()), "--fail-on", "error"]);
     assert_eq!(ran.status, 1, "{}", ran.out);
     let first = ran.out.lines().next().unwrap();
@@ -105,7 +105,7 @@ fn same_dir_under_two_names_counts_once() {
     use std::os::unix::fs::symlink;
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path();
-    copy_dir(&case("RF-01-cluster-that-was-stopped/one-node-stopped"), &path.join("kafka"));
+    copy_dir(&case("brokers/cluster-stopped/one-node-stopped"), &path.join("kafka"));
     symlink(path.join("kafka"), path.join("current")).unwrap();
     symlink(path, path.join("kafka/loop")).unwrap();
     symlink(path, path.join("loop")).unwrap();
@@ -123,11 +123,11 @@ fn same_dir_under_two_names_counts_once() {
 #[test]
 fn path_order_does_not_change_answer() {
     for (parent, copies) in [
-        ("BR-17-two-histories", ["controller-1", "controller-2"]),
-        ("KF-03-one-unknown-record-among-good-ones", ["unknown-type", "unknown-tag"]),
-        ("KF-04-level-too-old-for-the-software", ["level-6", "level-7"]),
-        ("RF-04-epochs-below-the-log-start", ["entry-lost", "trimmed"]),
-        ("RF-13-strangers-with-one-cluster-id/one-quorum-torn", ["n1", "n2"]),
+        ("copies/two-histories", ["controller-1", "controller-2"]),
+        ("records/one-unknown-record", ["unknown-type", "unknown-tag"]),
+        ("upgrades/level-too-old-for-kafka-4", ["level-6", "level-7"]),
+        ("segments/leader-epochs-trimmed", ["entry-lost", "trimmed"]),
+        ("copies/unrelated-with-one-cluster-id/one-quorum-torn", ["n1", "n2"]),
     ] {
         let [one, other] = copies.map(|copy| case(parent).join(copy));
         let forth = kraftlens(["compare", arg(&one), arg(&other)]);
@@ -136,13 +136,13 @@ fn path_order_does_not_change_answer() {
     }
 }
 
-/// The voters of BR-32, and their disks.
+/// The voters of the dynamic quorum, and their disks.
 const DISKS: [&str; 3] = ["pwCWj9KqQ1CAoT9D8-Vljg", "GqcoogSoSzCcX2Da49Wxmw", "wS_S5kcDTxSOH_wJ8OE27Q"];
 
-/// Only brokers are left of BR-32: new disks take the places of two voters, with their ids and those of their disks.
+/// Only brokers are left: new disks take the places of two voters, with their ids and those of their disks.
 #[test]
 fn lost_voters_are_restored_from_surviving_copy() {
-    let from = case("BR-32-static-or-dynamic-quorum/dynamic/data");
+    let from = case("quorum/static-or-dynamic/dynamic/data");
     let dir = tempfile::tempdir().unwrap();
     node(&from, &dir.path().join("a"), 21, "9pdhK8_9R9KrO5bCDxGHiQ");
     node(&from, &dir.path().join("b"), 22, "DtBkuyoGR9q7-5R7re3L_w");
@@ -155,10 +155,10 @@ fn lost_voters_are_restored_from_surviving_copy() {
     }
 }
 
-/// The third disk of BR-32 was formatted again: it has no vote until it is a voter once more. The command needs a leader.
+/// The third disk was formatted again: it has no vote until it is a voter once more. The command needs a leader.
 #[test]
 fn voter_on_new_disk_is_removed_and_added() {
-    let from = case("BR-32-static-or-dynamic-quorum/dynamic/data");
+    let from = case("quorum/static-or-dynamic/dynamic/data");
     let dir = tempfile::tempdir().unwrap();
     for (id, disk) in (1..).zip([DISKS[0], DISKS[1], "9pdhK8_9R9KrO5bCDxGHiQ"]) {
         node(&from, &dir.path().join(id.to_string()), id, disk);
@@ -191,12 +191,12 @@ fn relative_times_use_chosen_copy() {
     }
 }
 
-/// NB-11, in a directory whose name needs quotes.
+/// Two metadata directories, in a directory whose name needs quotes.
 #[test]
 fn older_metadata_dir_is_moved_away() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("with space");
-    copy_dir(&case("NB-11-two-metadata-folders-in-one-node"), &path);
+    copy_dir(&case("disks/two-metadata-dirs"), &path);
     let (cluster, text) = (only_cluster(&["compare", arg(&path)]), kraftlens(["compare", arg(&path)]).out);
     let older = path.join("node-1/disk-a/__cluster_metadata-0");
     assert_eq!(steps(&cluster, "edit")[0]["action"]["edit"], json!({"kind": "move-away", "paths": [older]}));
@@ -272,7 +272,7 @@ fn baseline_accepts_damage_per_node() {
 #[test]
 fn disk_in_wrong_machine_is_not_absent() {
     let dir = tempfile::tempdir().unwrap();
-    copy_dir(&case("KF-09-disks-in-the-wrong-machines"), dir.path());
+    copy_dir(&case("disks/in-the-wrong-machines"), dir.path());
     let [wiped, five, six] = [4, 5, 6].map(|id| dir.path().join(format!("controller-{id}")));
     std::fs::remove_dir_all(wiped.join("__cluster_metadata-0")).unwrap();
     let absent = |nodes: &[&str]| only_cluster(&[&["compare"], nodes].concat())["absentVoters"].take();

@@ -1,8 +1,8 @@
 //! What the user who asks may not read. Modes do not bind root: where the tests run as root, the program runs as
 //! another user, and else as the one that runs them, to whom a mode of 0 is as closed.
 
-use crate::cli::{RunOutput, arg, copy_dir};
-use crate::support::samples;
+use crate::cli::{RunOutput, arg};
+use crate::support::{copy_dir, samples};
 use std::fs::{self, Permissions};
 use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt as _;

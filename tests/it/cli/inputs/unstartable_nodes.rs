@@ -1,11 +1,11 @@
 //! Directories with which a node does not come up, or not with all of its state. What Kafka does with each was
 //! seen with the classes of 4.4.0: `KafkaRaftLog.createLog`, `RecordsSnapshotReader`, `FileQuorumStateStore`.
 
-use crate::cli::{arg, case, codes, items, kraftlens, only_cluster, problems, run_json, shows, steps};
-use crate::support::{has_facts, project};
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json, shows, steps};
+use crate::support::{case, has_facts, project};
 
 fn verbose_info(name: &str) -> String {
-    kraftlens(["info", "-v", arg(&case(&format!("starts/{name}")))]).out
+    kraftlens(["info", "-v", arg(&case(&format!("disks/one-damaged-file/{name}")))]).out
 }
 
 #[test]
@@ -29,7 +29,7 @@ fn startup_blocker_comes_first_with_repair() {
         // Error: node ID not found.
         ("identity-empty", "bad-side-file", "meta.properties", "refuses", None),
     ] {
-        let path = case(&format!("starts/{name}"));
+        let path = case(&format!("disks/one-damaged-file/{name}"));
         for command in ["info", "verify"] {
             let (cluster, text) = (only_cluster(&[command, arg(&path)]), kraftlens([command, arg(&path)]).out);
             let (first, [event]) = (problems(&cluster)[0], items(&cluster["nodes"][0]["atStart"])) else {
@@ -68,7 +68,7 @@ fn readable_part_of_only_snapshot_is_shown() {
 
 #[test]
 fn log_replaced_by_snapshot_is_readable() {
-    let cluster = only_cluster(&["info", arg(&case("starts/checkpoint-of-later-epoch")), "--at", "23"]);
+    let cluster = only_cluster(&["info", arg(&case("disks/one-damaged-file/checkpoint-of-later-epoch")), "--at", "23"]);
     let (node, first) = (&cluster["nodes"][0], problems(&cluster)[0]);
     assert!(node["offset"] == 23 && node["epoch"] == 1, "{node}");
     assert!(first["code"] == "snapshot-ahead" && first["lostFrom"] == 12 && first["lostTo"] == 23, "{first}");
@@ -83,7 +83,8 @@ fn lost_log_differs_from_unwritten_log() {
         // The first leader is elected, and has not written what format left for it.
         ("nothing-written-yet", "awaiting-leader", &[], &["from bootstrap.checkpoint"]),
     ] {
-        let (cluster, text) = (only_cluster(&["info", arg(&case(&format!("starts/{name}")))]), verbose_info(name));
+        let (cluster, text) =
+            (only_cluster(&["info", arg(&case(&format!("disks/one-damaged-file/{name}")))]), verbose_info(name));
         assert!(cluster["situation"] == situation && codes(&cluster) == expected, "{cluster}");
         assert!(facts.iter().all(|fact| shows(&text, &(*fact).into())) && !text.contains("1970"), "{text}");
     }
@@ -95,7 +96,8 @@ fn nodes_without_log_are_listed() {
     let dir = tempfile::tempdir().unwrap();
     let nodes = ["nothing-written-yet", "never-started/node-2", "log-deleted", "epochs-short"];
     for (id, name) in (1..).zip(nodes) {
-        std::os::unix::fs::symlink(case("starts").join(name), dir.path().join(format!("node-{id}"))).unwrap();
+        std::os::unix::fs::symlink(case("disks/one-damaged-file").join(name), dir.path().join(format!("node-{id}")))
+            .unwrap();
     }
     let (answer, text) = (run_json(&["info", arg(dir.path())]), kraftlens(["info", "-v", arg(dir.path())]).out);
     assert!((1..=4).all(|id| text.contains(arg(&dir.path().join(format!("node-{id}"))))), "{text}");

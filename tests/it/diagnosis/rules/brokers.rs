@@ -1,7 +1,7 @@
 //! Rules on nodes, topics and transactions.
 
 use super::{Example, audit_records, reported_objects};
-use crate::made::*;
+use crate::support::builder::*;
 use kraftlens::internal::base::ids::{Offset, Uuid};
 use kraftlens::internal::diagnosis::audit::AuditOptions;
 use kraftlens::internal::record::{RecordBuilder, fields, record};
@@ -202,7 +202,7 @@ fn shutdown_is_stuck_after_ten_minutes() {
     let found = |rule, after: i64| {
         let mut records: Vec<_> = (0..).zip(cluster()).collect();
         records.push((100, stop(1)));
-        records.push((100 + after, crate::made::feature("group.version", 1)));
+        records.push((100 + after, crate::support::builder::feature("group.version", 1)));
         reported_objects(rule, &audit_records(&records, &AuditOptions::default()))
     };
     assert_eq!(found("stuck-shutdown", 599), [""; 0]);

@@ -12,11 +12,11 @@ type Expectation = (&'static str, &'static [(&'static str, &'static [&'static st
 
 const EXPECTED: &[Expectation] = &[
     (
-        "tests/cases/BR-41-elr-and-min-isr/after-both",
+        "tests/cases/partitions/elr-cleared/after-both",
         &[("elr-min-isr", &["config min.insync.replicas of broker 0: 1 cluster default 2"])],
     ),
     (
-        "tests/cases/BR-43-effective-broker-config",
+        "tests/cases/configs/static-default-and-override",
         &[
             ("static-config-drift", &[]),
             ("static-config-by-release", &[]),
@@ -24,27 +24,27 @@ const EXPECTED: &[Expectation] = &[
         ],
     ),
     (
-        "tests/cases/BR-46-acls-and-every-record-type/acls",
+        "tests/cases/records/acls-and-every-type/acls",
         &[("wide-acl", &[]), ("shadowed-acl", &[]), ("dangling-acl", &[]), ("unmatched-acl-host", &[])],
     ),
-    ("tests/cases/BR-46-acls-and-every-record-type/every-type", &[("unsupported-feature", &[]), ("producer-ids", &[])]),
+    ("tests/cases/records/acls-and-every-type/every-type", &[("unsupported-feature", &[]), ("producer-ids", &[])]),
     (
-        "tests/cases/BR-49-tokens-and-secrets",
+        "tests/cases/security/tokens-and-secrets",
         &[
             ("stillborn-token", &["token tok-b: 2026-01-01 01:00:00 2026-01-01 00:00:00"]),
             ("dropped-config", &["config remote.store.password of topic orders:"]),
         ],
     ),
     (
-        "tests/cases/BR-50-idle-cluster-growth",
+        "tests/cases/segments/idle-log-of-no-ops",
         &[("missing-snapshot", &[]), ("fast-growth", &[]), ("silent-quorum", &[])],
     ),
     (
-        "tests/cases/BR-52-migration-that-waits",
+        "tests/cases/migration/waits-to-begin",
         &[("migration-waits", &["ZooKeeper migration: PRE_MIGRATION 2026-01-01 00:00:00 3s 750ms 7"])],
     ),
     (
-        "tests/cases/BR-54-migration-left-a-broker",
+        "tests/cases/migration/broker-left-in-zookeeper-mode",
         &[("migration-left-broker", &["broker 2: 2026-01-01 00:00:00 2026-01-01 00:00:02"])],
     ),
     (

@@ -1,7 +1,7 @@
 //! Names from the log in commands that people paste.
 
 use super::audit_records;
-use crate::made::{U, broker, cluster, config, feature, partition, topic};
+use crate::support::builder::{U, broker, cluster, config, feature, partition, topic};
 use kraftlens::internal::base::ids::NodeId;
 use kraftlens::internal::base::problem::{Code, Consequence, Severity};
 use kraftlens::internal::diagnosis::audit::AuditOptions;

@@ -1,7 +1,7 @@
 //! Rules on configs, of files and dynamic ones.
 
 use super::Example;
-use crate::made::*;
+use crate::support::builder::*;
 use kraftlens::internal::record::RecordBuilder;
 
 type Configs<'a> = &'a [(&'a str, Option<&'a str>)];

@@ -2,7 +2,7 @@
 //! metadata.version 29, and has controller 3001 marked.
 
 use super::{Example, audit_records, reported_objects};
-use crate::made::*;
+use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::diagnosis::audit::AuditOptions;
 use kraftlens::internal::predict::upgrade::{Overrides, VoterSource};

@@ -1,6 +1,6 @@
 //! The audit's counts of partitions against those of the state, on random histories.
 
-use crate::random_history::History;
+use crate::support::random_history::History;
 use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, audit};
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::model::analysis::PartitionCounts;

@@ -13,16 +13,15 @@ mod safe_advice;
 mod security;
 mod shutdowns;
 
-use crate::large;
-use crate::made::{cluster, write};
-use crate::support::project;
+use crate::support::builder::{cluster, write};
+use crate::support::{case, large};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::base::problem::{Problem, Severity};
 use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, RULES, audit};
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::record::RecordBuilder;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 /// What a rule is to find, and what it is to leave alone. Records are appended to those of
@@ -89,13 +88,6 @@ fn audit_records(records: &[(i64, RecordBuilder)], parameters: &AuditOptions) ->
     // So small a file is read into memory: the directory may go.
     let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
     audit(&log, parameters)
-}
-
-/// The directory of a case, by its number and the path below it: `KF-11/all-crashed`.
-fn case(name: &str) -> PathBuf {
-    let (number, below) = name.split_once('/').unwrap();
-    let mut cases = std::fs::read_dir(project().join("tests/cases")).unwrap().map(Result::unwrap);
-    cases.find(|case| case.file_name().to_string_lossy().starts_with(number)).unwrap().path().join(below)
 }
 
 fn open(path: &Path) -> Arc<Log> {

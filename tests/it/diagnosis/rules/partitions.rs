@@ -2,7 +2,7 @@
 
 use super::Example;
 use super::brokers::{fence, registration};
-use crate::made::*;
+use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::record::{RecordBuilder, record};
 

@@ -1,7 +1,7 @@
 //! Rules on the quorum over time, on how the log grows, and on the way from ZooKeeper.
 
 use super::{Example, audit_records, reported_objects};
-use crate::made::*;
+use crate::support::builder::*;
 use kraftlens::internal::diagnosis::audit::AuditOptions;
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 

@@ -1,9 +1,9 @@
 //! Cases in which the usual advice is wrong, or in which a setting breaks the next start.
 
-use super::{alarms, assert_alarms, audit_case, audit_records, case, fixes, open, problem, reported, reported_objects};
+use super::{alarms, assert_alarms, audit_case, audit_records, fixes, open, problem, reported, reported_objects};
 use crate::cli::{arg, kraftlens};
-use crate::made::{cluster, config};
-use crate::started::copy_dir;
+use crate::support::builder::{cluster, config};
+use crate::support::{case, copy_dir};
 use crate::support::{has_facts, numbers};
 use kraftlens::internal::base::problem::Severity::{Error, Info, Warning};
 use kraftlens::internal::diagnosis::Situation;
@@ -23,42 +23,45 @@ fn with_properties(text: &str) -> AuditOptions {
 #[test]
 fn cases_report_expected_problems() {
     assert_alarms(&[
-        ("KF-14/from-8-to-40", &[(Warning, "refused-thread-count")]),
-        ("KF-14/from-8-to-12", &[]),
-        ("KF-14/40-in-a-snapshot", &[]),
-        ("KF-15/id-3-twice", &[(Error, "shared-node-id"), (Warning, "migration-waits")]),
-        ("KF-15/own-ids", &[(Warning, "migration-waits")]),
-        ("KF-16/old-replicas-behind", &[(Warning, "broker-down"), (Warning, "under-replicated-partition")]),
-        ("KF-16/old-replica-in-sync", &[(Warning, "broker-down")]),
-        ("KF-17/one-lags", &[(Error, "under-min-isr")]),
-        ("KF-17/all-in-sync", &[]),
-        ("KF-18/ran-4.0", &[(Error, "unregistered-broker")]),
-        ("KF-18/ran-4.1", &[(Error, "unregistered-broker")]),
-        ("KF-19/nothing-copied", &[(Warning, "skipped-migration")]),
-        ("KF-19/copied", &[]),
-        ("KF-21/user-never-created", &[(Warning, "uncreated-user")]),
-        ("KF-21/user-created", &[]),
-        ("KF-23/written-by-4.2", &[(Error, "no-metadata-version")]),
-        ("KF-23/written-by-3.1", &[(Warning, "no-metadata-version")]),
-        ("KF-24/zeros-after-a-roll", &[]),
-        ("KF-24/zeros-in-the-middle", &[(Error, "zero-tail"), (Error, "offset-gap")]),
-        ("KF-03/unknown-tag", &[]),
-        ("KF-26/keys-of-20-bytes", &[(Warning, "unusable-scram")]),
-        ("KF-26/keys-of-32-bytes", &[]),
-        ("NB-25/epoch-1", &[]),
-        ("NB-26/old-volume", &[]),
-        ("NB-26/password-set-again", &[]),
-        ("RF-25/confluent", &[]),
-        ("RF-25/unknown-fork", &[(Warning, "unknown-controller-tag")]),
-        ("RF-32/localhost", &[(Warning, "under-replicated-partition")]),
-        ("RF-32/real-names", &[(Warning, "under-replicated-partition")]),
-        ("RF-32/localhost-in-sync", &[]),
+        ("configs/threads-raised-in-steps/from-8-to-40", &[(Warning, "refused-thread-count")]),
+        ("configs/threads-raised-in-steps/from-8-to-12", &[]),
+        ("configs/threads-raised-in-steps/40-in-a-snapshot", &[]),
+        ("migration/controller-with-broker-id/id-3-twice", &[(Error, "shared-node-id"), (Warning, "migration-waits")]),
+        ("migration/controller-with-broker-id/own-ids", &[(Warning, "migration-waits")]),
+        (
+            "partitions/stalled-reassignment/old-replicas-behind",
+            &[(Warning, "broker-down"), (Warning, "under-replicated-partition")],
+        ),
+        ("partitions/stalled-reassignment/old-replica-in-sync", &[(Warning, "broker-down")]),
+        ("partitions/min-isr-too-high-and-replica-lags/one-lags", &[(Error, "under-min-isr")]),
+        ("partitions/min-isr-too-high-and-replica-lags/all-in-sync", &[]),
+        ("upgrades/broker-left-behind/ran-4.0", &[(Error, "unregistered-broker")]),
+        ("upgrades/broker-left-behind/ran-4.1", &[(Error, "unregistered-broker")]),
+        ("migration/nothing-copied/nothing-copied", &[(Warning, "skipped-migration")]),
+        ("migration/nothing-copied/copied", &[]),
+        ("security/bootstrap-user-never-created/user-never-created", &[(Warning, "uncreated-user")]),
+        ("security/bootstrap-user-never-created/user-created", &[]),
+        ("upgrades/metadata-version-missing/written-by-4.2", &[(Error, "no-metadata-version")]),
+        ("upgrades/metadata-version-missing/written-by-3.1", &[(Warning, "no-metadata-version")]),
+        ("segments/fatal-or-harmless-damage/zeros-after-a-roll", &[]),
+        ("segments/fatal-or-harmless-damage/zeros-in-the-middle", &[(Error, "zero-tail"), (Error, "offset-gap")]),
+        ("records/one-unknown-record/unknown-tag", &[]),
+        ("security/scram-keys-of-wrong-length/keys-of-20-bytes", &[(Warning, "unusable-scram")]),
+        ("security/scram-keys-of-wrong-length/keys-of-32-bytes", &[]),
+        ("migration/rollback-with-high-epoch/epoch-1", &[]),
+        ("security/password-from-previous-install/old-volume", &[]),
+        ("security/password-from-previous-install/password-set-again", &[]),
+        ("records/confluent-tags/confluent", &[]),
+        ("records/confluent-tags/unknown-fork", &[(Warning, "unknown-controller-tag")]),
+        ("brokers/advertise-localhost/localhost", &[(Warning, "under-replicated-partition")]),
+        ("brokers/advertise-localhost/real-names", &[(Warning, "under-replicated-partition")]),
+        ("brokers/advertise-localhost/localhost-in-sync", &[]),
     ]);
 }
 
 #[test]
 fn thread_count_is_checked_against_server_properties() {
-    let log = open(&case("KF-14/from-8-to-40"));
+    let log = open(&case("configs/threads-raised-in-steps/from-8-to-40"));
     for (in_file, is_refused) in [(19, true), (20, false), (81, false), (82, true)] {
         let found = audit(&log, &with_properties(&format!("num.io.threads={in_file}")));
         assert_eq!(!reported_objects("refused-thread-count", &found).is_empty(), is_refused, "{in_file}");
@@ -88,39 +91,46 @@ fn connection_limit_must_leave_room_for_nodes() {
 #[test]
 fn zk_broker_with_voter_id_gets_no_role_advice() {
     let file = "node.id=3\nprocess.roles=broker\ncontroller.quorum.voters=3@a:1,4@b:1,5@c:1";
-    let found = audit(&open(&case("KF-15/id-3-twice")), &with_properties(file));
+    let found = audit(&open(&case("migration/controller-with-broker-id/id-3-twice")), &with_properties(file));
     assert!(!alarms(&found).contains(&(Error, "server-properties")), "{:?}", found.rule_problems);
 }
 
 #[test]
 fn fixes_match_what_kafka_accepts() {
-    assert!(advice("KF-16/old-replica-in-sync", "broker-down").contains("cancel"));
-    let behind = advice("KF-16/old-replicas-behind", "broker-down");
+    assert!(advice("partitions/stalled-reassignment/old-replica-in-sync", "broker-down").contains("cancel"));
+    let behind = advice("partitions/stalled-reassignment/old-replicas-behind", "broker-down");
     assert!(!behind.contains("cancel") && has_facts(&behind, &["stock-0", "8"]), "{behind}");
-    assert!(problem(&audit_case("KF-16/old-replicas-behind"), "broker-down").summary.contains("stock-0"));
+    assert!(
+        problem(&audit_case("partitions/stalled-reassignment/old-replicas-behind"), "broker-down")
+            .summary
+            .contains("stock-0")
+    );
 
-    assert_eq!(reported_objects("under-min-isr", &audit_case("KF-17/one-lags")), ["stock-0: 2 3 3 5"]);
-    assert!(!advice("KF-17/one-lags", "under-min-isr").contains("add replicas"));
-    assert!(advice("RF-06/one-replica-3.6", "under-min-isr").contains("add replicas"));
+    assert_eq!(
+        reported_objects("under-min-isr", &audit_case("partitions/min-isr-too-high-and-replica-lags/one-lags")),
+        ["stock-0: 2 3 3 5"]
+    );
+    assert!(!advice("partitions/min-isr-too-high-and-replica-lags/one-lags", "under-min-isr").contains("add replicas"));
+    assert!(advice("partitions/min-isr-above-replicas/one-replica-3.6", "under-min-isr").contains("add replicas"));
 
-    assert!(has_facts(&advice("KF-18/ran-4.0", "unregistered-broker"), &["4.1", "7"]));
-    assert_eq!(numbers(&advice("KF-18/ran-4.1", "unregistered-broker")), [0; 0]);
+    assert!(has_facts(&advice("upgrades/broker-left-behind/ran-4.0", "unregistered-broker"), &["4.1", "7"]));
+    assert_eq!(numbers(&advice("upgrades/broker-left-behind/ran-4.1", "unregistered-broker")), [0; 0]);
 
-    assert_eq!(numbers(&advice("NB-25/epoch-412", "migration-dual-write")), [412]);
-    assert_eq!(numbers(&advice("NB-25/epoch-1", "migration-dual-write")), [0; 0]);
+    assert_eq!(numbers(&advice("migration/rollback-with-high-epoch/epoch-412", "migration-dual-write")), [412]);
+    assert_eq!(numbers(&advice("migration/rollback-with-high-epoch/epoch-1", "migration-dual-write")), [0; 0]);
 
-    assert!(advice("RF-32/localhost", "under-replicated-partition").contains("localhost"));
-    let real = advice("RF-32/real-names", "under-replicated-partition");
+    assert!(advice("brokers/advertise-localhost/localhost", "under-replicated-partition").contains("localhost"));
+    let real = advice("brokers/advertise-localhost/real-names", "under-replicated-partition");
     assert!(!real.contains("localhost") && !real.contains("disk"), "{real}");
 
-    let fork = audit_case("RF-25/unknown-fork");
+    let fork = audit_case("records/confluent-tags/unknown-fork");
     assert!(problem(&fork, "unknown-controller-tag").fixes.iter().all(|fix| fix.command.is_none()));
 }
 
 #[test]
 fn large_zero_segment_is_error() {
     let copy = tempfile::tempdir().unwrap();
-    copy_dir(&case("KF-24/zeros-after-a-roll"), copy.path());
+    copy_dir(&case("segments/fatal-or-harmless-damage/zeros-after-a-roll"), copy.path());
     let severity = || problem(&audit(&open(copy.path()), &AuditOptions::default()), "zero-tail").severity;
     assert_eq!(severity(), Info);
     std::fs::write(copy.path().join("__cluster_metadata-0/00000000000000000033.log"), [0; 50_000]).unwrap();
@@ -129,13 +139,22 @@ fn large_zero_segment_is_error() {
 
 #[test]
 fn bootstrap_checkpoint_is_format_file() {
-    assert_eq!(Situation::from_audit(&audit_case("KF-21/user-created/bootstrap.checkpoint")), Situation::FormatFile);
+    assert_eq!(
+        Situation::from_audit(&audit_case("security/bootstrap-user-never-created/user-created/bootstrap.checkpoint")),
+        Situation::FormatFile
+    );
 }
 
 #[test]
 fn scram_list_shows_when_and_how_set() {
     for (name, day, with) in [("old-volume", "2026-01-01", "format"), ("password-set-again", "2026-01-04", "alter")] {
-        let ran = kraftlens(["list", "scram", arg(&case("NB-26/").join(name)), "--columns", "setAt,setWith"]);
+        let ran = kraftlens([
+            "list",
+            "scram",
+            arg(&case("security/password-from-previous-install/").join(name)),
+            "--columns",
+            "setAt,setWith",
+        ]);
         assert!(ran.out.contains(day) && ran.out.contains(with), "{name}: {}", ran.out);
     }
 }

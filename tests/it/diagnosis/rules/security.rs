@@ -2,7 +2,7 @@
 //! and forbids bob to write to what begins with pay.
 
 use super::{Example, audit_records, reported_objects};
-use crate::made::*;
+use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::diagnosis::audit::AuditOptions;
 use kraftlens::internal::record::RecordBuilder;

@@ -2,7 +2,7 @@
 
 use super::audit_records;
 use crate::assessed::{alarms, assess_log};
-use crate::made::{T, broker, feature, partition, topic, voters};
+use crate::support::builder::{T, broker, feature, partition, topic, voters};
 use crate::support::has_facts;
 use kraftlens::internal::base::ids::{NodeId, Timestamp, Uuid};
 use kraftlens::internal::base::problem::Severity::{self, Error, Warning};

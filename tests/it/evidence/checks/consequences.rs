@@ -108,17 +108,17 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
 #[test]
 fn each_bad_record_reports_whether_rest_loads() {
     for (case, expected) in [
-        ("BR-16-broker-epoch-mismatch/a-change", &[(9_915_570, true)][..]),
-        ("BR-16-broker-epoch-mismatch/b-fence-unfence", &[(5, false), (6, true)]),
-        ("BR-16-broker-epoch-mismatch/c-never-registered", &[(5, false), (6, false), (7, true)]),
+        ("records/broker-epoch-mismatch/a-change", &[(9_915_570, true)][..]),
+        ("records/broker-epoch-mismatch/b-fence-unfence", &[(5, false), (6, true)]),
+        ("records/broker-epoch-mismatch/c-never-registered", &[(5, false), (6, false), (7, true)]),
         // The partition at 164 needs the topic that is refused at 163.
-        ("BR-17-two-histories/one-log", &[(163, false)]),
-        ("BR-21-old-archives/b-preview-2-8", &[(1, false), (2, false), (3, true)]),
-        ("BR-21-old-archives/c-withdrawn-records", &[(2, false), (3, false), (4, false), (5, true)]),
-        ("BR-23-open-and-broken-transactions/d-second-begin", &[(11, true)]),
-        ("BR-23-open-and-broken-transactions/e-end-without-begin", &[(10, true)]),
-        ("BR-23-open-and-broken-transactions/f-abort-and-more-in-one-batch", &[]),
-        ("BR-24-very-large-batches", &[(6, false), (7, false), (8, false), (9, true)]),
+        ("copies/two-histories/one-log", &[(163, false)]),
+        ("records/old-formats/b-preview-2-8", &[(1, false), (2, false), (3, true)]),
+        ("records/old-formats/c-withdrawn-records", &[(2, false), (3, false), (4, false), (5, true)]),
+        ("records/open-and-broken-transactions/d-second-begin", &[(11, true)]),
+        ("records/open-and-broken-transactions/e-end-without-begin", &[(10, true)]),
+        ("records/open-and-broken-transactions/f-abort-and-more-in-one-batch", &[]),
+        ("records/vendor-record-types", &[(6, false), (7, false), (8, false), (9, true)]),
     ] {
         let path = project().join("tests/cases").join(case).join("__cluster_metadata-0");
         let report = report(&path);

@@ -3,7 +3,7 @@
 
 use super::inputs::{MetadataDir, level, topic};
 use super::{describe, report};
-use crate::made::{feature, producer_ids};
+use crate::support::builder::{feature, producer_ids};
 use crate::support::{has_facts, project};
 use kraftlens::internal::base::ids::{Offset, Uuid};
 use kraftlens::internal::base::problem::{Code, Severity, StartupEffect};
@@ -152,7 +152,7 @@ fn new_log_needs_no_metadata_version() {
 /// beginning, although the snapshot holds all before 105.
 #[test]
 fn batch_applied_twice_stops_controller() {
-    let report = report(&project().join("tests/cases/BR-14-snapshot-inside-a-batch"));
+    let report = report(&project().join("tests/cases/snapshots/ends-inside-a-batch"));
     let [step] = &report.at_start[..] else {
         panic!("{:?}", report.at_start);
     };

@@ -17,7 +17,7 @@ use kraftlens::internal::evidence::checks::check_every_record;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::predict::{Startup, StartupEvent};
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// What the checks find in a directory, before a diagnosis ranks it, and what Kafka would do with it.
@@ -102,41 +102,38 @@ type Expected = (&'static str, &'static [(Severity, Code, i64, i64)]);
 /// Bytes and offsets are those at which the inputs were damaged. In other cases nothing is found.
 const CASES: &[Expected] = &[
     (
-        "BR-08-log-starts-above-zero/a",
+        "segments/log-starts-above-zero/a",
         &[(Severity::Error, Code::StateBeforeUnknown, 0, 100), (Severity::Warning, Code::UnknownTopic, 61, 100)],
     ),
-    ("BR-08-log-starts-above-zero/b", &[(Severity::Error, Code::StateBeforeUnknown, 0, 100)]),
-    ("BR-08-log-starts-above-zero/d", &[(Severity::Info, Code::SnapshotAhead, -1, -1)]),
-    ("BR-09-checksum-fault", &[(Severity::Error, Code::CrcMismatch, 432, 6)]),
-    ("BR-10-zero-tail/a", &[(Severity::Warning, Code::ZeroTail, 1332, 17)]),
-    ("BR-10-zero-tail/b", &[(Severity::Warning, Code::ZeroTail, 1332, 17)]),
-    ("BR-10-zero-tail/c", &[(Severity::Error, Code::NotABatch, 1332, 17)]),
-    ("BR-12-half-written-last-batch/a", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
-    ("BR-12-half-written-last-batch/a2", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
-    ("BR-12-half-written-last-batch/b", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
-    ("BR-12-half-written-last-batch/c", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
-    ("BR-14-snapshot-inside-a-batch", &[(Severity::Info, Code::SnapshotInsideBatch, 171, 100)]),
-    ("BR-16-broker-epoch-mismatch/a-change", &[(Severity::Error, Code::BrokerEpochMismatch, 8390, 9_915_570)]),
+    ("segments/log-starts-above-zero/b", &[(Severity::Error, Code::StateBeforeUnknown, 0, 100)]),
+    ("segments/log-starts-above-zero/d", &[(Severity::Info, Code::SnapshotAhead, -1, -1)]),
+    ("segments/crc-mismatch", &[(Severity::Error, Code::CrcMismatch, 432, 6)]),
+    ("segments/zero-tail/a", &[(Severity::Warning, Code::ZeroTail, 1332, 17)]),
+    ("segments/zero-tail/b", &[(Severity::Warning, Code::ZeroTail, 1332, 17)]),
+    ("segments/zero-tail/c", &[(Severity::Error, Code::NotABatch, 1332, 17)]),
+    ("segments/half-written-last-batch/a", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
+    ("segments/half-written-last-batch/a2", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
+    ("segments/half-written-last-batch/b", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
+    ("segments/half-written-last-batch/c", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
+    ("snapshots/ends-inside-a-batch", &[(Severity::Info, Code::SnapshotInsideBatch, 171, 100)]),
+    ("records/broker-epoch-mismatch/a-change", &[(Severity::Error, Code::BrokerEpochMismatch, 8390, 9_915_570)]),
     (
-        "BR-16-broker-epoch-mismatch/b-fence-unfence",
+        "records/broker-epoch-mismatch/b-fence-unfence",
         &[(Severity::Error, Code::BrokerEpochMismatch, 527, 5), (Severity::Error, Code::BrokerEpochMismatch, 611, 6)],
     ),
     (
-        "BR-16-broker-epoch-mismatch/c-never-registered",
+        "records/broker-epoch-mismatch/c-never-registered",
         &[
             (Severity::Error, Code::UnknownBroker, 527, 5),
             (Severity::Error, Code::UnknownBroker, 614, 6),
             (Severity::Error, Code::UnknownBroker, 698, 7),
         ],
     ),
-    ("BR-17-two-histories/one-log", &[(Severity::Error, Code::DuplicateTopicName, 3540, 163)]),
+    ("copies/two-histories/one-log", &[(Severity::Error, Code::DuplicateTopicName, 3540, 163)]),
+    ("upgrades/level-raised/b-newer-record", &[(Severity::Warning, Code::VersionAheadOfLevel, 20233, 1613)]),
+    ("records/old-formats/a-release-3-0", &[(Severity::Warning, Code::NoMetadataVersion, -1, -1)]),
     (
-        "BR-19-level-raised-then-downgraded/b-newer-record",
-        &[(Severity::Warning, Code::VersionAheadOfLevel, 20233, 1613)],
-    ),
-    ("BR-21-old-archives/a-release-3-0", &[(Severity::Warning, Code::NoMetadataVersion, -1, -1)]),
-    (
-        "BR-21-old-archives/b-preview-2-8",
+        "records/old-formats/b-preview-2-8",
         &[
             (Severity::Error, Code::PreviewFrame, 152, 1),
             (Severity::Error, Code::PreviewFrame, 186, 2),
@@ -144,7 +141,7 @@ const CASES: &[Expected] = &[
         ],
     ),
     (
-        "BR-21-old-archives/c-withdrawn-records",
+        "records/old-formats/c-withdrawn-records",
         &[
             (Severity::Warning, Code::UnknownRecordType, 247, 2),
             (Severity::Warning, Code::UnknownRecordType, 321, 3),
@@ -153,15 +150,15 @@ const CASES: &[Expected] = &[
             (Severity::Warning, Code::LeftoverBytes, 489, 5),
         ],
     ),
-    ("BR-23-open-and-broken-transactions/c-open-at-end", &[(Severity::Info, Code::OpenTransaction, 588, 7)]),
-    ("BR-23-open-and-broken-transactions/d-second-begin", &[(Severity::Error, Code::BadTransaction, 966, 11)]),
-    ("BR-23-open-and-broken-transactions/e-end-without-begin", &[(Severity::Error, Code::BadTransaction, 874, 10)]),
+    ("records/open-and-broken-transactions/c-open-at-end", &[(Severity::Info, Code::OpenTransaction, 588, 7)]),
+    ("records/open-and-broken-transactions/d-second-begin", &[(Severity::Error, Code::BadTransaction, 966, 11)]),
+    ("records/open-and-broken-transactions/e-end-without-begin", &[(Severity::Error, Code::BadTransaction, 874, 10)]),
     (
-        "BR-23-open-and-broken-transactions/f-abort-and-more-in-one-batch",
+        "records/open-and-broken-transactions/f-abort-and-more-in-one-batch",
         &[(Severity::Warning, Code::AbortedTransactionReturns, 999, 12)],
     ),
     (
-        "BR-24-very-large-batches",
+        "records/vendor-record-types",
         &[
             (Severity::Warning, Code::UnknownRecordType, 493, 6),
             (Severity::Warning, Code::UnknownRecordType, 509, 7),
@@ -170,33 +167,54 @@ const CASES: &[Expected] = &[
         ],
     ),
     (
-        "BR-39-reserved-directory-ids/c-length-mismatch",
+        "partitions/reserved-directory-ids/c-length-mismatch",
         &[
             (Severity::Error, Code::DirectoryCountMismatch, 828, 9),
             (Severity::Error, Code::DirectoryCountMismatch, 1187, 12),
         ],
     ),
-    ("BR-43-effective-broker-config", &[(Severity::Info, Code::DraftVersion, 174, 59)]),
+    ("configs/static-default-and-override", &[(Severity::Info, Code::DraftVersion, 174, 59)]),
 ];
 
+/// Cases whose metadata files are intact, whatever else is wrong with them.
+const WITHOUT_DEFECTS: &[&str] = &[
+    "brokers/flapping-registration",
+    "brokers/gone-but-registered",
+    "brokers/healthy-restarts",
+    "configs/default-quotas",
+    "disks/identity-mismatch",
+    "disks/partition-without-topic-id",
+    "disks/partitions-differ-from-metadata",
+    "disks/wrong-file-given",
+    "migration/broker-left-in-zookeeper-mode",
+    "migration/waits-to-begin",
+    "partitions/elr-cleared",
+    "partitions/offline",
+    "quorum/static-or-dynamic",
+    "records/acls-and-every-type",
+    "records/nearly-empty-cluster",
+    "security/tokens-and-secrets",
+    "segments/idle-log-of-no-ops",
+    "segments/old-segments-deleted",
+    "segments/three-segments-two-snapshots",
+    "snapshots/controllers-missing",
+    "snapshots/healthy-control-records",
+    "upgrades/blocked-by-old-controllers",
+];
+
+/// The variants that [`CASES`] does not list have no defect.
 #[test]
-fn every_case_gives_its_problems_and_no_others() {
+fn cases_have_exactly_their_listed_defects() {
     let cases = project().join("tests/cases");
-    let files = crate::support::walk(&cases);
-    let is_log = |file: &&std::path::PathBuf| {
+    let with_defects = CASES.iter().map(|row| Path::new(row.0).iter().take(2).collect::<PathBuf>());
+    let names: BTreeSet<PathBuf> = with_defects.chain(WITHOUT_DEFECTS.iter().map(PathBuf::from)).collect();
+    let files: Vec<PathBuf> = names.iter().flat_map(|name| crate::support::walk(&cases.join(name))).collect();
+    let is_log = |file: &&PathBuf| {
         let name = file.file_name().unwrap().to_str().unwrap();
         name.ends_with(".log") || name.ends_with(".checkpoint")
     };
     let logs = files.iter().filter(is_log).map(|file| file.parent().unwrap());
-    // What is wrong with those in `starts` is told in tests/it/cli/starts.rs.
-    let starts = cases.join("starts");
-    // Of other cases tests/it/diagnosis.rs has the right answers.
-    let others = ["KF-", "NB-", "RF-"];
-    let is_other = |dir: &Path| {
-        let case = dir.strip_prefix(&cases).unwrap().to_str().unwrap();
-        dir.starts_with(&starts) || others.iter().any(|kind| case.starts_with(kind))
-    };
-    let dirs: BTreeSet<_> = logs.filter(|f| f.ends_with("__cluster_metadata-0") && !is_other(f)).collect();
+    let dirs: BTreeSet<_> = logs.filter(|f| f.ends_with("__cluster_metadata-0")).collect();
     let mut met = 0;
     for dir in &dirs {
         let case = dir.parent().unwrap().strip_prefix(&cases).unwrap();

@@ -2,8 +2,8 @@
 
 use super::inputs::{MetadataDir, TIME, level, topic};
 use super::{describe, report};
-use crate::assessed::{assess_path, case};
-use crate::support::{has_facts, samples};
+use crate::assessed::assess_path;
+use crate::support::{case, has_facts, samples};
 use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
 use kraftlens::internal::base::problem::{Code, Problem, Severity};
 use kraftlens::internal::evidence::checks::check_snapshot;
@@ -61,7 +61,7 @@ fn real_snapshots_match_their_logs() {
 fn controllers_missing_from_snapshot_are_named() {
     // A snapshot of level 14 cannot hold them.
     for (dir, severity) in [("level-16", Severity::Warning), ("level-14", Severity::Info)] {
-        let path = case("BR-29-checkpoint-lost-controllers").join(dir);
+        let path = case("snapshots/controllers-missing").join(dir);
         let found = differences(&path);
         assert_eq!(found.len(), 3, "{dir}: {found:?}");
         for (controller, found) in (1..=3).zip(found) {

@@ -2,7 +2,7 @@
 
 use super::{Fixture, PARTITION, schema_file};
 use crate::cli::{RunOutput, arg, kraftlens};
-use crate::made;
+use crate::support::builder;
 use crate::support::has_facts;
 use kraftlens::internal::base::ids::{Offset, Uuid};
 use kraftlens::internal::base::problem::Code;
@@ -36,8 +36,8 @@ fn jar(path: &Path) {
 
 #[test]
 fn incomplete_state_is_reported_until_jar_is_supplied() {
-    let topic = made::topic("orders", Uuid([9; 16])).to_bytes().unwrap();
-    let level = made::feature("metadata.version", 33).to_bytes().unwrap();
+    let topic = builder::topic("orders", Uuid([9; 16])).to_bytes().unwrap();
+    let level = builder::feature("metadata.version", 33).to_bytes().unwrap();
     let fixture = Fixture::new(&[], &[level, topic, PARTITION.to_vec(), CHANGE_4.to_vec()]);
     let log = fixture.temp.path().join("log");
     let first = |ran: &RunOutput| ran.out.lines().next().unwrap_or_default().to_owned();
@@ -96,11 +96,11 @@ fn conflict_cause_is_found_with_supplied_schemas() {
     let schemas: Vec<(&str, &str)> = schemas.iter().map(|(name, text)| (name.as_str(), text.as_str())).collect();
     let removed_at = |id: Uuid| {
         let removal = record("RemoveTopicRecord", 0).set("TopicId", id);
-        let before = [made::feature("metadata.version", 33), made::topic("orders", id), removal];
+        let before = [builder::feature("metadata.version", 33), builder::topic("orders", id), removal];
         let values: Vec<_> = before.iter().map(|one| one.to_bytes().unwrap()).chain([CHANGE_4.to_vec()]).collect();
         let state = Fixture::new(&schemas, &values).state(true, false);
         let conflict = state.defects().stored().iter().find(|problem| problem.code == Code::UnknownTopic).unwrap();
         conflict.conflict.as_ref().and_then(|(place, _)| place.offset)
     };
-    assert_eq!([Uuid([9; 16]), made::T].map(removed_at), [Some(Offset(2)), None]);
+    assert_eq!([Uuid([9; 16]), builder::T].map(removed_at), [Some(Offset(2)), None]);
 }

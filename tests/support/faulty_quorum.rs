@@ -3,7 +3,7 @@
 //! Node 1 was the leader. It has the first fault, and the rest of a bare majority has the second. Real Kafka starts on
 //! these directories.
 
-use crate::made::{feature, topic};
+use crate::support::builder::{feature, topic};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::collect;
@@ -240,7 +240,7 @@ pub(crate) fn apply(edit: &FileEdit) {
         FileEdit::Rename { from, to } => fs::rename(from, to).unwrap(),
         FileEdit::CopyLog { from, to } => {
             remove(to);
-            crate::started::copy_dir(from, to);
+            crate::support::copy_dir(from, to);
         }
         FileEdit::WriteIdentity { path, lines } => fs::write(path, lines.join("\n") + "\n").unwrap(),
         FileEdit::ChangeOwner { .. } => panic!("no fault here is about owners"),

@@ -1,4 +1,17 @@
-//! Where the samples and Kafka's readings of them stand.
+//! What the test binaries share: paths of samples and cases, and builders of logs.
+//!
+//! `hostile` is not declared here because it has tests of its own. `large` uses nothing else in this directory, so that
+//! the benchmarks can include it alone.
+
+#![allow(dead_code, reason = "each test binary uses only a part")]
+
+pub(crate) mod builder;
+pub(crate) mod demo;
+pub(crate) mod faulty_quorum;
+pub(crate) mod large;
+pub(crate) mod random_history;
+pub(crate) mod recorded_starts;
+pub(crate) mod tree_diff;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,6 +24,16 @@ pub(crate) fn project() -> &'static Path {
 /// The directory of real files.
 pub(crate) fn samples() -> PathBuf {
     project().join("sample-snapshots")
+}
+
+/// A path below `tests/cases`: `segments/zero-tail/a`.
+pub(crate) fn case(name: &str) -> PathBuf {
+    project().join("tests/cases").join(name)
+}
+
+/// The directories of all cases: `tests/cases/SUBJECT/SYMPTOM`.
+pub(crate) fn all_cases() -> Vec<PathBuf> {
+    subdirs(&case("")).iter().flat_map(|subject| subdirs(subject)).collect()
 }
 
 /// The directory of Kafka's readings, which mirrors [`samples`].
@@ -82,6 +105,28 @@ pub(crate) fn walk(dir: &Path) -> Vec<PathBuf> {
     }
     found.sort();
     found
+}
+
+/// The directories directly in `dir`, sorted.
+pub(crate) fn subdirs(dir: &Path) -> Vec<PathBuf> {
+    let mut all: Vec<PathBuf> = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()).collect();
+    all.retain(|path| path.is_dir());
+    all.sort();
+    all
+}
+
+/// Copies a directory with everything in it. The copies are writable.
+pub(crate) fn copy_dir(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for entry in fs::read_dir(from).unwrap() {
+        let entry = entry.unwrap();
+        let to = to.join(entry.file_name());
+        if entry.file_type().unwrap().is_dir() {
+            copy_dir(&entry.path(), &to);
+        } else {
+            fs::write(to, fs::read(entry.path()).unwrap()).unwrap();
+        }
+    }
 }
 
 /// Whether one line has these facts in this order, none as part of a longer word or number.

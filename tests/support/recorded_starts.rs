@@ -1,6 +1,6 @@
 //! The tables of starts: log directories, damaged ones among them, and what a real node of 4.4.0 did with each.
 
-use crate::support::project;
+use crate::support::{copy_dir, project};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -36,19 +36,6 @@ pub(crate) fn starts() -> Vec<RecordedStart> {
         RecordedStart { name, path, kafka, _copy: Some(copy) }
     });
     intact.chain(damaged).collect()
-}
-
-pub(crate) fn copy_dir(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let to = to.join(entry.file_name());
-        if entry.file_type().unwrap().is_dir() {
-            copy_dir(&entry.path(), &to);
-        } else {
-            fs::write(to, fs::read(entry.path()).unwrap()).unwrap();
-        }
-    }
 }
 
 /// Damages a file as a line of the table says. One that an earlier step removed stays away.
