@@ -1,60 +1,82 @@
-# A tag like v0.1.0 becomes a draft of a release with archives and checksums.
+# A tag like v0.1.0 becomes a draft release with archives, Debian packages, container images and checksums.
 name: release
 on:
   push:
     tags: ["v*"]
   workflow_dispatch:
 
+permissions:
+  contents: read
+
 jobs:
+  version:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+      - name: The tag is the version in Cargo.toml
+        if: github.ref_type == 'tag'
+        run: |
+          version=$(cargo pkgid | sed 's/.*[#@]//')
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "::error::the tag is $GITHUB_REF_NAME, but Cargo.toml has version $version"
+            exit 1
+          fi
+
+  ci:
+    needs: version
+    uses: ./.github/workflows/ci.yml
+
   build:
+    needs: version
     strategy:
       matrix:
         include:
           - { target: x86_64-unknown-linux-musl, machine: ubuntu-24.04 }
           - { target: aarch64-unknown-linux-musl, machine: ubuntu-24.04-arm }
+          - { target: aarch64-apple-darwin, machine: macos-15 }
     runs-on: ${{ matrix.machine }}
-    permissions:
-      contents: read
+    env:
+      TARGET: ${{ matrix.target }}
+      DEBEMAIL: ${{ github.repository_owner }}@users.noreply.github.com
     steps:
       - uses: actions/checkout@v4
-      - run: sudo apt-get update && sudo apt-get install --yes musl-tools
-      - run: .ci/release ${{ matrix.target }}
-      - run: docker build -f .ci/Containerfile --build-arg FILES="$(ls -d target/dist/*-musl)" -t kraftlens .
-      - run: docker run --rm kraftlens --version
+      - if: runner.os == 'Linux'
+        run: sudo apt-get update && sudo apt-get install --yes musl-tools
+      - run: .ci/release "$TARGET"
+      - name: Build the image, and read files that only their owner may read
+        if: runner.os == 'Linux'
+        run: |
+          files=$(echo target/artifacts/kraftlens-*-"$TARGET")
+          docker build -f .ci/Containerfile -t kraftlens "$files"
+          chmod -R go= sample-snapshots/demo
+          docker run --rm --user "$(id -u)" -v "$PWD/sample-snapshots/demo:/data:ro" kraftlens info /data
+          docker save kraftlens | gzip -n >"$files.image.tar.gz"
+          cd target/artifacts
+          sha256sum "${files##*/}.image.tar.gz" >"${files##*/}.image.tar.gz.sha256"
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.target }}
           path: |
-            target/dist/*.tar.gz*
-            target/dist/*.deb*
+            target/artifacts/*.tar.gz*
+            target/artifacts/*.deb*
 
-  # Without packages, and no reason to hold a release back.
-  others:
-    strategy:
-      matrix:
-        machine: [macos-15, windows-2025]
-    runs-on: ${{ matrix.machine }}
+  # Not packaged, and no reason to hold a release back.
+  windows:
+    runs-on: windows-2025
     continue-on-error: true
-    permissions:
-      contents: read
     steps:
       - uses: actions/checkout@v4
-      - run: cargo build --locked --release
-      - uses: actions/upload-artifact@v4
-        with:
-          name: ${{ matrix.machine }}
-          path: target/release/kraftlens*
+      - run: cargo build --locked
 
   publish:
     if: github.ref_type == 'tag'
-    needs: build
+    needs: [ci, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
       - uses: actions/download-artifact@v4
         with:
-          pattern: "*-musl"
           merge-multiple: true
       - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag kraftlens*
         env:
