@@ -4,7 +4,7 @@ use super::args::global::GlobalArgs;
 use super::outcome::{Failure, usage};
 use crate::base::ids::Offset;
 use crate::image::{LiveState, LiveUpdate};
-use crate::log::{BaseSnapshot, Divergence, LogOptions};
+use crate::log::{BaseSnapshot, LogOptions};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -51,19 +51,6 @@ impl FollowSession {
     }
 }
 
-/// Describes a truncated or replaced log.
-pub(crate) fn describe_divergence(divergence: &Divergence) -> String {
-    let offset = divergence.offset;
-    match divergence.new_start {
-        None => format!("the node truncated its log at offset {offset}: ignore the records shown from there on"),
-        Some(new_start) => format!(
-            "the node replaced its log, probably after fetching a snapshot: offsets {offset} to {} are only in the \
-             snapshot",
-            new_start.plus(-1)
-        ),
-    }
-}
-
 /// SIGINT or SIGTERM ends the loop; a second one ends the process.
 fn register_signals(interrupted: &Arc<AtomicBool>) -> std::io::Result<()> {
     use signal_hook::consts::{SIGINT, SIGTERM};
@@ -95,7 +82,7 @@ fn wait_unless_stdout_closed(pause: Duration) -> bool {
 }
 
 #[cfg(not(unix))]
-fn is_read_for(pause: Duration) -> bool {
+fn wait_unless_stdout_closed(pause: Duration) -> bool {
     std::thread::sleep(pause);
     true
 }

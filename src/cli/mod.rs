@@ -3,8 +3,6 @@
 //! Each command has a file with its arguments (their doc comments are the help) and a function that writes to a
 //! `Console`. Only `outcome` decides the exit status.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
-
 pub(crate) mod args;
 pub mod commands;
 mod follow;

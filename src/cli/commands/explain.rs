@@ -4,8 +4,8 @@ use crate::base::problem::{Code, Command, Severity};
 use crate::base::text::{Thousands, edit_distance, shell_quote};
 use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
-use crate::cli::output::json;
 use crate::diagnosis::audit::{KnownMessage, Rule, codes, find_known_messages, rule};
+use crate::render::formats::json;
 use crate::render::{Page, Row};
 use crate::source::STDIN;
 use clap::{Args, ValueEnum};
@@ -194,7 +194,7 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResul
         (ExplainDocument { messages: Some(messages), ..document }, page)
     };
     match args.format {
-        ExplainFormat::Json => json::print(&document, console)?,
+        ExplainFormat::Json => json::print(&document, console.out)?,
         ExplainFormat::Text => console.show(&page)?,
     }
     Ok(Outcome::default())

@@ -12,10 +12,11 @@ use crate::log::{Origin, ServerProperties};
 use crate::model::{DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value};
 use crate::query::table::{Filter, FilterError, Table, count, select, sort};
 use crate::query::tree::Secrets;
+use crate::render::formats::rows::RowFormat;
 use crate::render::{Page as Answered, Row as Line, stopped_cluster_note, wrap_text};
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::error::ErrorKind;
-use clap::{Arg, Args, Command, ValueEnum};
+use clap::{Arg, Args, Command};
 use std::ffi::OsStr;
 use std::io;
 use std::path::PathBuf;
@@ -69,8 +70,8 @@ pub(crate) struct ListArgs {
     pub(crate) at: AtArg,
 
     /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = ListFormat::Text)]
-    format: ListFormat,
+    #[arg(short = 'o', long, value_enum, default_value_t = RowFormat::Text)]
+    format: RowFormat,
 
     /// Print help; with KIND, list its columns
     #[arg(short, long)]
@@ -85,18 +86,6 @@ fn after_help() -> String {
          kraftlens list partitions /var/lib/kafka --count-by leader\n  \
          kraftlens list acl:topic:payments /var/lib/kafka"
     )
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum ListFormat {
-    /// Readable text; the layout may change
-    Text,
-    /// Comma-separated, for spreadsheets; null and empty look the same
-    Csv,
-    /// One JSON document: {"version": 2, "kind": KIND, "rows": [...]}
-    Json,
-    /// One JSON object per line, without the document around them
-    Jsonl,
 }
 
 /// Objects of one kind.
@@ -144,11 +133,11 @@ pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_
     let derived = DerivedState::with_files(&state, &files).with_history();
     let table = Table::from_derived(derived, *kind, common.secrets() == Secrets::Revealed);
     let rows = print(&table, query, &request, args, console)?;
-    if let (Selector::Acls(resource, name), ListFormat::Text) = (query, args.format) {
+    if let (Selector::Acls(resource, name), RowFormat::Text) = (query, args.format) {
         console.show(&access_page(&Acls::from_image(state.image()), *resource, name))?;
     }
     console.out.flush()?;
-    let shows_offline = args.format == ListFormat::Text || args.filters.iter().any(|filter| filter.contains("offline"));
+    let shows_offline = args.format == RowFormat::Text || args.filters.iter().any(|filter| filter.contains("offline"));
     let note = match kind {
         Kind::Problem if unlisted > 0 => {
             format!("{} more problems with the same codes are not listed", Thousands(unlisted))
@@ -237,7 +226,7 @@ impl ListRequest {
         let chosen = args.columns.iter().map(|name| field("--columns", name));
         let mut columns = chosen.collect::<Result<Vec<_>, _>>()?;
         if columns.is_empty() {
-            let all = args.format != ListFormat::Text;
+            let all = args.format != RowFormat::Text;
             columns = kind.fields().filter(|field| all || field.usual).collect();
         }
         Ok(Self {
@@ -373,7 +362,7 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
     writeln!(console.out, "{}: {}\n", kind.plural(), kind.about())?;
     let fields: Vec<&Field> = kind.fields().collect();
     let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, FieldType::Text));
-    let sheet = TableWriter { format: ListFormat::Text, document: ["", ""], columns: &columns, reveal: false };
+    let sheet = TableWriter { format: RowFormat::Text, document: ["", ""], columns: &columns, reveal: false };
     let write = |page: &mut RowBuffer<'_>| {
         while let Some(field) = page.next_row(&fields) {
             let star = if field.usual { "*" } else { "" };

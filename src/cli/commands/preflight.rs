@@ -5,7 +5,6 @@ use crate::cli::args::global::{AtArg, GlobalArgs};
 use crate::cli::args::node_config::{Voters, parse_voters, read_all_server_properties};
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
-use crate::cli::output::json;
 use crate::evidence::Subject;
 use crate::image::Image;
 use crate::kafka::levels;
@@ -15,6 +14,7 @@ use crate::predict::upgrade::{
     KafkaVariant, Overrides, Preflight, Request, RetireKind, UpgradeType, VoterSource, preflight,
 };
 use crate::render;
+use crate::render::formats::json;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use std::path::PathBuf;
@@ -143,7 +143,7 @@ pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Conso
     let preflight = preflight(&state, &request, &overrides, variants, &files);
     match args.format {
         PreflightFormat::Json => {
-            json::print(&Document { copy: Subject::new(&state, &args.path), preflight: &preflight }, console)?;
+            json::print(&Document { copy: Subject::new(&state, &args.path), preflight: &preflight }, console.out)?;
         }
         PreflightFormat::Text => console.show(&render::preflight(&preflight, args.verbose))?,
     }

@@ -2,7 +2,7 @@
 
 mod records;
 
-use super::output::json::VERSION;
+use crate::render::formats::json::VERSION;
 use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Value, json};

@@ -2,7 +2,6 @@
 
 pub(crate) mod columns;
 pub(crate) mod console;
-pub(crate) mod json;
 pub(crate) mod pager;
 pub(crate) mod pipe;
 pub(crate) mod progress;

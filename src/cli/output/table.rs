@@ -1,15 +1,14 @@
 //! Prints rows as text, CSV or JSON. Values are written directly into output buffers, in parallel.
 
 use super::console::{Console, Tone};
-use super::json::VERSION;
-use crate::base::text::{Append as _, display_width, escape};
-use crate::cli::commands::list::ListFormat;
+use crate::base::text::{Append as _, display_width};
 use crate::model::{Field, FieldType, ValueFormat, ValueSink, ValueWriter};
 use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_in_order};
+use crate::render::formats::csv::quote_csv_cell;
+use crate::render::formats::json::VERSION;
+use crate::render::formats::rows::RowFormat;
 use rayon::prelude::*;
-use serde::Serialize;
-use serde_json::Value as Json;
-use std::io::{self, Write};
+use std::io;
 use std::ops::Range;
 
 /// Limits, in rows and bytes, on a batch of text rows that share column widths.
@@ -31,7 +30,7 @@ impl From<&Field> for Column {
 
 /// The format and columns of a table to print.
 pub(crate) struct TableWriter<'s> {
-    pub(crate) format: ListFormat,
+    pub(crate) format: RowFormat,
     /// For a JSON document, the value of `kind` and the key of the row array.
     pub(crate) document: [&'static str; 2],
     pub(crate) columns: &'s [Column],
@@ -73,7 +72,7 @@ impl RowBuffer<'_> {
         };
         let (is_first, is_last) = (self.column == 0, self.column + 1 == columns.len());
         let from = self.text.len();
-        if format == ListFormat::Csv {
+        if format == RowFormat::Csv {
             write(&mut ValueWriter::new(&mut self.text, ValueFormat::Plain, reveal));
             if from == self.text.len() {
                 // An empty line would not be read as a row.
@@ -87,14 +86,14 @@ impl RowBuffer<'_> {
                 quote_csv_cell(&mut self.text, from, *kind);
             }
             self.text.push(if is_last { '\n' } else { ',' });
-        } else if format == ListFormat::Text {
+        } else if format == RowFormat::Text {
             write(&mut ValueWriter::new(&mut self.text, ValueFormat::Cell, reveal));
             self.ends.push(self.text.len());
         } else {
             self.text.add(if is_first { "{\"" } else { ",\"" }).add(name).add("\":");
             write(&mut ValueWriter::new(&mut self.text, ValueFormat::Json, reveal));
             if is_last {
-                self.text.push_str(if format == ListFormat::Json { "},\n" } else { "}\n" });
+                self.text.push_str(if format == RowFormat::Json { "},\n" } else { "}\n" });
             }
         }
         self.column = if is_last { 0 } else { self.column + 1 };
@@ -121,68 +120,6 @@ impl RowBuffer<'_> {
     }
 }
 
-/// Quotes `text[from..]` as a CSV cell and prevents formula injection. Line breaks are already escaped.
-fn quote_csv_cell(text: &mut String, from: usize, kind: FieldType) {
-    let cell = text.get(from..).unwrap_or_default();
-    // A leading apostrophe stops spreadsheets from evaluating a formula. Text that starts with an apostrophe gets one
-    // too, so that removing one always restores the original.
-    let formula = matches!(cell.as_bytes(), [b'=' | b'+' | b'-' | b'@' | b'\'', ..]) && cell.parse::<f64>().is_err();
-    let quoted = cell.bytes().any(|byte| matches!(byte, b'"' | b','));
-    let has_quotes = quoted && !matches!(kind, FieldType::Numbers | FieldType::Ids) && cell.contains('"');
-    if has_quotes {
-        let doubled = cell.replace('"', "\"\"");
-        text.truncate(from);
-        text.push_str(&doubled);
-    }
-    match (quoted, formula) {
-        (true, true) => text.insert_str(from, "\"'"),
-        (true, false) => text.insert(from, '"'),
-        (false, true) => text.insert(from, '\''),
-        (false, false) => {}
-    }
-    if quoted {
-        text.push('"');
-    }
-}
-
-/// Writes rows that have a JSON form as CSV, one at a time. Lists are joined with commas; null and absent are empty.
-pub(crate) struct CsvWriter(&'static [&'static str]);
-
-impl CsvWriter {
-    /// Writes the header. `columns` are keys of the rows' JSON.
-    pub(crate) fn new(columns: &'static [&'static str], out: &mut dyn Write) -> io::Result<Self> {
-        writeln!(out, "{}", columns.join(",")).map(|()| Self(columns))
-    }
-
-    pub(crate) fn row(&self, row: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
-        fn cell(value: &Json) -> String {
-            match value {
-                Json::Null => String::new(),
-                Json::String(text) => text.clone(),
-                Json::Array(all) => all.iter().map(cell).collect::<Vec<_>>().join(","),
-                value => value.to_string(),
-            }
-        }
-        let row = serde_json::to_value(row)?;
-        let cells: Vec<String> = self.0.iter().map(|column| row.get(column).map(cell).unwrap_or_default()).collect();
-        let mut line = String::new();
-        add_csv_row(cells.iter().map(|cell| escape(cell)), &mut line);
-        out.write_all(line.as_bytes())
-    }
-}
-
-/// Appends a line of CSV. The cells must already be escaped for a terminal.
-pub(crate) fn add_csv_row(cells: impl IntoIterator<Item = impl AsRef<str>>, out: &mut String) {
-    for cell in cells {
-        let from = out.len();
-        out.push_str(cell.as_ref());
-        quote_csv_cell(out, from, FieldType::Text);
-        out.push(',');
-    }
-    out.pop();
-    out.push('\n');
-}
-
 impl TableWriter<'_> {
     /// Prints `rows` rows. `write` adds the cells of the rows that [`RowBuffer::next_row`] gives it.
     pub(crate) fn print(
@@ -194,9 +131,9 @@ impl TableWriter<'_> {
         let names: Vec<&str> = self.columns.iter().map(|Column(name, _)| *name).collect();
         let mut text = TextLayout::new(self.columns, console);
         match self.format {
-            ListFormat::Text | ListFormat::Jsonl => {}
-            ListFormat::Csv => writeln!(console.out, "{}", names.join(","))?,
-            ListFormat::Json => {
+            RowFormat::Text | RowFormat::Jsonl => {}
+            RowFormat::Csv => writeln!(console.out, "{}", names.join(","))?,
+            RowFormat::Json => {
                 let [kind, list] = self.document;
                 write!(console.out, "{{\"version\":{VERSION},\"kind\":\"{kind}\",\"{list}\":[")?;
                 writeln!(console.out, "{}", if rows == 0 { "]}" } else { "" })?;
@@ -211,8 +148,8 @@ impl TableWriter<'_> {
         };
         let (mut buffers, mut from, mut bytes) = (Vec::new(), 0, 0usize);
         format_in_order(0..rows, &make, &mut |mut buffer: RowBuffer<'_>, end| {
-            if self.format != ListFormat::Text {
-                if self.format == ListFormat::Json && end == rows {
+            if self.format != RowFormat::Text {
+                if self.format == RowFormat::Json && end == rows {
                     buffer.text.truncate(buffer.text.len().saturating_sub(2));
                     buffer.text.push_str("\n]}\n");
                 }
@@ -228,7 +165,7 @@ impl TableWriter<'_> {
             Ok(())
         })?;
         match self.format {
-            ListFormat::Text if rows == 0 => text.print(&[], true, console),
+            RowFormat::Text if rows == 0 => text.print(&[], true, console),
             _ => Ok(()),
         }
     }

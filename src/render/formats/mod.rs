@@ -1,3 +1,8 @@
-//! Writers of machine-readable formats.
+//! Writers for streams: JSON, CSV, colored text, and the formats of `records`.
 
 pub(crate) mod chunks;
+pub(crate) mod csv;
+pub(crate) mod json;
+pub(crate) mod paint;
+pub(crate) mod records;
+pub(crate) mod rows;

@@ -3,10 +3,8 @@
 use super::Report;
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Problem, Severity};
-use crate::cli::commands::list::ListFormat;
 use crate::cli::outcome::Failure;
 use crate::cli::output::console::Console;
-use crate::cli::output::json;
 use crate::cli::output::table::{Column, RowBuffer, TableWriter};
 use crate::diagnosis::{BackupStatus, Cause, Scope, Situation};
 use crate::evidence::log_dirs::{MissingReplica, TopicIdFile};
@@ -14,6 +12,8 @@ use crate::evidence::{Fork, History, IdCollision, NodeRef, Subject};
 use crate::model::FieldType;
 use crate::plan::{Assessment, Safety, Step};
 use crate::predict::{Loss, StartupEvent};
+use crate::render::formats::json;
+use crate::render::formats::rows::RowFormat;
 use crate::render::roles;
 use serde::Serialize;
 
@@ -201,7 +201,7 @@ impl<'a> NodeEntry<'a> {
 pub(super) fn print(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
     let clusters = report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
     let unreadable = report.unreadable.iter().map(ToString::to_string).collect();
-    json::print(&Document { clusters, collisions: &report.collisions, unreadable }, console)
+    Ok(json::print(&Document { clusters, collisions: &report.collisions, unreadable }, console.out)?)
 }
 
 /// One row of `-o jsonl`.
@@ -248,7 +248,7 @@ pub(super) fn print_csv(report: &Report<'_>, console: &mut Console<'_>) -> Resul
             page.cell(|to| to.put(problem.location.offset));
         }
     };
-    TableWriter { format: ListFormat::Csv, document: ["", ""], columns: &columns, reveal: false }.print(
+    TableWriter { format: RowFormat::Csv, document: ["", ""], columns: &columns, reveal: false }.print(
         rows.len(),
         &write,
         console,

@@ -2,11 +2,11 @@
 
 use super::DiffInputs;
 use crate::base::ids::{Offset, Position};
-use crate::cli::output::json::{ChangedField, OriginJson, changed_fields};
-use crate::cli::output::table::CsvWriter;
 use crate::diff::{self, Risk, damage_problems};
 use crate::evidence::Subject;
 use crate::model::{FieldChange, ObjectKey, Value};
+use crate::render::formats::csv::CsvWriter;
+use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
 use serde::Serialize;
 use std::io::{self, Write};
 

@@ -6,9 +6,9 @@ use crate::base::text::{ByteSize, HumanDuration, Thousands, Utc, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::outcome::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
-use crate::cli::output::json;
-use crate::cli::output::table::CsvWriter;
 use crate::record::NoOpRecord;
+use crate::render::formats::csv::CsvWriter;
+use crate::render::formats::json;
 use crate::render::{Page, Row};
 use clap::{Args, ValueEnum};
 use report::{FlappingReport, GrowthReport};
@@ -61,7 +61,7 @@ pub(crate) fn run(args: &GrowthArgs, common: &GlobalArgs, console: &mut Console<
     });
     match args.format {
         GrowthFormat::Json => {
-            json::print(&Document { path: args.path.to_string_lossy(), growth: &growth }, console)?;
+            json::print(&Document { path: args.path.to_string_lossy(), growth: &growth }, console.out)?;
         }
         GrowthFormat::Text => console.show(&page(&growth))?,
         GrowthFormat::Jsonl => rows.try_for_each(|row| json::write_line(&row, console.out))?,

@@ -4,7 +4,7 @@ use super::rows::{EventRow, IntervalRow, RowWriter, event_rows};
 use super::{DayHeadings, Format, HistoryArgs, last_offset};
 use crate::base::text::{Clock, shell_quote};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::follow::{FollowSession, describe_divergence};
+use crate::cli::follow::FollowSession;
 use crate::cli::outcome::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::history::{
@@ -14,6 +14,7 @@ use crate::history::{
 use crate::image::{LiveUpdate, Pass};
 use crate::log::{BaseSnapshot, Batch, Log, Moment};
 use crate::model::Selector;
+use crate::render::formats::records::formatter::describe_divergence;
 use crate::render::{Page, Tone};
 use std::sync::Arc;
 

@@ -3,11 +3,11 @@
 use super::Format;
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::Severity;
-use crate::cli::output::json::{ChangedField, JsonStream, OriginJson, changed_fields, write_line};
-use crate::cli::output::table::CsvWriter;
 use crate::history::{ClusterEvent, ClusterEventKind, Interval, IntervalKind, ObjectEvent, ObjectEventKind};
 use crate::log::Log;
 use crate::model::{ObjectKey, Value};
+use crate::render::formats::csv::CsvWriter;
+use crate::render::formats::json::{ChangedField, JsonStream, OriginJson, changed_fields, write_line};
 use serde::Serialize;
 use std::io::{self, Write};
 

@@ -1,12 +1,12 @@
 //! `--follow`: prints records as they are appended.
 
-use super::select::RecordFilter;
-use super::walk::{AppendedBatches, Printer, walk_appended};
 use crate::base::problem::Defects;
 use crate::cli::follow::FollowSession;
 use crate::cli::outcome::Failure;
 use crate::image::{LiveUpdate, NoObserver};
 use crate::log::{Log, Moment};
+use crate::render::formats::records::filter::RecordFilter;
+use crate::render::formats::records::walk::{AppendedBatches, Printer, walk_appended};
 use crate::render::records::transactions::Transactions;
 use std::ops::Range;
 use std::sync::Arc;

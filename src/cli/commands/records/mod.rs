@@ -1,13 +1,6 @@
 //! `records`: batches and records, one by one.
 
-mod csv;
-mod dump_log;
 mod follow;
-mod jsonl;
-mod raw;
-mod select;
-mod text;
-mod walk;
 
 use crate::base::ids::Offset;
 use crate::base::text::Escaped;
@@ -19,12 +12,14 @@ use crate::cli::output::console::Console;
 use crate::log::{BaseSnapshot, Log, LogFile, Moment};
 use crate::model::Selector;
 use crate::record::schema::Schemas;
+use crate::render::formats::records::filter::{RecordFilter, parse_type};
+use crate::render::formats::records::formatter::RecordFormatter;
+use crate::render::formats::records::walk::{Printer, walk};
+use crate::render::formats::records::{csv, dump_log, jsonl, text};
 use crate::render::records::transactions::Transactions;
 use clap::{Args, ValueEnum};
-use select::{FromArg, RecordFilter};
 use std::path::PathBuf;
 use std::sync::Arc;
-use walk::{Printer, RecordFormatter};
 
 /// Print the records of the log, one by one
 ///
@@ -55,8 +50,8 @@ pub(crate) struct RecordsArgs {
     object: Option<Selector>,
 
     /// Start at this offset or time; `end` with --follow
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = select::parse_from, allow_hyphen_values = true)]
-    from: Option<FromArg>,
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    from: Option<When>,
 
     /// Stop at this offset or time
     #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
@@ -90,8 +85,7 @@ enum RecordsFormat {
 impl RecordsArgs {
     fn selection(&self, schemas: &Schemas, bounds: [Option<Moment>; 2]) -> Result<RecordFilter, Failure> {
         let [from, to] = bounds;
-        let read =
-            |text: &String| select::parse_type(text, schemas).map_err(|what| usage(format!("--type {text}: {what}")));
+        let read = |text: &String| parse_type(text, schemas).map_err(|what| usage(format!("--type {text}: {what}")));
         Ok(RecordFilter {
             types: self.types.iter().map(read).collect::<Result<_, _>>()?,
             object: self.object.clone(),
@@ -102,7 +96,7 @@ impl RecordsArgs {
 }
 
 pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    if args.from == Some(FromArg::End) && !args.follow {
+    if args.from == Some(When::End) && !args.follow {
         return Err(usage("--from end needs --follow"));
     }
     // Validate the arguments before reading anything.
@@ -116,9 +110,8 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
     };
     let resolve = |when: Option<When>| when.map(|when| when.resolve(&args.path, common)).transpose();
     let from = match args.from {
-        Some(FromArg::At(when)) => resolve(Some(when))?,
-        Some(FromArg::End) => log.log_end().map(Moment::Offset),
-        None => None,
+        Some(When::End) => log.log_end().map(Moment::Offset),
+        when => resolve(when)?,
     };
     let selection = args.selection(common.schemas(), [from, resolve(args.to)?])?;
     let files = files(&log);
@@ -142,7 +135,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
     };
     let mut printer = Printer { formatter, out: console.out };
     let mut defects = log.defects().clone();
-    let summary = walk::walk(&log, &files, &selection, &transactions, &mut printer)?;
+    let summary = walk(&log, &files, &selection, &transactions, &mut printer)?;
     if let Some(session) = &mut session {
         defects = follow::follow(session, &selection, transactions, &mut printer)?;
     }

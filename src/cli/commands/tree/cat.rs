@@ -1,6 +1,6 @@
 //! `cat`: the fields of tree entries.
 
-use super::entries::{self, NodeFormat, NodeJson, NodeWriter, WorkingDir};
+use super::entries::{self, NodeFormat, NodeJson, WorkingDir};
 use crate::cli::args::global::{AtArg, GlobalArgs};
 use crate::cli::commands::shell;
 use crate::cli::outcome::{CommandResult, Failure};
@@ -83,7 +83,7 @@ pub(crate) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
             }
         }
         NodeFormat::Json | NodeFormat::Jsonl => {
-            let mut json = NodeWriter::begin(args.format, console.out)?;
+            let mut json = entries::node_writer(args.format, console.out)?;
             for node in nodes {
                 let path = tree.path(&node);
                 if is_plain_directory(&node) {
@@ -93,9 +93,9 @@ pub(crate) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
                 }
                 let mut entry = NodeJson::new(&tree, &node, &path);
                 entry.fields = Some(tree.fields(&node, &derived));
-                json.node(&entry, console.out)?;
+                json.write(&entry, console.out)?;
             }
-            json.end(console.out)?;
+            json.end(&(), console.out)?;
         }
         NodeFormat::Kafka => {
             for node in nodes {

@@ -6,9 +6,9 @@ use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::outcome::{CommandResult, Failure, Outcome, print_error};
 use crate::cli::output::console::{Console, Tone};
-use crate::cli::output::json::VERSION;
 use crate::model::{Fields, Id};
 use crate::query::tree::{Node, StatusMark, Tree};
+use crate::render::formats::rows::{RowFormat, RowWriter};
 use clap::ValueEnum;
 use serde::Serialize;
 use std::borrow::Cow;
@@ -63,41 +63,10 @@ impl<'a> NodeJson<'a> {
     }
 }
 
-/// Streams nodes as one JSON document or as JSON lines.
-pub(crate) struct NodeWriter {
-    document: bool,
-    has_nodes: bool,
-}
-
-impl NodeWriter {
-    /// Opens the enclosing document if the format is `json`.
-    pub(crate) fn begin(format: NodeFormat, out: &mut dyn Write) -> io::Result<Self> {
-        let document = format == NodeFormat::Json;
-        if document {
-            writeln!(out, "{{\"version\":{VERSION},\"nodes\":[")?;
-        }
-        Ok(Self { document, has_nodes: false })
-    }
-
-    pub(crate) fn node(&mut self, node: &NodeJson<'_>, out: &mut dyn Write) -> io::Result<()> {
-        if self.document && self.has_nodes {
-            out.write_all(b",\n")?;
-        }
-        self.has_nodes = true;
-        serde_json::to_writer(&mut *out, node)?;
-        if self.document {
-            return Ok(());
-        }
-        out.write_all(b"\n")
-    }
-
-    pub(crate) fn end(self, out: &mut dyn Write) -> io::Result<()> {
-        match (self.document, self.has_nodes) {
-            (true, true) => out.write_all(b"\n]}\n"),
-            (true, false) => out.write_all(b"]}\n"),
-            (false, _) => Ok(()),
-        }
-    }
+/// Starts the output of nodes.
+pub(super) fn node_writer(format: NodeFormat, out: &mut dyn Write) -> io::Result<RowWriter> {
+    let format = if format == NodeFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
+    RowWriter::begin(format, (&(), "nodes"), &[], out)
 }
 
 /// Reads the state at `path` and calls `show` at the root of its tree. `show` returns whether part of the request

@@ -1,6 +1,6 @@
 //! `find`: the paths of nodes.
 
-use super::entries::{self, NodeFormat, NodeJson, NodeWriter, WorkingDir};
+use super::entries::{self, NodeFormat, NodeJson, WorkingDir};
 use crate::base::text::Escaped;
 use crate::cli::args::global::{AtArg, GlobalArgs};
 use crate::cli::commands::shell;
@@ -60,17 +60,17 @@ pub(crate) fn show(args: &FindArgs, cwd: WorkingDir<'_>, console: &mut Console<'
     } else {
         let mut json = match args.format {
             NodeFormat::Text => None,
-            format => Some(NodeWriter::begin(format, console.out)?),
+            format => Some(entries::node_writer(format, console.out)?),
         };
         for node in matches.iter().flat_map(|(_, nodes)| nodes) {
             let mut path = tree.path(node);
             walk(&tree, node, &mut path, &mut |node, path| match &mut json {
                 None => writeln!(console.out, "{path}"),
-                Some(json) => json.node(&NodeJson::new(&tree, node, path), console.out),
+                Some(json) => json.write(&NodeJson::new(&tree, node, path), console.out),
             })?;
         }
         if let Some(json) = json {
-            json.end(console.out)?;
+            json.end(&(), console.out)?;
         }
     }
     Ok(failed)

@@ -1,6 +1,6 @@
 //! `ls`: the names in a directory of nodes.
 
-use super::entries::{self, NodeFormat, NodeJson, NodeWriter, WorkingDir};
+use super::entries::{self, NodeFormat, NodeJson, WorkingDir};
 use crate::base::text::{Escaped, PadRight, display_width, escape};
 use crate::cli::args::global::{AtArg, GlobalArgs};
 use crate::cli::commands::shell;
@@ -8,6 +8,7 @@ use crate::cli::outcome::{CommandResult, Failure};
 use crate::cli::output::columns;
 use crate::cli::output::console::{Console, Tone};
 use crate::query::tree::{Node, Tree, push_component, quote};
+use crate::render::formats::rows::RowWriter;
 use clap::Args;
 use std::io;
 use std::path::PathBuf;
@@ -62,11 +63,11 @@ pub(crate) fn show(args: &LsArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>
     match args.format {
         NodeFormat::Text | NodeFormat::Kafka => write_listing(&tree, &found, args.format, console)?,
         NodeFormat::Json | NodeFormat::Jsonl => {
-            let mut json = NodeWriter::begin(args.format, console.out)?;
+            let mut json = entries::node_writer(args.format, console.out)?;
             for node in &found {
                 write_json(&tree, node, &mut json, console)?;
             }
-            json.end(console.out)?;
+            json.end(&(), console.out)?;
         }
     }
     Ok(failed)
@@ -139,7 +140,7 @@ fn display_name(name: &str, format: NodeFormat, terminal: bool) -> String {
     }
 }
 
-fn write_json(tree: &Tree<'_>, node: &Node, json: &mut NodeWriter, console: &mut Console<'_>) -> io::Result<()> {
+fn write_json(tree: &Tree<'_>, node: &Node, json: &mut RowWriter, console: &mut Console<'_>) -> io::Result<()> {
     let path = tree.path(node);
     let mut entry = NodeJson::new(tree, node, &path);
     let children = if node.is_directory() { tree.children(node) } else { Vec::new() };
@@ -155,5 +156,5 @@ fn write_json(tree: &Tree<'_>, node: &Node, json: &mut NodeWriter, console: &mut
         let all = children.iter().zip(&paths);
         entry.children = Some(all.map(|(child, path)| NodeJson::new(tree, &child.node, path)).collect());
     }
-    json.node(&entry, console.out)
+    json.write(&entry, console.out)
 }

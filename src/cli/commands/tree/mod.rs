@@ -18,8 +18,9 @@ use crate::log::Trust;
 use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter};
 use crate::query::tree::{Child, Node, TopicsBy, Tree, partitions_by_name, push_component, quote, topic_fields};
 use crate::render::formats::chunks::{CHUNK_BYTES, format_in_order};
+use crate::render::formats::rows::RowWriter;
 use clap::{Args, ValueEnum};
-use entries::{NodeFormat, NodeJson, NodeWriter, WorkingDir};
+use entries::{NodeFormat, NodeJson, WorkingDir};
 use std::io::{self, Write};
 use std::ops::Range;
 use std::path::PathBuf;
@@ -56,7 +57,7 @@ pub(crate) struct TreeArgs {
     pub(crate) at: AtArg,
 
     /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = TreeFormat::TextWriter)]
+    #[arg(short = 'o', long, value_enum, default_value_t = TreeFormat::Text)]
     format: TreeFormat,
 }
 
@@ -64,7 +65,7 @@ pub(crate) struct TreeArgs {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum TreeFormat {
     /// Readable text, laid out as in Kafka's metadata shell; may change
-    TextWriter,
+    Text,
     /// One JSON document: {"version": 2, "nodes": [...]}
     Json,
     /// One JSON object a line, without the document around them
@@ -104,7 +105,7 @@ pub(crate) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
             writeln!(console.out, "{line}")?;
             Ok::<_, Failure>(())
         })?,
-        TreeFormat::TextWriter | TreeFormat::Lines => {
+        TreeFormat::Text | TreeFormat::Lines => {
             for node in &found {
                 TextWriter { tree, paint: console.paint }.write(node, 0, console.out)?;
             }
@@ -119,13 +120,13 @@ pub(crate) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
                 TreeFormat::Json => NodeFormat::Json,
                 _ => NodeFormat::Jsonl,
             };
-            let mut json = NodeWriter::begin(format, console.out)?;
+            let mut json = entries::node_writer(format, console.out)?;
             let derived = DerivedState::new(tree.state());
             for node in &found {
                 let mut path = tree.path(node);
                 write_json(&tree, &derived, node, &mut path, &mut json, console)?;
             }
-            json.end(console.out)?;
+            json.end(&(), console.out)?;
         }
     }
     Ok(failed)
@@ -338,15 +339,15 @@ fn write_json<'a>(
     derived: &DerivedState<'a>,
     node: &Node,
     path: &mut String,
-    json: &mut NodeWriter,
+    json: &mut RowWriter,
     console: &mut Console<'_>,
 ) -> io::Result<()> {
     let mut entry = NodeJson::new(tree, node, path);
     if !entry.directory {
         entry.fields = Some(tree.fields(node, derived));
-        return json.node(&entry, console.out);
+        return json.write(&entry, console.out);
     }
-    json.node(&entry, console.out)?;
+    json.write(&entry, console.out)?;
     let length = path.len();
     for child in tree.children(node) {
         push_component(path, &child.name);

@@ -6,12 +6,12 @@ mod page;
 use crate::cli::args::global::{AtArg, GlobalArgs};
 use crate::cli::args::node_config::read_server_properties;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
-use crate::cli::output;
 use crate::cli::output::console::Console;
-use crate::cli::output::table::CsvWriter;
 use crate::diagnosis::audit;
 use crate::model::analysis::EffectiveConfigs;
 use crate::predict::outage::{Component, FailedNodes, InvalidComponent, Outage};
+use crate::render::formats;
+use crate::render::formats::csv::CsvWriter;
 use clap::{Args, ValueEnum};
 use json::WhatifAnswer;
 use std::path::PathBuf;
@@ -91,8 +91,8 @@ pub(crate) fn run(args: &WhatifArgs, common: &GlobalArgs, console: &mut Console<
     };
     let report = WhatifAnswer { path: &args.path, audit: &audit, is_each_broker: args.parts.is_none(), outages };
     match args.format {
-        WhatifFormat::Json => output::json::print(&report.document(), console)?,
-        WhatifFormat::Jsonl => report.rows().try_for_each(|row| output::json::write_line(&row, console.out))?,
+        WhatifFormat::Json => formats::json::print(&report.document(), console.out)?,
+        WhatifFormat::Jsonl => report.rows().try_for_each(|row| formats::json::write_line(&row, console.out))?,
         WhatifFormat::Csv => {
             let csv = CsvWriter::new(json::CSV_COLUMNS, console.out)?;
             report.rows().try_for_each(|row| csv.row(&row, console.out))?;

@@ -1,17 +1,15 @@
 //! `--format csv`: one row per record. Damage is reported on stderr.
 
-use super::jsonl::LineCache;
-use super::walk::RecordFormatter;
+use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::text::{Rfc3339, escape};
-use crate::cli::follow::describe_divergence;
-use crate::cli::output::table::add_csv_row;
 use crate::log::Divergence;
+use crate::render::formats::csv::add_csv_row;
 use crate::render::records::{NoHighlight, RecordContext, RecordLine, record_type_label};
 
-pub(super) const HEADER: &str = "offset,epoch,time,applied,type,object,value";
+pub(crate) const HEADER: &str = "offset,epoch,time,applied,type,object,value";
 
-pub(super) struct CsvFormatter {
-    pub(super) reveal: bool,
+pub(crate) struct CsvFormatter {
+    pub(crate) reveal: bool,
 }
 
 impl RecordFormatter for CsvFormatter {

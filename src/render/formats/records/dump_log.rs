@@ -3,12 +3,10 @@
 //! Where that tool crashes, this one continues and prints a line starting with [`NOTE_PREFIX`], a prefix Kafka never uses.
 // Kafka: DumpLogSegments.
 
-use super::jsonl::LineCache;
-use super::walk::RecordFormatter;
+use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::ids::Offset;
 use crate::base::problem::Defect;
 use crate::base::text::{Append as _, Escaped, escape};
-use crate::cli::follow::describe_divergence;
 use crate::log::{Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind, TimestampType};
 use crate::record::json::{JsonWriter, begin_record};
 use crate::record::schema::Schemas;
@@ -21,7 +19,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// The prefix of lines that kafka-dump-log does not print.
 const NOTE_PREFIX: &str = "kraftlens: ";
 
-pub(super) struct DumpLogFormatter {
+pub(crate) struct DumpLogFormatter {
     reveal: bool,
     /// Whether output goes to a terminal, so that control characters must be escaped.
     is_terminal: bool,
@@ -30,7 +28,7 @@ pub(super) struct DumpLogFormatter {
 }
 
 impl DumpLogFormatter {
-    pub(super) fn new(reveal: bool, is_terminal: bool) -> Self {
+    pub(crate) fn new(reveal: bool, is_terminal: bool) -> Self {
         Self { reveal, is_terminal, has_kafka_failed: AtomicBool::new(false) }
     }
 

@@ -1,8 +1,6 @@
 //! JSON documents: docs/json.md describes them, docs/schema has their shapes.
 
-use super::console::Console;
 use crate::base::ids::{Epoch, NodeId, Offset, Position, Timestamp};
-use crate::cli::outcome::Failure;
 use crate::image::Image;
 use crate::model::{FieldChange, Value};
 use crate::source::RecordRef;
@@ -20,9 +18,9 @@ struct Document<'a, T> {
 }
 
 /// Prints an answer as one document.
-pub(crate) fn print(answer: &impl Serialize, console: &mut Console<'_>) -> Result<(), Failure> {
-    serde_json::to_writer_pretty(&mut console.out, &Document { version: VERSION, answer })?;
-    Ok(writeln!(console.out)?)
+pub(crate) fn print(answer: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
+    serde_json::to_writer_pretty(&mut *out, &Document { version: VERSION, answer })?;
+    writeln!(out)
 }
 
 /// Prints one line of `-o jsonl`.
@@ -109,11 +107,11 @@ pub(crate) struct ChangedField<'a> {
 
 pub(crate) fn changed_fields(fields: &[FieldChange], reveal: bool) -> Vec<ChangedField<'_>> {
     let side = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });
-    let changed = fields.iter().map(|FieldChange { name, before, after, is_volatile: volatile }| ChangedField {
+    let changed = fields.iter().map(|FieldChange { name, before, after, is_volatile }| ChangedField {
         name,
         before: side(before),
         after: side(after),
-        volatile: *volatile,
+        volatile: *is_volatile,
     });
     changed.collect()
 }

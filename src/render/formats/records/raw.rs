@@ -1,9 +1,10 @@
 //! `--raw`: every byte of a batch header or record, next to the field it encodes.
 
 use crate::base::text::{Append, Escaped, Hex};
-use crate::cli::output::console::{Paint, Tone};
 use crate::log::Batch;
 use crate::record::json::add_string;
+use crate::render::Tone;
+use crate::render::formats::paint::Paint;
 use crate::render::records::RecordContext;
 use crate::render::records::byte_fields::{ByteField, header_fields, record_fields};
 use crate::render::records::redaction::REDACTED;

@@ -1,7 +1,6 @@
 //! Selects records by type, object, offset and time.
 
 use crate::base::text::edit_distance;
-use crate::cli::args::when::{When, parse_when};
 use crate::log::Moment;
 use crate::model::Selector;
 use crate::record::Frame;
@@ -10,21 +9,21 @@ use crate::render::records::{RecordContent, RecordContext};
 
 /// A record filter. All given conditions must match.
 #[derive(Clone, Debug, Default)]
-pub(super) struct RecordFilter {
-    pub(super) types: Vec<RecordType>,
-    pub(super) object: Option<Selector>,
-    pub(super) from: Option<Moment>,
+pub(crate) struct RecordFilter {
+    pub(crate) types: Vec<RecordType>,
+    pub(crate) object: Option<Selector>,
+    pub(crate) from: Option<Moment>,
     /// Inclusive.
-    pub(super) to: Option<Moment>,
+    pub(crate) to: Option<Moment>,
 }
 
 impl RecordFilter {
     /// Whether every record is selected.
-    pub(super) fn is_all(&self) -> bool {
+    pub(crate) fn is_all(&self) -> bool {
         self.types.is_empty() && self.object.is_none() && self.from.is_none() && self.to.is_none()
     }
 
-    pub(super) fn matches(&self, step: &RecordContext<'_, '_>) -> bool {
+    pub(crate) fn matches(&self, step: &RecordContext<'_, '_>) -> bool {
         let is_early = match self.from {
             Some(Moment::Offset(from)) => step.offset < from,
             Some(Moment::Time(from)) => step.time < from,
@@ -40,18 +39,6 @@ impl RecordFilter {
             && (self.types.is_empty() || self.types.iter().any(|t| t.matches(step)))
             && self.object.as_ref().is_none_or(|query| step.matches(query))
     }
-}
-
-/// The value of `--from`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum FromArg {
-    At(When),
-    /// After the last existing record.
-    End,
-}
-
-pub(super) fn parse_from(text: &str) -> Result<FromArg, String> {
-    if text == "end" { Ok(FromArg::End) } else { parse_when(text).map(FromArg::At) }
 }
 
 /// A type of record.
@@ -108,7 +95,7 @@ fn known_types(schemas: &Schemas) -> impl Iterator<Item = (&str, RecordType)> {
 }
 
 /// Parses a record type: Kafka's name, the schema name, an apiKey, or `control:` and a number.
-pub(super) fn parse_type(text: &str, schemas: &Schemas) -> Result<RecordType, String> {
+pub(crate) fn parse_type(text: &str, schemas: &Schemas) -> Result<RecordType, String> {
     let text = text.trim();
     if let Ok(key) = text.parse::<i16>() {
         return Ok(RecordType::Metadata(key));

@@ -1,19 +1,18 @@
 //! `--format text`: one human-readable line per batch and per record.
 
-use super::jsonl::LineCache;
+use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use super::raw;
-use super::walk::RecordFormatter;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::base::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
-use crate::cli::follow::describe_divergence;
-use crate::cli::output::console::{Paint, Tone};
 use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType};
 use crate::record::{Frame, MetadataRecord, ParsedRecord};
+use crate::render::Tone;
+use crate::render::formats::paint::Paint;
 use crate::render::records::{RecordContent, RecordContext, RecordLine};
 use std::fmt;
 
-pub(super) struct TextFormatter {
+pub(crate) struct TextFormatter {
     paint: Paint,
     reveal: bool,
     /// Whether each NoOp record gets its own line.
@@ -33,7 +32,7 @@ struct NoOpRun {
 }
 
 impl TextFormatter {
-    pub(super) fn new(paint: Paint, reveal: bool, shows_noops: bool, raw: bool) -> Self {
+    pub(crate) fn new(paint: Paint, reveal: bool, shows_noops: bool, raw: bool) -> Self {
         Self { paint, reveal, shows_noops, raw, deferred_batch: None, run: None }
     }
 

@@ -1,8 +1,8 @@
 //! `--format jsonl`: one line per batch, record and defect. See docs/json.md.
 
+use super::formatter::{LineCache, RecordFormatter};
 use super::raw;
-use super::walk::RecordFormatter;
-use crate::base::ids::{Timestamp, Uuid};
+use crate::base::ids::Timestamp;
 use crate::base::problem::Defect;
 use crate::base::text::Append as _;
 use crate::image::DecodedRecord;
@@ -18,7 +18,7 @@ use crate::render::records::redaction::{self, REDACTED, hides_field};
 use crate::render::records::{RecordContent, RecordContext, unknown_tags};
 use std::fmt::Display;
 
-pub(super) struct JsonlFormatter {
+pub(crate) struct JsonlFormatter {
     reveal: bool,
     raw: bool,
     /// The current file's path, as a JSON string.
@@ -26,34 +26,8 @@ pub(super) struct JsonlFormatter {
 }
 
 impl JsonlFormatter {
-    pub(super) fn new(reveal: bool, raw: bool) -> Self {
+    pub(crate) fn new(reveal: bool, raw: bool) -> Self {
         Self { reveal, raw, file: String::new() }
-    }
-}
-
-/// Cached parts of the previous line, which the next line in the batch usually repeats.
-#[derive(Default)]
-pub(super) struct LineCache {
-    /// The keys from `epoch` to `version`, cached by timestamp, apiKey and version.
-    head: Memo<(Timestamp, i16, i16)>,
-    /// The key `object` of a partition up to its number, cached by topic id.
-    topic: Memo<Uuid>,
-    /// The absent fields, cached by apiKey, version and tags.
-    absent: Memo<(i16, i16, u32)>,
-}
-
-#[derive(Default)]
-struct Memo<K>(Option<K>, String);
-
-impl<K: PartialEq> Memo<K> {
-    /// Returns the cached text, calling `write` first if `key` is `None` or has changed.
-    fn text(&mut self, key: Option<K>, write: impl FnOnce(&mut String)) -> &str {
-        if key.is_none() || key != self.0 {
-            self.1.clear();
-            write(&mut self.1);
-            self.0 = key;
-        }
-        &self.1
     }
 }
 

@@ -1,13 +1,13 @@
 //! The walk over batches and records that all output formats share. It decodes and filters records and collects
 //! defects.
 
-use super::jsonl::LineCache;
-use super::select::RecordFilter;
+use super::filter::RecordFilter;
+use super::formatter::{LineCache, RecordFormatter};
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Defect, Defects};
 use crate::image::Image;
-use crate::log::{Batch, Divergence, Log, LogFile, Record, RecordError};
+use crate::log::{Batch, Log, LogFile, Record};
 use crate::model::TopicNames;
 use crate::record::{Frame, TopicRecord};
 use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_in_order};
@@ -23,44 +23,14 @@ const MAX_PENDING_RECORDS: usize = 1 << 16;
 /// Up to this many records are not worth other threads.
 const PARALLEL_THRESHOLD: usize = 1 << 8;
 
-/// An output format, with a callback for each item of the walk.
-pub(super) trait RecordFormatter: Sync {
-    /// A copy with which other threads format metadata records while this one prints.
-    fn fork(&self) -> Box<dyn RecordFormatter>;
-    /// Called at the start of a file.
-    fn file(&mut self, _: &LogFile, _: &mut String) {}
-    /// Called at the start of a batch that is shown.
-    fn batch(&mut self, _: &Batch<'_>, _: &mut String) {}
-    /// Formats a record. Called from many threads, so it must not depend on the previous record.
-    fn record(&self, step: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String);
-    /// Whether a record is folded into a count instead of getting its own line.
-    fn is_folded(&self, _: &RecordContext<'_, '_>) -> bool {
-        false
-    }
-    /// Called for each folded record.
-    fn fold(&mut self, _: Offset, _: Timestamp) {}
-    /// Called before a run of record lines.
-    fn before_lines(&mut self, _: &mut String) {}
-    /// Called for an unreadable record, or records that do not match the batch header.
-    fn fault(&mut self, _: &Batch<'_>, _: &RecordError, _: &mut String) {}
-    /// Called for a byte-level defect, at its position between batches.
-    fn defect(&mut self, _: &Defect, _: &mut String) {}
-    /// Called at the end of a file, with the bytes after its last batch.
-    fn file_end(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
-    /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
-    fn diverged(&mut self, diverged: &Divergence, out: &mut String);
-    /// Called after the last item.
-    fn finish(&mut self, _: &mut String) {}
-}
-
 /// An output format and its destination.
-pub(super) struct Printer<'o> {
-    pub(super) formatter: Box<dyn RecordFormatter>,
-    pub(super) out: &'o mut dyn Write,
+pub(crate) struct Printer<'o> {
+    pub(crate) formatter: Box<dyn RecordFormatter>,
+    pub(crate) out: &'o mut dyn Write,
 }
 
 impl Printer<'_> {
-    pub(super) fn emit(&mut self, write: impl FnOnce(&mut dyn RecordFormatter, &mut String)) -> io::Result<()> {
+    pub(crate) fn emit(&mut self, write: impl FnOnce(&mut dyn RecordFormatter, &mut String)) -> io::Result<()> {
         let mut text = String::new();
         write(&mut *self.formatter, &mut text);
         self.out.write_all(text.as_bytes())
@@ -69,15 +39,15 @@ impl Printer<'_> {
 
 /// The result of a walk.
 #[derive(Debug, Default)]
-pub(super) struct WalkSummary {
+pub(crate) struct WalkSummary {
     /// Defects found in any record, shown or not.
-    pub(super) defects: Defects,
+    pub(crate) defects: Defects,
     /// How many records were shown.
-    pub(super) shown: u64,
+    pub(crate) shown: u64,
 }
 
 /// Prints the selected records of `files`. Returns their count and the defects found.
-pub(super) fn walk<'l>(
+pub(crate) fn walk<'l>(
     log: &'l Log,
     files: &[&'l LogFile],
     selection: &RecordFilter,
@@ -94,20 +64,20 @@ pub(super) fn walk<'l>(
 }
 
 /// The newly appended part of a log.
-pub(super) struct AppendedBatches<'l> {
-    pub(super) log: &'l Log,
+pub(crate) struct AppendedBatches<'l> {
+    pub(crate) log: &'l Log,
     /// The image before the new batches.
-    pub(super) before: &'l Image,
+    pub(crate) before: &'l Image,
     /// The indexes of the new batches.
-    pub(super) batches: Range<usize>,
+    pub(crate) batches: Range<usize>,
     /// The file that was shown last.
-    pub(super) last: Option<Arc<Path>>,
+    pub(crate) last: Option<Arc<Path>>,
     /// The new byte-level defects.
-    pub(super) defects: &'l [Defect],
+    pub(crate) defects: &'l [Defect],
 }
 
 /// Continues a walk over the newly appended batches.
-pub(super) fn walk_appended<'l>(
+pub(crate) fn walk_appended<'l>(
     appended: &AppendedBatches<'l>,
     selection: &RecordFilter,
     transactions: &Transactions,

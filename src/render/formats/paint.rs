@@ -1,0 +1,61 @@
+//! ANSI colors.
+
+use crate::render::records::{Emphasis, Highlighter};
+use crate::render::{Page, Tone};
+use std::io::{self, Write};
+
+/// Colors text, if colors are enabled.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Paint {
+    is_enabled: bool,
+}
+
+impl Highlighter for Paint {
+    fn highlight(self, emphasis: Emphasis, text: impl std::fmt::Display) -> String {
+        let tone = match emphasis {
+            Emphasis::Dim => Tone::Dim,
+            Emphasis::Warning => Tone::Warning,
+            Emphasis::Error => Tone::Error,
+        };
+        self.text(tone, text)
+    }
+}
+
+impl Paint {
+    pub(crate) fn new(is_enabled: bool) -> Self {
+        Self { is_enabled }
+    }
+
+    pub(crate) fn is_on(self) -> bool {
+        self.is_enabled
+    }
+
+    pub(crate) fn write_page(self, page: &Page, width: Option<usize>, out: &mut dyn Write) -> io::Result<()> {
+        for line in page.terminal_lines(width) {
+            for (tone, text) in line.spans {
+                match tone {
+                    Some(tone) => write!(out, "{}", self.text(tone, text))?,
+                    None => write!(out, "{text}")?,
+                }
+            }
+            writeln!(out)?;
+        }
+        Ok(())
+    }
+
+    /// Text that is already escaped, in a color.
+    pub(crate) fn text(self, tone: Tone, text: impl std::fmt::Display) -> String {
+        if !self.is_enabled {
+            return text.to_string();
+        }
+        let code = match tone {
+            Tone::Heading => "1",
+            Tone::Warning => "1;35",
+            Tone::Error => "1;31",
+            Tone::Dim => "2",
+            Tone::Added => "32",
+            Tone::Removed => "31",
+        };
+        format!("\x1b[{code}m{text}\x1b[0m")
+    }
+}

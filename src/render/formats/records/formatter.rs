@@ -1,0 +1,75 @@
+//! What the walk over a log asks of each format.
+
+use crate::base::ids::{Offset, Timestamp, Uuid};
+use crate::base::problem::Defect;
+use crate::log::{Batch, Divergence, LogFile, RecordError};
+use crate::render::records::RecordContext;
+
+/// An output format, with a callback for each item of the walk.
+pub(crate) trait RecordFormatter: Sync {
+    /// A copy with which other threads format metadata records while this one prints.
+    fn fork(&self) -> Box<dyn RecordFormatter>;
+    /// Called at the start of a file.
+    fn file(&mut self, _: &LogFile, _: &mut String) {}
+    /// Called at the start of a batch that is shown.
+    fn batch(&mut self, _: &Batch<'_>, _: &mut String) {}
+    /// Formats a record. Called from many threads, so it must not depend on the previous record.
+    fn record(&self, step: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String);
+    /// Whether a record is folded into a count instead of getting its own line.
+    fn is_folded(&self, _: &RecordContext<'_, '_>) -> bool {
+        false
+    }
+    /// Called for each folded record.
+    fn fold(&mut self, _: Offset, _: Timestamp) {}
+    /// Called before a run of record lines.
+    fn before_lines(&mut self, _: &mut String) {}
+    /// Called for an unreadable record, or records that do not match the batch header.
+    fn fault(&mut self, _: &Batch<'_>, _: &RecordError, _: &mut String) {}
+    /// Called for a byte-level defect, at its position between batches.
+    fn defect(&mut self, _: &Defect, _: &mut String) {}
+    /// Called at the end of a file, with the bytes after its last batch.
+    fn file_end(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
+    /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
+    fn diverged(&mut self, diverged: &Divergence, out: &mut String);
+    /// Called after the last item.
+    fn finish(&mut self, _: &mut String) {}
+}
+
+/// Cached parts of the previous line, which the next line in the batch usually repeats.
+#[derive(Default)]
+pub(crate) struct LineCache {
+    /// The keys from `epoch` to `version`, cached by timestamp, apiKey and version.
+    pub(super) head: Memo<(Timestamp, i16, i16)>,
+    /// The key `object` of a partition up to its number, cached by topic id.
+    pub(super) topic: Memo<Uuid>,
+    /// The absent fields, cached by apiKey, version and tags.
+    pub(super) absent: Memo<(i16, i16, u32)>,
+}
+
+#[derive(Default)]
+pub(super) struct Memo<K>(Option<K>, String);
+
+impl<K: PartialEq> Memo<K> {
+    /// Returns the cached text, calling `write` first if `key` is `None` or has changed.
+    pub(super) fn text(&mut self, key: Option<K>, write: impl FnOnce(&mut String)) -> &str {
+        if key.is_none() || key != self.0 {
+            self.1.clear();
+            write(&mut self.1);
+            self.0 = key;
+        }
+        &self.1
+    }
+}
+
+/// Describes a truncated or replaced log.
+pub(crate) fn describe_divergence(divergence: &Divergence) -> String {
+    let offset = divergence.offset;
+    match divergence.new_start {
+        None => format!("the node truncated its log at offset {offset}: ignore the records shown from there on"),
+        Some(new_start) => format!(
+            "the node replaced its log, probably after fetching a snapshot: offsets {offset} to {} are only in the \
+             snapshot",
+            new_start.plus(-1)
+        ),
+    }
+}

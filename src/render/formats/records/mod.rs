@@ -1,0 +1,10 @@
+//! The formats of `records`, and the walk over batches and records that feeds them.
+
+pub(crate) mod csv;
+pub(crate) mod dump_log;
+pub(crate) mod filter;
+pub(crate) mod formatter;
+pub(crate) mod jsonl;
+mod raw;
+pub(crate) mod text;
+pub(crate) mod walk;
