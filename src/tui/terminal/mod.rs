@@ -221,20 +221,31 @@ pub(super) fn spawn_input_reader(events: Sender<Event>) {
 fn forward(events: &Sender<Event>) {
     let mut clicks = ClickTracker::default();
     while let Ok(event) = event::read() {
-        let event = match event {
-            event::Event::Key(key) if key.is_press() || key.is_repeat() => convert_key(key).map(Event::Key),
-            event::Event::Mouse(mouse) => clicks.action(mouse).map(Event::Action),
-            event::Event::Resize(columns, rows) => Some(Event::Action(Action::Resize(columns, rows))),
-            event::Event::Paste(text) => Some(Event::Paste(text)),
-            _ => None,
+        let converted = match event {
+            event::Event::Key(key) if key.is_press() || key.is_repeat() => {
+                split_escape(key).into_iter().flatten().map(Event::Key).collect()
+            }
+            event::Event::Mouse(mouse) => Vec::from_iter(clicks.action(mouse).map(Event::Action)),
+            event::Event::Resize(columns, rows) => vec![Event::Action(Action::Resize(columns, rows))],
+            event::Event::Paste(text) => vec![Event::Paste(text)],
+            _ => Vec::new(),
         };
-        if let Some(event) = event
-            && events.send(event).is_err()
-        {
+        if converted.into_iter().any(|event| events.send(event).is_err()) {
             return;
         }
     }
     let _ = events.send(Event::TerminalClosed);
+}
+
+/// Escape and the next key look like Alt and that key when they arrive together, as they do over a slow connection.
+/// No binding uses Alt, so they are taken as two keys.
+fn split_escape(mut key: KeyEvent) -> [Option<Key>; 2] {
+    let is_prefixed = matches!(key.code, KeyCode::Char(_) | KeyCode::Enter | KeyCode::Tab | KeyCode::Backspace);
+    let has_escape = cfg!(unix) && is_prefixed && key.modifiers.contains(KeyModifiers::ALT);
+    if has_escape {
+        key.modifiers.remove(KeyModifiers::ALT);
+    }
+    [has_escape.then_some(Key::Esc), convert_key(key)]
 }
 
 fn convert_key(key: KeyEvent) -> Option<Key> {
@@ -243,7 +254,7 @@ fn convert_key(key: KeyEvent) -> Option<Key> {
     Some(match key.code {
         // What is typed before the terminal is raw comes with line feeds.
         KeyCode::Char('j') if control && !alt => Key::Enter,
-        // On some keyboards AltGr, which makes characters, comes as both.
+        // On Windows, AltGr comes as both, and makes characters.
         KeyCode::Char(c) if control && !alt => Key::Ctrl(c.to_ascii_lowercase()),
         KeyCode::Char(c) if alt == control => Key::Char(c),
         KeyCode::Up => Key::Up,

@@ -11,8 +11,7 @@ fn copied_text_reaches_clipboard_and_stdout() {
     session.press("y").wait_for("copied");
     session.press(":cd /image/configs/TOPIC:__transaction_state/segment.bytes<Enter>");
     session.wait_for("▾ TOPIC").wait_for("104857600").press("Y").wait_for("leave: 104857600");
-    session.press("<C-c>");
-    assert_eq!(session.wait_for_exit(), Ok(0));
+    session.quit();
     let path = "/image/topics/byName/__transaction_state";
     assert_eq!(session.copied(), [path, "104857600"]);
     session.wait_for(path).wait_for("\n104857600");
@@ -27,8 +26,7 @@ fn copied_secret_stays_masked() {
         .wait_for("Tree: ")
         .press("d")
         .wait_for("[redacted]");
-    session.press("qY").wait_for("copied").press("<C-c>");
-    session.wait_for_exit().unwrap();
+    session.press("qY").wait_for("copied").quit();
     let copied = session.copied().join("");
     assert!(copied.contains("[redacted]"), "{copied}");
 }

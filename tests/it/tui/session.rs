@@ -97,8 +97,7 @@ impl Session {
         }
     }
 
-    /// Presses keys: characters as they stand, others by name in angle brackets. A terminal sends Escape
-    /// as the beginning of other keys too, so that it must be the last before a look.
+    /// Presses keys: literal characters, and named keys in angle brackets.
     pub(super) fn press(&mut self, keys: &str) -> &mut Self {
         let mut bytes = keys.to_owned();
         for (name, sent) in [
@@ -112,16 +111,19 @@ impl Session {
             ("<C-c>", "\x03"),
             ("<C-u>", "\x15"),
             ("<C-z>", "\x1a"),
-            ("<Esc>", "\x1b"),
+            // A bare ESC would merge with a second one.
+            ("<Esc>", "\x1b[27u"),
         ] {
             bytes = bytes.replace(name, sent);
         }
-        assert!(
-            !keys.contains("<Esc>") || keys.find("<Esc>") == Some(keys.len() - 5),
-            "{keys}: keys behind Escape would be part of it"
-        );
         self.send(bytes.as_bytes());
         self
+    }
+
+    /// Quits once no prompt is open, where Ctrl-C would only cancel the input. The status must be 0.
+    pub(super) fn quit(&mut self) {
+        self.wait_for("? help").press("<C-c>");
+        assert_eq!(self.wait_for_exit(), Ok(0));
     }
 
     /// Sends bytes as a terminal would.

@@ -17,8 +17,7 @@ fn every_sample_opens() {
         let (level, _) = level.split_once(']').unwrap();
         let mut session = Session::browse(&golden.sample);
         session.wait_for("1 Overview").press(":features<Enter>").wait_for("Features: ").wait_for(&format!("{level} ("));
-        session.press("<C-c>");
-        assert_eq!(session.wait_for_exit(), Ok(0), "{}", golden.name());
+        session.quit();
     }
 }
 
@@ -43,8 +42,7 @@ fn every_view_opens_by_key() {
         session.press(key).wait_for(heading).wait_for(seen);
     }
     session.press("?").wait_for("Keys that work here").press("?").wait_for("All keys");
-    session.press("q").wait_for_absence("All keys").press("<C-c>");
-    assert_eq!(session.wait_for_exit(), Ok(0));
+    session.press("q").wait_for_absence("All keys").quit();
 }
 
 #[test]
@@ -61,8 +59,7 @@ fn filter_prompt_and_drill_down_work() {
     session.press("<Esc>").wait_for("? help");
     session.press(":cd /image/topics/byName/ord<Tab><Enter>");
     session.wait_for("Tree: ").wait_for("▾ orders").wait_for("/image/topics/byName/orders");
-    session.press("<C-c>");
-    assert_eq!(session.wait_for_exit(), Ok(0));
+    session.quit();
 }
 
 /// From a partition to the bytes that took its leader away, to that record in the log, and back.
@@ -74,10 +71,17 @@ fn object_links_to_bytes_record_and_history() {
     // The list is there, and not only the record that is looked for.
     session.press("<Enter>").wait_for("Records: ").wait_for("offset 221").wait_for("weird_name-1.2-0");
     session.press("H").wait_for("History").wait_for("2 -> none");
-    session.press("<Esc>").wait_for("Records: ");
-    session.press(":offset 163").wait_for("partition change");
-    session.press("<Enter>").wait_for("offset 163").press("q");
+    session.press("<Esc>").wait_for_absence("History");
+    session.press(":offset 163<Enter>").wait_for("? help").wait_for("offset 163 ").press("q");
     assert_eq!(session.wait_for_exit(), Ok(0));
+}
+
+/// In one read they have the bytes of Alt and that key.
+#[test]
+fn key_right_after_escape_is_not_lost() {
+    let mut session = Session::browse(SAMPLE);
+    session.wait_for("1 Overview").press("?").wait_for("Keys that work here").send(b"\x1b:features\r");
+    session.wait_for("Features: ").quit();
 }
 
 #[test]
@@ -126,8 +130,7 @@ fn metadata_shell_commands_work_at_prompt() {
     session.press(":<Up>").wait_for(":ls /image/topics/byName/").press("<Esc>");
     session.wait_for("? help").press(":cd /image/cluster<Enter>").wait_for("▸ brokers");
     session.press(":cat brokers/1<Enter>").wait_for("rack-1");
-    session.press("<C-c>");
-    assert_eq!(session.wait_for_exit(), Ok(0));
+    session.quit();
 }
 
 /// What changed, when, and by whom: the offsets are those of the sample's log, the changes those that
@@ -147,8 +150,7 @@ fn moments_can_be_marked_and_compared() {
     session.press(":list voters<Enter>").wait_for("Voters: 2");
     session.press("$").wait_for(&format!("list voters {SAMPLE} --at 186"));
     session.press(":end<Enter>").wait_for("the end");
-    session.press("<C-c>");
-    assert_eq!(session.wait_for_exit(), Ok(0));
+    session.quit();
 }
 
 #[test]
@@ -187,8 +189,7 @@ fn keys_wait_for_rows() {
     session.press("44c/log.roll.h").wait_for("Configs of broker 1: 1 of ");
     // First what is typed is dropped, then the browser left.
     session.press("<C-c>").wait_for_absence(": 1 of ");
-    session.press("<C-c>");
-    assert_eq!(session.wait_for_exit(), Ok(0));
+    session.quit();
 }
 
 #[test]
@@ -200,8 +201,7 @@ fn open_switches_to_another_path() {
     // Commands are over it too, and it is what is read again.
     session.press(":ls /static-configs<Enter>").wait_for("▾ static-configs").press("$");
     session.wait_for("kraftlens ls sample-snapshots/static-configs /static-configs");
-    session.press("R").wait_for("read sample-snapshots/static-configs").press("<C-c>");
-    assert_eq!(session.wait_for_exit(), Ok(0));
+    session.press("R").wait_for("read sample-snapshots/static-configs").quit();
 }
 
 /// The other one is the old side.
@@ -210,8 +210,7 @@ fn diff_treats_other_path_as_old() {
     let mut session = Session::browse("sample-snapshots/static-configs");
     session.wait_for("1 Overview");
     session.press(&format!(":diff {SAMPLE}<Enter>")).wait_for("(old) to this one (new)").wait_for("4.4-IV2 -> 4.5-IV0");
-    session.press("<C-c>");
-    assert_eq!(session.wait_for_exit(), Ok(0));
+    session.quit();
 }
 
 /// A colleague who runs the line sees the same.

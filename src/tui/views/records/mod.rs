@@ -283,6 +283,10 @@ impl View for RecordsView {
         &mut self.list
     }
 
+    fn has_rows(&self) -> bool {
+        !self.rows.is_empty() || self.task.is_none()
+    }
+
     fn progress(&self) -> Option<usize> {
         self.task.as_ref().map(Task::percent).or(self.names_task.as_ref().map(|_| 0))
     }
