@@ -382,7 +382,8 @@ pub fn record(value: &[u8]) {
     match frame.and_then(|frame| record::JsonTemplate::for_frame(&frame)?.write(frame.body, &mut planned)) {
         None => assert_eq!(planned, ""),
         Some(tags) => {
-            let (data, mut exact) = (by_schema.expect("a plan writes only sound records").data, String::new());
+            let (data, mut exact) =
+                (by_schema.as_ref().expect("a template writes only sound records").data, String::new());
             json::JsonWriter { exact: true, redact: None }.fields(&data, &mut exact);
             assert_eq!((&planned, tags), (&exact, data.known_tags()));
             assert_eq!(Some(planned), as_kafka.ok().map(|record| json::struct_json(&record.data)));

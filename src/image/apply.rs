@@ -1,17 +1,13 @@
 //! What each metadata record does to the image.
 
 use super::{Change, Conflict, Image, Partition, Records};
-use crate::base::ids::Uuid;
+
 use crate::base::problem::Code;
 use crate::base::text::Quoted;
 use crate::record::{DelegationTokenRecord, MetadataRecord, Text};
 use crate::source::RecordRef;
 
 impl Image {
-    pub(super) fn apply_partition(&mut self, topic: Uuid, partition: Partition) -> Result<Change, Conflict> {
-        self.topics.set_partition(topic, partition)
-    }
-
     /// Applies a record that is outside any transaction or in a committed one. Returns the change, plus a conflict if
     /// the record applies but is worth reporting, as when Kafka's controller would stop at it.
     ///
@@ -34,7 +30,9 @@ impl Image {
                 let partition = Partition::from_record(handle, r)?;
                 no_conflict(self.topics.set_partition(r.topic_id, partition)?)
             }
-            R::PartitionChange(r) => no_conflict(self.topics.change_partition(handle, r, Records::new(&self.log))?),
+            R::PartitionChange(r) => {
+                no_conflict(self.topics.change_partition(handle, r, Records::from_log(&self.log))?)
+            }
             R::Config(r) => no_conflict(self.configs.set(handle, r)),
             R::FenceBroker(r) => no_conflict(self.cluster.fence(handle, r.id, r.epoch, true)?),
             R::UnfenceBroker(r) => no_conflict(self.cluster.fence(handle, r.id, r.epoch, false)?),

@@ -13,7 +13,8 @@ use crate::base::ids::Uuid;
 use crate::source::RecordRef;
 use std::sync::Arc;
 
-/// The effect of one record.
+/// The effect of one record. `before` is `None` for a new object, and `after` for a removed one.
+#[allow(missing_docs, reason = "`before` and `after` mean the same in every variant")]
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Change {

@@ -13,24 +13,7 @@ use std::time::Duration;
 /// The state of a log that a node writes to.
 ///
 /// [`advance`](Self::advance) polls once for new records and applies them; it never waits. To show a live state, call
-/// it from a dedicated thread every [`POLL_INTERVAL`](Self::POLL_INTERVAL):
-///
-/// ```no_run
-/// use kraftlens::internal::image::{LiveState, State};
-/// use kraftlens::internal::log::LogOptions;
-/// # fn show(state: State) -> bool { false }
-/// # fn main() -> kraftlens::internal::base::error::Result<()> {
-/// let mut followed = LiveState::open("/var/lib/kafka/metadata".as_ref(), LogOptions::default())?;
-/// let mut more = show(followed.state());
-/// while more {
-///     std::thread::sleep(LiveState::PAUSE);
-///     if followed.advance()?.is_some() {
-///         more = show(followed.state());
-///     }
-/// }
-/// # Ok(())
-/// # }
-/// ```
+/// it every [`POLL_INTERVAL`](Self::POLL_INTERVAL).
 ///
 /// Each returned [`State`] is independent and immutable, like one from [`State::read`], and shares unchanged data with
 /// the previous one. To observe each change, call [`poll`](Self::poll) and then [`read`](Self::read) with an
@@ -40,8 +23,7 @@ pub struct LiveState {
     follower: Follower,
     log: Arc<Log>,
     paused: PausedPass,
-    /// The number of batches applied; `None` if the whole log has yet to be read.
-    applied_batches: Option<usize>,
+    applied_batches: usize,
 }
 
 /// What changed since the log was last polled.
@@ -78,9 +60,9 @@ impl LiveState {
     /// # Errors
     /// Fails like [`Log::open`], or if the input cannot grow; see [`Follower::new`].
     pub fn open(path: &Path, options: LogOptions) -> Result<Self> {
-        let mut followed = Self::new(path, options)?;
-        followed.read(NoObserver);
-        Ok(followed)
+        let mut live = Self::new(path, options)?;
+        live.read(NoObserver);
+        Ok(live)
     }
 
     /// Opens a log without replaying it. The next [`read`](Self::read) replays all of it.
@@ -94,7 +76,7 @@ impl LiveState {
             follower: Follower::new(&log, &options)?,
             paused: PausedPass::new(&log, |_| true),
             log,
-            applied_batches: None,
+            applied_batches: 0,
         })
     }
 
@@ -146,7 +128,7 @@ impl LiveState {
             log::LogUpdate::Reopened(log, divergence) => {
                 let log = Arc::new(log);
                 self.paused = PausedPass::new(&log, |_| true);
-                self.applied_batches = None;
+                self.applied_batches = 0;
                 (log, LiveUpdate::Diverged(divergence))
             }
         };
@@ -160,11 +142,8 @@ impl LiveState {
         // Move instead of cloning, so that unshared data can be updated in place.
         let paused = std::mem::replace(&mut self.paused, PausedPass::new(&log, |_| true));
         let mut pass = paused.resume(&log, observer);
-        match self.applied_batches {
-            None => pass.read_all(),
-            Some(applied_batches) => pass.read_batches(applied_batches..log.batch_count()),
-        }
-        self.applied_batches = Some(log.batch_count());
+        pass.read_batches(self.applied_batches..log.batch_count());
+        self.applied_batches = log.batch_count();
         let (paused, observer) = pass.pause();
         self.paused = paused;
         observer

@@ -5,21 +5,23 @@
 //! Kafka keeps elsewhere or not at all: the quorum, the ZooKeeper migration, decommissioned controllers, static configs
 //! and transactions.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
-
 mod apply;
 mod change;
-pub(crate) mod checks;
+mod checks;
 mod conflict;
+mod decoded;
 mod live;
 pub(crate) mod names;
-pub(crate) mod objects;
+mod objects;
+mod progress;
 mod records;
-pub(crate) mod replay;
+mod replay;
+mod retired_records;
 mod timeline;
 
 pub use change::Change;
 pub(crate) use conflict::{Conflict, record_location};
+pub(crate) use decoded::{DecodedRecord, parse_error_defect, unknown_tags_defect};
 pub use live::{LiveState, LiveUpdate};
 pub use objects::broker_lists::BrokerList;
 pub(crate) use objects::cluster::{Broker, BrokerState, BrokerView, Cluster, Controller, Decommission};
@@ -33,15 +35,15 @@ pub(crate) use objects::quotas::{Entity, Quota, Quotas};
 pub(crate) use objects::record_map::RecordMap;
 pub(crate) use objects::topics::{Topic, Topics};
 pub(crate) use records::Records;
-pub(crate) use replay::decoded::DecodedRecord;
 pub use replay::observer::Observer;
 pub(crate) use replay::observer::{EventFilter, NoObserver};
-pub(crate) use replay::reader::{parse_error_defect, unknown_tags_defect};
+
+pub(crate) use objects::transaction::{Transaction, TransactionEnd};
+pub(crate) use progress::Progress;
 pub(crate) use replay::state::Pass;
 pub use replay::state::State;
 pub use replay::tally::TypeTally;
-pub(crate) use replay::transactions::{Replay, Transaction, TransactionEnd};
-pub(crate) use timeline::Progress;
+pub(crate) use replay::transactions::Replay;
 pub use timeline::{Stride, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
@@ -110,7 +112,7 @@ impl Image {
 
     /// Resolves the image's handles to records.
     pub fn records(&self) -> Records<'_> {
-        Records::new(&self.log)
+        Records::from_log(&self.log)
     }
 
     /// How far into the log the image was read.
@@ -118,7 +120,7 @@ impl Image {
         self.provenance
     }
 
-    /// Finalised feature levels.
+    /// Finalized feature levels.
     pub fn features(&self) -> &Features {
         &self.features
     }
@@ -223,19 +225,19 @@ impl Image {
 
     /// A partition with its lists.
     pub fn partition<'a>(&'a self, partition: &'a Partition) -> PartitionView<'a> {
-        PartitionView::read(partition, self.records())
+        self.records().partition(partition)
     }
 
     /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the
     /// lists.
     #[inline]
     pub fn has_broker(&self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
-        objects::broker_lists::contains_broker(partition, list, broker, self.records())
+        self.records().has_broker(partition, list, broker)
     }
 
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.
     pub(crate) fn broker<'a>(&'a self, broker: &'a Broker) -> Option<BrokerView<'a>> {
-        self.cluster.view(broker, self.records())
+        self.records().broker_view(broker)
     }
 
     /// Decommissioned controllers by id.

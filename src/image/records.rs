@@ -1,7 +1,5 @@
 //! Resolves the image's handles to records.
 
-use super::objects::broker_lists::{self, BrokerList};
-use super::{Broker, BrokerView, Partition, PartitionView, Topic};
 use crate::kafka::codes::MirrorState;
 use crate::kafka::levels::{self, Level};
 use crate::log::{Log, Trust};
@@ -15,10 +13,6 @@ use std::borrow::Cow;
 pub struct Records<'a>(&'a Log);
 
 impl<'a> Records<'a> {
-    pub(super) fn new(log: &'a Log) -> Self {
-        Self(log)
-    }
-
     pub(crate) fn from_log(log: &'a Log) -> Self {
         Self(log)
     }
@@ -29,21 +23,13 @@ impl<'a> Records<'a> {
         record::read(value).ok().map(|parsed| parsed.record)
     }
 
-    /// The value of the record at a handle, or its re-encoded stand-in.
+    /// The value of the record at a handle, or the same in a built-in layout if a user-supplied schema decoded it.
     #[inline]
     pub(super) fn value(self, handle: RecordRef) -> Option<&'a [u8]> {
         match self.0.reencoded_value(handle) {
             None => self.0.value(handle),
             found => found,
         }
-    }
-
-    /// Prefetches the records of each topic's first partitions, for callers about to read them all.
-    pub(crate) fn prefetch_partitions<'t>(self, topics: impl IntoIterator<Item = &'t Topic>) {
-        let partitions: Vec<_> = topics.into_iter().map(Topic::partitions).collect();
-        let mut created = Vec::with_capacity(partitions.len().saturating_mul(64));
-        partitions.iter().for_each(|all| created.extend(all.iter().take(64).map(Partition::created)));
-        self.prefetch::<120>(created.into_iter());
     }
 
     /// Loads the first `N` bytes of records into the CPU cache. The loop is short enough for many misses to overlap.
@@ -54,10 +40,7 @@ impl<'a> Records<'a> {
                 bytes = self.0.source().bytes(handle.buffer());
             }
             if let Some(record) = bytes.get(handle.position().0 as usize..).and_then(<[u8]>::first_chunk::<N>) {
-                sum ^= [0, N / 2, const { N - 1 }]
-                    .iter()
-                    .filter_map(|index| record.get(*index))
-                    .fold(0, |sum, byte| sum ^ byte);
+                sum ^= record[0] ^ record[N / 2] ^ record[N - 1];
             }
         }
         std::hint::black_box(sum);
@@ -101,23 +84,5 @@ impl<'a> Records<'a> {
     /// corrupt, so none of their values is safe to show.
     pub(crate) fn has_valid_crc(self, handle: RecordRef) -> bool {
         self.0.trust() != Trust::Untrusted || self.0.record_batch(handle).is_some_and(|batch| batch.has_valid_crc())
-    }
-
-    /// A partition with its lists.
-    #[inline(always)]
-    pub(crate) fn partition(self, partition: &'a Partition) -> PartitionView<'a> {
-        PartitionView::read(partition, self)
-    }
-
-    /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the
-    /// lists.
-    #[inline]
-    pub fn has_broker(self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
-        broker_lists::contains_broker(partition, list, broker, self)
-    }
-
-    /// Decodes a broker's records. Returns `None` if the file no longer contains them.
-    pub(crate) fn broker_view(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
-        BrokerView::read(broker, self)
     }
 }

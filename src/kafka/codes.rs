@@ -185,18 +185,6 @@ code! {
     FAILED = 8 "FAILED";
 }
 
-impl ScramMechanism {
-    /// The name of Kafka's enum constant: `SCRAM_SHA_256`.
-    #[cfg(test)]
-    pub(crate) fn constant_name(self) -> &'static str {
-        match self {
-            Self::SHA_256 => "SCRAM_SHA_256",
-            Self::SHA_512 => "SCRAM_SHA_512",
-            _ => "UNKNOWN",
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -218,7 +206,7 @@ mod tests {
                 AclPatternType(code).to_string(),
                 AclOperation(code).to_string(),
                 AclPermissionType(code).to_string(),
-                mechanism.constant_name().into(),
+                mechanism.to_string().replace('-', "_"),
                 mechanism.to_string(),
                 SecurityProtocol(code.into()).to_string(),
                 recovery.into(),

@@ -26,6 +26,7 @@ pub struct Feature {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FeatureLevel {
+    /// The number in feature level records.
     pub level: i16,
     /// The metadata.version from which new clusters get this level by default. This is not a minimum: an existing
     /// cluster may use the level at a lower metadata.version.

@@ -162,15 +162,6 @@ pub(crate) fn level_by_name(name: &str) -> Option<&'static Level> {
     LEVELS.iter().find(|l| l.name == name)
 }
 
-/// Parses a level number, a level name, or a release (meaning its latest production level).
-#[cfg(test)]
-pub(crate) fn parse_level(text: &str) -> Option<&'static Level> {
-    match text.parse() {
-        Ok(number) => level(number),
-        Err(_) => level_by_name(text).or_else(|| level_of_release(text).and_then(level)),
-    }
-}
-
 /// The latest production level of a release given as text, `4.3.1` or `4.3`.
 // Kafka: MetadataVersion.fromVersionString ignores what follows the second dot.
 pub(crate) fn level_of_release(text: &str) -> Option<i16> {
@@ -323,10 +314,7 @@ mod tests {
         assert_eq!(level_of_release("4.3.1"), Some(30));
         assert_eq!(level_of_release("3.8.1"), Some(20));
         assert_eq!(level_of_release("5.0"), None);
-        assert_eq!(parse_level("4.4-IV2").map(|l| l.level), Some(33));
-        assert_eq!(parse_level("4.4").map(|l| l.level), Some(33));
-        assert_eq!(parse_level("21").map(|l| l.name), Some("3.9-IV0"));
-        assert_eq!(parse_level("4"), level(4));
+        assert_eq!(level_by_name("4.4-IV2").map(|l| l.level), Some(33));
         assert_eq!(first_release(31), Some(Release::new(4, 4)));
         assert_eq!(first_release_knowing(31), Some(Release::new(4, 3)));
         assert_eq!(first_release_knowing(34), Some(Release::new(4, 4)));

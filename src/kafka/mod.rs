@@ -4,8 +4,6 @@
 //! Facts only. None of these tables reads a log, and none is needed to read one: records are decoded
 //! by the version that each carries.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
-
 pub mod codes;
 pub mod configs;
 pub mod decommission;

@@ -7,11 +7,14 @@ use std::fmt;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(with = "String"))]
 pub struct Release {
+    /// 4 in 4.3.1.
     pub major: u16,
+    /// 3 in 4.3.1.
     pub minor: u16,
 }
 
 impl Release {
+    /// The release `major.minor`.
     pub const fn new(major: u16, minor: u16) -> Self {
         Self { major, minor }
     }
@@ -30,16 +33,9 @@ impl serde::Serialize for Release {
 }
 
 /// The error for text that is not a release number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("not a release like 4.4 or 4.3.1")]
 pub struct ParseReleaseError;
-
-impl fmt::Display for ParseReleaseError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("not a release like 4.4 or 4.3.1")
-    }
-}
-
-impl std::error::Error for ParseReleaseError {}
 
 /// Reads `4.4`, `4.3.1`, `4.3.1-rc0`: what follows the second dot or a hyphen is ignored.
 impl std::str::FromStr for Release {

@@ -77,6 +77,7 @@ pub(crate) struct ConfigChange {
     pub set: Vec<(String, String)>,
     /// A properties file with keys and values.
     pub set_file: Option<String>,
+    /// Keys to delete.
     pub delete: Vec<String>,
     /// Whether to send it to the controllers, which accept it even if no broker is up.
     pub to_controllers: bool,
@@ -111,9 +112,13 @@ pub(crate) enum TopicLayout {
 pub(crate) struct AclBinding {
     /// The option for the resource type, such as `--topic`, and the resource's name. `--cluster` takes no name.
     pub resource: (&'static str, Option<String>),
+    /// Whether the name is a prefix rather than a literal.
     pub is_prefixed: bool,
+    /// Whether it allows rather than denies.
     pub allows: bool,
+    /// Such as `User:alice`.
     pub principal: String,
+    /// An address, or `*`.
     pub host: String,
     /// As the tool spells it: `DescribeConfigs`.
     pub operation: &'static str,

@@ -1,4 +1,4 @@
-//! Splits a record into labeled byte ranges, from its length prefix to its last tag. The leaf pieces cover the record
+//! Splits a record into labeled byte ranges, from its length prefix to its last tag. Those without children cover the record
 //! without gaps.
 
 use super::dynamic::{self, List, Struct, Value};
@@ -18,15 +18,15 @@ pub struct LabeledSpan<'a> {
     pub span: Range<usize>,
     /// The nesting depth: 0 for the frame.
     pub depth: usize,
-    /// The decoded meaning of a piece.
+    /// What the bytes mean.
     pub meaning: SpanValue<'a>,
     /// The field that the bytes belong to, as its struct and index.
     pub field: Option<(Struct<'a>, usize)>,
-    /// Whether child pieces follow.
+    /// Whether child labels follow.
     pub has_children: bool,
 }
 
-/// The decoded meaning of a piece.
+/// What the bytes mean.
 #[derive(Clone, Copy, Debug)]
 pub enum SpanValue<'a> {
     /// The bytes have no value of their own.
@@ -39,26 +39,26 @@ pub enum SpanValue<'a> {
     Unreadable(&'static str),
 }
 
-/// Splits a record into pieces. `bytes` is the whole record including its length prefix, as counted by
-/// [`Record::length`](crate::log::Record::length). `control` is set for a control batch. Unreadable bytes become a
-/// piece too.
+/// Labels the bytes of a record. `bytes` is the whole record including its length prefix, as counted by
+/// [`Record::length`](crate::log::Record::length). `control` is set for a control batch. Unreadable bytes get a
+/// label too.
 pub fn label_bytes<'a>(bytes: &'a [u8], control: bool, schemas: &'a Schemas) -> Vec<LabeledSpan<'a>> {
-    let mut labeler = Labeler { bytes, schemas, pieces: Vec::new() };
+    let mut labeler = Labeler { bytes, schemas, labels: Vec::new() };
     let mut cursor = Cursor::new(bytes);
     let read = labeler.frame(&mut cursor, control);
     let reason = match read {
         Ok(()) => "past the end of the frame",
         Err(_) => "the rest of the frame is unreadable",
     };
-    let end = labeler.pieces.iter().map(|piece| piece.span.end).max();
+    let end = labeler.labels.iter().map(|label| label.span.end).max();
     labeler.leaf("(rest)", end.unwrap_or(0)..bytes.len(), 0, SpanValue::Unreadable(reason));
-    labeler.pieces
+    labeler.labels
 }
 
 struct Labeler<'a> {
     bytes: &'a [u8],
     schemas: &'a Schemas,
-    pieces: Vec<LabeledSpan<'a>>,
+    labels: Vec<LabeledSpan<'a>>,
 }
 
 impl<'a> Labeler<'a> {
@@ -66,7 +66,7 @@ impl<'a> Labeler<'a> {
         if span.is_empty() {
             return;
         }
-        self.pieces.push(LabeledSpan { path: path.to_owned(), span, depth, meaning, field: None, has_children: false });
+        self.labels.push(LabeledSpan { path: path.to_owned(), span, depth, meaning, field: None, has_children: false });
     }
 
     // Kafka: DefaultRecord.
@@ -151,7 +151,7 @@ impl<'a> Labeler<'a> {
                 self.body(&record.data, range.start);
                 self.leftover(range.end.saturating_sub(record.leftover.len())..range.end);
             }
-            Err(dynamic::DecodeError::Body(..)) => {
+            Err(super::ParseError::Body(..)) => {
                 let read = self.add_fields_before_error(value, range.start);
                 let rest = range.start.saturating_add(read.max(frame.body_start))..range.end;
                 self.leaf("data.(rest)", rest, 1, SpanValue::Unreadable("the rest of the record is unreadable"));
@@ -239,7 +239,7 @@ impl<'a> Labeler<'a> {
             _ => false,
         };
         if !span.is_empty() {
-            self.pieces.push(LabeledSpan {
+            self.labels.push(LabeledSpan {
                 path: path.clone(),
                 span: shift(span.clone(), start),
                 depth,
@@ -315,8 +315,8 @@ mod tests {
         record
     }
 
-    fn paths(pieces: &[LabeledSpan<'_>]) -> Vec<(String, Range<usize>)> {
-        pieces.iter().map(|p| (p.path.clone(), p.span.clone())).collect()
+    fn paths(labels: &[LabeledSpan<'_>]) -> Vec<(String, Range<usize>)> {
+        labels.iter().map(|p| (p.path.clone(), p.span.clone())).collect()
     }
 
     #[test]
@@ -363,9 +363,9 @@ mod tests {
     fn invalid_frames_are_covered_without_gaps() {
         for bytes in [&[][..], &[0xff], &[8, 0, 0], &[0xff; 40]] {
             let found = label_bytes(bytes, false, Schemas::builtin());
-            let end = found.iter().fold(0, |position, piece| {
-                assert_eq!(piece.span.start, position, "{found:?}");
-                piece.span.end
+            let end = found.iter().fold(0, |position, label| {
+                assert_eq!(label.span.start, position, "{found:?}");
+                label.span.end
             });
             assert_eq!(end, bytes.len(), "{found:?}");
         }

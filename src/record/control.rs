@@ -3,10 +3,10 @@
 use super::generated::control::{
     KRaftVersionRecord, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, VotersRecord,
 };
-use super::value::SpanSink;
-use crate::base::bytes::{Cursor, CursorError, CursorResult};
-use std::fmt;
+use super::value::{SpanSink, Wire};
+use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
 
+/// A record in a control batch, decoded by the type in its key (`ControlRecordType`).
 #[derive(Clone, Debug, PartialEq)]
 pub enum ControlRecord<'a> {
     /// The end marker of an aborted producer transaction. Never in metadata.
@@ -43,19 +43,23 @@ pub struct ParsedControlRecord<'a> {
     pub type_id: i16,
     /// The schema version used for decoding.
     pub schema_version: i16,
+    /// The decoded value.
     pub record: ControlRecord<'a>,
     /// Trailing bytes, which Kafka ignores.
     pub leftover: &'a [u8],
 }
 
 /// Why a control record cannot be read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ControlRecordError {
     /// The key is shorter than 4 bytes.
+    #[error("control key of {0} bytes, but 4 are needed")]
     ShortKey(usize),
     /// The key's version is negative.
+    #[error("control key of version {0}")]
     KeyVersion(i16),
     /// The value is malformed for its type.
+    #[error("control record of type {type_id}: {error}")]
     Value {
         /// The type in the key.
         type_id: i16,
@@ -63,20 +67,6 @@ pub enum ControlRecordError {
         error: CursorError,
     },
 }
-
-impl fmt::Display for ControlRecordError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::ShortKey(n) => write!(f, "control key of {n} bytes, but 4 are needed"),
-            Self::KeyVersion(n) => write!(f, "control key of version {n}"),
-            Self::Value { type_id, error } => {
-                write!(f, "control record of type {type_id}: {error}")
-            }
-        }
-    }
-}
-
-impl std::error::Error for ControlRecordError {}
 
 /// Reads a control record from its key and value. Pass an empty slice for null.
 ///
@@ -141,22 +131,18 @@ fn read_control_body<'a, S: SpanSink>(
     let coordinator_epoch = |cursor: &mut Cursor<'a>| {
         let version = cursor.i16()?;
         if version < 0 {
-            return Err(CursorError { position: 0, kind: crate::base::bytes::CursorErrorKind::Version(version) });
+            return Err(CursorError { position: 0, kind: CursorErrorKind::Version(version) });
         }
         cursor.i32()
     };
     Ok(match type_id {
         0 => ControlRecord::Abort { coordinator_epoch: coordinator_epoch(cursor)? },
         1 => ControlRecord::Commit { coordinator_epoch: coordinator_epoch(cursor)? },
-        LeaderChangeMessage::TYPE => ControlRecord::LeaderChange(LeaderChangeMessage::decode(cursor, version, spans)?),
-        SnapshotHeaderRecord::TYPE => {
-            ControlRecord::SnapshotHeader(SnapshotHeaderRecord::decode(cursor, version, spans)?)
-        }
-        SnapshotFooterRecord::TYPE => {
-            ControlRecord::SnapshotFooter(SnapshotFooterRecord::decode(cursor, version, spans)?)
-        }
-        KRaftVersionRecord::TYPE => ControlRecord::KRaftVersion(KRaftVersionRecord::decode(cursor, version, spans)?),
-        VotersRecord::TYPE => ControlRecord::Voters(VotersRecord::decode(cursor, version, spans)?),
+        LeaderChangeMessage::TYPE => ControlRecord::LeaderChange(Wire::read(cursor, version, spans)?),
+        SnapshotHeaderRecord::TYPE => ControlRecord::SnapshotHeader(Wire::read(cursor, version, spans)?),
+        SnapshotFooterRecord::TYPE => ControlRecord::SnapshotFooter(Wire::read(cursor, version, spans)?),
+        KRaftVersionRecord::TYPE => ControlRecord::KRaftVersion(Wire::read(cursor, version, spans)?),
+        VotersRecord::TYPE => ControlRecord::Voters(Wire::read(cursor, version, spans)?),
         type_id => ControlRecord::Unknown { type_id },
     })
 }

@@ -1,60 +1,52 @@
 //! Encodes records as Kafka does: tags are in ascending order, and tagged fields with default values are omitted.
 //! Arbitrary bytes can be added to create damaged records.
 
+use super::dynamic;
 use super::owned::{Fields, OwnedValue};
 use super::value::MAX_STRING_BYTES;
 use crate::base::bytes::put_uvarint;
-use crate::base::ids::Uuid;
+
 use crate::record::schema::{Default, Field, Record, Schemas, Struct, Type};
-use std::fmt;
 
 /// Why a record cannot be written.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{path}: {kind}")]
 pub struct EncodeError {
     /// The record and field, such as `TopicRecord.Name`.
     pub path: String,
+    /// What is wrong there.
     pub kind: EncodeErrorKind,
 }
 
 /// What is wrong with a record to be written.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum EncodeErrorKind {
     /// No schema has this name.
+    #[error("no record has this name")]
     UnknownRecord,
     /// The schema does not know this version.
+    #[error("version {0} is unknown")]
     UnknownVersion(i16),
     /// The schema has no such field.
+    #[error("no such field")]
     UnknownField,
     /// The field has a non-default value but does not exist in this version.
+    #[error("not in version {0}")]
     NotInVersion(i16),
     /// The value's type does not match the field.
+    #[error("a value of the wrong type")]
     WrongType,
     /// The value is beyond the range of the field's type.
+    #[error("out of range for its type")]
     OutOfRange,
     /// Null in a non-nullable field.
+    #[error("null in a non-nullable field")]
     Null,
     /// A string above 32767 bytes, or a list or bytes above 2^31 - 2.
+    #[error("too long")]
     TooLong,
 }
-
-impl fmt::Display for EncodeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: ", self.path)?;
-        match self.kind {
-            EncodeErrorKind::UnknownRecord => f.write_str("no record has this name"),
-            EncodeErrorKind::UnknownVersion(v) => write!(f, "version {v} is unknown"),
-            EncodeErrorKind::UnknownField => f.write_str("no such field"),
-            EncodeErrorKind::NotInVersion(v) => write!(f, "not in version {v}"),
-            EncodeErrorKind::WrongType => f.write_str("a value of the wrong type"),
-            EncodeErrorKind::OutOfRange => f.write_str("out of range for its type"),
-            EncodeErrorKind::Null => f.write_str("null in a non-nullable field"),
-            EncodeErrorKind::TooLong => f.write_str("too long"),
-        }
-    }
-}
-
-impl std::error::Error for EncodeError {}
 
 type EncodeResult<T> = Result<T, EncodeError>;
 
@@ -64,7 +56,7 @@ type EncodeResult<T> = Result<T, EncodeError>;
 /// use kraftlens::internal::{base::ids::Uuid, record::record};
 /// let topic = record("TopicRecord", 0).set("Name", "orders").set("TopicId", Uuid::LOST);
 /// let value = topic.to_bytes()?;
-/// # Ok::<(), kraftlens::internal::record::EncodeError>(())
+/// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, Debug, PartialEq)]
 pub struct RecordBuilder {
@@ -200,23 +192,11 @@ fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields,
     Ok(())
 }
 
-/// The value of an absent field.
+/// The value of an absent field. Unlike a decoder, the encoder has to write a struct with all its defaults.
 fn default_value(field: &Field) -> OwnedValue {
     match (&field.default, &field.kind) {
-        (Default::Null, _) => OwnedValue::Null,
-        (Default::Int(n), Type::Bool) => OwnedValue::Bool(*n != 0),
-        (Default::Int(n), _) => OwnedValue::Int(*n),
-        (Default::Float(n), _) => OwnedValue::Float(*n),
-        (Default::Text(text), _) => OwnedValue::Text(text.as_bytes().to_vec()),
-        (Default::Id(id), _) => OwnedValue::Uuid(*id),
-        (Default::Zero, Type::Bool) => OwnedValue::Bool(false),
-        (Default::Zero, Type::Float64) => OwnedValue::Float(0.0),
-        (Default::Zero, Type::Uuid) => OwnedValue::Uuid(Uuid::ZERO),
-        (Default::Zero, Type::String) => OwnedValue::Text(Vec::new()),
-        (Default::Zero, Type::Bytes) => OwnedValue::Bytes(Vec::new()),
-        (Default::Zero, Type::Array(_)) => OwnedValue::List(Vec::new()),
-        (Default::Zero, Type::Struct(_)) => OwnedValue::Struct(Fields::default()),
-        (Default::Zero, _) => OwnedValue::Int(0),
+        (Default::Zero, Type::Struct(_)) => Fields::default().into(),
+        _ => dynamic::default_value(field).into(),
     }
 }
 
@@ -286,6 +266,7 @@ fn put_length(out: &mut Vec<u8>, length: usize, bias: u32, path: &str) -> Encode
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::ids::Uuid;
     use crate::record::fields;
 
     fn hex(text: &str) -> Vec<u8> {

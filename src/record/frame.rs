@@ -20,15 +20,19 @@ pub struct Frame<'a> {
 }
 
 /// Why a value has no frame.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
     /// Frame version 0: the preview format of Kafka 2.8.
+    #[error("frame version 0, the preview format of Kafka 2.8")]
     Preview,
     /// An unknown frame version.
+    #[error("frame version {0} is unknown")]
     Version(u32),
     /// A number above 32767.
+    #[error("{0} {1} is above 32767")]
     OutOfRange(FrameField, u32),
     /// A field cannot be read. An empty value fails this way at the first field.
+    #[error("{0}: {1}")]
     Malformed(FrameField, CursorError),
 }
 
@@ -42,19 +46,6 @@ named! {
         Version = "version",
     }
 }
-
-impl fmt::Display for FrameError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Preview => f.write_str("frame version 0, the preview format of Kafka 2.8"),
-            Self::Version(n) => write!(f, "frame version {n} is unknown"),
-            Self::OutOfRange(field, n) => write!(f, "{field} {n} is above 32767"),
-            Self::Malformed(field, error) => write!(f, "{field}: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for FrameError {}
 
 impl fmt::Debug for Frame<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

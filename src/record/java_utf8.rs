@@ -6,11 +6,7 @@
 pub(super) fn decode(bytes: &[u8]) -> String {
     let mut out = String::with_capacity(bytes.len());
     let mut rest = bytes;
-    while !rest.is_empty() {
-        let valid = match std::str::from_utf8(rest) {
-            Ok(text) => text,
-            Err(e) => rest.get(..e.valid_up_to()).and_then(|b| std::str::from_utf8(b).ok()).unwrap_or_default(),
-        };
+    while let Some(valid) = rest.utf8_chunks().next().map(|chunk| chunk.valid()) {
         out.push_str(valid);
         rest = rest.get(valid.len()..).unwrap_or_default();
         if !rest.is_empty() {

@@ -15,6 +15,7 @@ pub(crate) mod generated;
 mod java_utf8;
 pub mod json;
 mod owned;
+mod reencode;
 pub mod schema;
 mod tags;
 mod value;
@@ -22,7 +23,6 @@ mod value;
 pub use control::{ControlRecord, control_type, read_control, read_control_with};
 pub(crate) use control::{ControlRecordError, ParsedControlRecord};
 pub use dynamic::lenient::decode_as_kafka;
-pub(crate) use dynamic::reencode::{decode_as_newest, reencode_as_builtin};
 pub(crate) use encode::EncodeError;
 pub use encode::{RecordBuilder, control_key, encode, put_frame, record};
 pub use frame::Frame;
@@ -31,10 +31,12 @@ pub use generated::control::*;
 pub use generated::metadata::*;
 pub use json::template::JsonTemplate;
 pub use owned::{Fields, OwnedValue, fields};
+pub(crate) use reencode::{decode_as_newest, reencode_as_builtin};
 pub(crate) use value::{Array, Text, Wire};
 pub use value::{Field, SpanSink};
 
 use crate::base::bytes::{Cursor, CursorError};
+use schema::Schemas;
 use value::UnknownTagCounter;
 
 /// A metadata record that was read to its last byte.
@@ -42,6 +44,7 @@ use value::UnknownTagCounter;
 pub struct ParsedRecord<'a> {
     /// The frame it came in.
     pub frame: Frame<'a>,
+    /// Its fields.
     pub record: MetadataRecord<'a>,
     /// The number of unknown tagged fields, including nested ones. Each is kept in its struct's `unknown_tags`.
     pub unknown_tags: u32,
@@ -61,6 +64,14 @@ pub enum ParseError<'a> {
     Body(Frame<'a>, CursorError),
     /// The record was read, and these bytes are left after it. Kafka refuses it.
     Leftover(Frame<'a>, Box<MetadataRecord<'a>>, &'a [u8]),
+}
+
+impl<'a> ParseError<'a> {
+    /// The error for a frame whose type or version is not among `schemas`.
+    #[cold]
+    fn unknown(schemas: &Schemas, frame: Frame<'a>) -> Self {
+        if schemas.metadata(frame.api_key).is_some() { Self::UnknownVersion(frame) } else { Self::UnknownType(frame) }
+    }
 }
 
 /// Reads the value of a metadata record. A null value is read as an empty one.
@@ -300,8 +311,8 @@ mod tests {
                 1, 1, size, 0, 0, 0, 1, 0, // leader 1 in a wrong size
             ];
             let Err(ParseError::Body(_, error)) = read(&value) else { panic!("size {size}") };
-            let what = CursorErrorKind::TagSize { tag: 1, size: size.into(), used };
-            assert_eq!(error, CursorError { position: 26, kind: what });
+            let kind = CursorErrorKind::TagSize { tag: 1, size: size.into(), used };
+            assert_eq!(error, CursorError { position: 26, kind });
         }
     }
 

@@ -5,15 +5,21 @@ use crate::base::ids::Uuid;
 /// The value of a field.
 #[derive(Clone, Debug, PartialEq)]
 pub enum OwnedValue {
+    /// Null, for a nullable field.
     Null,
+    /// `bool`.
     Bool(bool),
     /// An integer of any width.
     Int(i64),
+    /// `float64`.
     Float(f64),
+    /// `uuid`.
     Uuid(Uuid),
     /// A string; bytes that need not be UTF-8.
     Text(Vec<u8>),
+    /// `bytes`.
     Bytes(Vec<u8>),
+    /// A list of any type.
     List(Vec<OwnedValue>),
     /// A nested struct.
     Struct(Fields),

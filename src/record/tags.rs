@@ -38,7 +38,7 @@ fn is_known(known: u32, tag: u32) -> bool {
     known.checked_shr(tag).is_some_and(|bits| bits & 1 == 1)
 }
 
-/// A walk over the tagged fields at the end of a struct.
+/// Reads the tagged fields at the end of a struct.
 // Kafka: the generated readers accept tags in any order, and the last duplicate wins. We do the same.
 pub(super) struct TagReader {
     left: u32,
@@ -62,8 +62,8 @@ impl TagReader {
         // Each field takes at least two bytes: tag and size.
         let wanted = u64::from(left).saturating_mul(2);
         if wanted > cursor.remaining() as u64 {
-            let what = CursorErrorKind::UnexpectedEnd { wanted, left: cursor.remaining() as u64 };
-            return Err(CursorError { position, kind: what });
+            let kind = CursorErrorKind::UnexpectedEnd { wanted, left: cursor.remaining() as u64 };
+            return Err(CursorError { position, kind });
         }
         Ok(Self { left, start: cursor.position(), known, unknown: 0 })
     }
@@ -90,11 +90,12 @@ impl TagReader {
         Ok(None)
     }
 
-    /// Skips the tagged fields of a struct whose schema defines none.
+    /// Reads the section of a struct whose schema defines no tagged fields.
     #[inline(always)]
-    pub(super) fn skip_unknown<'a, S: SpanSink>(&mut self, cursor: &mut Cursor<'a>, spans: &mut S) -> CursorResult<()> {
-        while self.next(cursor, spans)?.is_some() {}
-        Ok(())
+    pub(super) fn read_unknown<'a, S: SpanSink>(cursor: &mut Cursor<'a>, spans: &mut S) -> CursorResult<Tags<'a>> {
+        let mut tags = Self::new(cursor, 0)?;
+        while tags.next(cursor, spans)?.is_some() {}
+        Ok(tags.finish(cursor))
     }
 
     /// The fields that the schema does not know.
@@ -115,25 +116,16 @@ impl<'a> Tag<'a> {
         name: &'static str,
     ) -> CursorResult<T> {
         let (position, size) = (self.value.position(), self.value.remaining());
-        let value = match field(&mut self.value, version, spans, name) {
-            Ok(value) if self.value.remaining() == 0 => value,
-            Ok(_) => {
-                let used = size.saturating_sub(self.value.remaining()) as u64;
-                return Err(self.wrong_size(position, size, used));
-            }
+        let used = match field(&mut self.value, version, spans, name) {
+            Ok(value) if self.value.remaining() == 0 => return Ok(value),
+            Ok(_) => size.saturating_sub(self.value.remaining()) as u64,
             Err(CursorError { kind: CursorErrorKind::UnexpectedEnd { wanted, left }, .. }) => {
-                let used = (size as u64).saturating_sub(left).saturating_add(wanted);
-                return Err(self.wrong_size(position, size, used));
+                (size as u64).saturating_sub(left).saturating_add(wanted)
             }
             Err(error) => return Err(error),
         };
-        Ok(value)
-    }
-
-    #[inline]
-    fn wrong_size(&self, position: usize, size: usize, used: u64) -> CursorError {
         let size = u32::try_from(size).unwrap_or(u32::MAX);
-        CursorError { position, kind: CursorErrorKind::TagSize { tag: self.number, size, used } }
+        Err(CursorError { position, kind: CursorErrorKind::TagSize { tag: self.number, size, used } })
     }
 
     /// The error for a known tag that this version does not have.

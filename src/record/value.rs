@@ -20,10 +20,8 @@ pub trait SpanSink {
     /// A tagged field that the schema does not know was skipped: its tag and its bytes.
     fn unknown_tag(&mut self, tag: u32, start: usize, end: usize);
 
-    /// Byte `at` of the value starts a string that is not UTF-8. Kafka decodes it with replacement characters.
-    fn invalid_utf8(&mut self, position: usize) {
-        let _ = position;
-    }
+    /// Byte `position` of the value starts a string that is not UTF-8. Kafka decodes it with replacement characters.
+    fn invalid_utf8(&mut self, _position: usize) {}
 }
 
 impl SpanSink for () {
@@ -243,6 +241,7 @@ impl<T> Default for Array<'_, T> {
 impl<T> Array<'_, T> {
     pub(crate) const EMPTY: Self = Self { bytes: &[], len: 0, version: 0, items: PhantomData };
 
+    /// The number of items.
     pub fn len(&self) -> usize {
         self.len as usize
     }
@@ -272,11 +271,13 @@ impl<'a, T: Wire<'a>> Array<'a, T> {
         T::read(&mut cursor, self.version, &mut ()).ok()
     }
 
+    /// The first item, if there is one.
     #[inline]
     pub fn first(&self) -> Option<T> {
         self.get(0)
     }
 
+    /// Whether an item is in the list. Takes linear time.
     pub fn contains(&self, item: &T) -> bool
     where
         T: PartialEq,
@@ -303,8 +304,8 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<Array<'a, T>> {
         } else {
             // Every item takes at least one byte, so the remaining input bounds the loop.
             if len as usize > cursor.remaining() {
-                let what = CursorErrorKind::UnexpectedEnd { wanted: len.into(), left: cursor.remaining() as u64 };
-                return Err(CursorError { position, kind: what });
+                let kind = CursorErrorKind::UnexpectedEnd { wanted: len.into(), left: cursor.remaining() as u64 };
+                return Err(CursorError { position, kind });
             }
             let start = cursor.position();
             for _ in 0..len {
@@ -359,12 +360,6 @@ pub struct ArrayIter<'a, T> {
 impl<T> Clone for ArrayIter<'_, T> {
     fn clone(&self) -> Self {
         Self { items: PhantomData, ..*self }
-    }
-}
-
-impl<T> fmt::Debug for ArrayIter<'_, T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Items({} left)", self.remaining)
     }
 }
 

@@ -11,7 +11,7 @@ impl fmt::Display for Thousands {
         let digits = self.0.to_string();
         let mut out = String::with_capacity(26);
         for (n, digit) in digits.chars().enumerate() {
-            if n > 0 && digits.len().saturating_sub(n).is_multiple_of(3) {
+            if n > 0 && (digits.len() - n).is_multiple_of(3) {
                 out.push(',');
             }
             out.push(digit);
@@ -34,11 +34,7 @@ pub(crate) fn join_and<T: fmt::Display>(items: &[T]) -> String {
         None => String::new(),
         Some((last, [])) => last.to_string(),
         Some((last, others)) if items.len() <= MAX_LISTED => format!("{} and {last}", join(others)),
-        _ => format!(
-            "{} and {} more",
-            join(items.get(..MAX_LISTED).unwrap_or_default()),
-            items.len().saturating_sub(MAX_LISTED)
-        ),
+        _ => format!("{} and {} more", join(&items[..MAX_LISTED]), items.len() - MAX_LISTED),
     }
 }
 

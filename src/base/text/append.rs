@@ -19,7 +19,6 @@ pub(crate) fn small_number(number: impl TryInto<usize>) -> Option<(&'static str,
     const fn digits(n: usize) -> usize {
         1 + (n >= 10) as usize + (n >= 100) as usize + (n >= 1000) as usize
     }
-    #[allow(clippy::indexing_slicing, reason = "evaluated by the compiler")]
     const TABLE: [u8; 4 * COUNT] = {
         let (mut table, mut index) = ([b' '; 4 * COUNT], 0);
         while index < table.len() {

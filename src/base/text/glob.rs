@@ -69,11 +69,9 @@ impl Pattern {
             return false;
         }
         let name: Vec<char> = name.chars().collect();
-        let mut ends = vec![false; name.len().saturating_add(1)];
-        if let Some(start) = ends.first_mut() {
-            *start = true;
-        }
-        advance(&self.0, ends, &name, is_prefix).last().copied().unwrap_or(false)
+        let mut ends = vec![false; name.len() + 1];
+        ends[0] = true;
+        advance(&self.0, ends, &name, is_prefix)[name.len()]
     }
 }
 

@@ -3,8 +3,6 @@
 //! Everything here is a `Display` wrapper or a pure function, independent of the output. JSON escaping is left to
 //! `serde_json`.
 
-#![deny(clippy::indexing_slicing)]
-
 mod amount;
 mod append;
 mod encoded;

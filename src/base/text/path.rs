@@ -71,7 +71,7 @@ fn parse_quoted(text: &str) -> Option<(String, &str)> {
     while let Some((index, c)) = chars.next() {
         match c {
             '"' => {
-                let after = text.get(index.saturating_add(1)..)?;
+                let after = &text[index + 1..];
                 return match after.strip_prefix('/') {
                     Some(next) => Some((name, next)),
                     None if after.is_empty() => Some((name, after)),

@@ -13,10 +13,11 @@ pub fn shell_quote(word: &str) -> Cow<'_, str> {
     }
     if !word.contains(|c| c != '\\' && needs_escape(c)) {
         // No backslash escapes an apostrophe: if output doubled it, the quotes would end.
-        return Cow::Owned(match word.contains('\'') && !word.contains(['"', '$', '`', '\\', '!']) {
-            true => format!("\"{word}\""),
-            false => format!("'{}'", word.replace('\'', "'\"'\"'")),
-        });
+        let needs_double_quotes = word.contains('\'') && !word.contains(['"', '$', '`', '\\', '!']);
+        if needs_double_quotes {
+            return Cow::Owned(format!("\"{word}\""));
+        }
+        return Cow::Owned(format!("'{}'", word.replace('\'', "'\"'\"'")));
     }
     let mut out = String::from("$'");
     for c in word.chars() {

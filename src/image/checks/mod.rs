@@ -1,6 +1,5 @@
-//! Problems found during a replay, other than conflicts between one record and the image.
+//! Defects that only show once a replay is complete.
 
-pub(crate) mod retired_records;
-pub(crate) mod root_cause;
-pub(crate) mod shared_directories;
-pub(crate) mod unsupported_by_level;
+pub(super) mod final_state;
+pub(super) mod root_cause;
+mod unsupported_by_level;

@@ -4,7 +4,8 @@
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Position, Uuid};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity};
-use crate::image::{DecodedRecord, Image};
+use crate::image::Image;
+use crate::image::decoded::{DecodedRecord, type_name};
 use crate::log::{Batch, FileKind, Log, Record, Trust};
 use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
@@ -81,7 +82,7 @@ type ReadPosition = (usize, Position);
 
 fn read_position(log: &Log, location: &Location) -> Option<ReadPosition> {
     let path = location.file.as_ref()?;
-    let file = log.files().iter().position(|f| f.path() == path)?;
+    let file = log.files().iter().position(|file| file.path() == path)?;
     Some((file, location.position.unwrap_or_default()))
 }
 
@@ -126,11 +127,11 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
 /// Where Kafka stops loading the snapshot that the state is based on.
 fn snapshot_load_failure(defects: &Defects, log: &Log) -> Option<Location> {
     let path = log.snapshot()?.path();
-    let stops = |f: &&Defect| {
-        let code = matches!(f.code, Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic);
-        code && f.location.file.as_ref() == Some(path)
+    let stops = |defect: &&Defect| {
+        let code = matches!(defect.code, Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic);
+        code && defect.location.file.as_ref() == Some(path)
     };
-    defects.stored().iter().find(stops).map(|f| with_file_name_only(&f.location))
+    defects.stored().iter().find(stops).map(|defect| with_file_name_only(&defect.location))
 }
 
 /// Shortens a location's path to the file name.
@@ -144,19 +145,12 @@ fn mark_rest_loads(defects: &mut Defects, image: &Image) {
     // Defects that were only counted come after the kept ones.
     let mut later = defects.counts().any(|(code, _, count)| count > Defects::MAX_STORED && stops(code));
     let log = image.log();
-    let stops: Vec<bool> = defects.stored().iter().map(|defect| defect.rest_loads.is_some()).collect();
-    let mut loads = Vec::with_capacity(stops.len());
-    for (defect, stops) in defects.stored().iter().zip(&stops).rev() {
+    let mut loads = Vec::new();
+    for defect in defects.stored().iter().rev() {
         loads.push(!later && !has_dependents(defect, image, log));
-        later |= stops;
+        later |= defect.rest_loads.is_some();
     }
-    let mut loads = loads.into_iter().rev();
-    defects.edit(|defect| {
-        let loads = loads.next();
-        if defect.rest_loads.is_some() {
-            defect.rest_loads = loads;
-        }
-    });
+    defects.edit(|defect| defect.rest_loads = defect.rest_loads.and(loads.pop()));
 }
 
 /// Codes of records at which a controller may stop.
@@ -164,7 +158,7 @@ fn stops(code: Code) -> bool {
     MissingObject::from_code(code).is_some() || code.is_undecodable_record()
 }
 
-/// Whether later records depend on this rejected one, as when the second topic with a name has partitions.
+/// Whether later records depend on this rejected is_one_record, as when the second topic with a name has partitions.
 fn has_dependents(defect: &Defect, image: &Image, log: &Log) -> bool {
     if defect.code != Code::DuplicateTopicName {
         return false;
@@ -204,7 +198,7 @@ impl MissingObject {
         })
     }
 
-    /// Whether a lost record of this type could explain the fault.
+    /// Whether a lost record of this type could explain it.
     fn is_explained_by(self, api_key: i16) -> bool {
         match self {
             Self::Topic => api_key == 2,
@@ -242,7 +236,7 @@ fn created_object(record: &MetadataRecord<'_>) -> Option<ObjectKey> {
     })
 }
 
-/// The object that a record with this fault depends on.
+/// The object that a record depends on, given what it found missing.
 fn required_object(missing: MissingObject, record: &MetadataRecord<'_>) -> Option<ObjectKey> {
     use MetadataRecord as R;
     Some(match (missing, record) {
@@ -276,15 +270,16 @@ const MAX_EXPLAINED: usize = 1000;
 
 /// Links records that cannot be applied to the damage that caused the failure.
 fn link_to_damage(defects: &mut Defects, log: &Log) {
-    let conflicts = |f: &Defect| MissingObject::from_code(f.code).is_some() && f.rest_loads.is_some();
+    let conflicts = |defect: &Defect| MissingObject::from_code(defect.code).is_some() && defect.rest_loads.is_some();
     if !defects.stored().iter().any(conflicts) {
         return;
     }
-    let mut skipped_ranges: Vec<SkippedRange> = defects.stored().iter().filter_map(|f| skipped_range(f, log)).collect();
-    if skipped_ranges.is_empty() {
+    let mut skipped: Vec<SkippedRange> =
+        defects.stored().iter().filter_map(|defect| skipped_range(defect, log)).collect();
+    if skipped.is_empty() {
         return;
     }
-    skipped_ranges.sort_by_key(|skipped_range| skipped_range.position);
+    skipped.sort_by_key(|range| range.position);
     let untrusted_objects = untrusted_objects(log);
     let mut left = MAX_EXPLAINED;
     defects.edit(|defect| {
@@ -294,10 +289,10 @@ fn link_to_damage(defects: &mut Defects, log: &Log) {
         let Some(here) = read_position(log, &defect.location) else {
             return;
         };
-        let Some(less) = left.checked_sub(1) else {
+        if left == 0 {
             return;
-        };
-        left = less;
+        }
+        left -= 1;
         let exact = record_at(log, &defect.location)
             .and_then(|record| required_object(missing, &record))
             .and_then(|key| untrusted_objects.get(&key))
@@ -307,12 +302,9 @@ fn link_to_damage(defects: &mut Defects, log: &Log) {
                 Some((location.clone(), format!("the {type_name} that it needs is in a batch that is ignored")))
             }
             None => {
-                let before = skipped_ranges.partition_point(|skipped_range| skipped_range.position < here);
-                let may_explain = |skipped_range: &&SkippedRange| {
-                    skipped_range.api_key.is_none_or(|key| missing.is_explained_by(key))
-                };
-                let skipped_range = skipped_ranges.get(..before).and_then(|all| all.iter().rev().find(may_explain));
-                skipped_range.map(|skipped_range| (skipped_range.location.clone(), skipped_range.message.clone()))
+                let before = skipped.partition_point(|range| range.position < here);
+                let may_explain = |range: &&SkippedRange| range.api_key.is_none_or(|key| missing.is_explained_by(key));
+                skipped[..before].iter().rfind(may_explain).map(|range| (range.location.clone(), range.message.clone()))
             }
         };
         if because.is_some() {
@@ -339,23 +331,20 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
             | Code::StateBeforeUnknown
     );
     // Records beyond the header's count are skipped. If there are too few, nothing is lost.
-    let counted = defect.code == Code::RecordCountMismatch && defect.lost.is_some();
+    let skips_rest = defect.code == Code::RecordCountMismatch && defect.lost.is_some();
     // A record decoded with an assumed layout is not lost.
-    let one = defect.code.is_undecodable_record() && defect.lost.is_some();
+    let is_one_record = defect.code.is_undecodable_record() && defect.lost.is_some();
     let applied = defect.code == Code::CrcMismatch && log.trust() == Trust::Untrusted;
-    if applied {
+    if applied || !(skips_batch || skips_rest || is_one_record) {
         return None;
     }
-    if !skips_batch && !counted && !one {
-        return None;
-    }
-    let api_key = if one {
+    let api_key = if is_one_record {
         let value = raw_record_at(log, &defect.location)?.value()?;
         record::Frame::parse(value).ok().map(|frame| frame.api_key)
     } else {
         None
     };
-    let message = match (one, &defect.lost) {
+    let message = match (is_one_record, &defect.lost) {
         (true, _) => "it may depend on this record, which could not be decoded".to_owned(),
         (false, Some(DataLoss { offsets: Some((first, last)), .. })) => {
             format!("it may depend on the records skipped here, {}", describe_offsets(*first, *last))
@@ -384,7 +373,7 @@ fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, 
             };
             let location = batch.record_location(&record);
             if let Some((key, position)) = created_object(&parsed.record).zip(read_position(log, &location)) {
-                let name = crate::image::replay::reader::type_name(parsed.frame.api_key);
+                let name = type_name(parsed.frame.api_key);
                 found.entry(key).or_insert((position, batch.location(), name));
             }
         }
@@ -395,7 +384,7 @@ fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, 
 /// The undecoded record that a defect names.
 fn raw_record_at<'a>(log: &'a Log, location: &Location) -> Option<Record<'a>> {
     let path = location.file.as_ref()?;
-    let file = log.files().iter().find(|f| f.path() == path)?;
+    let file = log.files().iter().find(|file| file.path() == path)?;
     let direct = RecordRef::new(file.buffer(), location.position?).and_then(|r| log.record(r));
     // The records of a compressed batch are in a buffer of their own.
     let record = direct.or_else(|| log.locate(location)?.1)?;

@@ -1,6 +1,7 @@
 //! Finds state that the image's metadata.version cannot represent, as after a downgrade.
 
 use crate::base::problem::{Code, Defect, Defects};
+use crate::base::text::join_and;
 use crate::image::conflict::record_location;
 use crate::image::objects::partition::Directories;
 use crate::image::{Image, Partition};
@@ -22,10 +23,7 @@ pub(crate) fn report(log: &Log, image: &Image, defects: &mut Defects) {
         return;
     };
     let kinds: Vec<_> = lost.iter().map(|(description, _)| *description).collect();
-    let kinds = match kinds.split_last() {
-        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
-        _ => kinds.concat(),
-    };
+    let kinds = join_and(&kinds);
     let message = format!("the state has {kinds}, which metadata.version {} cannot express", LevelText(level));
     defects.push(
         Defect::new(Code::UnwritableState, record_location(log, set), message)

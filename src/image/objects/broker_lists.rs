@@ -1,13 +1,13 @@
 //! A partition's broker lists, optimized for membership tests over millions of partitions.
 
-use super::partition::Partition;
-use crate::image::records::Records;
-use crate::record::{self, Array, MetadataRecord, PartitionChangeRecord};
+use crate::record::{Array, PartitionChangeRecord};
 
 /// Selects one of a partition's broker lists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BrokerList {
+    /// All replicas; the first is the preferred leader.
     Replicas,
+    /// In-sync replicas.
     Isr,
     /// Replicas that a reassignment removes.
     Removing,
@@ -62,7 +62,7 @@ impl BrokerFilter {
 
     /// Whether a broker is in a list; `None` if the record must be read to decide.
     #[inline]
-    fn contains(self, list: BrokerList, broker: i32) -> Option<bool> {
+    pub(super) fn contains(self, list: BrokerList, broker: i32) -> Option<bool> {
         if self.0 & Self::bit(broker) == 0 {
             return Some(false);
         }
@@ -72,50 +72,6 @@ impl BrokerFilter {
             _ => (list == BrokerList::Replicas).then_some(true),
         }
     }
-}
-
-/// Whether a broker is in one of a partition's lists. Reads the record only if the filter cannot decide.
-#[inline]
-pub(crate) fn contains_broker(partition: &Partition, list: BrokerList, broker: i32, records: Records<'_>) -> bool {
-    partition.broker_filter().contains(list, broker).unwrap_or_else(|| read(partition, list, records).contains(&broker))
-}
-
-/// Reads a single list, skipping the record if the list is known to be empty.
-#[inline(always)]
-pub(crate) fn read<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
-    let is_empty = match list {
-        BrokerList::Replicas | BrokerList::Isr => false,
-        BrokerList::Removing | BrokerList::Adding => !partition.is_reassigning(),
-        BrokerList::Elr | BrokerList::LastKnownElr => !partition.has_elr(),
-    };
-    if is_empty { Array::EMPTY } else { from_record(partition, list, records) }
-}
-
-fn from_record<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
-    let handle = partition.set_by(list);
-    // Most partitions never change, so decode their PartitionRecord only as far as the requested list.
-    let list_index = match list {
-        BrokerList::Replicas => Some(0),
-        BrokerList::Isr => Some(1),
-        BrokerList::Removing => Some(2),
-        BrokerList::Adding => Some(3),
-        BrokerList::Elr | BrokerList::LastKnownElr => None,
-    };
-    let value = list_index.and_then(|list_index| Some((records.value(handle)?, list_index)));
-    let first = value.and_then(|(value, list_index)| record::read_broker_list(value, list_index));
-    first.unwrap_or_else(|| match &records.read(handle) {
-        Some(MetadataRecord::Partition(record)) => match list {
-            BrokerList::Replicas => record.replicas,
-            BrokerList::Isr => record.isr,
-            BrokerList::Removing => record.removing_replicas,
-            BrokerList::Adding => record.adding_replicas,
-            BrokerList::Elr => record.eligible_leader_replicas.value().unwrap_or_default(),
-            BrokerList::LastKnownElr => record.last_known_elr.value().unwrap_or_default(),
-        },
-        Some(MetadataRecord::PartitionChange(record)) => changed_list(record, list).unwrap_or_default(),
-        // A ClearElrRecord.
-        _ => Array::EMPTY,
-    })
 }
 
 /// The list that a change sets, if it does.

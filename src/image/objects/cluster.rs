@@ -23,6 +23,7 @@ pub struct Broker {
     pub incarnation: Uuid,
     /// A fenced broker leads no partitions and serves no clients.
     pub fenced: bool,
+    /// Whether it is handing over its leaderships in order to stop (KIP-841).
     pub in_controlled_shutdown: bool,
     /// The RegisterBrokerRecord.
     pub registration: RecordRef,
@@ -115,10 +116,11 @@ pub(crate) struct BrokerView<'a> {
     pub cordoned: Option<Array<'a, Uuid>>,
 }
 
-impl<'a> BrokerView<'a> {
-    pub(crate) fn read(broker: &'a Broker, records: Records<'a>) -> Option<Self> {
-        let registration = records.broker(broker.registration)?;
-        let change = |handle: RecordRef| match records.read(handle) {
+impl<'a> Records<'a> {
+    /// Decodes a broker's records. Returns `None` if the file no longer contains them.
+    pub(crate) fn broker_view(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
+        let registration = self.broker(broker.registration)?;
+        let change = |handle: RecordRef| match self.read(handle) {
             Some(crate::record::MetadataRecord::BrokerRegistrationChange(change)) => Some(change),
             _ => None,
         };
@@ -157,10 +159,6 @@ impl Cluster {
         &self.controllers
     }
 
-    pub(crate) fn view<'a>(&self, broker: &'a Broker, records: Records<'a>) -> Option<BrokerView<'a>> {
-        BrokerView::read(broker, records)
-    }
-
     // Kafka: ClusterDelta.replay(RegisterBrokerRecord) replaces the whole registration.
     pub(crate) fn register_broker(
         &mut self,
@@ -169,11 +167,8 @@ impl Cluster {
     ) -> Result<(Change, Option<Conflict>), Conflict> {
         // Kafka: Endpoint refuses an empty listener name.
         if record.end_points.iter().any(|e| e.name.bytes().is_empty()) {
-            return Err(Conflict::new(
-                Code::InvalidValue,
-                handle,
-                format!("broker {} registers a listener without a name", record.broker_id),
-            ));
+            let message = format!("broker {} registers a listener without a name", record.broker_id);
+            return Err(Conflict::new(Code::InvalidValue, handle, message));
         }
         // Kafka: the image stores it as null; ClusterControlManager.replay throws.
         let mut protocols = record.end_points.iter().map(|e| e.security_protocol);
@@ -186,7 +181,7 @@ impl Cluster {
         let fenced = old.filter(|old| old.fenced == record.fenced);
         let stopping = record.in_controlled_shutdown.value();
         let shutdown = old.filter(|old| old.in_controlled_shutdown == stopping);
-        let broker = Arc::new(Broker {
+        let broker = Broker {
             id: record.broker_id,
             epoch: record.broker_epoch,
             incarnation: record.incarnation_id,
@@ -198,24 +193,18 @@ impl Cluster {
             shutdown_by: shutdown.map_or(handle, |old| old.shutdown_by),
             log_dirs: handle,
             cordoned: handle,
-        });
-        let before = self.brokers.insert(broker.id, broker.clone());
-        let change = Change::Broker { id: broker.id, before, after: Some(broker) };
-        Ok((change, conflict))
+        };
+        Ok((self.put(broker), conflict))
     }
 
     // Kafka: the image checks neither epoch nor existence here; ClusterControlManager stops at both.
     pub(crate) fn unregister_broker(&mut self, handle: RecordRef, id: i32, epoch: i64) -> (Change, Option<Conflict>) {
         let before = self.brokers.remove(&id);
         let conflict = match &before {
-            None => Some(
-                Conflict::new(
-                    Code::RemovesNothing,
-                    handle,
-                    format!("broker {id} is unregistered but was never registered"),
-                )
-                .applied(),
-            ),
+            None => {
+                let message = format!("broker {id} is unregistered but was never registered");
+                Some(Conflict::new(Code::RemovesNothing, handle, message).applied())
+            }
             Some(broker) if broker.epoch != epoch => Some(epoch_conflict(handle, broker, epoch).applied()),
             Some(_) => None,
         };
@@ -224,11 +213,8 @@ impl Cluster {
 
     fn broker_with_epoch(&self, handle: RecordRef, id: i32, epoch: i64) -> Result<Broker, Conflict> {
         let Some(broker) = self.brokers.get(&id) else {
-            return Err(Conflict::new(
-                Code::UnknownBroker,
-                handle,
-                format!("broker {id} is changed but is not registered"),
-            ));
+            let message = format!("broker {id} is changed but is not registered");
+            return Err(Conflict::new(Code::UnknownBroker, handle, message));
         };
         if broker.epoch != epoch {
             return Err(epoch_conflict(handle, broker, epoch));
@@ -260,12 +246,8 @@ impl Cluster {
     ) -> Result<Change, Conflict> {
         let mut broker = self.broker_with_epoch(handle, record.broker_id, record.broker_epoch)?;
         let invalid = |field: &str, expected: &str, found: i8| {
-            Conflict::new(
-                Code::InvalidValue,
-                handle,
-                format!("change of broker {}: {field} is unknown", record.broker_id),
-            )
-            .values(expected, found.to_string())
+            let message = format!("change of broker {}: {field} is unknown", record.broker_id);
+            Conflict::new(Code::InvalidValue, handle, message).values(expected, found.to_string())
         };
         match record.fenced.value() {
             0 => {}
@@ -296,19 +278,13 @@ impl Cluster {
     ) -> Result<Change, Conflict> {
         for endpoint in record.end_points.iter() {
             if endpoint.name.bytes().is_empty() {
-                return Err(Conflict::new(
-                    Code::InvalidValue,
-                    handle,
-                    format!("controller {} registers a listener without a name", record.controller_id),
-                ));
+                let message = format!("controller {} registers a listener without a name", record.controller_id);
+                return Err(Conflict::new(Code::InvalidValue, handle, message));
             }
             if !SECURITY_PROTOCOLS.contains(&endpoint.security_protocol) {
-                return Err(Conflict::new(
-                    Code::InvalidValue,
-                    handle,
-                    format!("controller {} registers an unknown security protocol", record.controller_id),
-                )
-                .values("0 to 3", endpoint.security_protocol.to_string()));
+                let message = format!("controller {} registers an unknown security protocol", record.controller_id);
+                return Err(Conflict::new(Code::InvalidValue, handle, message)
+                    .values("0 to 3", endpoint.security_protocol.to_string()));
             }
         }
         let old = self.controllers.get(&record.controller_id);
@@ -332,26 +308,17 @@ impl Cluster {
     pub(crate) fn unregister_controller(&mut self, handle: RecordRef, id: i32) -> (Change, Option<Conflict>) {
         let before = self.controllers.remove(&id);
         let conflict = before.is_none().then(|| {
-            Conflict::new(
-                Code::RemovesNothing,
-                handle,
-                format!("controller {id} is unregistered but was never registered"),
-            )
-            .applied()
+            let message = format!("controller {id} is unregistered but was never registered");
+            Conflict::new(Code::RemovesNothing, handle, message).applied()
         });
         (Change::Controller { id, before, after: None }, conflict)
     }
 }
 
 fn epoch_conflict(handle: RecordRef, broker: &Broker, epoch: i64) -> Conflict {
-    Conflict::new(
-        Code::BrokerEpochMismatch,
-        handle,
-        format!(
-            "record for broker {} carries epoch {epoch}; the broker is registered with {}",
-            broker.id, broker.epoch
-        ),
-    )
-    .values(broker.epoch.to_string(), epoch.to_string())
-    .against(broker.registration, format!("registration with epoch {}", broker.epoch))
+    let (id, registered) = (broker.id, broker.epoch);
+    let message = format!("record for broker {id} carries epoch {epoch}; the broker is registered with {registered}");
+    Conflict::new(Code::BrokerEpochMismatch, handle, message)
+        .values(broker.epoch.to_string(), epoch.to_string())
+        .against(broker.registration, format!("registration with epoch {}", broker.epoch))
 }

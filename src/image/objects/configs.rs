@@ -2,6 +2,7 @@
 //!
 //! Keys that Kafka 4.2 and later drop on load are kept here, because they are in the log.
 
+use super::record_map::Settings;
 use crate::image::Image;
 use crate::image::change::Change;
 use crate::record::{ConfigRecord, MetadataRecord};
@@ -21,40 +22,16 @@ pub struct Resource {
 
 pub(crate) type ResourceConfigs = BTreeMap<Arc<str>, RecordRef>;
 
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Configs {
-    by_resource: BTreeMap<Resource, Arc<ResourceConfigs>>,
-}
+/// Dynamic configs by resource and key.
+pub(crate) type Configs = Settings<Resource, RecordRef>;
 
 impl Configs {
-    /// Resources that have a config, by type code and name.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Resource, &Arc<ResourceConfigs>)> {
-        self.by_resource.iter()
-    }
-
-    pub(crate) fn get(&self, resource: &Resource) -> Option<&Arc<ResourceConfigs>> {
-        self.by_resource.get(resource)
-    }
-
-    // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value; a resource is removed with its last
-    // key.
+    // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value.
     pub(crate) fn set(&mut self, handle: RecordRef, record: &ConfigRecord<'_>) -> Change {
         let resource = Resource { kind: record.resource_type, name: record.resource_name.to_str().into() };
         let key: Arc<str> = record.name.to_str().into();
         let after = record.value.is_some().then_some(handle);
-        let before = if after.is_some() {
-            let configs = self.by_resource.entry(resource.clone()).or_default();
-            Arc::make_mut(configs).insert(key.clone(), handle)
-        } else if let Some(configs) = self.by_resource.get_mut(&resource) {
-            let configs = Arc::make_mut(configs);
-            let before = configs.remove(&key);
-            if configs.is_empty() {
-                self.by_resource.remove(&resource);
-            }
-            before
-        } else {
-            None
-        };
+        let before = self.replace(&resource, &key, after);
         if before.is_none() && after.is_none() {
             return Change::None;
         }
@@ -64,7 +41,7 @@ impl Configs {
     // Kafka: ConfigurationControlManager.deleteTopicConfigs; the image loaders of brokers do so only for
     // configs that an earlier flush knew (ConfigurationsDelta.replay(RemoveTopicRecord)).
     pub(crate) fn remove_topic(&mut self, name: &Arc<str>) -> Option<Arc<ResourceConfigs>> {
-        self.by_resource.remove(&Resource { kind: 2, name: name.clone() })
+        self.0.remove(&Resource { kind: 2, name: name.clone() })
     }
 }
 

@@ -1,4 +1,4 @@
-//! Finalised feature levels (`FeaturesDelta`).
+//! Finalized feature levels (`FeaturesDelta`).
 
 use crate::base::problem::{Code, Severity};
 use crate::image::change::Change;
@@ -13,7 +13,7 @@ use std::sync::Arc;
 pub(crate) use crate::kafka::features::KRAFT_VERSION;
 pub use crate::kafka::levels::METADATA_VERSION;
 
-/// Finalised levels, each with the record that set it.
+/// Finalized levels, each with the record that set it.
 #[derive(Clone, Debug, Default)]
 pub struct Features {
     metadata_version: Option<(i16, RecordRef)>,
@@ -61,22 +61,15 @@ impl Features {
         let level = record.feature_level;
         match &*name {
             // Kafka: FeaturesDelta skips it since 4.0; the control records are authoritative.
-            KRAFT_VERSION => Ok((
-                Change::None,
-                unsupported_level(handle, &name, level).or_else(|| {
-                    Some(
-                        Conflict::new(
-                            Code::InvalidValue,
-                            handle,
-                            "kraft.version as a feature level record, which has no effect",
-                        )
-                        .severity(Severity::Info)
-                        .kafka("4.0 and later skip it; 3.9 stored it")
-                        .controller_continues()
-                        .applied(),
-                    )
-                }),
-            )),
+            KRAFT_VERSION => {
+                let message = "kraft.version as a feature level record, which has no effect";
+                let no_effect = Conflict::new(Code::InvalidValue, handle, message)
+                    .severity(Severity::Info)
+                    .kafka("4.0 and later skip it; 3.9 stored it")
+                    .controller_continues()
+                    .applied();
+                Ok((Change::None, unsupported_level(handle, &name, level).or(Some(no_effect))))
+            }
             METADATA_VERSION => self.set_metadata_version(handle, level),
             _ => {
                 let conflict = unsupported_level(handle, &name, level);
@@ -108,31 +101,28 @@ impl Features {
         }
         let before = self.metadata_version.replace((level, handle));
         let conflict = match levels::level(level) {
-            None => Some(
-                Conflict::new(
-                    Code::InvalidValue,
-                    handle,
-                    format!("metadata.version {level} is unknown to this version of kraftlens"),
+            None => {
+                let message = format!("metadata.version {level} is unknown to this version of kraftlens");
+                Some(
+                    Conflict::new(Code::InvalidValue, handle, message)
+                        .severity(Severity::Warning)
+                        .kafka("a release that does not know the level keeps the previous one, or stops"),
                 )
-                .severity(Severity::Warning)
-                .kafka("a release that does not know the level keeps the previous one, or stops")
-                .applied(),
-            ),
-            Some(_) if level < levels::MINIMUM_4X => Some(
-                Conflict::new(
-                    Code::UnsupportedLevel,
-                    handle,
-                    format!("metadata.version {}, which 3.x reads but 4.0 and later do not", LevelText(level)),
+            }
+            Some(_) if level < levels::MINIMUM_4X => {
+                let message =
+                    format!("metadata.version {}, which 3.x reads but 4.0 and later do not", LevelText(level));
+                Some(
+                    Conflict::new(Code::UnsupportedLevel, handle, message)
+                        .values(format!("{} or later", LevelText(levels::MINIMUM_4X)), LevelText(level).to_string())
+                        .severity(Severity::Info)
+                        .kafka("a controller of 4.0 or later stops at this record; raise the level with 3.9 first"),
                 )
-                .values(format!("{} or later", LevelText(levels::MINIMUM_4X)), LevelText(level).to_string())
-                .severity(Severity::Info)
-                .kafka("a controller of 4.0 or later stops at this record; raise the level with 3.9 first")
-                .applied(),
-            ),
+            }
             Some(_) => None,
         };
         let name = Arc::from(METADATA_VERSION);
-        Ok((Change::Feature { name, before, after: Some((level, handle)) }, conflict))
+        Ok((Change::Feature { name, before, after: Some((level, handle)) }, conflict.map(Conflict::applied)))
     }
 }
 
@@ -146,9 +136,7 @@ fn unsupported_level(handle: RecordRef, name: &str, level: i16) -> Option<Confli
         return None;
     }
     let message = match known {
-        Some(_) => {
-            format!("feature {name:?} at level {level}, which no release up to 4.4 supports")
-        }
+        Some(_) => format!("feature {name:?} at level {level}, which no release up to 4.4 supports"),
         None => format!("feature {name:?}, which no release up to 4.4 knows, at level {level}"),
     };
     let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)

@@ -10,3 +10,4 @@ pub(crate) mod quorum;
 pub(crate) mod quotas;
 pub(crate) mod record_map;
 pub(crate) mod topics;
+pub(crate) mod transaction;

@@ -28,7 +28,7 @@ pub struct Partition {
 /// [`FieldOrigins`] in the space of three handles.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Origins {
-    /// Only the ISR and the leader have changed, as they do when brokers restart. [`LAST_SET_ISR`] tells which did last.
+    /// Only the ISR and the leader have changed, as they do when brokers restart. [`LAST_SET_ISR`] says which did last.
     Compact {
         created: RecordRef,
         isr: RecordRef,
@@ -182,13 +182,13 @@ impl Partition {
 
     /// The filter over the broker ids in its lists.
     #[inline]
-    pub(crate) fn broker_filter(&self) -> BrokerFilter {
+    fn broker_filter(&self) -> BrokerFilter {
         BrokerFilter(u32::from(self.broker_filter) | u32::from(self.flags >> FILTER_SHIFT) << u16::BITS)
     }
 
     /// The record that set a list.
     #[inline]
-    pub(crate) fn set_by(&self, list: BrokerList) -> RecordRef {
+    fn set_by(&self, list: BrokerList) -> RecordRef {
         let origins = self.origins();
         match list {
             BrokerList::Replicas => origins.replicas,
@@ -207,12 +207,12 @@ impl Partition {
         if !(0..=1).contains(&state) {
             return Err(bad_recovery_state(handle, state));
         }
-        let named = record.directories.value();
+        let listed = record.directories.value();
         let count = record.replicas.len();
-        if let Directories::Listed(named) = directories(Some(named), count)
-            && named.len() != count
+        if let Directories::Listed(listed) = directories(Some(listed), count)
+            && listed.len() != count
         {
-            return Err(directory_count_mismatch(handle, count, named.len()));
+            return Err(directory_count_mismatch(handle, count, listed.len()));
         }
         let (elr, last_known_elr) = (
             record.eligible_leader_replicas.value().unwrap_or_default(),
@@ -234,7 +234,7 @@ impl Partition {
             isr: record.isr.len(),
             adding: record.adding_replicas.len(),
             removing: record.removing_replicas.len(),
-            elr: elr.len().saturating_add(last_known_elr.len()),
+            elr: elr.len() + last_known_elr.len(),
             preferred: is_preferred_leader(record.leader, record.replicas),
             recovering: state == 1,
             broker_filter: BrokerFilter::from_replicas(record.replicas).with_lists([
@@ -269,7 +269,7 @@ impl Partition {
         let leader = if record.leader.value() == -2 { self.leader } else { record.leader.value() };
         // The record with the replicas is far away in memory, and most changes can do without it.
         let is_known = self.replicas < u16::MAX && (leader == self.leader || self.has_preferred_leader());
-        let (replicas, preferred, named) = if is_known && record.replicas.value().is_none() {
+        let (replicas, preferred, filter) = if is_known && record.replicas.value().is_none() {
             (self.replica_count(), leader == self.leader && self.has_preferred_leader(), self.broker_filter())
         } else {
             let replicas = self.list_after(change, BrokerList::Replicas, &mut origins.replicas);
@@ -285,21 +285,21 @@ impl Partition {
         }
         if (origins.directories == handle || origins.replicas == handle)
             && let new_value = record.directories.value().or_else(|| read_directories(origins.directories, records))
-            && let Directories::Listed(named) = directories(new_value, replicas)
-            && named.len() != replicas
+            && let Directories::Listed(listed) = directories(new_value, replicas)
+            && listed.len() != replicas
         {
-            return Err(directory_count_mismatch(handle, replicas, named.len())
-                .against(origins.directories, format!("{} directories", named.len())));
+            return Err(directory_count_mismatch(handle, replicas, listed.len())
+                .against(origins.directories, format!("{} directories", listed.len())));
         }
         let summary = ListSummary {
             replicas,
             isr: isr.len(),
             adding: adding.len(),
             removing: removing.len(),
-            elr: elr.len().saturating_add(last_known_elr.len()),
+            elr: elr.len() + last_known_elr.len(),
             preferred,
             recovering: if state == -1 { self.is_recovering() } else { state == 1 },
-            broker_filter: named.with_lists([isr, removing, adding, elr, last_known_elr]),
+            broker_filter: filter.with_lists([isr, removing, adding, elr, last_known_elr]),
         };
         if record.leader.value() != -2 {
             if leader != self.leader {
@@ -316,7 +316,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Returns a list after the change. If the change sets the list, points `from` at the change.
+    /// Returns a list after the change. If the change sets the list, points `origins` at the change.
     #[inline(always)]
     fn list_after<'a>(
         &self,
@@ -325,7 +325,7 @@ impl Partition {
         origins: &mut RecordRef,
     ) -> Array<'a, i32> {
         let Some(new_value) = broker_lists::changed_list(record, list) else {
-            return broker_lists::read(self, list, records);
+            return read_list(self, list, records);
         };
         *origins = handle;
         new_value
@@ -366,9 +366,9 @@ impl Partition {
         let count = |n: usize| u16::try_from(n).unwrap_or(u16::MAX);
         self.replicas = count(summary.replicas);
         self.isr = count(summary.isr);
-        let BrokerFilter(named) = summary.broker_filter;
-        self.broker_filter = named as u16;
-        let high = (named >> u16::BITS) as u16;
+        let BrokerFilter(filter) = summary.broker_filter;
+        self.broker_filter = filter as u16;
+        let high = (filter >> u16::BITS) as u16;
         let flag = |is_set: bool, flag: u16| if is_set { flag } else { 0 };
         self.flags = high << FILTER_SHIFT
             | flag(summary.recovering, RECOVERING)
@@ -408,11 +408,11 @@ pub enum Directories<'a> {
 impl<'a> Directories<'a> {
     /// One id for each replica.
     pub(crate) fn iter(self) -> impl Iterator<Item = Uuid> + 'a {
-        let (count, named) = match self {
+        let (count, listed) = match self {
             Self::Migrating(count) => (count, Array::EMPTY),
-            Self::Listed(named) => (named.len(), named),
+            Self::Listed(listed) => (listed.len(), listed),
         };
-        (0..count).map(move |n| named.get(n).unwrap_or(Uuid::ZERO))
+        (0..count).map(move |n| listed.get(n).unwrap_or(Uuid::ZERO))
     }
 }
 
@@ -451,7 +451,7 @@ impl<'a> PartitionView<'a> {
     }
 
     #[inline(always)]
-    pub(crate) fn read(partition: &'a Partition, records: Records<'a>) -> Self {
+    fn read(partition: &'a Partition, records: Records<'a>) -> Self {
         // In most partitions only the ISR ever changes, so one record has all the other lists.
         if let Origins::Compact { created, isr, .. } = partition.set_by
             && let Some((_, record)) = record::read_partition(records.value(created).unwrap_or_default())
@@ -459,7 +459,7 @@ impl<'a> PartitionView<'a> {
             return Self {
                 partition,
                 replicas: record.replicas,
-                isr: if isr == created { record.isr } else { broker_lists::read(partition, BrokerList::Isr, records) },
+                isr: if isr == created { record.isr } else { read_list(partition, BrokerList::Isr, records) },
                 removing: record.removing_replicas,
                 adding: record.adding_replicas,
                 elr: record.eligible_leader_replicas.value().unwrap_or_default(),
@@ -471,7 +471,7 @@ impl<'a> PartitionView<'a> {
     }
 
     fn read_each(partition: &'a Partition, records: Records<'a>) -> Self {
-        let list = |list| broker_lists::read(partition, list, records);
+        let list = |list| read_list(partition, list, records);
         let replicas = list(BrokerList::Replicas);
         Self {
             partition,
@@ -497,9 +497,9 @@ fn read_directories(handle: RecordRef, records: Records<'_>) -> Option<Array<'_,
 // Kafka: PartitionRegistration and DirectoryId.createDirectoriesFrom treat a missing list, an empty list and an
 // all-MIGRATING list alike: every replica is MIGRATING.
 #[inline(always)]
-fn directories(named: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
-    match named {
-        Some(named) if named.iter().any(|id| id != Uuid::ZERO) => Directories::Listed(named),
+fn directories(listed: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
+    match listed {
+        Some(listed) if listed.iter().any(|id| id != Uuid::ZERO) => Directories::Listed(listed),
         _ => Directories::Migrating(replicas),
     }
 }
@@ -514,6 +514,62 @@ fn bad_recovery_state(handle: RecordRef, state: i8) -> Conflict {
 fn directory_count_mismatch(handle: RecordRef, replicas: usize, directories: usize) -> Conflict {
     Conflict::new(Code::DirectoryCountMismatch, handle, format!("{replicas} replicas, but {directories} directories"))
         .values(format!("{replicas} directories"), format!("{directories}"))
+}
+
+impl<'a> Records<'a> {
+    /// A partition with its lists.
+    #[inline(always)]
+    pub(crate) fn partition(self, partition: &'a Partition) -> PartitionView<'a> {
+        PartitionView::read(partition, self)
+    }
+
+    /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the
+    /// lists.
+    #[inline]
+    pub fn has_broker(self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
+        partition
+            .broker_filter()
+            .contains(list, broker)
+            .unwrap_or_else(|| read_list(partition, list, self).contains(&broker))
+    }
+}
+
+/// Reads a single list, skipping the record if the list is known to be empty.
+#[inline(always)]
+fn read_list<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
+    let is_empty = match list {
+        BrokerList::Replicas | BrokerList::Isr => false,
+        BrokerList::Removing | BrokerList::Adding => !partition.is_reassigning(),
+        BrokerList::Elr | BrokerList::LastKnownElr => !partition.has_elr(),
+    };
+    if is_empty { Array::EMPTY } else { decode_list(partition, list, records) }
+}
+
+fn decode_list<'a>(partition: &Partition, list: BrokerList, records: Records<'a>) -> Array<'a, i32> {
+    let handle = partition.set_by(list);
+    // Most partitions never change, so decode their PartitionRecord only as far as the requested list.
+    let list_index = match list {
+        BrokerList::Replicas => Some(0),
+        BrokerList::Isr => Some(1),
+        BrokerList::Removing => Some(2),
+        BrokerList::Adding => Some(3),
+        BrokerList::Elr | BrokerList::LastKnownElr => None,
+    };
+    let value = list_index.and_then(|list_index| Some((records.value(handle)?, list_index)));
+    let first = value.and_then(|(value, list_index)| record::read_broker_list(value, list_index));
+    first.unwrap_or_else(|| match &records.read(handle) {
+        Some(MetadataRecord::Partition(record)) => match list {
+            BrokerList::Replicas => record.replicas,
+            BrokerList::Isr => record.isr,
+            BrokerList::Removing => record.removing_replicas,
+            BrokerList::Adding => record.adding_replicas,
+            BrokerList::Elr => record.eligible_leader_replicas.value().unwrap_or_default(),
+            BrokerList::LastKnownElr => record.last_known_elr.value().unwrap_or_default(),
+        },
+        Some(MetadataRecord::PartitionChange(record)) => broker_lists::changed_list(record, list).unwrap_or_default(),
+        // A ClearElrRecord.
+        _ => Array::EMPTY,
+    })
 }
 
 #[cfg(test)]

@@ -5,11 +5,13 @@ use super::partition::Partition;
 /// Partition counts that need no record lookups. One partition can be in several counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PartitionCounts {
+    /// All partitions.
     pub total: usize,
     /// Without a leader.
     pub offline: usize,
     /// With fewer in-sync replicas than replicas, not counting replicas being added.
     pub under_replicated: usize,
+    /// With replicas being added or removed.
     pub reassigning: usize,
 }
 

@@ -28,7 +28,9 @@ pub struct Voter {
 pub struct Endpoint {
     /// Listener name.
     pub name: Arc<str>,
+    /// Host name or address.
     pub host: Arc<str>,
+    /// TCP port.
     pub port: u16,
 }
 
@@ -47,15 +49,16 @@ impl VoterSet {
     const MAX_ENTRIES: usize = 200_000;
 
     fn entry_count(&self) -> usize {
-        let entries = self.voters.iter().map(|v| v.endpoints.len().saturating_add(1));
-        entries.fold(0, usize::saturating_add)
+        self.voters.iter().map(|voter| voter.endpoints.len() + 1).sum()
     }
 }
 
 /// The start of a leader epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EpochLeader {
+    /// The leader epoch of its batch.
     pub epoch: Epoch,
+    /// The voter that was elected.
     pub leader: NodeId,
     /// Voter ids as the leader knew them: for a static quorum the only trace of it in the log.
     pub voters: Vec<NodeId>,
@@ -140,7 +143,7 @@ impl Quorum {
     pub(crate) fn set_voters(&mut self, handle: RecordRef, record: &VotersRecord<'_>) -> Change {
         let mut remaining = VoterSet::MAX_ENTRIES;
         let mut fits = |voter: &crate::record::Voter<'_>| {
-            let entries = voter.endpoints.len().saturating_add(1);
+            let entries = voter.endpoints.len() + 1;
             remaining = remaining.checked_sub(entries)?;
             Some(())
         };
@@ -164,7 +167,7 @@ impl Quorum {
             .collect();
         let before = self.voters.last().cloned();
         let after = Arc::new(VoterSet { record: handle, voters });
-        self.entry_count = self.entry_count.saturating_add(after.entry_count());
+        self.entry_count += after.entry_count();
         if self.entry_count > VoterSet::MAX_ENTRIES {
             self.drop_oldest_half();
         }
@@ -176,7 +179,7 @@ impl Quorum {
     fn drop_oldest_half(&mut self) {
         let half = self.voters.len().div_ceil(2);
         for set in self.voters.drain(..half) {
-            self.entry_count = self.entry_count.saturating_sub(set.entry_count());
+            self.entry_count -= set.entry_count();
         }
     }
 

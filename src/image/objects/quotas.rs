@@ -1,5 +1,6 @@
 //! Client quotas (`ClientQuotasDelta`, `ClientQuotaImage`).
 
+use super::record_map::Settings;
 use crate::image::change::Change;
 use crate::record::ClientQuotaRecord;
 use crate::source::RecordRef;
@@ -55,41 +56,15 @@ pub struct Quota {
     pub record: RecordRef,
 }
 
-/// The quotas of one entity by key.
-pub(crate) type EntityQuotas = BTreeMap<Arc<str>, Quota>;
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Quotas {
-    by_entity: BTreeMap<Entity, Arc<EntityQuotas>>,
-}
+/// Quotas by entity and key.
+pub(crate) type Quotas = Settings<Entity, Quota>;
 
 impl Quotas {
-    /// Entities that have a quota.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Entity, &Arc<EntityQuotas>)> {
-        self.by_entity.iter()
-    }
-
-    pub(crate) fn get(&self, entity: &Entity) -> Option<&Arc<EntityQuotas>> {
-        self.by_entity.get(entity)
-    }
-
     pub(crate) fn set(&mut self, handle: RecordRef, record: &ClientQuotaRecord<'_>) -> Change {
         let entity = Entity::from_record(record);
         let key: Arc<str> = record.key.to_str().into();
         let after = (!record.remove).then_some(Quota { value: record.value, record: handle });
-        let before = if let Some(quota) = after {
-            let quotas = self.by_entity.entry(entity.clone()).or_default();
-            Arc::make_mut(quotas).insert(key.clone(), quota)
-        } else if let Some(quotas) = self.by_entity.get_mut(&entity) {
-            let quotas = Arc::make_mut(quotas);
-            let before = quotas.remove(&key);
-            if quotas.is_empty() {
-                self.by_entity.remove(&entity);
-            }
-            before
-        } else {
-            None
-        };
+        let before = self.replace(&entity, &key, after);
         if before.is_none() && after.is_none() {
             return Change::None;
         }

@@ -28,10 +28,12 @@ pub struct Topic {
 }
 
 impl Topic {
+    /// Its name.
     pub fn name(&self) -> &Arc<str> {
         &self.name
     }
 
+    /// Its topic id.
     pub fn id(&self) -> Uuid {
         self.id
     }
@@ -51,8 +53,9 @@ impl Topic {
         &self.partitions
     }
 
+    /// A partition by its number.
     pub fn partition(&self, id: i32) -> Option<&Partition> {
-        self.index(id).ok().and_then(|index| self.partitions.get(index))
+        self.index(id).ok().map(|index| &self.partitions[index])
     }
 
     fn index(&self, id: i32) -> Result<usize, usize> {
@@ -85,6 +88,7 @@ fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Confl
     conflict.kafka("applies it silently, and the old name still points to the old topic").controller_continues()
 }
 
+/// All topics, by id and by name (`TopicsImage`).
 #[derive(Clone, Debug, Default)]
 pub struct Topics {
     topics: Slots,
@@ -144,10 +148,8 @@ impl Slots {
     }
 
     fn put(&mut self, topic: Arc<Topic>) -> Slot {
-        if let Some(slot) = self.free.pop()
-            && let Some(entry) = self.slots.get_mut(slot as usize)
-        {
-            *entry = Some(topic);
+        if let Some(slot) = self.free.pop() {
+            self.slots[slot as usize] = Some(topic);
             return slot;
         }
         // A topic takes dozens of bytes in the input, so no input that fits in memory has 2^32.
@@ -177,6 +179,7 @@ impl Topics {
         self.partition_counts
     }
 
+    /// Looks up a topic by id.
     pub fn by_id(&self, id: Uuid) -> Option<&Arc<Topic>> {
         self.topics.get(self.slot(id)?)
     }
@@ -356,7 +359,7 @@ impl Topics {
         let topic = self.topics.get_mut(slot).ok_or_else(unknown)?;
         let topic = Arc::make_mut(topic);
         let before = match topic.index(partition.id()) {
-            Ok(found) => topic.partitions.get_mut(found).map(|old| std::mem::replace(old, partition.clone())),
+            Ok(found) => Some(std::mem::replace(&mut topic.partitions[found], partition.clone())),
             Err(index) => {
                 topic.partitions.insert(index, partition.clone());
                 None
@@ -443,11 +446,8 @@ impl Topics {
         } else if let Some(slot) = self.by_name.get(&*name) {
             vec![*slot]
         } else {
-            return Err(Conflict::new(
-                Code::UnknownTopic,
-                handle,
-                format!("the ELR of topic {} is cleared, but there is no such topic", Quoted(&name)),
-            ));
+            let message = format!("the ELR of topic {} is cleared, but there is no such topic", Quoted(&name));
+            return Err(Conflict::new(Code::UnknownTopic, handle, message));
         };
         let mut cleared = Vec::new();
         for slot in slots {
@@ -468,7 +468,7 @@ impl Topics {
     }
 }
 
-/// Applies changes to the topics from slot `first` on, in parallel if there are many. Returns the delta of the sums,
+/// Applies changes to the topics from slot `first` on, in parallel if there are many. Returns the delta of the counts,
 /// and the notable changes with their queue positions.
 fn apply_deferred(
     slots: &mut [Option<Arc<Topic>>],
@@ -480,12 +480,12 @@ fn apply_deferred(
     const MAX_SEQUENTIAL: usize = 1 << 10;
     if deferred.len() > MAX_SEQUENTIAL && slots.len() > 1 {
         let (low, high) = slots.split_at_mut(slots.len() / 2);
-        let middle = first.saturating_add(low.len());
+        let middle = first + low.len();
         let mut count = 0;
         for n in 0..deferred.len() {
             let is_low = deferred.get(n).is_some_and(|change| (change.topic as usize) < middle);
             deferred.swap(count, n);
-            count = count.wrapping_add(is_low.into());
+            count += usize::from(is_low);
         }
         let (low_changes, high_changes) = deferred.split_at_mut(count);
         let ((mut counts, mut notable), others) = rayon::join(
@@ -558,4 +558,14 @@ fn shrink<K: Eq + std::hash::Hash, V>(map: &mut Arc<HashMap<K, V>>) {
 
 fn unknown_topic(handle: RecordRef, what: &str, id: Uuid) -> Conflict {
     Conflict::new(Code::UnknownTopic, handle, format!("{what} of topic id {id}, which does not exist"))
+}
+
+impl Records<'_> {
+    /// Prefetches the records of each topic's first partitions, for callers about to read them all.
+    pub(crate) fn prefetch_partitions<'t>(self, topics: impl IntoIterator<Item = &'t Topic>) {
+        let partitions: Vec<_> = topics.into_iter().map(Topic::partitions).collect();
+        let mut created = Vec::with_capacity(partitions.len() * 64);
+        partitions.iter().for_each(|all| created.extend(all.iter().take(64).map(Partition::created)));
+        self.prefetch::<120>(created.into_iter());
+    }
 }

@@ -1,9 +1,9 @@
-//! One pass over a log: decodes its records, applies them to an image and collects problems.
+//! One pass over a log: decodes its records, applies them to an image and collects defects.
 
-pub(crate) mod decoded;
+mod context;
 pub(crate) mod observer;
-pub(crate) mod parallel;
-pub(crate) mod reader;
+mod parallel;
+mod reader;
 pub(crate) mod state;
 pub(crate) mod tally;
 pub(crate) mod transactions;

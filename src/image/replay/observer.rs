@@ -1,10 +1,10 @@
 //! The events of a pass over a log, which history, growth and follow mode all consume.
 
-use super::transactions::Transaction;
 use crate::base::ids::Uuid;
 use crate::base::problem::Defect;
 use crate::image::change::Change;
 use crate::image::objects::partition::Partition;
+use crate::image::objects::transaction::Transaction;
 use crate::log::Batch;
 use crate::source::RecordRef;
 
@@ -17,44 +17,31 @@ pub trait Observer {
     }
 
     /// A batch begins. A batch that is excluded from the state produces no record events.
-    fn batch(&mut self, batch: &Batch<'_>) {
-        let _ = batch;
-    }
+    fn batch(&mut self, _batch: &Batch<'_>) {}
 
     /// A record was read, whether or not it takes effect. Only `EventFilter::All` guarantees a call for every record.
     fn record(&mut self) {}
 
     /// Whether to apply a partition's records. Skipping partitions keeps the image small, but makes defects about them
     /// meaningless. Records in a transaction are never skipped.
-    fn accepts_partition(&self, topic: Uuid, number: i32) -> bool {
-        let _ = (topic, number);
+    fn accepts_partition(&self, _topic: Uuid, _number: i32) -> bool {
         true
     }
 
     /// A record took effect.
-    fn change(&mut self, handle: RecordRef, change: &Change) {
-        let _ = (handle, change);
-    }
+    fn change(&mut self, _handle: RecordRef, _change: &Change) {}
 
     /// A topic got its first partitions at once. With `EventFilter::All` they come as changes instead.
-    fn new_partitions(&mut self, topic: Uuid, partitions: &[Partition]) {
-        let _ = (topic, partitions);
-    }
+    fn new_partitions(&mut self, _topic: Uuid, _partitions: &[Partition]) {}
 
     /// A record caused a conflict. If `applied` is set, it took effect anyway.
-    fn conflict(&mut self, handle: RecordRef, defect: &Defect, applied: bool) {
-        let _ = (handle, defect, applied);
-    }
+    fn conflict(&mut self, _handle: RecordRef, _defect: &Defect, _applied: bool) {}
 
     /// A record was not understood, and so has no effect.
-    fn undecodable(&mut self, handle: RecordRef, defect: &Defect) {
-        let _ = (handle, defect);
-    }
+    fn undecodable(&mut self, _handle: RecordRef, _defect: &Defect) {}
 
-    /// A transaction was aborted, so the `held` records are never applied.
-    fn aborted(&mut self, transaction: &Transaction, held: &[RecordRef]) {
-        let _ = (transaction, held);
-    }
+    /// A transaction was aborted, so its records are never applied.
+    fn aborted(&mut self, _transaction: &Transaction, _records: &[RecordRef]) {}
 }
 
 /// The events that an observer wants.
@@ -65,7 +52,7 @@ pub enum EventFilter {
     /// Everything but partitions that are created with their topic, which are nearly all of a snapshot.
     Changes,
     /// Like `Changes`, but routine partition changes may be left out. Unclean elections and epochs that do not rise are
-    /// always heard, in order among the changes of topics but possibly after later changes of other objects.
+    /// always reported, in order among the changes of topics but possibly after later changes of other objects.
     Notable,
 }
 

@@ -23,7 +23,7 @@ pub(crate) enum ReplayItem<'a> {
     /// Any other record.
     Record(Record<'a>),
     /// Bytes that are not a valid record.
-    Fault(RecordError),
+    Malformed(RecordError),
 }
 
 /// Consecutive records of one type and version, decoded and checked.
@@ -45,13 +45,13 @@ pub(crate) enum RunRecords {
     Changes(Vec<(Uuid, i32, RecordRef)>),
 }
 
-/// The target size of a unit of work in bytes, counting both input and decoded items. A piece consists of one or more
-/// whole batches. A single piece is read on the calling thread.
+/// The target size of a unit of work in bytes, counting both input and decoded items. A chunk consists of one or more
+/// whole batches. A single chunk is read on the calling thread.
 const CHUNK_BYTES: u64 = 1 << 20;
-/// How many pieces a thread may decode ahead of the consumer.
+/// How many chunks a thread may decode ahead of the consumer.
 const MAX_CHUNKS_AHEAD: usize = 2;
 
-/// Passes every item in `batches` to `take`, in order. Groups partition changes into runs only if `changes` is set.
+/// Passes every item in `batches` to `consume`, in order. Groups partition changes into runs only if `changes` is set.
 pub(crate) fn read<'a>(log: &'a Log, batches: Range<usize>, changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
     match split_chunks(log, batches.clone(), CHUNK_BYTES).as_slice() {
         [] | [_] => read_sequential(log, batches, changes, consume),
@@ -62,7 +62,7 @@ pub(crate) fn read<'a>(log: &'a Log, batches: Range<usize>, changes: bool, consu
 fn read_chunks<'a>(log: &'a Log, chunks: &[Range<usize>], changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
     let threads = std::thread::available_parallelism().map_or(1, NonZeroUsize::get).min(chunks.len());
     std::thread::scope(|scope| {
-        // Pieces are assigned to threads round-robin.
+        // Chunks are assigned to threads round-robin.
         let begin = |first: usize| {
             let (send, receive) = mpsc::sync_channel(MAX_CHUNKS_AHEAD);
             let own = chunks.iter().skip(first).step_by(threads).cloned();
@@ -75,7 +75,7 @@ fn read_chunks<'a>(log: &'a Log, chunks: &[Range<usize>], changes: bool, consume
                     }
                 }
             };
-            // If the spawn fails, the channel closes and the calling thread decodes these pieces.
+            // If the spawn fails, the channel closes and the calling thread decodes these chunks.
             let _ = std::thread::Builder::new().name("decode".to_owned()).spawn_scoped(scope, work);
             receive
         };
@@ -89,7 +89,7 @@ fn read_chunks<'a>(log: &'a Log, chunks: &[Range<usize>], changes: bool, consume
     });
 }
 
-/// Splits batches into pieces of at least `least` bytes. The last piece may be smaller.
+/// Splits batches into chunks of at least `min_bytes` bytes. The last chunk may be smaller.
 fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<usize>> {
     let mut chunks = Vec::new();
     let (mut start, mut size) = (batches.start, 0u64);
@@ -100,7 +100,7 @@ fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<u
         let decoded = items.saturating_mul(size_of::<ReplayItem<'_>>() as u64);
         size = size.saturating_add(header.length.into()).saturating_add(decoded);
         if size >= min_bytes {
-            let end = batch.index().saturating_add(1);
+            let end = batch.index() + 1;
             chunks.push(start..end);
             (start, size) = (end, 0);
         }
@@ -125,7 +125,7 @@ pub(crate) fn read_sequential<'a>(
     }
 }
 
-/// Hands every item of one batch to `take`.
+/// Hands every item of one batch to `consume`.
 fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
     consume(ReplayItem::Batch(batch));
     if !batch.is_applicable() {
@@ -145,13 +145,13 @@ fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, changes: bool, consume: &mut i
             Some(Ok(record)) => consume(ReplayItem::Record(record)),
             // The truncated batch has already been reported.
             Some(Err(_)) if batch.is_truncated() => {}
-            Some(Err(fault)) => consume(ReplayItem::Fault(fault)),
+            Some(Err(error)) => consume(ReplayItem::Malformed(error)),
         }
     }
 }
 
 impl RecordRun {
-    /// Reads consecutive records for as long as they form a run. `room` is the expected number of partitions.
+    /// Reads consecutive records for as long as they form a run.
     fn read(
         batch: &Batch<'_>,
         records: &mut Records<'_>,

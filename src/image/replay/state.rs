@@ -1,13 +1,14 @@
 //! The result of one pass over a log: the image, record counts and defects.
 
+use super::context::{ReplayContext, ReplayResult};
 use super::observer::{ChangeCallback, EventFilter, NoObserver, Observer, OneByOne};
 use super::parallel;
-use super::reader::{Reader, ReplayResult};
 use super::tally::Tally;
-use super::transactions::{Replay, Transaction, TransactionEnd};
+use super::transactions::Replay;
 use super::unapplied::UnappliedRecords;
 use crate::base::problem::{Code, Defects, Problem, Problems};
-use crate::image::checks::root_cause;
+use crate::image::checks::{final_state, root_cause};
+use crate::image::objects::transaction::{Transaction, TransactionEnd};
 use crate::image::{Change, Image, Progress, Provenance};
 use crate::log::Log;
 use crate::record::ParsedRecord;
@@ -33,13 +34,13 @@ impl State {
         Self::read_with(log, NoObserver, |_| true)
     }
 
-    /// Reads a log, applying only the records that `takes` accepts. Partitions bypass the filter. Defects are reported
+    /// Reads a log, applying only the records that `filter` accepts. Partitions bypass the filter. Defects are reported
     /// as in [`State::read`].
     pub(crate) fn read_filtered(log: Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
         Self::read_with(log, NoObserver, filter)
     }
 
-    /// Reads all of a log and hands each change to `watch`, in the order in which they take effect.
+    /// Reads all of a log and hands each change to `on_change`, in the order in which they take effect.
     pub fn read_with_changes(log: Arc<Log>, on_change: &mut dyn FnMut(RecordRef, &Change)) -> Self {
         Self::read_with(log, ChangeCallback(on_change), |_| true)
     }
@@ -50,6 +51,7 @@ impl State {
         pass.finish()
     }
 
+    /// The brokers, topics and other objects.
     pub fn image(&self) -> &Image {
         &self.image
     }
@@ -104,7 +106,7 @@ impl State {
 /// One pass over a log.
 pub(crate) struct Pass<'a, O> {
     log: &'a Log,
-    reader: Reader<'a, O>,
+    context: ReplayContext<'a, O>,
     replay: Replay,
 }
 
@@ -128,7 +130,7 @@ impl PausedPass {
     /// Resumes on the same log, or on a longer version of it.
     pub(crate) fn resume<O: Observer>(mut self, log: &Arc<Log>, observer: O) -> Pass<'_, O> {
         self.replay.switch_log(Arc::clone(log));
-        Pass { log, reader: Reader::new(log, self.result, observer), replay: self.replay }
+        Pass { log, context: ReplayContext::new(log, self.result, observer), replay: self.replay }
     }
 
     pub(crate) fn replay(&self) -> &Replay {
@@ -159,9 +161,9 @@ impl<'a, O: Observer> Pass<'a, O> {
         }
         let mut index = batches.start;
         while index < end {
-            // Only bulk reading gains from large pieces.
-            let is_single = self.reader.observer.event_filter() == EventFilter::All;
-            let chunk = next_chunk(log, index, if is_single { index.saturating_add(1) } else { end });
+            // Only bulk reading gains from large chunks.
+            let is_single = self.context.observer.event_filter() == EventFilter::All;
+            let chunk = next_chunk(log, index, if is_single { index + 1 } else { end });
             index = chunk.end;
             self.read_batches(chunk.clone());
             if !progress.advance(total_bytes(log, chunk)) {
@@ -173,20 +175,20 @@ impl<'a, O: Observer> Pass<'a, O> {
 
     /// Reads batches that directly follow the last one read.
     pub(crate) fn read_batches(&mut self, batches: Range<usize>) {
-        let (reader, replay) = (&mut self.reader, &mut self.replay);
-        let events = reader.observer.event_filter();
-        let mut consume = |item| reader.read_item(item, replay);
+        let (context, replay) = (&mut self.context, &mut self.replay);
+        let events = context.observer.event_filter();
+        let mut consume = |item| context.read_item(item, replay);
         match events {
             // Decoding ahead costs memory, while this observer itself may need very little.
             EventFilter::All => parallel::read_sequential(self.log, batches, false, &mut consume),
             EventFilter::Changes => parallel::read(self.log, batches, false, &mut consume),
             EventFilter::Notable => parallel::read(self.log, batches, true, &mut consume),
         }
-        replay.flush_deferred(reader);
+        replay.flush_deferred(context);
     }
 
     pub(crate) fn observer(&mut self) -> &mut O {
-        &mut self.reader.observer
+        &mut self.context.observer
     }
 
     /// The image built so far, and the pending records of any open transaction.
@@ -196,14 +198,14 @@ impl<'a, O: Observer> Pass<'a, O> {
 
     /// Stops, to continue later.
     pub(crate) fn pause(self) -> (PausedPass, O) {
-        let paused = PausedPass { result: self.reader.result, replay: self.replay };
-        (paused, self.reader.observer)
+        let paused = PausedPass { result: self.context.result, replay: self.replay };
+        (paused, self.context.observer)
     }
 
-    /// Returns the state after also reading the batches from index `rest` on, filtered by `takes`.
+    /// Returns the state after also reading the batches from index `rest` on, filtered by `filter`.
     pub(crate) fn finish_filtered(&self, rest: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
         let log = Arc::clone(self.replay.image().log());
-        let mut result = self.reader.result.clone();
+        let mut result = self.context.result.clone();
         result.filter = filter;
         let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, OneByOne);
         pass.read_batches(rest..log.batch_count());
@@ -216,12 +218,14 @@ impl<'a, O: Observer> Pass<'a, O> {
     }
 
     /// Returns the resulting state and the observer.
-    pub(crate) fn finish_with_observer(mut self) -> (State, O) {
+    pub(crate) fn finish_with_observer(self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
-        self.reader.check_final_state(&image, &transactions);
-        let ReplayResult { defects: read, snapshot_tally, log_tally: tally, mut unapplied, .. } = self.reader.result;
+        let is_level_certain = self.context.result.is_level_certain();
+        let ReplayResult { defects: mut replayed, snapshot_tally, log_tally, mut unapplied, .. } = self.context.result;
+        let open = transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
+        final_state::check(&image, open, is_level_certain, &mut replayed);
         let mut defects = self.log.defects().clone();
-        defects.extend(read);
+        defects.extend(replayed);
         root_cause::refine_defects(&mut defects, &image);
         // Confluent Server writes records that Kafka does not know.
         if image.features().confluent_feature().is_some() {
@@ -230,29 +234,23 @@ impl<'a, O: Observer> Pass<'a, O> {
             // It keeps its level in confluent.metadata.version.
             defects.retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
         }
-        let state =
-            State { image, transactions, defects, diagnosed: Vec::new(), snapshot_tally, log_tally: tally, unapplied };
-        (state, self.reader.observer)
+        let state = State { image, transactions, defects, diagnosed: Vec::new(), snapshot_tally, log_tally, unapplied };
+        (state, self.context.observer)
     }
 }
 
-/// The batches to read from index `at` before the next cancellation check.
+/// The batches to read from `index` on before the next cancellation check.
 pub(crate) fn next_chunk(log: &Log, index: usize, end: usize) -> Range<usize> {
     /// Snapshot batches can be 8 MiB each.
     const SNAPSHOT_CHUNK: usize = 16;
     const LOG_CHUNK: usize = 1024;
-    let chunk = match log.batch(index).is_some_and(|batch| batch.in_snapshot()) {
-        true => SNAPSHOT_CHUNK,
-        false => LOG_CHUNK,
-    };
-    index..index.saturating_add(chunk).min(end)
+    let chunk = if log.batch(index).is_some_and(|batch| batch.in_snapshot()) { SNAPSHOT_CHUNK } else { LOG_CHUNK };
+    index..end.min(index + chunk)
 }
 
 /// The total size of the batches in bytes.
 pub(crate) fn total_bytes(log: &Log, batches: Range<usize>) -> usize {
-    let batches = batches.filter_map(|index| log.batch(index));
-    let lengths = batches.map(|batch| batch.header().length as usize);
-    lengths.fold(0, usize::saturating_add)
+    batches.filter_map(|index| log.batch(index)).map(|batch| batch.header().length as usize).sum()
 }
 
 fn snapshot_provenance(log: &Log) -> Option<Provenance> {

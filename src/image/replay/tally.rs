@@ -10,13 +10,13 @@ pub struct Tally {
     frequent: [TypeTally; Self::FREQUENT],
     pub(crate) unframed: TypeTally,
     batches: u64,
-    header_bytes: u64,
 }
 
 /// Records of one type.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TypeTally {
+    /// The number of records.
     pub records: u64,
     /// Bytes of the records in their batches, uncompressed, frames included.
     pub bytes: u64,
@@ -25,14 +25,12 @@ pub struct TypeTally {
 impl TypeTally {
     /// The total over all types.
     pub(crate) fn sum_of<K>(types: &BTreeMap<K, Self>) -> Self {
-        types.values().fold(Self::default(), |sum, tally| Self {
-            records: sum.records.saturating_add(tally.records),
-            bytes: sum.bytes.saturating_add(tally.bytes),
-        })
+        Self {
+            records: types.values().map(|tally| tally.records).sum(),
+            bytes: types.values().map(|tally| tally.bytes).sum(),
+        }
     }
-}
 
-impl TypeTally {
     /// Counts a record.
     #[inline]
     pub(crate) fn add(&mut self, bytes: u64) {
@@ -40,21 +38,18 @@ impl TypeTally {
     }
 
     fn merge(&mut self, other: Self) {
-        self.records = self.records.saturating_add(other.records);
-        self.bytes = self.bytes.saturating_add(other.bytes);
+        self.records += other.records;
+        self.bytes += other.bytes;
     }
 }
 
 impl Tally {
-    // The header size of a batch with magic 2.
-    const HEADER_BYTES: u64 = 61;
+    /// apiKeys below this are counted in an array.
+    const FREQUENT: usize = 32;
 
     pub(crate) fn add_batch(&mut self) {
-        self.batches = self.batches.saturating_add(1);
-        self.header_bytes = self.header_bytes.saturating_add(Self::HEADER_BYTES);
+        self.batches += 1;
     }
-
-    const FREQUENT: usize = 32;
 
     /// Metadata records by apiKey.
     pub fn metadata(&self) -> impl Iterator<Item = (i16, TypeTally)> {
@@ -72,15 +67,14 @@ impl Tally {
         self.unframed
     }
 
+    /// The number of batches.
     pub fn batches(&self) -> u64 {
         self.batches
     }
 
+    /// The number of records of all types.
     pub fn records(&self) -> u64 {
-        self.metadata()
-            .chain(self.control())
-            .map(|(_, tally)| tally.records)
-            .fold(self.unframed.records, u64::saturating_add)
+        self.unframed.records + self.metadata().chain(self.control()).map(|(_, tally)| tally.records).sum::<u64>()
     }
 
     /// Counts records of one type.

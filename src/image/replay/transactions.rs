@@ -3,18 +3,19 @@
 //! Follows the controller (`OffsetControlManager`): aborted records are never applied. The image loaders of brokers
 //! (`MetadataBatchLoader`) differ in one case, which is reported.
 
+use super::context::ReplayContext;
 use super::observer::Observer;
-use super::reader::Reader;
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::problem::Code;
 use crate::image::conflict::Conflict;
 use crate::image::objects::partition::Partition;
 use crate::image::objects::partition_counts::PartitionCounts;
 use crate::image::objects::topics::DeferredChange;
+use crate::image::objects::transaction::{Transaction, TransactionEnd};
 use crate::image::records::Records;
 use crate::image::{Image, Provenance};
 use crate::log::Log;
-use crate::record::{ControlRecord, MetadataRecord};
+use crate::record::{ControlRecord, MetadataRecord, MetadataRecord as R};
 use crate::source::RecordRef;
 use std::sync::Arc;
 
@@ -34,33 +35,6 @@ struct OpenTransaction {
     begin: RecordRef,
     name: Option<String>,
     pending_records: Vec<RecordRef>,
-}
-
-/// A metadata transaction.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Transaction {
-    /// The name from the BeginTransactionRecord.
-    pub name: Option<String>,
-    /// The BeginTransactionRecord.
-    pub begin: RecordRef,
-    /// The number of records, excluding the begin and end records.
-    pub records: usize,
-    pub end: TransactionEnd,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TransactionEnd {
-    /// Its records apply, all at once.
-    Committed(RecordRef),
-    /// Its records never apply.
-    Aborted {
-        /// The AbortTransactionRecord.
-        record: RecordRef,
-        /// The reason given by the controller.
-        reason: Option<String>,
-    },
-    /// It has no end in the log: its records are pending.
-    Open,
 }
 
 impl Replay {
@@ -114,16 +88,15 @@ impl Replay {
         &mut self,
         handle: RecordRef,
         record: &MetadataRecord<'_>,
-        reader: &mut Reader<'_, impl Observer>,
+        context: &mut ReplayContext<'_, impl Observer>,
     ) {
-        use MetadataRecord as R;
         if let R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) = record {
-            self.flush_deferred(reader);
+            self.flush_deferred(context);
         }
         match record {
-            MetadataRecord::BeginTransaction(begin) => {
+            R::BeginTransaction(begin) => {
                 if let Some(open) = &self.open {
-                    reader.report_conflict(
+                    context.report_conflict(
                         Conflict::new(Code::BadTransaction, handle, "a transaction begins while another is still open")
                             .against(open.begin, "start of the open transaction")
                             .kafka("a controller stops here; brokers skip this record"),
@@ -133,19 +106,19 @@ impl Replay {
                 let name = begin.name.value().map(|name| name.to_str().into_owned());
                 self.open = Some(OpenTransaction { begin: handle, name, pending_records: Vec::new() });
             }
-            MetadataRecord::EndTransaction(_) => match self.open.take() {
+            R::EndTransaction(_) => match self.open.take() {
                 Some(open) => {
-                    for &pending_records in &open.pending_records {
-                        if let Some(record) = Records::new(&self.image.log.clone()).read(pending_records) {
-                            self.apply(pending_records, &record, reader);
+                    for &pending in &open.pending_records {
+                        if let Some(record) = Records::from_log(&self.image.log.clone()).read(pending) {
+                            self.apply(pending, &record, context);
                         }
                     }
                     let end = TransactionEnd::Committed(handle);
                     self.closed.push(open.to_transaction(end));
                 }
-                None => reader.report_conflict(no_open_transaction(handle, "ends")),
+                None => context.report_conflict(no_open_transaction(handle, "ends")),
             },
-            MetadataRecord::AbortTransaction(abort) => match self.open.take() {
+            R::AbortTransaction(abort) => match self.open.take() {
                 Some(open) => {
                     if !open.pending_records.is_empty() {
                         self.aborted_in_batch = Some(self.closed.len());
@@ -153,18 +126,18 @@ impl Replay {
                     let reason = abort.reason.value().map(|text| text.to_str().into_owned());
                     let end = TransactionEnd::Aborted { record: handle, reason };
                     let transaction = open.to_transaction(end);
-                    reader.observer.aborted(&transaction, &open.pending_records);
+                    context.observer.aborted(&transaction, &open.pending_records);
                     self.closed.push(transaction);
                 }
-                None => reader.report_conflict(no_open_transaction(handle, "is aborted")),
+                None => context.report_conflict(no_open_transaction(handle, "is aborted")),
             },
             _ => {
                 if let Some(aborted) = self.aborted_in_batch.take() {
-                    self.report_records_after_abort(handle, aborted, reader);
+                    self.report_records_after_abort(handle, aborted, context);
                 }
                 match &mut self.open {
                     Some(open) => open.pending_records.push(handle),
-                    None => self.apply(handle, record, reader),
+                    None => self.apply(handle, record, context),
                 }
             }
         }
@@ -174,14 +147,14 @@ impl Replay {
     pub(crate) fn defer_changes(
         &mut self,
         changes: Vec<(Uuid, i32, RecordRef)>,
-        reader: &mut Reader<'_, impl Observer>,
+        context: &mut ReplayContext<'_, impl Observer>,
     ) {
         /// The queue limit, in entries of 24 bytes.
         const MAX_DEFERRED: usize = 1 << 17;
         if let Some((.., first)) = changes.first()
             && let Some(aborted) = self.aborted_in_batch.take()
         {
-            self.report_records_after_abort(*first, aborted, reader);
+            self.report_records_after_abort(*first, aborted, context);
         }
         if let Some(open) = &mut self.open {
             return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
@@ -190,21 +163,21 @@ impl Replay {
             self.deferred.push(self.image.topics.defer_change(self.deferred.len(), topic, partition, handle));
         }
         if self.deferred.len() >= MAX_DEFERRED {
-            self.flush_deferred(reader);
+            self.flush_deferred(context);
         }
     }
 
     /// Applies the deferred changes. Call this before accessing topics or reporting a defect, so that the deferral is
     /// not observable.
-    pub(crate) fn flush_deferred(&mut self, reader: &mut Reader<'_, impl Observer>) {
+    pub(crate) fn flush_deferred(&mut self, context: &mut ReplayContext<'_, impl Observer>) {
         if self.deferred.is_empty() {
             return;
         }
         let Image { log, topics, .. } = &mut self.image;
-        for notable in topics.change_partitions(&mut self.deferred, Records::new(log)) {
+        for notable in topics.change_partitions(&mut self.deferred, Records::from_log(log)) {
             match notable {
-                Ok((handle, change)) => reader.observer.change(handle, &change),
-                Err(conflict) => reader.report_conflict(conflict),
+                Ok((handle, change)) => context.observer.change(handle, &change),
+                Err(conflict) => context.report_conflict(conflict),
             }
         }
         self.deferred.clear();
@@ -216,13 +189,13 @@ impl Replay {
         topic: Uuid,
         partitions: Vec<Partition>,
         counts: PartitionCounts,
-        reader: &mut Reader<'_, impl Observer>,
+        context: &mut ReplayContext<'_, impl Observer>,
     ) -> Vec<Partition> {
-        self.flush_deferred(reader);
+        self.flush_deferred(context);
         if self.open.is_some() || self.aborted_in_batch.is_some() {
             return partitions;
         }
-        self.image.topics.fill(topic, partitions, counts, |filled| reader.observer.new_partitions(topic, filled))
+        self.image.topics.fill(topic, partitions, counts, |filled| context.observer.new_partitions(topic, filled))
     }
 
     /// Processes one decoded and validated partition, from the log or from a snapshot (which has no transactions).
@@ -231,21 +204,21 @@ impl Replay {
         in_snapshot: bool,
         topic: Uuid,
         partition: Partition,
-        reader: &mut Reader<'_, impl Observer>,
+        context: &mut ReplayContext<'_, impl Observer>,
     ) {
         let handle = partition.created();
         if !in_snapshot {
             if let Some(aborted) = self.aborted_in_batch.take() {
-                self.report_records_after_abort(handle, aborted, reader);
+                self.report_records_after_abort(handle, aborted, context);
             }
             if let Some(open) = &mut self.open {
                 return open.pending_records.push(handle);
             }
         }
-        self.flush_deferred(reader);
-        match self.image.apply_partition(topic, partition) {
-            Ok(change) => reader.observer.change(handle, &change),
-            Err(conflict) => reader.report_conflict(conflict),
+        self.flush_deferred(context);
+        match self.image.topics.set_partition(topic, partition) {
+            Ok(change) => context.observer.change(handle, &change),
+            Err(conflict) => context.report_conflict(conflict),
         }
     }
 
@@ -254,17 +227,14 @@ impl Replay {
         &mut self,
         handle: RecordRef,
         record: &MetadataRecord<'_>,
-        reader: &mut Reader<'_, impl Observer>,
+        context: &mut ReplayContext<'_, impl Observer>,
     ) {
         match record {
-            MetadataRecord::BeginTransaction(_)
-            | MetadataRecord::EndTransaction(_)
-            | MetadataRecord::AbortTransaction(_) => reader.report_conflict(Conflict::new(
-                Code::BadTransaction,
-                handle,
-                "a transaction record in a snapshot, where it is not allowed",
-            )),
-            _ => self.apply(handle, record, reader),
+            R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) => {
+                let message = "a transaction record in a snapshot, where it is not allowed";
+                context.report_conflict(Conflict::new(Code::BadTransaction, handle, message));
+            }
+            _ => self.apply(handle, record, context),
         }
     }
 
@@ -275,9 +245,9 @@ impl Replay {
         handle: RecordRef,
         epoch: Epoch,
         record: &ControlRecord<'_>,
-        reader: &mut Reader<'_, impl Observer>,
+        context: &mut ReplayContext<'_, impl Observer>,
     ) {
-        self.flush_deferred(reader);
+        self.flush_deferred(context);
         let quorum = &mut self.image.quorum;
         let change = match record {
             ControlRecord::LeaderChange(change) => quorum.set_leader(handle, epoch, change),
@@ -288,7 +258,7 @@ impl Replay {
                     let message = format!("kraft.version {level}, which no release up to 4.4 supports");
                     let conflict =
                         Conflict::new(Code::UnsupportedLevel, handle, message).values("0 or 1", level.to_string());
-                    reader.report_conflict(conflict.kafka("refuses to start: unknown KRaft feature level").applied());
+                    context.report_conflict(conflict.kafka("refuses to start: unknown KRaft feature level").applied());
                 }
                 quorum.set_kraft_version(handle, level)
             }
@@ -299,7 +269,7 @@ impl Replay {
                     let message =
                         format!("a set of {} voters, of which the first {retained} are kept here", voters.voters.len());
                     let conflict = Conflict::new(Code::InvalidValue, handle, message).applied();
-                    reader.report_conflict(conflict.kafka("has no such limit").controller_continues());
+                    context.report_conflict(conflict.kafka("has no such limit").controller_continues());
                 }
                 change
             }
@@ -309,11 +279,15 @@ impl Replay {
             | ControlRecord::SnapshotFooter(_)
             | ControlRecord::Unknown { .. } => return,
         };
-        reader.observer.change(handle, &change);
+        context.observer.change(handle, &change);
     }
 
-    fn apply(&mut self, handle: RecordRef, record: &MetadataRecord<'_>, reader: &mut Reader<'_, impl Observer>) {
-        use MetadataRecord as R;
+    fn apply(
+        &mut self,
+        handle: RecordRef,
+        record: &MetadataRecord<'_>,
+        context: &mut ReplayContext<'_, impl Observer>,
+    ) {
         // Controllers interleave these records with partition changes, but they do not touch topics.
         let is_independent_of_topics = matches!(
             record,
@@ -326,42 +300,40 @@ impl Replay {
                 | R::Config(_)
         );
         if !is_independent_of_topics {
-            self.flush_deferred(reader);
+            self.flush_deferred(context);
         }
         match self.image.apply(handle, record) {
             Ok((change, conflict)) => {
-                reader.observer.change(handle, &change);
+                context.observer.change(handle, &change);
                 if let Some(conflict) = conflict {
-                    self.flush_deferred(reader);
-                    reader.report_conflict(conflict);
+                    self.flush_deferred(context);
+                    context.report_conflict(conflict);
                 }
             }
             Err(conflict) => {
-                self.flush_deferred(reader);
-                reader.report_conflict(conflict);
+                self.flush_deferred(context);
+                context.report_conflict(conflict);
             }
         }
     }
 
     // Kafka: MetadataBatchLoader forgets that it must drop the aborted records when another record
     // follows before its next flush.
-    fn report_records_after_abort(&self, handle: RecordRef, aborted: usize, reader: &mut Reader<'_, impl Observer>) {
-        let Some(transaction) = self.closed.get(aborted) else {
-            return;
-        };
-        reader.report_conflict(
-            Conflict::new(
-                Code::AbortedTransactionReturns,
-                handle,
-                format!(
-                    "records follow an abort in one batch; its {} aborted records are not applied here",
-                    transaction.records
-                ),
-            )
-            .against(transaction.begin, "start of the aborted transaction")
-            .kafka("controllers revert the aborted records; brokers apply them")
-            .applied()
-            .controller_continues(),
+    fn report_records_after_abort(
+        &self,
+        handle: RecordRef,
+        aborted: usize,
+        context: &mut ReplayContext<'_, impl Observer>,
+    ) {
+        let transaction = &self.closed[aborted];
+        let count = transaction.records;
+        let message = format!("records follow an abort in one batch; its {count} aborted records are not applied here");
+        context.report_conflict(
+            Conflict::new(Code::AbortedTransactionReturns, handle, message)
+                .against(transaction.begin, "start of the aborted transaction")
+                .kafka("controllers revert the aborted records; brokers apply them")
+                .applied()
+                .controller_continues(),
         );
     }
 }

@@ -1,12 +1,14 @@
 //! Records of a newer Kafka: they may change the state, and could not be applied.
 
 use crate::image::DecodedRecord;
+use crate::image::retired_records::describe_retired_type;
 use crate::record::ParseError;
 use crate::source::RecordRef;
 
 /// Records that were not applied because their type or version is unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UnappliedRecords {
+    /// How many there are.
     pub records: u64,
     /// The first `MAX_HANDLES` such records.
     pub first: Vec<RecordRef>,
@@ -21,14 +23,10 @@ impl UnappliedRecords {
     pub(crate) fn add(&mut self, handle: RecordRef, record: &DecodedRecord<'_>, level: Option<i16>) {
         let is_newer = match record {
             DecodedRecord::Incompatible(..) => true,
-            DecodedRecord::SuppliedOnly(decoded) => {
-                crate::image::checks::retired_records::describe_retired_type(decoded.frame.api_key).is_none()
-            }
+            DecodedRecord::SuppliedOnly(decoded) => describe_retired_type(decoded.frame.api_key).is_none(),
             DecodedRecord::Undecodable(error) => match error {
                 ParseError::UnknownVersion(_) => true,
-                ParseError::UnknownType(frame) => {
-                    crate::image::checks::retired_records::describe_retired_type(frame.api_key).is_none()
-                }
+                ParseError::UnknownType(frame) => describe_retired_type(frame.api_key).is_none(),
                 ParseError::Frame(_) | ParseError::Body(..) | ParseError::Leftover(..) => false,
             },
             DecodedRecord::Typed(_)
@@ -39,7 +37,7 @@ impl UnappliedRecords {
         if !is_newer {
             return;
         }
-        self.records = self.records.saturating_add(1);
+        self.records += 1;
         self.level = level;
         if self.first.len() < Self::MAX_HANDLES {
             self.first.push(handle);

@@ -1,10 +1,10 @@
 //! A log from one snapshot on, with cached intermediate images.
 
-use super::{ChangeList, Progress};
+use super::ChangeList;
 use crate::base::ids::Offset;
-use crate::image::Change;
 use crate::image::replay::observer::{NoObserver, Observer};
 use crate::image::replay::state::{PausedPass, State, next_chunk, total_bytes};
+use crate::image::{Change, Progress};
 use crate::log::Log;
 use crate::source::RecordRef;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ struct CachedPass {
 }
 
 impl ReplayCache {
-    /// The stretch of a log that was opened for a moment, or for the end.
+    /// Creates an empty cache for a log that was opened for a moment, or for the end.
     pub(super) fn new(log: Arc<Log>, requested: Option<Offset>) -> Self {
         let (base, first) = match log.snapshot() {
             Some(file) => {
@@ -48,9 +48,9 @@ impl ReplayCache {
             }
         };
         let last = requested.map(|requested| {
-            let reach = log.available_offsets();
-            let mut around = reach.iter().filter(|r| r.first <= requested && requested <= r.last);
-            around.next().map_or(requested, |reach| reach.last)
+            let ranges = log.available_offsets();
+            let mut around = ranges.iter().filter(|r| r.first <= requested && requested <= r.last);
+            around.next().map_or(requested, |range| range.last)
         });
         Self { log, base, first, last, cached: Vec::new() }
     }
@@ -64,7 +64,7 @@ impl ReplayCache {
         self.log = log;
     }
 
-    /// Whether the state at `offset` is available in this stretch.
+    /// Whether the state at `offset` is available from this cache.
     pub(super) fn contains(&self, offset: Offset) -> bool {
         self.first.is_none_or(|first| first <= offset) && self.last.is_none_or(|last| offset <= last)
     }
@@ -87,7 +87,7 @@ impl ReplayCache {
         let collector = ChangeCollector {
             skip: before.filter(|record| record.offset() <= since).count(),
             seen: 0,
-            effects: ChangeList::default(),
+            changes: ChangeList::default(),
         };
         let cut = match until {
             Some(_) => Arc::new(log.up_to(until)),
@@ -96,12 +96,12 @@ impl ReplayCache {
         let mut end = cut.batch_count();
         if let Some(until) = until {
             let (beyond, straddling) = cut.split_batches_at(until);
-            end = straddling.last().map_or(beyond, |last| last.saturating_add(1));
+            end = straddling.last().map_or(beyond, |last| last + 1);
         }
         let mut pass = paused.resume(&cut, collector);
         pass.read_batches(first_batch..end.max(first_batch));
         let (state, collector) = pass.finish_with_observer();
-        Some((state, collector.effects))
+        Some((state, collector.changes))
     }
 
     /// Replays up to batch `to` from the nearest cached image, caching more images along the way.
@@ -147,13 +147,10 @@ impl ReplayCache {
         if self.cached.len() <= MAX_CACHED {
             return;
         }
-        let usefulness = |index: &usize| {
-            let next = |index: usize| self.cached.get(index).map(|cached| cached.next_batch);
-            let own = next(*index).unwrap_or(0);
-            let before = index.checked_sub(1).and_then(next).unwrap_or(0);
-            let after = next(index.saturating_add(1)).unwrap_or(self.log.batch_count());
-            let gap = after.saturating_sub(before).saturating_mul(16);
-            gap.checked_div(own.abs_diff(requested).saturating_add(1))
+        let usefulness = |&index: &usize| {
+            let after = self.cached.get(index + 1).map_or(self.log.batch_count(), |cached| cached.next_batch);
+            let gap = after.saturating_sub(self.cached[index - 1].next_batch);
+            gap * 16 / (self.cached[index].next_batch.abs_diff(requested) + 1)
         };
         if let Some(least) = (1..self.cached.len()).min_by_key(usefulness) {
             self.cached.remove(least);
@@ -165,21 +162,21 @@ impl ReplayCache {
 struct ChangeCollector {
     skip: usize,
     seen: usize,
-    effects: ChangeList,
+    changes: ChangeList,
 }
 
 impl Observer for ChangeCollector {
     fn record(&mut self) {
-        self.seen = self.seen.saturating_add(1);
+        self.seen += 1;
     }
 
     fn change(&mut self, handle: RecordRef, change: &Change) {
         if self.seen <= self.skip || matches!(change, Change::None) {
             return;
         }
-        self.effects.total = self.effects.total.saturating_add(1);
-        if self.effects.first.len() < ChangeList::MAX_CHANGES {
-            self.effects.first.push((handle, change.clone()));
+        self.changes.total += 1;
+        if self.changes.first.len() < ChangeList::MAX_CHANGES {
+            self.changes.first.push((handle, change.clone()));
         }
     }
 }

@@ -5,7 +5,7 @@ mod steps;
 
 pub use steps::Stride;
 
-use super::{Change, State};
+use super::{Change, Progress, State};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::Rfc3339;
@@ -34,34 +34,8 @@ pub struct Timeline {
     diverged: Option<Divergence>,
 }
 
-/// How many stretches are kept open: each holds an image of its own.
+/// How many caches are kept open: each holds an image of its own.
 const MAX_CACHES: usize = 2;
-
-/// Receives the progress of a long operation and can cancel it. `()` never cancels.
-pub trait Progress {
-    /// Sets the total amount of work.
-    fn set_total(&self, total: usize);
-
-    /// Reports `more` completed work. Returns whether to continue.
-    fn advance(&self, done: usize) -> bool;
-}
-
-impl Progress for () {
-    fn set_total(&self, _: usize) {}
-
-    fn advance(&self, _: usize) -> bool {
-        true
-    }
-}
-
-/// Goes on until there is an error, such as a closed pipe.
-impl Progress for std::cell::OnceCell<std::io::Error> {
-    fn set_total(&self, _: usize) {}
-
-    fn advance(&self, _: usize) -> bool {
-        self.get().is_none()
-    }
-}
 
 /// A state on a timeline.
 #[derive(Clone, Debug)]
@@ -70,6 +44,7 @@ pub struct TimelinePoint {
     pub offset: Offset,
     /// Whether this is the end of the log.
     pub is_end: bool,
+    /// The state at that moment.
     pub state: State,
     /// The changes made by the last step.
     pub changes: ChangeList,
@@ -128,10 +103,10 @@ impl Timeline {
         Log::open(&self.path, &options)
     }
 
-    /// Adds a stretch for a log that was opened for an offset, or for the end.
+    /// Adds a cache for a log that was opened for an offset, or for the end.
     fn add_cache(&mut self, log: Log, requested: Option<Offset>) {
         if self.caches.len() >= MAX_CACHES {
-            // When following, keep the stretch that covers the end of the log.
+            // When following, keep the cache that covers the end of the log.
             let evicted = usize::from(self.follower.is_some());
             self.caches.remove(evicted);
         }
@@ -139,7 +114,7 @@ impl Timeline {
         self.caches.push(ReplayCache::new(complete, requested));
     }
 
-    /// The log as it was when opened or last [polled](Self::advance).
+    /// The log as it was when opened or last [polled](Self::poll).
     pub(crate) fn log(&self) -> Option<&Arc<Log>> {
         self.caches.first().map(ReplayCache::log)
     }
@@ -147,12 +122,12 @@ impl Timeline {
     /// The offset ranges for which a state is available.
     pub(crate) fn available_ranges(&self) -> &[OffsetRange] {
         self.available_ranges.get_or_init(|| {
-            let mut reach = self.log().map_or_else(Vec::new, |log| log.available_offsets());
+            let mut ranges = self.log().map_or_else(Vec::new, |log| log.available_offsets());
             let older = self.with_deleted_files().and_then(|log| log.available_offsets().first().copied());
-            if let Some((first, older)) = reach.first_mut().zip(older).filter(|(first, old)| old.last >= first.first) {
+            if let Some((first, older)) = ranges.first_mut().zip(older).filter(|(first, old)| old.last >= first.first) {
                 (first.first, first.first_time) = (first.first, first.first_time).min((older.first, older.first_time));
             }
-            reach
+            ranges
         })
     }
 
@@ -171,7 +146,7 @@ impl Timeline {
     /// # Errors
     /// When the moment is before the earliest available state, or among missing records.
     pub fn resolve(&self, moment: Moment) -> Result<Offset> {
-        let reach = self.available_ranges();
+        let ranges = self.available_ranges();
         let too_early = || self.out_of_range_error(Some(moment));
         let last = self.last_offset().unwrap_or(Offset(-1));
         let offset = match moment {
@@ -180,18 +155,15 @@ impl Timeline {
                 let in_log = self.log().and_then(|log| log.offset_at(moment));
                 let in_log = in_log.or_else(|| self.with_deleted_files()?.offset_at(moment));
                 // A snapshot may cover a time whose log records have been deleted.
-                let snapshot = reach.iter().rev();
+                let snapshot = ranges.iter().rev();
                 let mut snapshot = snapshot
-                    .filter(|reach| reach.first_time.is_some_and(|first| first <= time))
-                    .map(|reach| reach.first);
+                    .filter(|range| range.first_time.is_some_and(|first| first <= time))
+                    .map(|range| range.first);
                 in_log.max(snapshot.next()).ok_or_else(too_early)?
             }
         };
-        let contains = |reach: &OffsetRange| reach.first <= offset && offset <= reach.last;
-        match reach.iter().any(contains) || offset == last {
-            true => Ok(offset),
-            false => Err(too_early()),
-        }
+        let contains = |range: &OffsetRange| range.first <= offset && offset <= range.last;
+        if ranges.iter().any(contains) || offset == last { Ok(offset) } else { Err(too_early()) }
     }
 
     fn out_of_range_error(&self, moment: Option<Moment>) -> Error {
@@ -206,22 +178,17 @@ impl Timeline {
                 format!("the earliest available state is at {first}")
             }
             (Some(moment), [.., last]) => {
-                let reach = self.available_ranges().iter();
-                let before = |reach: &&OffsetRange| match moment {
-                    Moment::Offset(offset) => reach.first <= offset,
-                    Moment::Time(time) => reach.first_time.is_some_and(|first| first <= time),
+                let ranges = self.available_ranges().iter();
+                let before = |range: &&OffsetRange| match moment {
+                    Moment::Offset(offset) => range.first <= offset,
+                    Moment::Time(time) => range.first_time.is_some_and(|first| first <= time),
                 };
-                let next = reach.clone().find(|reach| !before(reach)).unwrap_or(last);
+                let next = ranges.clone().find(|range| !before(range)).unwrap_or(last);
                 let next = describe(next.first, next.first_time);
-                match reach.clone().rfind(before) {
-                    None => {
-                        format!("the earliest available state is at {next}, after {moment}")
-                    }
-                    Some(range_before_gap) => {
-                        format!(
-                            "records are missing from offset {} to {next}, so {moment} cannot be shown",
-                            range_before_gap.last
-                        )
+                match ranges.clone().rfind(before) {
+                    None => format!("the earliest available state is at {next}, after {moment}"),
+                    Some(OffsetRange { last, .. }) => {
+                        format!("records are missing from offset {last} to {next}, so {moment} cannot be shown")
                     }
                 }
             }
@@ -241,8 +208,8 @@ impl Timeline {
         stride: Stride,
         progress: &dyn Progress,
     ) -> Result<Option<TimelinePoint>> {
-        let log = self.log().map(|log| steps::stride_start(log, offset, stride));
-        self.state_since(offset, log.unwrap_or(offset).plus(-1), progress)
+        let start = self.log().map_or(offset, |log| steps::stride_start(log, offset, stride));
+        self.state_since(offset, start.plus(-1), progress)
     }
 
     /// Like [`state_at`](Self::state_at), but collects all changes after `since`.
@@ -258,16 +225,14 @@ impl Timeline {
                     return Err(Error::new(ErrorKind::LogReplaced, Location::file(&*self.path)));
                 }
                 self.add_cache(log, at.and(Some(offset)));
-                self.caches.len().saturating_sub(1)
+                self.caches.len() - 1
             }
         };
         let last = self.last_offset();
-        let Some(cache) = self.caches.get_mut(index) else {
-            return Ok(None);
-        };
+
         let end = last.is_none_or(|last| offset >= last);
         let until = (!end).then_some(offset);
-        let visited = cache.state_at(until, since, progress);
+        let visited = self.caches[index].state_at(until, since, progress);
         Ok(visited.map(|(state, changes)| TimelinePoint { offset, is_end: end, state, changes }))
     }
 

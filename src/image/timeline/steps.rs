@@ -1,7 +1,8 @@
 //! Stepping through a timeline.
 
-use super::{Progress, Timeline};
+use super::Timeline;
 use crate::base::ids::Offset;
+use crate::image::Progress;
 use crate::log::{Batch, Log, Record};
 use crate::record::{Frame, NoOpRecord};
 
@@ -20,13 +21,10 @@ impl Timeline {
     /// Returns the offset one step away; `None` if there is none in that direction or `progress` cancels.
     pub fn step(&self, from: Offset, stride: Stride, forward: bool, progress: &dyn Progress) -> Option<Offset> {
         let log = self.log()?;
-        let reach = self.available_ranges();
-        let ends = reach.iter().flat_map(|reach| [reach.first, reach.last]);
-        let ends = ends.chain(self.last_offset());
-        let is_available = |offset: &Offset| {
-            let mut reach = reach.iter();
-            reach.any(|reach| reach.first <= *offset && *offset <= reach.last)
-        };
+        let ranges = self.available_ranges();
+        let ends = ranges.iter().flat_map(|range| [range.first, range.last]);
+        let ends = ends.chain(self.last_offset().filter(|_| forward));
+        let is_available = |offset: &Offset| ranges.iter().any(|range| (range.first..=range.last).contains(offset));
         let found = match stride {
             Stride::Snapshot => {
                 let snapshots = log.snapshot_ends().into_iter();
@@ -36,10 +34,7 @@ impl Timeline {
             _ => find_next_record(log, from, stride, forward, progress)?,
         };
         // The start and end of an available range are always valid stops.
-        let edge = match forward {
-            true => nearest(from, true, ends),
-            false => nearest(from, false, reach.iter().flat_map(|r| [r.first, r.last])),
-        };
+        let edge = nearest(from, forward, ends);
         match (found.filter(is_available), edge) {
             (Some(found), Some(edge)) if forward => Some(found.min(edge)),
             (Some(found), Some(edge)) => Some(found.max(edge)),
@@ -50,10 +45,7 @@ impl Timeline {
 
 /// The offset nearest to `from` in the given direction.
 fn nearest(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -> Option<Offset> {
-    match forward {
-        true => moments.filter(|moment| *moment > from).min(),
-        false => moments.filter(|moment| *moment < from).max(),
-    }
+    if forward { moments.filter(|moment| *moment > from).min() } else { moments.filter(|moment| *moment < from).max() }
 }
 
 /// Finds the next record other than a NoOpRecord, or the end of the next batch that has one. Returns `Some(None)` if
@@ -91,9 +83,10 @@ fn find_next_record(
         }
         Some(None)
     };
-    match forward {
-        true => search(&mut (beyond..log.batch_count())),
-        false => search(&mut (first..beyond.saturating_add(1).min(log.batch_count())).rev()),
+    if forward {
+        search(&mut (beyond..log.batch_count()))
+    } else {
+        search(&mut (first..(beyond + 1).min(log.batch_count())).rev())
     }
 }
 

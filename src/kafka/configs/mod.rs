@@ -22,6 +22,7 @@ use std::sync::LazyLock;
 pub enum Scope {
     /// Brokers and controllers, also their `server.properties`.
     Broker,
+    /// Topics.
     Topic,
     /// Subscriptions of client metrics.
     ClientMetrics,
@@ -187,7 +188,7 @@ pub(crate) fn definition(resource: ConfigResourceType, key: &str) -> Option<&'st
         return None;
     }
     let rest = key.strip_prefix("listener.name.")?;
-    rest.match_indices('.').take(2).find_map(|(index, _)| config(scope, rest.get(index.saturating_add(1)..)?))
+    rest.match_indices('.').take(2).find_map(|(index, _)| config(scope, rest.get(index + 1..)?))
 }
 
 /// Whether a broker config is inherently per-node, so that differences between nodes are expected.
@@ -259,7 +260,7 @@ pub(crate) fn survives_replay(resource: ConfigResourceType, name: &str) -> bool 
     }
 }
 
-/// Like `kept_on_replay`, for a specific older release (4.2 or later).
+/// Like [`survives_replay`], for a specific older release (4.2 or later).
 pub(crate) fn survives_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,

@@ -121,7 +121,7 @@ fn is_password(key: &str) -> bool {
 /// Returns the suffix after each dot. Listener and provider names can contain dots, so the prefix may end at any of
 /// them.
 fn suffixes_after_dots(rest: &str) -> impl Iterator<Item = &str> {
-    rest.match_indices('.').filter_map(|(index, dot)| rest.get(index.saturating_add(dot.len())..))
+    rest.match_indices('.').filter_map(|(index, dot)| rest.get(index + dot.len()..))
 }
 
 fn is_prefixed_password(key: &str) -> bool {

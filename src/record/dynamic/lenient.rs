@@ -1,6 +1,6 @@
 //! Decodes metadata records as kafka-dump-log 4.4.0 does, with the same error messages.
 //!
-//! Kafka is more lenient than [`decode`](super::dynamic::decode): it reads an unknown higher version with the newest
+//! Kafka is more lenient than [`decode`](super::decode): it reads an unknown higher version with the newest
 //! layout, ignores the size of known tagged fields, and treats negative numbers as null or small. This module does the
 //! same, for the one output that must match Kafka's.
 
@@ -8,55 +8,37 @@ use super::{DynamicRecord, Strictness, decode_body};
 use crate::base::bytes::Cursor;
 use crate::record::frame::{Frame, FrameField};
 use crate::record::schema::Schemas;
-use std::fmt;
 
 /// Why Kafka does not read a record. Its text is the message after `Error at 7, skipping. `.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KafkaDecodeError {
     /// A numeric frame field cannot be read.
+    #[error("Error while reading {0}")]
     Unreadable(FrameField),
     /// A numeric frame field is above 32767.
+    #[error("Value for {0} was too large.")]
     TooLarge(FrameField),
     /// Frame version 0.
+    #[error(
+        "Could not deserialize metadata record with frame version 0. Note that upgrades from the preview release of \
+         KRaft in 2.8 to newer versions are not supported."
+    )]
     Preview,
     /// An unknown frame version.
+    #[error(
+        "Could not deserialize metadata record due to unknown frame version {0}(only frame version 1 is supported)"
+    )]
     FrameVersion(i16),
     /// No record of Kafka 4.4.0 has this apiKey.
+    #[error("org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id {0}")]
     UnknownType(i16),
     /// The body of a record of this apiKey cannot be read.
+    #[error("Failed to deserialize record with type {0}")]
     Body(i16),
-    /// Bytes are left after a record of this apiKey.
-    Leftover { bytes: usize, api_key: i16 },
+    /// This many bytes are left after a record of this apiKey.
+    #[error("Found {0} byte(s) of garbage after {1}")]
+    Leftover(usize, i16),
 }
-
-impl fmt::Display for KafkaDecodeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unreadable(field) => write!(f, "Error while reading {field}"),
-            Self::TooLarge(field) => write!(f, "Value for {field} was too large."),
-            Self::Preview => f.write_str(
-                "Could not deserialize metadata record with frame version 0. Note that upgrades \
-                 from the preview release of KRaft in 2.8 to newer versions are not supported.",
-            ),
-            Self::FrameVersion(n) => write!(
-                f,
-                "Could not deserialize metadata record due to unknown frame version {n}\
-                 (only frame version 1 is supported)"
-            ),
-            Self::UnknownType(n) => write!(
-                f,
-                "org.apache.kafka.common.errors.UnsupportedVersionException: \
-                 Unknown metadata id {n}"
-            ),
-            Self::Body(n) => write!(f, "Failed to deserialize record with type {n}"),
-            Self::Leftover { bytes, api_key } => {
-                write!(f, "Found {bytes} byte(s) of garbage after {api_key}")
-            }
-        }
-    }
-}
-
-impl std::error::Error for KafkaDecodeError {}
 
 /// The apiKey of AccessControlRecord, which is in our schemas and not in those of Kafka 4.4.0.
 const RETIRED_API_KEY: i16 = 6;
@@ -84,7 +66,7 @@ pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Dyna
     let record = decode_body(schema, frame, value, Strictness::Kafka).map_err(|_| KafkaDecodeError::Body(api_key))?;
     match record.leftover.len() {
         0 => Ok(record),
-        bytes => Err(KafkaDecodeError::Leftover { bytes, api_key }),
+        bytes => Err(KafkaDecodeError::Leftover(bytes, api_key)),
     }
 }
 

@@ -5,15 +5,15 @@
 
 pub(crate) mod lenient;
 mod reader;
-pub(crate) mod reencode;
 
 pub(super) use reader::Strictness;
 
+use super::ParseError;
 use super::control::{ControlRecordError, control_schema_version, control_type};
-use super::frame::{Frame, FrameError};
+use super::frame::Frame;
 use super::owned::{Fields, OwnedValue};
 use super::value::{Field, Text};
-use crate::base::bytes::{Cursor, CursorError};
+use crate::base::bytes::Cursor;
 use crate::base::ids::Uuid;
 use crate::record::schema::{self, Default, Record, Schemas, Type};
 use reader::{Reader, TaggedField};
@@ -24,29 +24,20 @@ use std::ops::Range;
 pub struct DynamicRecord<'a> {
     /// The frame it came in.
     pub frame: Frame<'a>,
+    /// The schema that decoded it.
     pub schema: &'a Record,
+    /// Its fields.
     pub data: Struct<'a>,
     /// Trailing bytes. Kafka rejects a record that has any.
     pub leftover: &'a [u8],
 }
 
-/// Why a value cannot be read by schema.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum DecodeError<'a> {
-    /// The value has no frame.
-    Frame(FrameError),
-    /// No record has this apiKey.
-    UnknownType(Frame<'a>),
-    /// The record is known, but not at a version this high.
-    UnknownVersion(Frame<'a>),
-    /// The body is malformed for its type and version. Positions are relative to the start of the value.
-    Body(Frame<'a>, CursorError),
-}
-
 /// A control record that has a schema.
 #[derive(Clone, Copy, Debug)]
 pub struct DynamicControlRecord<'a> {
+    /// The schema that decoded it.
     pub schema: &'a Record,
+    /// Its fields.
     pub data: Struct<'a>,
     /// Trailing bytes, which Kafka ignores.
     pub leftover: &'a [u8],
@@ -55,15 +46,11 @@ pub struct DynamicControlRecord<'a> {
 /// Reads the value of a metadata record by schema. A null value is read as an empty one.
 ///
 /// # Errors
-/// [`DecodeError`] says at which stage decoding failed.
-pub fn decode<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<DynamicRecord<'a>, DecodeError<'a>> {
-    let frame = Frame::parse(value).map_err(DecodeError::Frame)?;
-    let Some(schema) = schemas.metadata_for_version(frame.api_key, frame.version) else {
-        return Err(match schemas.metadata(frame.api_key) {
-            Some(_) => DecodeError::UnknownVersion(frame),
-            None => DecodeError::UnknownType(frame),
-        });
-    };
+/// [`ParseError`] says at which stage decoding failed. Trailing bytes are not an error here.
+pub fn decode<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<DynamicRecord<'a>, ParseError<'a>> {
+    let frame = Frame::parse(value).map_err(ParseError::Frame)?;
+    let schema = schemas.metadata_for_version(frame.api_key, frame.version);
+    let schema = schema.ok_or_else(|| ParseError::unknown(schemas, frame))?;
     decode_body(schema, frame, value, Strictness::Strict)
 }
 
@@ -72,11 +59,11 @@ pub(super) fn decode_body<'a>(
     frame: Frame<'a>,
     value: &'a [u8],
     rules: Strictness,
-) -> Result<DynamicRecord<'a>, DecodeError<'a>> {
+) -> Result<DynamicRecord<'a>, ParseError<'a>> {
     let mut cursor = Cursor::at(value, frame.body_start);
     let data = Reader::new(schema, frame.version, rules)
         .read_struct(&schema.layout, &mut cursor, value)
-        .map_err(|error| DecodeError::Body(frame, error))?;
+        .map_err(|error| ParseError::Body(frame, error))?;
     Ok(DynamicRecord { frame, schema, data, leftover: cursor.rest() })
 }
 
@@ -106,15 +93,21 @@ pub fn decode_control<'a>(
 pub enum Value<'a> {
     /// Null, also an absent nested struct.
     Null,
+    /// `bool`.
     Bool(bool),
     /// A signed integer of any width.
     Int(i64),
     /// An unsigned 16-bit integer.
     Uint16(u16),
+    /// `float64`.
     Float(f64),
+    /// `uuid`.
     Uuid(Uuid),
+    /// `string`, which may be invalid UTF-8.
     Text(Text<'a>),
+    /// `bytes`.
     Bytes(&'a [u8]),
+    /// A list of any type.
     Array(List<'a>),
     /// A nested struct.
     Struct(Struct<'a>),
@@ -125,6 +118,7 @@ pub enum Value<'a> {
 pub struct FieldView<'a> {
     /// Its index in the schema's fields.
     pub index: usize,
+    /// Its definition.
     pub field: &'a schema::Field,
     /// Its value and whether the record holds it.
     pub value: Field<Value<'a>>,
@@ -311,23 +305,18 @@ pub(crate) fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
 impl FieldView<'_> {
     /// Whether its value is the schema default.
     pub fn is_default(&self) -> bool {
-        is_default(self.field, self.value.value())
-    }
-}
-
-/// Whether a value equals the field's default.
-fn is_default(field: &schema::Field, value: Value<'_>) -> bool {
-    match (value, default_value(field)) {
-        (Value::Null, Value::Null) => true,
-        (Value::Bool(a), Value::Bool(b)) => a == b,
-        (Value::Int(a), Value::Int(b)) => a == b,
-        (Value::Uint16(a), Value::Uint16(b)) => a == b,
-        (Value::Float(a), Value::Float(b)) => a == b,
-        (Value::Uuid(a), Value::Uuid(b)) => a == b,
-        (Value::Text(a), Value::Text(b)) => a == b,
-        (Value::Bytes(a), Value::Bytes(b)) => a == b,
-        (Value::Array(a), Value::Array(b)) => a.is_empty() && b.is_empty(),
-        _ => false,
+        match (self.value.value(), default_value(self.field)) {
+            (Value::Null, Value::Null) => true,
+            (Value::Bool(a), Value::Bool(b)) => a == b,
+            (Value::Int(a), Value::Int(b)) => a == b,
+            (Value::Uint16(a), Value::Uint16(b)) => a == b,
+            (Value::Float(a), Value::Float(b)) => a == b,
+            (Value::Uuid(a), Value::Uuid(b)) => a == b,
+            (Value::Text(a), Value::Text(b)) => a == b,
+            (Value::Bytes(a), Value::Bytes(b)) => a == b,
+            (Value::Array(a), Value::Array(b)) => a.is_empty() && b.is_empty(),
+            _ => false,
+        }
     }
 }
 

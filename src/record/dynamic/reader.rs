@@ -76,8 +76,8 @@ impl Reader {
         let count = cursor.uvarint()?;
         let min_bytes = u64::from(count).saturating_mul(2);
         if min_bytes > cursor.remaining() as u64 {
-            let what = CursorErrorKind::UnexpectedEnd { wanted: min_bytes, left: cursor.remaining() as u64 };
-            return Err(CursorError { position, kind: what });
+            let kind = CursorErrorKind::UnexpectedEnd { wanted: min_bytes, left: cursor.remaining() as u64 };
+            return Err(CursorError { position, kind });
         }
         for _ in 0..count {
             let tag = cursor.uvarint()?;
@@ -206,7 +206,7 @@ impl Reader {
         Ok(Some(List { item, reader: self, value, start, len }))
     }
 
-    /// Moves past the items of a list that begins at `at`, checking each.
+    /// Moves past the items of a list that begins at `position`, checking each.
     fn skip_items<'a>(
         self,
         len: u32,
@@ -217,8 +217,8 @@ impl Reader {
     ) -> CursorResult<()> {
         // Every item takes at least one byte, so the remaining input bounds the loop.
         if len as usize > cursor.remaining() {
-            let what = CursorErrorKind::UnexpectedEnd { wanted: len.into(), left: cursor.remaining() as u64 };
-            return Err(CursorError { position, kind: what });
+            let kind = CursorErrorKind::UnexpectedEnd { wanted: len.into(), left: cursor.remaining() as u64 };
+            return Err(CursorError { position, kind });
         }
         for _ in 0..len {
             self.read_item(item, cursor, value)?;

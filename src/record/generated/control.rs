@@ -23,36 +23,21 @@ pub struct LeaderChangeMessage<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> LeaderChangeMessage<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for LeaderChangeMessage<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let version = value::field(cursor, layout, spans, "Version")?;
         let leader_id = value::field(cursor, layout, spans, "LeaderId")?;
         let voters = value::field(cursor, layout, spans, "Voters")?;
         let granting_voters = value::field(cursor, layout, spans, "GrantingVoters")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { version, leader_id, voters, granting_voters, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for LeaderChangeMessage<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl LeaderChangeMessage<'_> {
     /// The control record type.
     pub const TYPE: i16 = 2;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 1;
 }
 
 /// `Voter` in a [`LeaderChangeMessage`].
@@ -66,30 +51,17 @@ pub struct LeaderChangeVoter<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> LeaderChangeVoter<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for LeaderChangeVoter<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let voter_id = value::field(cursor, layout, spans, "VoterId")?;
         let voter_directory_id = if layout >= 1 {
             Field::Present(value::field(cursor, layout, spans, "VoterDirectoryId")?)
         } else {
             Field::NotInVersion(Uuid::ZERO)
         };
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { voter_id, voter_directory_id, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for LeaderChangeVoter<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
@@ -104,34 +76,19 @@ pub struct SnapshotHeaderRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> SnapshotHeaderRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for SnapshotHeaderRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let version = value::field(cursor, layout, spans, "Version")?;
         let last_contained_log_timestamp = value::field(cursor, layout, spans, "LastContainedLogTimestamp")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { version, last_contained_log_timestamp, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for SnapshotHeaderRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl SnapshotHeaderRecord<'_> {
     /// The control record type.
     pub const TYPE: i16 = 3;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `SnapshotFooterRecord`: type 4, versions 0.
@@ -143,33 +100,18 @@ pub struct SnapshotFooterRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> SnapshotFooterRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
-    #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        let version = value::field(cursor, layout, spans, "Version")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
-        Ok(Self { version, unknown_tags })
-    }
-}
-
 impl<'a> Wire<'a> for SnapshotFooterRecord<'a> {
-    #[inline(always)]
+    #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
+        let version = value::field(cursor, layout, spans, "Version")?;
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
+        Ok(Self { version, unknown_tags })
     }
 }
 
 impl SnapshotFooterRecord<'_> {
     /// The control record type.
     pub const TYPE: i16 = 4;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `KRaftVersionRecord`: type 5, versions 0.
@@ -183,34 +125,19 @@ pub struct KRaftVersionRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> KRaftVersionRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for KRaftVersionRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let version = value::field(cursor, layout, spans, "Version")?;
         let kraft_version = value::field(cursor, layout, spans, "KRaftVersion")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { version, kraft_version, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for KRaftVersionRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl KRaftVersionRecord<'_> {
     /// The control record type.
     pub const TYPE: i16 = 5;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `VotersRecord`: type 6, versions 0.
@@ -224,34 +151,19 @@ pub struct VotersRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> VotersRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for VotersRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let version = value::field(cursor, layout, spans, "Version")?;
         let voters = value::field(cursor, layout, spans, "Voters")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { version, voters, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for VotersRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl VotersRecord<'_> {
     /// The control record type.
     pub const TYPE: i16 = 6;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `Voter` in a [`VotersRecord`].
@@ -269,28 +181,15 @@ pub struct Voter<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> Voter<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for Voter<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let voter_id = value::field(cursor, layout, spans, "VoterId")?;
         let voter_directory_id = value::field(cursor, layout, spans, "VoterDirectoryId")?;
         let endpoints = value::field(cursor, layout, spans, "Endpoints")?;
         let kraft_version_feature = value::field(cursor, layout, spans, "KRaftVersionFeature")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { voter_id, voter_directory_id, endpoints, kraft_version_feature, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for Voter<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
@@ -307,27 +206,14 @@ pub struct VoterEndpoint<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> VoterEndpoint<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for VoterEndpoint<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let host = value::field(cursor, layout, spans, "Host")?;
         let port = value::field(cursor, layout, spans, "Port")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { name, host, port, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for VoterEndpoint<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
@@ -342,25 +228,12 @@ pub struct KRaftVersionFeature<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> KRaftVersionFeature<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for KRaftVersionFeature<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let min_supported_version = value::field(cursor, layout, spans, "MinSupportedVersion")?;
         let max_supported_version = value::field(cursor, layout, spans, "MaxSupportedVersion")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { min_supported_version, max_supported_version, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for KRaftVersionFeature<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }

@@ -5,6 +5,7 @@
 
 use crate::base::bytes::{Cursor, CursorResult};
 use crate::base::ids::Uuid;
+use crate::record::schema::Schemas;
 use crate::record::tags::{TagReader, Tags};
 use crate::record::value::{self, Array, Field, SpanSink, Text, Wire};
 use crate::record::{Frame, ParseError, ParsedRecord, read_body};
@@ -40,13 +41,9 @@ pub struct RegisterBrokerRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> RegisterBrokerRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for RegisterBrokerRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let broker_id = value::field(cursor, layout, spans, "BrokerId")?;
         let is_migrating_zk_broker = if layout >= 2 {
             Field::Present(value::field(cursor, layout, spans, "IsMigratingZkBroker")?)
@@ -96,18 +93,9 @@ impl<'a> RegisterBrokerRecord<'a> {
     }
 }
 
-impl<'a> Wire<'a> for RegisterBrokerRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
-    }
-}
-
 impl RegisterBrokerRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 0;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 5;
 }
 
 /// `BrokerEndpoint` in a [`RegisterBrokerRecord`].
@@ -125,28 +113,15 @@ pub struct BrokerEndpoint<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> BrokerEndpoint<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for BrokerEndpoint<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let host = value::field(cursor, layout, spans, "Host")?;
         let port = value::field(cursor, layout, spans, "Port")?;
         let security_protocol = value::field(cursor, layout, spans, "SecurityProtocol")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { name, host, port, security_protocol, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for BrokerEndpoint<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
@@ -163,27 +138,14 @@ pub struct BrokerFeature<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> BrokerFeature<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for BrokerFeature<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let min_supported_version = value::field(cursor, layout, spans, "MinSupportedVersion")?;
         let max_supported_version = value::field(cursor, layout, spans, "MaxSupportedVersion")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { name, min_supported_version, max_supported_version, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for BrokerFeature<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
@@ -198,26 +160,13 @@ pub struct BrokerStaticConfig<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> BrokerStaticConfig<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for BrokerStaticConfig<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let value = value::field(cursor, layout, spans, "Value")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { name, value, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for BrokerStaticConfig<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
@@ -232,34 +181,19 @@ pub struct UnregisterBrokerRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> UnregisterBrokerRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for UnregisterBrokerRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let broker_id = value::field(cursor, layout, spans, "BrokerId")?;
         let broker_epoch = value::field(cursor, layout, spans, "BrokerEpoch")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { broker_id, broker_epoch, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for UnregisterBrokerRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl UnregisterBrokerRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 1;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `TopicRecord`: apiKey 2, versions 0.
@@ -273,34 +207,19 @@ pub struct TopicRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> TopicRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for TopicRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let topic_id = value::field(cursor, layout, spans, "TopicId")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { name, topic_id, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for TopicRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl TopicRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 2;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `PartitionRecord`: apiKey 3, versions 0-2.
@@ -336,13 +255,9 @@ pub struct PartitionRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> PartitionRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for PartitionRecord<'a> {
     #[inline(always)]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let partition_id = value::field(cursor, layout, spans, "PartitionId")?;
         let topic_id = value::field(cursor, layout, spans, "TopicId")?;
         let replicas = value::field(cursor, layout, spans, "Replicas")?;
@@ -391,13 +306,6 @@ impl<'a> PartitionRecord<'a> {
     }
 }
 
-impl<'a> Wire<'a> for PartitionRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
-    }
-}
-
 impl PartitionRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 3;
@@ -420,36 +328,21 @@ pub struct ConfigRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> ConfigRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for ConfigRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let resource_type = value::field(cursor, layout, spans, "ResourceType")?;
         let resource_name = value::field(cursor, layout, spans, "ResourceName")?;
         let name = value::field(cursor, layout, spans, "Name")?;
         let value = value::field(cursor, layout, spans, "Value")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { resource_type, resource_name, name, value, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for ConfigRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl ConfigRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 4;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `PartitionChangeRecord`: apiKey 5, versions 0-3.
@@ -483,13 +376,9 @@ pub struct PartitionChangeRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> PartitionChangeRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for PartitionChangeRecord<'a> {
     #[inline(always)]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let partition_id = value::field(cursor, layout, spans, "PartitionId")?;
         let topic_id = value::field(cursor, layout, spans, "TopicId")?;
         let mut isr = Field::Default(None);
@@ -539,13 +428,6 @@ impl<'a> PartitionChangeRecord<'a> {
     }
 }
 
-impl<'a> Wire<'a> for PartitionChangeRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
-    }
-}
-
 impl PartitionChangeRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 5;
@@ -574,13 +456,9 @@ pub struct AccessControlRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> AccessControlRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for AccessControlRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let resource_type = value::field(cursor, layout, spans, "ResourceType")?;
         let resource_name = value::field(cursor, layout, spans, "ResourceName")?;
         let pattern_type = value::field(cursor, layout, spans, "PatternType")?;
@@ -588,9 +466,7 @@ impl<'a> AccessControlRecord<'a> {
         let host = value::field(cursor, layout, spans, "Host")?;
         let operation = value::field(cursor, layout, spans, "Operation")?;
         let permission_type = value::field(cursor, layout, spans, "PermissionType")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self {
             resource_type,
             resource_name,
@@ -604,18 +480,9 @@ impl<'a> AccessControlRecord<'a> {
     }
 }
 
-impl<'a> Wire<'a> for AccessControlRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
-    }
-}
-
 impl AccessControlRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 6;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `FenceBrokerRecord`: apiKey 7, versions 0.
@@ -629,34 +496,19 @@ pub struct FenceBrokerRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> FenceBrokerRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for FenceBrokerRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let id = value::field(cursor, layout, spans, "Id")?;
         let epoch = value::field(cursor, layout, spans, "Epoch")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { id, epoch, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for FenceBrokerRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl FenceBrokerRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 7;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `UnfenceBrokerRecord`: apiKey 8, versions 0.
@@ -670,34 +522,19 @@ pub struct UnfenceBrokerRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> UnfenceBrokerRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for UnfenceBrokerRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let id = value::field(cursor, layout, spans, "Id")?;
         let epoch = value::field(cursor, layout, spans, "Epoch")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { id, epoch, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for UnfenceBrokerRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl UnfenceBrokerRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 8;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `RemoveTopicRecord`: apiKey 9, versions 0.
@@ -709,33 +546,18 @@ pub struct RemoveTopicRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> RemoveTopicRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
-    #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        let topic_id = value::field(cursor, layout, spans, "TopicId")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
-        Ok(Self { topic_id, unknown_tags })
-    }
-}
-
 impl<'a> Wire<'a> for RemoveTopicRecord<'a> {
-    #[inline(always)]
+    #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
+        let topic_id = value::field(cursor, layout, spans, "TopicId")?;
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
+        Ok(Self { topic_id, unknown_tags })
     }
 }
 
 impl RemoveTopicRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 9;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `DelegationTokenRecord`: apiKey 10, versions 0.
@@ -759,13 +581,9 @@ pub struct DelegationTokenRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> DelegationTokenRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for DelegationTokenRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let owner = value::field(cursor, layout, spans, "Owner")?;
         let requester = value::field(cursor, layout, spans, "Requester")?;
         let renewers = value::field(cursor, layout, spans, "Renewers")?;
@@ -773,9 +591,7 @@ impl<'a> DelegationTokenRecord<'a> {
         let max_timestamp = value::field(cursor, layout, spans, "MaxTimestamp")?;
         let expiration_timestamp = value::field(cursor, layout, spans, "ExpirationTimestamp")?;
         let token_id = value::field(cursor, layout, spans, "TokenId")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self {
             owner,
             requester,
@@ -789,18 +605,9 @@ impl<'a> DelegationTokenRecord<'a> {
     }
 }
 
-impl<'a> Wire<'a> for DelegationTokenRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
-    }
-}
-
 impl DelegationTokenRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 10;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `UserScramCredentialRecord`: apiKey 11, versions 0.
@@ -822,38 +629,23 @@ pub struct UserScramCredentialRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> UserScramCredentialRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for UserScramCredentialRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let mechanism = value::field(cursor, layout, spans, "Mechanism")?;
         let salt = value::field(cursor, layout, spans, "Salt")?;
         let stored_key = value::field(cursor, layout, spans, "StoredKey")?;
         let server_key = value::field(cursor, layout, spans, "ServerKey")?;
         let iterations = value::field(cursor, layout, spans, "Iterations")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { name, mechanism, salt, stored_key, server_key, iterations, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for UserScramCredentialRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl UserScramCredentialRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 11;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `FeatureLevelRecord`: apiKey 12, versions 0.
@@ -867,34 +659,19 @@ pub struct FeatureLevelRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> FeatureLevelRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for FeatureLevelRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let feature_level = value::field(cursor, layout, spans, "FeatureLevel")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { name, feature_level, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for FeatureLevelRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl FeatureLevelRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 12;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `ClientQuotaRecord`: apiKey 14, versions 0.
@@ -912,36 +689,21 @@ pub struct ClientQuotaRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> ClientQuotaRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for ClientQuotaRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let entity = value::field(cursor, layout, spans, "Entity")?;
         let key = value::field(cursor, layout, spans, "Key")?;
         let value = value::field(cursor, layout, spans, "Value")?;
         let remove = value::field(cursor, layout, spans, "Remove")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { entity, key, value, remove, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for ClientQuotaRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl ClientQuotaRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 14;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `EntityData` in a [`ClientQuotaRecord`].
@@ -955,26 +717,13 @@ pub struct EntityData<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> EntityData<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for EntityData<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let entity_type = value::field(cursor, layout, spans, "EntityType")?;
         let entity_name = value::field(cursor, layout, spans, "EntityName")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { entity_type, entity_name, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for EntityData<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
@@ -991,35 +740,20 @@ pub struct ProducerIdsRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> ProducerIdsRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for ProducerIdsRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let broker_id = value::field(cursor, layout, spans, "BrokerId")?;
         let broker_epoch = value::field(cursor, layout, spans, "BrokerEpoch")?;
         let next_producer_id = value::field(cursor, layout, spans, "NextProducerId")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { broker_id, broker_epoch, next_producer_id, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for ProducerIdsRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl ProducerIdsRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 15;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `BrokerRegistrationChangeRecord`: apiKey 17, versions 0-3.
@@ -1041,13 +775,9 @@ pub struct BrokerRegistrationChangeRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> BrokerRegistrationChangeRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for BrokerRegistrationChangeRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let broker_id = value::field(cursor, layout, spans, "BrokerId")?;
         let broker_epoch = value::field(cursor, layout, spans, "BrokerEpoch")?;
         let mut fenced = Field::Default(0);
@@ -1071,18 +801,9 @@ impl<'a> BrokerRegistrationChangeRecord<'a> {
     }
 }
 
-impl<'a> Wire<'a> for BrokerRegistrationChangeRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
-    }
-}
-
 impl BrokerRegistrationChangeRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 17;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 3;
 }
 
 /// `AccessControlEntryRecord`: apiKey 18, versions 0.
@@ -1108,13 +829,9 @@ pub struct AccessControlEntryRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> AccessControlEntryRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for AccessControlEntryRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let id = value::field(cursor, layout, spans, "Id")?;
         let resource_type = value::field(cursor, layout, spans, "ResourceType")?;
         let resource_name = value::field(cursor, layout, spans, "ResourceName")?;
@@ -1123,9 +840,7 @@ impl<'a> AccessControlEntryRecord<'a> {
         let host = value::field(cursor, layout, spans, "Host")?;
         let operation = value::field(cursor, layout, spans, "Operation")?;
         let permission_type = value::field(cursor, layout, spans, "PermissionType")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self {
             id,
             resource_type,
@@ -1140,18 +855,9 @@ impl<'a> AccessControlEntryRecord<'a> {
     }
 }
 
-impl<'a> Wire<'a> for AccessControlEntryRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
-    }
-}
-
 impl AccessControlEntryRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 18;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `RemoveAccessControlEntryRecord`: apiKey 19, versions 0.
@@ -1163,33 +869,18 @@ pub struct RemoveAccessControlEntryRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> RemoveAccessControlEntryRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
-    #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        let id = value::field(cursor, layout, spans, "Id")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
-        Ok(Self { id, unknown_tags })
-    }
-}
-
 impl<'a> Wire<'a> for RemoveAccessControlEntryRecord<'a> {
-    #[inline(always)]
+    #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
+        let id = value::field(cursor, layout, spans, "Id")?;
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
+        Ok(Self { id, unknown_tags })
     }
 }
 
 impl RemoveAccessControlEntryRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 19;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `NoOpRecord`: apiKey 20, versions 0.
@@ -1199,32 +890,17 @@ pub struct NoOpRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> NoOpRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
-    #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
-        Ok(Self { unknown_tags })
-    }
-}
-
 impl<'a> Wire<'a> for NoOpRecord<'a> {
-    #[inline(always)]
+    #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
+        Ok(Self { unknown_tags })
     }
 }
 
 impl NoOpRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 20;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `ZkMigrationStateRecord`: apiKey 21, versions 0.
@@ -1236,33 +912,18 @@ pub struct ZkMigrationStateRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> ZkMigrationStateRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
-    #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        let zk_migration_state = value::field(cursor, layout, spans, "ZkMigrationState")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
-        Ok(Self { zk_migration_state, unknown_tags })
-    }
-}
-
 impl<'a> Wire<'a> for ZkMigrationStateRecord<'a> {
-    #[inline(always)]
+    #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
+        let zk_migration_state = value::field(cursor, layout, spans, "ZkMigrationState")?;
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
+        Ok(Self { zk_migration_state, unknown_tags })
     }
 }
 
 impl ZkMigrationStateRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 21;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `RemoveUserScramCredentialRecord`: apiKey 22, versions 0.
@@ -1276,34 +937,19 @@ pub struct RemoveUserScramCredentialRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> RemoveUserScramCredentialRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for RemoveUserScramCredentialRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let mechanism = value::field(cursor, layout, spans, "Mechanism")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { name, mechanism, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for RemoveUserScramCredentialRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl RemoveUserScramCredentialRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 22;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `BeginTransactionRecord`: apiKey 23, versions 0.
@@ -1315,13 +961,9 @@ pub struct BeginTransactionRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> BeginTransactionRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for BeginTransactionRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let mut name = Field::Default(None);
         let mut tags = TagReader::new(cursor, 0b1)?;
         while let Some(tag) = tags.next(cursor, spans)? {
@@ -1335,18 +977,9 @@ impl<'a> BeginTransactionRecord<'a> {
     }
 }
 
-impl<'a> Wire<'a> for BeginTransactionRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
-    }
-}
-
 impl BeginTransactionRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 23;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `EndTransactionRecord`: apiKey 24, versions 0.
@@ -1356,32 +989,17 @@ pub struct EndTransactionRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> EndTransactionRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
-    #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
-        Ok(Self { unknown_tags })
-    }
-}
-
 impl<'a> Wire<'a> for EndTransactionRecord<'a> {
-    #[inline(always)]
+    #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
+        Ok(Self { unknown_tags })
     }
 }
 
 impl EndTransactionRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 24;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `AbortTransactionRecord`: apiKey 25, versions 0.
@@ -1393,13 +1011,9 @@ pub struct AbortTransactionRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> AbortTransactionRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for AbortTransactionRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let mut reason = Field::Default(None);
         let mut tags = TagReader::new(cursor, 0b1)?;
         while let Some(tag) = tags.next(cursor, spans)? {
@@ -1413,18 +1027,9 @@ impl<'a> AbortTransactionRecord<'a> {
     }
 }
 
-impl<'a> Wire<'a> for AbortTransactionRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
-    }
-}
-
 impl AbortTransactionRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 25;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `RemoveDelegationTokenRecord`: apiKey 26, versions 0.
@@ -1436,33 +1041,18 @@ pub struct RemoveDelegationTokenRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> RemoveDelegationTokenRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
-    #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        let token_id = value::field(cursor, layout, spans, "TokenId")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
-        Ok(Self { token_id, unknown_tags })
-    }
-}
-
 impl<'a> Wire<'a> for RemoveDelegationTokenRecord<'a> {
-    #[inline(always)]
+    #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
+        let token_id = value::field(cursor, layout, spans, "TokenId")?;
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
+        Ok(Self { token_id, unknown_tags })
     }
 }
 
 impl RemoveDelegationTokenRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 26;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `RegisterControllerRecord`: apiKey 27, versions 0.
@@ -1482,37 +1072,22 @@ pub struct RegisterControllerRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> RegisterControllerRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for RegisterControllerRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let controller_id = value::field(cursor, layout, spans, "ControllerId")?;
         let incarnation_id = value::field(cursor, layout, spans, "IncarnationId")?;
         let zk_migration_ready = value::field(cursor, layout, spans, "ZkMigrationReady")?;
         let end_points = value::field(cursor, layout, spans, "EndPoints")?;
         let features = value::field(cursor, layout, spans, "Features")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { controller_id, incarnation_id, zk_migration_ready, end_points, features, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for RegisterControllerRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl RegisterControllerRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 27;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `ControllerEndpoint` in a [`RegisterControllerRecord`].
@@ -1530,28 +1105,15 @@ pub struct ControllerEndpoint<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> ControllerEndpoint<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for ControllerEndpoint<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let host = value::field(cursor, layout, spans, "Host")?;
         let port = value::field(cursor, layout, spans, "Port")?;
         let security_protocol = value::field(cursor, layout, spans, "SecurityProtocol")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { name, host, port, security_protocol, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for ControllerEndpoint<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
@@ -1568,27 +1130,14 @@ pub struct ControllerFeature<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> ControllerFeature<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for ControllerFeature<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let name = value::field(cursor, layout, spans, "Name")?;
         let min_supported_version = value::field(cursor, layout, spans, "MinSupportedVersion")?;
         let max_supported_version = value::field(cursor, layout, spans, "MaxSupportedVersion")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { name, min_supported_version, max_supported_version, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for ControllerFeature<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
@@ -1601,33 +1150,18 @@ pub struct ClearElrRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> ClearElrRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
-    #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        let topic_name = value::field(cursor, layout, spans, "TopicName")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
-        Ok(Self { topic_name, unknown_tags })
-    }
-}
-
 impl<'a> Wire<'a> for ClearElrRecord<'a> {
-    #[inline(always)]
+    #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
+        let topic_name = value::field(cursor, layout, spans, "TopicName")?;
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
+        Ok(Self { topic_name, unknown_tags })
     }
 }
 
 impl ClearElrRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 28;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `UnregisterControllerRecord`: apiKey 29, versions 0.
@@ -1639,33 +1173,18 @@ pub struct UnregisterControllerRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> UnregisterControllerRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
-    #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        let controller_id = value::field(cursor, layout, spans, "ControllerId")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
-        Ok(Self { controller_id, unknown_tags })
-    }
-}
-
 impl<'a> Wire<'a> for UnregisterControllerRecord<'a> {
-    #[inline(always)]
+    #[inline]
     fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
+        let controller_id = value::field(cursor, layout, spans, "ControllerId")?;
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
+        Ok(Self { controller_id, unknown_tags })
     }
 }
 
 impl UnregisterControllerRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 29;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// `MirrorTopicStateChangeRecord`: apiKey 30, versions 0.
@@ -1681,35 +1200,20 @@ pub struct MirrorTopicStateChangeRecord<'a> {
     pub unknown_tags: Tags<'a>,
 }
 
-impl<'a> MirrorTopicStateChangeRecord<'a> {
-    /// Reads one where the cursor stands, at a version that the schema knows.
-    ///
-    /// # Errors
-    /// When the bytes are not one.
+impl<'a> Wire<'a> for MirrorTopicStateChangeRecord<'a> {
     #[inline]
-    pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
         let topic_name = value::field(cursor, layout, spans, "TopicName")?;
         let mirror_name = value::field(cursor, layout, spans, "MirrorName")?;
         let desired_state = value::field(cursor, layout, spans, "DesiredState")?;
-        let mut tags = TagReader::new(cursor, 0b0)?;
-        tags.skip_unknown(cursor, spans)?;
-        let unknown_tags = tags.finish(cursor);
+        let unknown_tags = TagReader::read_unknown(cursor, spans)?;
         Ok(Self { topic_name, mirror_name, desired_state, unknown_tags })
-    }
-}
-
-impl<'a> Wire<'a> for MirrorTopicStateChangeRecord<'a> {
-    #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {
-        Self::decode(cursor, layout, spans)
     }
 }
 
 impl MirrorTopicStateChangeRecord<'_> {
     /// The apiKey.
     pub const API_KEY: i16 = 30;
-    /// The highest version known.
-    pub const HIGHEST_VERSION: i16 = 0;
 }
 
 /// Any metadata record.
@@ -1784,95 +1288,37 @@ impl<'a> MetadataRecord<'a> {
         value: &'a [u8],
         spans: &mut S,
     ) -> Result<ParsedRecord<'a>, ParseError<'a>> {
-        let version = frame.version;
-        match frame.api_key {
-            RegisterBrokerRecord::API_KEY if version <= RegisterBrokerRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::RegisterBroker)
-            }
-            UnregisterBrokerRecord::API_KEY if version <= UnregisterBrokerRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::UnregisterBroker)
-            }
-            TopicRecord::API_KEY if version <= TopicRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::Topic)
-            }
-            PartitionRecord::API_KEY if version <= PartitionRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::Partition)
-            }
-            ConfigRecord::API_KEY if version <= ConfigRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::Config)
-            }
-            PartitionChangeRecord::API_KEY if version <= PartitionChangeRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::PartitionChange)
-            }
-            AccessControlRecord::API_KEY if version <= AccessControlRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::AccessControl)
-            }
-            FenceBrokerRecord::API_KEY if version <= FenceBrokerRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::FenceBroker)
-            }
-            UnfenceBrokerRecord::API_KEY if version <= UnfenceBrokerRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::UnfenceBroker)
-            }
-            RemoveTopicRecord::API_KEY if version <= RemoveTopicRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::RemoveTopic)
-            }
-            DelegationTokenRecord::API_KEY if version <= DelegationTokenRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::DelegationToken)
-            }
-            UserScramCredentialRecord::API_KEY if version <= UserScramCredentialRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::UserScramCredential)
-            }
-            FeatureLevelRecord::API_KEY if version <= FeatureLevelRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::FeatureLevel)
-            }
-            ClientQuotaRecord::API_KEY if version <= ClientQuotaRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::ClientQuota)
-            }
-            ProducerIdsRecord::API_KEY if version <= ProducerIdsRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::ProducerIds)
-            }
-            BrokerRegistrationChangeRecord::API_KEY if version <= BrokerRegistrationChangeRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::BrokerRegistrationChange)
-            }
-            AccessControlEntryRecord::API_KEY if version <= AccessControlEntryRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::AccessControlEntry)
-            }
-            RemoveAccessControlEntryRecord::API_KEY if version <= RemoveAccessControlEntryRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::RemoveAccessControlEntry)
-            }
-            NoOpRecord::API_KEY if version <= NoOpRecord::HIGHEST_VERSION => read_body(frame, value, spans, Self::NoOp),
-            ZkMigrationStateRecord::API_KEY if version <= ZkMigrationStateRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::ZkMigrationState)
-            }
-            RemoveUserScramCredentialRecord::API_KEY if version <= RemoveUserScramCredentialRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::RemoveUserScramCredential)
-            }
-            BeginTransactionRecord::API_KEY if version <= BeginTransactionRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::BeginTransaction)
-            }
-            EndTransactionRecord::API_KEY if version <= EndTransactionRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::EndTransaction)
-            }
-            AbortTransactionRecord::API_KEY if version <= AbortTransactionRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::AbortTransaction)
-            }
-            RemoveDelegationTokenRecord::API_KEY if version <= RemoveDelegationTokenRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::RemoveDelegationToken)
-            }
-            RegisterControllerRecord::API_KEY if version <= RegisterControllerRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::RegisterController)
-            }
-            ClearElrRecord::API_KEY if version <= ClearElrRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::ClearElr)
-            }
-            UnregisterControllerRecord::API_KEY if version <= UnregisterControllerRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::UnregisterController)
-            }
-            MirrorTopicStateChangeRecord::API_KEY if version <= MirrorTopicStateChangeRecord::HIGHEST_VERSION => {
-                read_body(frame, value, spans, Self::MirrorTopicStateChange)
-            }
-            key if Self::knows(key) => Err(ParseError::UnknownVersion(frame)),
-            _ => Err(ParseError::UnknownType(frame)),
+        match (frame.api_key, frame.version) {
+            (0, ..=5) => read_body(frame, value, spans, Self::RegisterBroker),
+            (1, ..=0) => read_body(frame, value, spans, Self::UnregisterBroker),
+            (2, ..=0) => read_body(frame, value, spans, Self::Topic),
+            (3, ..=2) => read_body(frame, value, spans, Self::Partition),
+            (4, ..=0) => read_body(frame, value, spans, Self::Config),
+            (5, ..=3) => read_body(frame, value, spans, Self::PartitionChange),
+            (6, ..=0) => read_body(frame, value, spans, Self::AccessControl),
+            (7, ..=0) => read_body(frame, value, spans, Self::FenceBroker),
+            (8, ..=0) => read_body(frame, value, spans, Self::UnfenceBroker),
+            (9, ..=0) => read_body(frame, value, spans, Self::RemoveTopic),
+            (10, ..=0) => read_body(frame, value, spans, Self::DelegationToken),
+            (11, ..=0) => read_body(frame, value, spans, Self::UserScramCredential),
+            (12, ..=0) => read_body(frame, value, spans, Self::FeatureLevel),
+            (14, ..=0) => read_body(frame, value, spans, Self::ClientQuota),
+            (15, ..=0) => read_body(frame, value, spans, Self::ProducerIds),
+            (17, ..=3) => read_body(frame, value, spans, Self::BrokerRegistrationChange),
+            (18, ..=0) => read_body(frame, value, spans, Self::AccessControlEntry),
+            (19, ..=0) => read_body(frame, value, spans, Self::RemoveAccessControlEntry),
+            (20, ..=0) => read_body(frame, value, spans, Self::NoOp),
+            (21, ..=0) => read_body(frame, value, spans, Self::ZkMigrationState),
+            (22, ..=0) => read_body(frame, value, spans, Self::RemoveUserScramCredential),
+            (23, ..=0) => read_body(frame, value, spans, Self::BeginTransaction),
+            (24, ..=0) => read_body(frame, value, spans, Self::EndTransaction),
+            (25, ..=0) => read_body(frame, value, spans, Self::AbortTransaction),
+            (26, ..=0) => read_body(frame, value, spans, Self::RemoveDelegationToken),
+            (27, ..=0) => read_body(frame, value, spans, Self::RegisterController),
+            (28, ..=0) => read_body(frame, value, spans, Self::ClearElr),
+            (29, ..=0) => read_body(frame, value, spans, Self::UnregisterController),
+            (30, ..=0) => read_body(frame, value, spans, Self::MirrorTopicStateChange),
+            _ => Err(ParseError::unknown(Schemas::builtin(), frame)),
         }
     }
 
@@ -1909,78 +1355,5 @@ impl<'a> MetadataRecord<'a> {
             Self::UnregisterController(_) => "UnregisterControllerRecord",
             Self::MirrorTopicStateChange(_) => "MirrorTopicStateChangeRecord",
         }
-    }
-
-    /// The apiKey.
-    pub fn api_key(&self) -> i16 {
-        match self {
-            Self::RegisterBroker(_) => RegisterBrokerRecord::API_KEY,
-            Self::UnregisterBroker(_) => UnregisterBrokerRecord::API_KEY,
-            Self::Topic(_) => TopicRecord::API_KEY,
-            Self::Partition(_) => PartitionRecord::API_KEY,
-            Self::Config(_) => ConfigRecord::API_KEY,
-            Self::PartitionChange(_) => PartitionChangeRecord::API_KEY,
-            Self::AccessControl(_) => AccessControlRecord::API_KEY,
-            Self::FenceBroker(_) => FenceBrokerRecord::API_KEY,
-            Self::UnfenceBroker(_) => UnfenceBrokerRecord::API_KEY,
-            Self::RemoveTopic(_) => RemoveTopicRecord::API_KEY,
-            Self::DelegationToken(_) => DelegationTokenRecord::API_KEY,
-            Self::UserScramCredential(_) => UserScramCredentialRecord::API_KEY,
-            Self::FeatureLevel(_) => FeatureLevelRecord::API_KEY,
-            Self::ClientQuota(_) => ClientQuotaRecord::API_KEY,
-            Self::ProducerIds(_) => ProducerIdsRecord::API_KEY,
-            Self::BrokerRegistrationChange(_) => BrokerRegistrationChangeRecord::API_KEY,
-            Self::AccessControlEntry(_) => AccessControlEntryRecord::API_KEY,
-            Self::RemoveAccessControlEntry(_) => RemoveAccessControlEntryRecord::API_KEY,
-            Self::NoOp(_) => NoOpRecord::API_KEY,
-            Self::ZkMigrationState(_) => ZkMigrationStateRecord::API_KEY,
-            Self::RemoveUserScramCredential(_) => RemoveUserScramCredentialRecord::API_KEY,
-            Self::BeginTransaction(_) => BeginTransactionRecord::API_KEY,
-            Self::EndTransaction(_) => EndTransactionRecord::API_KEY,
-            Self::AbortTransaction(_) => AbortTransactionRecord::API_KEY,
-            Self::RemoveDelegationToken(_) => RemoveDelegationTokenRecord::API_KEY,
-            Self::RegisterController(_) => RegisterControllerRecord::API_KEY,
-            Self::ClearElr(_) => ClearElrRecord::API_KEY,
-            Self::UnregisterController(_) => UnregisterControllerRecord::API_KEY,
-            Self::MirrorTopicStateChange(_) => MirrorTopicStateChangeRecord::API_KEY,
-        }
-    }
-
-    /// The apiKey of every record and its type name in Kafka's text forms.
-    pub const NAMES: &'static [(i16, &'static str)] = &[
-        (0, "REGISTER_BROKER_RECORD"),
-        (1, "UNREGISTER_BROKER_RECORD"),
-        (2, "TOPIC_RECORD"),
-        (3, "PARTITION_RECORD"),
-        (4, "CONFIG_RECORD"),
-        (5, "PARTITION_CHANGE_RECORD"),
-        (6, "ACCESS_CONTROL_RECORD"),
-        (7, "FENCE_BROKER_RECORD"),
-        (8, "UNFENCE_BROKER_RECORD"),
-        (9, "REMOVE_TOPIC_RECORD"),
-        (10, "DELEGATION_TOKEN_RECORD"),
-        (11, "USER_SCRAM_CREDENTIAL_RECORD"),
-        (12, "FEATURE_LEVEL_RECORD"),
-        (14, "CLIENT_QUOTA_RECORD"),
-        (15, "PRODUCER_IDS_RECORD"),
-        (17, "BROKER_REGISTRATION_CHANGE_RECORD"),
-        (18, "ACCESS_CONTROL_ENTRY_RECORD"),
-        (19, "REMOVE_ACCESS_CONTROL_ENTRY_RECORD"),
-        (20, "NO_OP_RECORD"),
-        (21, "ZK_MIGRATION_STATE_RECORD"),
-        (22, "REMOVE_USER_SCRAM_CREDENTIAL_RECORD"),
-        (23, "BEGIN_TRANSACTION_RECORD"),
-        (24, "END_TRANSACTION_RECORD"),
-        (25, "ABORT_TRANSACTION_RECORD"),
-        (26, "REMOVE_DELEGATION_TOKEN_RECORD"),
-        (27, "REGISTER_CONTROLLER_RECORD"),
-        (28, "CLEAR_ELR_RECORD"),
-        (29, "UNREGISTER_CONTROLLER_RECORD"),
-        (30, "MIRROR_TOPIC_STATE_CHANGE_RECORD"),
-    ];
-
-    /// Whether a record has this apiKey.
-    pub fn knows(api_key: i16) -> bool {
-        Self::NAMES.binary_search_by_key(&api_key, |(key, _)| *key).is_ok()
     }
 }

@@ -40,15 +40,16 @@ impl JsonWriter {
                 continue;
             }
             // Null is never secret.
-            match self.redact.is_some_and(|is_secret| !matches!(value, Value::Null) && is_secret(data, view.index)) {
-                true => _ = write_key(out, view.field).add("\"").add(REDACTED).add("\""),
-                false => self.value(value, write_key(out, view.field)),
+            if self.redact.is_some_and(|is_secret| !matches!(value, Value::Null) && is_secret(data, view.index)) {
+                write_key(out, view.field).add("\"").add(REDACTED).add("\"");
+            } else {
+                self.value(value, write_key(out, view.field));
             }
         }
         out.push('}');
     }
 
-    /// Appends a value, applying `hide` to the fields of nested structs.
+    /// Appends a value, applying `redact` to the fields of nested structs.
     pub(crate) fn value(self, value: Value<'_>, out: &mut String) {
         match value {
             Value::Null => out.push_str("null"),

@@ -1,7 +1,7 @@
 //! A fast path that writes high-volume records as JSON in one walk over their bytes.
 //!
-//! A plan is a schema narrowed to one version, with its keys and defaults ready as text. Only records that consist of
-//! numbers and ids have one, so a plan never handles a secret. It gives up on anything unusual and leaves that to
+//! A template is a schema narrowed to one version, with its keys and defaults ready as text. Only records that consist of
+//! numbers and ids have one, so a template never handles a secret. It gives up on anything unusual and leaves that to
 //! [`JsonWriter`], which writes the same text; the fuzz target `record` compares the two.
 
 use super::JsonWriter;
@@ -15,6 +15,7 @@ use std::sync::LazyLock;
 pub struct JsonTemplate {
     /// The schema that it was made from.
     pub schema: &'static Record,
+    /// The record version that it writes.
     pub version: i16,
     field_templates: Vec<FieldTemplate>,
 }
@@ -42,7 +43,7 @@ enum Scalar {
 type TaggedValues<'a> = [Option<&'a [u8]>; 16];
 
 impl JsonTemplate {
-    /// The plan for the type and version in a frame, if there is one.
+    /// The template for the type and version in a frame, if there is one.
     pub fn for_frame(frame: &Frame<'_>) -> Option<&'static Self> {
         static TEMPLATES: LazyLock<Vec<Vec<Option<JsonTemplate>>>> = LazyLock::new(|| {
             let schemas = Schemas::builtin();
@@ -58,7 +59,7 @@ impl JsonTemplate {
     }
 
     fn new(schema: &'static Record, version: i16) -> Option<Self> {
-        let fields = schema.layout.fields.iter().filter(|field| field.versions.contains(version));
+        let fields = schema.layout.fields_in(version);
         Some(Self {
             schema,
             version,

@@ -66,15 +66,11 @@ impl Schemas {
 
     /// The schema that knows the highest version of a metadata record.
     pub(crate) fn newest(&self, api_key: i16) -> Option<&Arc<Record>> {
-        let (supplied, builtin_metadata) = (find(&self.supplied, api_key), self.builtin_metadata(api_key));
-        match (supplied, builtin_metadata) {
-            (Some(supplied), Some(builtin_metadata))
-                if supplied.versions.highest() < builtin_metadata.versions.highest() =>
-            {
-                Some(builtin_metadata)
-            }
-            (supplied, builtin_metadata) => supplied.or(builtin_metadata),
-        }
+        // Of two that go equally far, the last one is returned.
+        [self.builtin_metadata(api_key), find(&self.supplied, api_key)]
+            .into_iter()
+            .flatten()
+            .max_by_key(|record| record.versions.highest())
     }
 
     /// The built-in schema of a metadata record.
@@ -165,16 +161,13 @@ pub struct Struct {
 impl Struct {
     /// Whether both structs have the same encoding and field names at this version.
     fn decodes_like(&self, other: &Self, version: i16) -> bool {
-        let field_indexes = |layout: &'_ Self| -> Vec<_> {
-            let fields = layout.fields.iter().enumerate();
-            fields.filter(|(_, f)| f.versions.contains(version)).map(|(n, _)| n).collect()
-        };
-        let (own, others) = (field_indexes(self), field_indexes(other));
-        own.len() == others.len()
-            && own.iter().zip(&others).all(|(&a, &b)| {
-                let pair = self.fields.get(a).zip(other.fields.get(b));
-                pair.is_some_and(|(a, b)| a.decodes_like(b, version))
-            })
+        self.fields_in(version).count() == other.fields_in(version).count()
+            && self.fields_in(version).zip(other.fields_in(version)).all(|(a, b)| a.decodes_like(b, version))
+    }
+
+    /// The fields that a record version has.
+    pub(crate) fn fields_in(&self, version: i16) -> impl Iterator<Item = &Field> {
+        self.fields.iter().filter(move |field| field.versions.contains(version))
     }
 
     /// A field and its index, by its schema name.
@@ -197,6 +190,7 @@ pub struct Field {
     pub json_name: String,
     /// The JSON prefix for any field but the first, such as `,"leaderEpoch":`.
     pub json_key: String,
+    /// The type of its value.
     pub kind: Type,
     /// The record versions that have it.
     pub versions: Versions,
@@ -283,6 +277,7 @@ pub enum Type {
 /// The value of an absent field.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Default {
+    /// Null, for a nullable field.
     Null,
     /// A number or boolean (0 or 1) other than its type's zero.
     Int(i64),
@@ -306,6 +301,7 @@ pub struct Versions {
 impl Versions {
     pub(crate) const NONE: Self = Self { low: 0, high: -1 };
 
+    /// Whether the version is in the range.
     pub fn contains(&self, version: i16) -> bool {
         (self.low..=self.high).contains(&version)
     }
@@ -315,10 +311,12 @@ impl Versions {
         other.is_empty() || (self.contains(other.lowest()) && self.contains(other.highest()))
     }
 
+    /// Whether it is `none`.
     pub fn is_empty(&self) -> bool {
         self.low > self.high
     }
 
+    /// The lowest version.
     pub fn lowest(&self) -> i16 {
         self.low
     }

@@ -28,6 +28,7 @@ pub struct SuppliedSchemas {
 /// A file that contains no metadata record schema.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SkippedFile {
+    /// The file, on disk or in a jar.
     pub path: PathBuf,
     /// A description of what it is instead.
     pub reason: String,
@@ -79,18 +80,21 @@ impl SuppliedSchemas {
                         other.name(),
                         other_file.display()
                     );
-                    return Err(Error::new(ErrorKind::Schema(message), Location::file(file)));
+                    return Err(schema_error(&file, message));
                 }
                 records.push((record, file.clone()));
             }
         }
         if records.is_empty() {
-            let message = "found no metadata record schema here".to_owned();
-            return Err(Error::new(ErrorKind::Schema(message), Location::file(path)));
+            return Err(schema_error(path, "found no metadata record schema here"));
         }
         let records = records.into_iter().map(|(record, _)| record).collect();
         Ok(Self { schemas: Arc::new(Schemas::builtin().with_supplied(records)), skipped })
     }
+}
+
+fn schema_error(path: &Path, message: impl Into<String>) -> Error {
+    Error::new(ErrorKind::Schema(message.into()), Location::file(path))
 }
 
 fn is_json(file: &Path) -> bool {
@@ -123,7 +127,7 @@ fn list_files(files: &Files, dir: &Path) -> Result<Vec<PathBuf>> {
     paths.retain(|path| files.is_file(path));
     if paths.len() > MAX_FILES {
         let message = format!("more than {MAX_FILES} files are in this directory");
-        return Err(Error::new(ErrorKind::Schema(message), Location::file(dir)));
+        return Err(schema_error(dir, message));
     }
     paths.sort();
     Ok(paths)
@@ -133,18 +137,12 @@ fn text(files: &Files, path: &Path) -> Result<String> {
     // Read one byte past the limit, so that an oversized file is detected.
     let limit = u64::try_from(MAX_SCHEMA_BYTES).unwrap_or(u64::MAX).saturating_add(1);
     let (bytes, _) = files.head(path, limit).map_err(|e| Error::io(e, path))?;
-    let text = String::from_utf8(bytes).map_err(|_| {
-        let message = "the file is not UTF-8".to_owned();
-        Error::new(ErrorKind::Schema(message), Location::file(path))
-    })?;
-    match text.strip_prefix('\u{feff}') {
-        Some(bare) => Ok(bare.to_owned()),
-        None => Ok(text),
-    }
+    let text = String::from_utf8(bytes).map_err(|_| schema_error(path, "the file is not UTF-8"))?;
+    Ok(text.strip_prefix('\u{feff}').unwrap_or(&text).to_owned())
 }
 
 impl Schemas {
-    /// Returns these schemas plus the `given` metadata schemas, which take precedence. Keeps one per apiKey.
+    /// Returns these schemas plus the `supplied` metadata schemas, which take precedence. Keeps one per apiKey.
     pub fn with_supplied(&self, mut supplied: Vec<Arc<Record>>) -> Self {
         supplied.sort_by_key(|record| record.key);
         supplied.dedup_by_key(|record| record.key);
@@ -163,7 +161,7 @@ impl Schemas {
         Self { supplied, overridden, ..self.clone() }
     }
 
-    /// Returns the version ranges of `given` that the built-in schemas lack or decode differently, as
+    /// Returns the version ranges of `supplied` that the built-in schemas lack or decode differently, as
     /// `(low, high, overrides)`. `overrides` is true in the second case.
     pub fn added_versions(&self, supplied: &Record) -> Vec<(i16, i16, bool)> {
         let built_in = self.builtin_metadata(supplied.key);

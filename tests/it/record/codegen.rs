@@ -15,6 +15,9 @@ const CONTROL: &str = "src/record/generated/control.rs";
 const RENAMED: &[(&str, &str, &str)] =
     &[("LeaderChangeMessage", "Voter", "LeaderChangeVoter"), ("VotersRecord", "Endpoint", "VoterEndpoint")];
 
+/// The records of which a log has millions. They also have fast paths, in `src/record/mod.rs`.
+const HIGH_VOLUME: [&str; 2] = ["PartitionRecord", "PartitionChangeRecord"];
+
 #[test]
 fn generated_decoders_are_up_to_date() {
     let schemas = Schemas::builtin();
@@ -48,11 +51,11 @@ fn check(file: &str, text: &str) {
 
 fn metadata(records: &[Arc<Record>]) -> String {
     let mut out = file_header("Metadata records");
-    out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\n");
+    out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\nuse crate::record::schema::Schemas;\n");
     out.push_str(
         "use crate::record::tags::{TagReader, Tags};\nuse crate::record::value::{self, Array, Field, SpanSink, Text, Wire};\n",
     );
-    out.push_str("use crate::record::{Frame, ParsedRecord, ParseError, read_body};\n\n");
+    out.push_str("use crate::record::{Frame, ParseError, ParsedRecord, read_body};\n\n");
     let mut written = HashSet::new();
     for record in records {
         structs(&mut out, record, "API_KEY", "The apiKey.", &mut written);
@@ -89,19 +92,12 @@ fn structs(out: &mut String, record: &Record, key: &str, key_doc: &str, written:
     let what = if key == "API_KEY" { "apiKey" } else { "type" };
     let doc = format!("`{name}`: {what} {}, versions {versions}.", record.key);
     generator.layout(out, &record.layout, name, &doc);
-    writeln!(
-        out,
-        "impl {name}<'_> {{
-            /// {key_doc}
-            pub const {key}: i16 = {};
-            /// The highest version known.
-            pub const HIGHEST_VERSION: i16 = {};
-        }}",
-        record.key,
-        versions.highest(),
-    )
-    .unwrap();
-    out.push('\n');
+    writeln!(out, "impl {name}<'_> {{\n/// {key_doc}\npub const {key}: i16 = {};", record.key).unwrap();
+    if HIGH_VOLUME.contains(&name) {
+        writeln!(out, "/// The highest version known.\npub const HIGHEST_VERSION: i16 = {};", versions.highest())
+            .unwrap();
+    }
+    out.push_str("}\n\n");
     generator.nested(&record.layout, written, &mut |layout, name| {
         let doc = format!("`{}` in a [`{}`].", layout.name, record.name());
         generator.layout(out, layout, name, &doc);
@@ -135,7 +131,7 @@ impl RecordGenerator<'_> {
         renamed.map_or(layout.name.as_str(), |(_, _, new)| new).to_owned()
     }
 
-    /// The struct, its decoder and the way it is read as a list item.
+    /// The struct and its decoder.
     fn layout(&self, out: &mut String, layout: &Struct, name: &str, doc: &str) {
         writeln!(out, "/// {doc}\n#[derive(Clone, Copy, Debug, PartialEq)]\npub struct {name}<'a> {{").unwrap();
         for field in &layout.fields {
@@ -144,42 +140,25 @@ impl RecordGenerator<'_> {
         out.push_str("/// Tagged fields that the schema does not know.\n");
         out.push_str("pub unknown_tags: Tags<'a>,\n}\n\n");
         self.decoder(out, layout, name);
-        writeln!(
-            out,
-            "impl<'a> Wire<'a> for {name}<'a> {{
-                #[inline(always)]
-                fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {{
-                    Self::decode(cursor, layout, spans)
-                }}
-            }}\n"
-        )
-        .unwrap();
     }
 
     fn decoder(&self, out: &mut String, layout: &Struct, name: &str) {
         let tagged: Vec<_> = layout.fields.iter().filter(|f| f.tag.is_some()).collect();
         let known = tagged.iter().filter_map(|f| f.tag).fold(0u32, |mask, tag| mask | 1 << tag);
-        // There are millions of these. For all types it would take the compiler minutes more.
-        let inline =
-            if ["PartitionRecord", "PartitionChangeRecord"].contains(&name) { "inline(always)" } else { "inline" };
+        // Forcing this for all types would take the compiler minutes more.
+        let inline = if HIGH_VOLUME.contains(&name) { "inline(always)" } else { "inline" };
         writeln!(
             out,
-            "impl<'a> {name}<'a> {{
-                /// Reads one where the cursor stands, at a version that the schema knows.
-                ///
-                /// # Errors
-                /// When the bytes are not one.
+            "impl<'a> Wire<'a> for {name}<'a> {{
                 #[{inline}]
-                pub fn decode<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {{"
+                fn read<S: SpanSink>(cursor: &mut Cursor<'a>, layout: i16, spans: &mut S) -> CursorResult<Self> {{"
         )
         .unwrap();
         for field in &layout.fields {
             let (rust, schema) = (rust_name(field), &field.name);
             let read = format!("value::field(cursor, layout, spans, {schema:?})?");
-            let default = match self.is_in_every_version(field) && field.tag.is_none() {
-                true => String::new(),
-                false => self.default(field),
-            };
+            let is_required = self.is_in_every_version(field) && field.tag.is_none();
+            let default = if is_required { String::new() } else { self.default(field) };
             if field.tag.is_some() && self.is_in_every_version(field) {
                 writeln!(out, "let mut {rust} = Field::Default({default});").unwrap();
             } else if field.tag.is_some() {
@@ -202,10 +181,10 @@ impl RecordGenerator<'_> {
                 .unwrap();
             }
         }
-        writeln!(out, "let mut tags = TagReader::new(cursor, {known:#b})?;").unwrap();
         if tagged.is_empty() {
-            writeln!(out, "tags.skip_unknown(cursor, spans)?;").unwrap();
+            writeln!(out, "let unknown_tags = TagReader::read_unknown(cursor, spans)?;").unwrap();
         } else {
+            writeln!(out, "let mut tags = TagReader::new(cursor, {known:#b})?;").unwrap();
             writeln!(out, "while let Some(tag) = tags.next(cursor, spans)? {{ match tag.number {{").unwrap();
             for field in &tagged {
                 let (rust, schema, tag) = (rust_name(field), &field.name, field.tag.unwrap());
@@ -218,8 +197,9 @@ impl RecordGenerator<'_> {
                     .unwrap();
             }
             writeln!(out, "_ => return Err(tag.not_in_version()), }} }}").unwrap();
+            writeln!(out, "let unknown_tags = tags.finish(cursor);").unwrap();
         }
-        writeln!(out, "let unknown_tags = tags.finish(cursor);\nOk(Self {{").unwrap();
+        out.push_str("Ok(Self {\n");
         for field in &layout.fields {
             writeln!(out, "{},", rust_name(field)).unwrap();
         }
@@ -379,35 +359,14 @@ fn dispatch(out: &mut String, records: &[Arc<Record>]) {
                 value: &'a [u8],
                 spans: &mut S,
             ) -> Result<ParsedRecord<'a>, ParseError<'a>> {
-                let version = frame.version;
-                match frame.api_key {\n",
+                match (frame.api_key, frame.version) {\n",
     );
     each(out, &|r, v| {
-        let name = r.name();
-        format!(
-            "{name}::API_KEY if version <= {name}::HIGHEST_VERSION => \
-             read_body(frame, value, spans, Self::{v}),"
-        )
+        format!("({}, ..={}) => read_body(frame, value, spans, Self::{v}),", r.key, r.versions.highest())
     });
-    out.push_str("key if Self::knows(key) => Err(ParseError::UnknownVersion(frame)),\n");
-    out.push_str("_ => Err(ParseError::UnknownType(frame)),\n}\n}\n\n");
+    out.push_str("_ => Err(ParseError::unknown(Schemas::builtin(), frame)),\n}\n}\n\n");
     out.push_str("/// The schema name, such as `TopicRecord`.\n");
     out.push_str("pub fn name(&self) -> &'static str { match self {\n");
     each(out, &|r, v| format!("Self::{v}(_) => {:?},", r.name()));
-    out.push_str("} }\n\n/// The apiKey.\n");
-    out.push_str("pub fn api_key(&self) -> i16 { match self {\n");
-    each(out, &|r, v| format!("Self::{v}(_) => {}::API_KEY,", r.name()));
-    out.push_str("} }\n\n");
-    out.push_str("/// The apiKey of every record and its type name in Kafka's text forms.\n");
-    out.push_str("pub const NAMES: &'static [(i16, &'static str)] = &[\n");
-    each(out, &|r, _| format!("({}, {:?}),", r.key, r.kafka_name()));
-    out.push_str(
-        "];
-
-            /// Whether a record has this apiKey.
-            pub fn knows(api_key: i16) -> bool {
-                Self::NAMES.binary_search_by_key(&api_key, |(key, _)| *key).is_ok()
-            }
-        }\n",
-    );
+    out.push_str("} }\n}\n");
 }

@@ -5,7 +5,7 @@ use crate::support::{Golden, files, project, samples, walk};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::record::byte_labels::label_bytes;
-use kraftlens::internal::record::dynamic::{self, DecodeError, Struct, Value};
+use kraftlens::internal::record::dynamic::{self, Struct, Value};
 use kraftlens::internal::record::json::{record_json, struct_json};
 use kraftlens::internal::record::schema::{Record, Schemas, Type};
 use kraftlens::internal::record::{
@@ -174,12 +174,7 @@ fn decode_with_both(value: &[u8]) -> Option<Fields> {
     let (record, rest): (MetadataRecord<'_>, &[u8]) = match (typed, &dynamic) {
         (Ok(reading), Ok(_)) => (reading.record, &[]),
         (Err(ParseError::Leftover(_, record, rest)), Ok(_)) => (*record, rest),
-        (Err(ParseError::Frame(a)), Err(DecodeError::Frame(b))) if a == *b => return None,
-        (Err(ParseError::UnknownType(a)), Err(DecodeError::UnknownType(b))) if a == *b => return None,
-        (Err(ParseError::UnknownVersion(a)), Err(DecodeError::UnknownVersion(b))) if a == *b => {
-            return None;
-        }
-        (Err(ParseError::Body(_, a)), Err(DecodeError::Body(_, b))) if a == *b => return None,
+        (Err(a), Err(b)) if a == *b => return None,
         (typed, dynamic) => panic!("{typed:?}\n{dynamic:?}\n{value:x?}"),
     };
     let dynamic = dynamic.unwrap();

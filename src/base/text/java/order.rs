@@ -11,7 +11,7 @@ pub(crate) fn java_cmp(a: &str, b: &str) -> Ordering {
     let [(a_chunks, _), (b_chunks, _)] = [a, b].map(|text| text.as_bytes().as_chunks::<8>());
     let equal_chunks = a_chunks.iter().zip(b_chunks).take_while(|(x, y)| x == y);
     let equal_chunks = equal_chunks.count();
-    let rest = |text| str::bytes(text).skip(equal_chunks.saturating_mul(8));
+    let rest = |text| str::bytes(text).skip(equal_chunks * 8);
     let differing = rest(a).zip(rest(b)).find(|(x, y)| x != y);
     match differing {
         // In UTF-8 a lead byte of 0xf0 or more begins a character above U+FFFF, and 0xee and 0xef
@@ -29,7 +29,7 @@ pub(crate) fn decimal_sort_key(number: i32) -> (bool, u64, u32) {
     let magnitude = u64::from(number.unsigned_abs());
     let exponent = magnitude.checked_ilog10().unwrap_or(0);
     // Pad with zeros to the same length; on a tie, the shorter number sorts first.
-    (number >= 0, magnitude.saturating_mul(10u64.pow(DIGITS.saturating_sub(exponent))), exponent)
+    (number >= 0, magnitude * 10u64.pow(DIGITS - exponent), exponent)
 }
 
 #[cfg(test)]

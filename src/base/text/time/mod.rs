@@ -101,10 +101,8 @@ impl Rfc3339 {
             (17, second % 60),
             (20, ms / 10),
         ] {
-            if let Some([ten, one]) = text.get_mut(index..).and_then(|text| text.first_chunk_mut()) {
-                *ten += number as u8 / 10;
-                *one += number as u8 % 10;
-            }
+            text[index] += number as u8 / 10;
+            text[index + 1] += number as u8 % 10;
         }
         text[22] += (ms % 10) as u8;
         if ms == 0 {
@@ -165,16 +163,9 @@ impl fmt::Display for JavaTime {
 }
 
 /// Text that is not a point in time.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("not a time like 2026-01-01T00:00:00Z: {}", super::Escaped(.0))]
 pub(crate) struct ParseTimeError(String);
-
-impl fmt::Display for ParseTimeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "not a time like 2026-01-01T00:00:00Z: {}", super::Escaped(&self.0))
-    }
-}
-
-impl std::error::Error for ParseTimeError {}
 
 /// Parses RFC 3339, rounding down to the millisecond. The zone defaults to UTC and the time of day to midnight.
 ///

@@ -2,7 +2,6 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::text::parse_time;
-use std::fmt;
 
 const SECOND: i64 = 1000;
 const MINUTE: i64 = 60 * SECOND;
@@ -10,16 +9,9 @@ const HOUR: i64 = 60 * MINUTE;
 const DAY: i64 = 24 * HOUR;
 
 /// Text that is not a valid time.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("expected a time such as 14:00, yesterday 14:00, 2026-01-01 14:00, -2h or 2026-01-01T14:00:00Z")]
 pub(crate) struct ParseTimeSpecError;
-
-impl fmt::Display for ParseTimeSpecError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("expected a time such as 14:00, yesterday 14:00, 2026-01-01 14:00, -2h or 2026-01-01T14:00:00Z")
-    }
-}
-
-impl std::error::Error for ParseTimeSpecError {}
 
 /// A time as typed, which may be relative to the log. The numbers are milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +50,7 @@ impl std::str::FromStr for TimeSpec {
 }
 
 impl TimeSpec {
-    /// Resolves relative to `here`, in a log that ends at `last`. A time of day past the end means the day before.
+    /// Resolves relative to `current`, in a log that ends at `last`. A time of day past the end means the day before.
     pub(crate) fn resolve(self, current: Timestamp, last: Timestamp) -> Timestamp {
         let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY));
         Timestamp(match self {

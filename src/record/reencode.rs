@@ -1,6 +1,7 @@
 //! Re-encodes records into layouts that the typed readers support, matching fields by name.
 
-use super::{DecodeError, DynamicRecord, Strictness, Struct, Value, decode_body};
+use super::ParseError;
+use super::dynamic::{DynamicRecord, Strictness, Struct, Value, decode_body};
 use crate::record::encode::{EncodeError, encode, put_frame};
 use crate::record::frame::Frame;
 use crate::record::owned::{Fields, OwnedValue};
@@ -37,22 +38,21 @@ pub(crate) fn decode_as_newest<'a>(
     schemas: &'a Schemas,
     frame: Frame<'a>,
     value: &'a [u8],
-) -> Result<DynamicRecord<'a>, DecodeError<'a>> {
+) -> Result<DynamicRecord<'a>, ParseError<'a>> {
     let newest = schemas
         .newest(frame.api_key)
         .filter(|newest| newest.versions.highest() < frame.version)
-        .ok_or(DecodeError::UnknownVersion(frame))?;
+        .ok_or(ParseError::UnknownVersion(frame))?;
     let known = Frame { version: newest.versions.highest(), ..frame };
     let decoded = decode_body(newest, known, value, Strictness::Strict)?;
-    if decoded.leftover.is_empty() { Ok(decoded) } else { Err(DecodeError::UnknownVersion(frame)) }
+    if decoded.leftover.is_empty() { Ok(decoded) } else { Err(ParseError::UnknownVersion(frame)) }
 }
 
 /// Collects the source's values for the target's fields, including the source schema's defaults.
 fn matching_fields(target: &schema::Struct, version: i16, source: &Struct<'_>) -> Fields {
     let mut fields = Fields::default();
     for view in source.fields() {
-        let mut in_version = target.fields.iter().filter(|field| field.versions.contains(version));
-        let wanted = in_version.find(|field| field.name == view.field.name);
+        let wanted = target.fields_in(version).find(|field| field.name == view.field.name);
         if let (Some(field), Field::Present(value) | Field::Default(value)) = (wanted, view.value) {
             fields.put(&field.name, to_owned_value(&field.kind, version, value));
         }

@@ -1,0 +1,112 @@
+//! Checks of the state at the end of a replay, for what would stop a controller that loads it.
+
+use super::unsupported_by_level;
+use crate::base::error::Location;
+use crate::base::ids::Uuid;
+use crate::base::problem::{Code, Defect, Defects, Severity};
+use crate::base::text::{Quoted, counted};
+use crate::image::Image;
+use crate::image::conflict::record_location;
+use crate::image::objects::transaction::Transaction;
+use crate::kafka::levels;
+use crate::log::Log;
+use crate::source::RecordRef;
+use std::collections::{BTreeSet, HashMap};
+
+/// Runs all checks. `is_level_certain` says that no record that could set metadata.version is missing.
+pub(crate) fn check(image: &Image, open: Option<&Transaction>, is_level_certain: bool, defects: &mut Defects) {
+    let log = image.log();
+    // An open transaction is normal if reading stopped before the end of the log.
+    let unfinished = open.filter(|_| !log.has_later_records());
+    if let Some(transaction) = unfinished {
+        defects.push(open_transaction(image, transaction));
+    }
+    // Kafka: if the image is empty, a new leader writes the bootstrap records, whatever the log contains.
+    let is_bootstrapped = !image.is_empty() || unfinished.is_some();
+    if image.features().metadata_version().is_none() && is_level_certain && is_bootstrapped {
+        defects.push(no_metadata_version(image, open.is_some()));
+    }
+    unsupported_by_level::report(log, image, defects);
+    check_shared_directories(log, image, defects);
+    check_decommissioned_voters(log, image, defects);
+}
+
+// Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog.
+fn open_transaction(image: &Image, open: &Transaction) -> Defect {
+    let name = Quoted(open.name.as_deref().unwrap_or("without a name"));
+    let message = format!("transaction {name} is open, with {} pending", counted(open.records, "record", "records"));
+    let defect = Defect::new(Code::OpenTransaction, record_location(image.log(), open.begin), message);
+    if image.features().metadata_version().is_none_or(|(level, _)| level >= levels::TRANSACTIONS) {
+        return defect.kafka("the next controller aborts it when it becomes active");
+    }
+    defect
+        .severity(Severity::Error)
+        .kafka("a controller stops when it becomes active: metadata.version is too low for transactions")
+}
+
+fn no_metadata_version(image: &Image, in_transaction: bool) -> Defect {
+    let (snapshot, damage) = (image.log().snapshot().map(|file| file.path()), image.log().defects());
+    let truncates_snapshot = |defect: &Defect| {
+        matches!(defect.code, Code::NoFooter | Code::EmptySnapshot) && defect.location.file.as_ref() == snapshot
+    };
+    // No release writes these without a metadata.version.
+    let is_recent = image.features().others().next().is_some() || !image.cluster().controllers().is_empty();
+    let message = if damage.stored().iter().any(truncates_snapshot) {
+        "metadata.version is not recorded in the readable part of the snapshot"
+    } else if damage.counts().any(|(code, ..)| code == Code::OffsetGap) {
+        "metadata.version is not recorded in the readable part of the log"
+    } else if in_transaction {
+        "metadata.version is not recorded outside the transaction that never ended"
+    } else if is_recent {
+        "the record of metadata.version is missing, although a recent Kafka wrote this log"
+    } else {
+        "metadata.version is not recorded, as in logs that 3.0 to 3.2 wrote"
+    };
+    let defect = Defect::new(Code::NoMetadataVersion, Location::default(), message);
+    if is_recent {
+        defect.severity(Severity::Error).kafka("a controller of 4.x stops on it: unknown metadata version")
+    } else {
+        defect.kafka("3.x assumes 3.0-IV1 (1); a controller of 4.x stops on it: unknown metadata version")
+    }
+}
+
+/// Reports each broker that registers a directory that belongs to another broker. A controller stops at such a record.
+// Kafka: ClusterControlManager tracks the owner of each directory and throws if another broker claims it.
+fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
+    let mut brokers: Vec<_> = image.cluster().brokers().values().collect();
+    brokers.sort_by_key(|broker| broker.log_dirs);
+    let mut owners: HashMap<Uuid, (i32, RecordRef)> = HashMap::new();
+    for broker in brokers {
+        let Some(view) = image.broker(broker) else {
+            continue;
+        };
+        let own = (broker.id, broker.log_dirs);
+        for directory in view.log_dirs.iter() {
+            let (owner, record) = *owners.entry(directory).or_insert(own);
+            if owner == broker.id {
+                continue;
+            }
+            let message =
+                format!("broker {} registers log directory {directory}, which belongs to broker {owner}", broker.id);
+            let mut defect = Defect::new(Code::SharedDirectory, record_location(log, broker.log_dirs), message)
+                .conflicts_with(record_location(log, record), format!("broker {owner} with the same directory"))
+                .kafka("a controller stops at this record; brokers apply it");
+            defect.rest_loads = Some(true);
+            defects.push(defect);
+        }
+    }
+}
+
+fn check_decommissioned_voters(log: &Log, image: &Image, defects: &mut Defects) {
+    let Some(set) = image.quorum().voters() else { return };
+    let voters: BTreeSet<i32> = set.voters.iter().map(|voter| voter.id.0).collect();
+    for (controller, decommission) in image.decommissioned_controllers().filter(|(c, _)| voters.contains(&c.id)) {
+        let id = controller.id;
+        let message = format!("controller {id} is decommissioned but is still a live voter");
+        defects.push(
+            Defect::new(Code::DecommissionedVoter, record_location(log, decommission.since), message)
+                .conflicts_with(record_location(log, set.record), format!("voters with {id} among them"))
+                .kafka("a level may be finalized that this voter cannot read"),
+        );
+    }
+}

@@ -1,0 +1,279 @@
+//! Decodes a metadata record with the typed readers, a user-supplied schema or, on request, the newest known layout.
+
+use super::retired_records::{describe_old_layout, describe_retired_type};
+use crate::base::bytes::{CursorError, CursorErrorKind};
+use crate::base::error::Location;
+use crate::base::problem::{Code, Defect, StartupEffect};
+use crate::base::text::counted;
+use crate::log::{Log, Record};
+use crate::record::dynamic::{self, DynamicRecord};
+use crate::record::schema::{Field, Schemas, Type};
+use crate::record::{
+    self, EncodeError, Frame, FrameError, MetadataRecord, ParseError, ParsedRecord, decode_as_newest,
+    reencode_as_builtin,
+};
+
+/// The result of decoding a metadata record.
+#[derive(Clone, Debug)]
+pub(crate) enum DecodedRecord<'a> {
+    /// Decoded with the built-in schemas.
+    Typed(ParsedRecord<'a>),
+    /// Decoded with a user-supplied schema. The typed record has the fields common to both schemas, matched by name.
+    ByName(ParsedRecord<'a>, Box<DynamicRecord<'a>>),
+    /// An unknown version that the newest known layout decodes with no trailing bytes. Only used if the user asked to
+    /// assume compatibility.
+    Assumed(ParsedRecord<'a>, Box<DynamicRecord<'a>>, Frame<'a>),
+    /// A type that only a user-supplied schema knows. It has no effect on the image.
+    SuppliedOnly(Box<DynamicRecord<'a>>),
+    /// Decoded with a user-supplied schema, but the values do not fit the built-in fields.
+    Incompatible(Box<DynamicRecord<'a>>, Box<EncodeError>),
+    /// Decoded with a user-supplied schema, with trailing bytes.
+    Leftover(Box<DynamicRecord<'a>>),
+    /// Could not be decoded.
+    Undecodable(ParseError<'a>),
+}
+
+impl<'a> DecodedRecord<'a> {
+    /// Decodes a record with the log's schemas.
+    pub(crate) fn decode(log: &'a Log, record: &Record<'a>) -> Self {
+        let value = record.value().unwrap_or_default();
+        if log.has_only_built_in_schemas() {
+            return Self::typed(value);
+        }
+        let frame = match Frame::parse(value) {
+            Ok(frame) => frame,
+            Err(error) => return Self::Undecodable(ParseError::Frame(error)),
+        };
+        let (key, version) = (frame.api_key, frame.version);
+        let schemas = log.schemas();
+        if schemas.uses_builtin_layout(key, version) {
+            return Self::typed(value);
+        }
+        let (decoded, assumed) = if schemas.metadata_for_version(key, version).is_some() {
+            (dynamic::decode(schemas, value), None)
+        } else if log.assumes_compatible() {
+            (decode_as_newest(schemas, frame, value), Some(frame))
+        } else {
+            return Self::typed(value);
+        };
+        let decoded = match decoded {
+            Ok(decoded) if decoded.leftover.is_empty() => Box::new(decoded),
+            Ok(decoded) => return Self::Leftover(Box::new(decoded)),
+            Err(_) if assumed.is_some() => return Self::typed(value),
+            Err(error) => return Self::Undecodable(error),
+        };
+        let handle = record.reference();
+        let reencoded = match log.reencoded_value(handle) {
+            Some(reencoded) => reencoded,
+            None => match reencode_as_builtin(schemas, &decoded) {
+                Ok(Some(bytes)) => log.set_reencoded_value(handle, bytes),
+                Ok(None) => return Self::SuppliedOnly(decoded),
+                Err(error) => return Self::Incompatible(decoded, Box::new(error)),
+            },
+        };
+        match (record::read(reencoded), assumed) {
+            (Ok(parsed), None) => Self::ByName(parsed, decoded),
+            (Ok(parsed), Some(frame)) => Self::Assumed(parsed, decoded, frame),
+            // Not expected: we encoded these bytes ourselves.
+            (Err(error), _) => Self::Undecodable(error),
+        }
+    }
+
+    fn typed(value: &'a [u8]) -> Self {
+        match record::read(value) {
+            Ok(parsed) => Self::Typed(parsed),
+            Err(error) => Self::Undecodable(error),
+        }
+    }
+
+    /// The typed record to apply to an image, if any.
+    pub(crate) fn parsed(&self) -> Option<&ParsedRecord<'a>> {
+        match self {
+            Self::Typed(parsed) | Self::ByName(parsed, _) | Self::Assumed(parsed, ..) => Some(parsed),
+            _ => None,
+        }
+    }
+
+    /// The record as decoded with a user-supplied or assumed schema, if one was used.
+    pub(crate) fn dynamic(&self) -> Option<&DynamicRecord<'a>> {
+        match self {
+            Self::ByName(_, decoded)
+            | Self::Assumed(_, decoded, _)
+            | Self::SuppliedOnly(decoded)
+            | Self::Incompatible(decoded, _)
+            | Self::Leftover(decoded) => Some(decoded),
+            Self::Typed(_) | Self::Undecodable(_) => None,
+        }
+    }
+
+    /// The original frame of the value.
+    pub(crate) fn frame(&self) -> Option<Frame<'a>> {
+        match self {
+            Self::Typed(parsed) => Some(parsed.frame),
+            Self::Assumed(_, _, frame) => Some(*frame),
+            Self::ByName(_, decoded)
+            | Self::SuppliedOnly(decoded)
+            | Self::Incompatible(decoded, _)
+            | Self::Leftover(decoded) => Some(decoded.frame),
+            Self::Undecodable(ParseError::Frame(_)) => None,
+            Self::Undecodable(
+                ParseError::UnknownType(frame)
+                | ParseError::UnknownVersion(frame)
+                | ParseError::Body(frame, _)
+                | ParseError::Leftover(frame, ..),
+            ) => Some(*frame),
+        }
+    }
+
+    /// The number of tagged fields that the schema does not know.
+    pub(crate) fn unknown_tags(&self) -> u32 {
+        match (self, self.dynamic()) {
+            (Self::Typed(parsed), _) => parsed.unknown_tags,
+            (_, Some(decoded)) => decoded.data.count_unknown_tags(),
+            _ => 0,
+        }
+    }
+
+    /// Returns a defect if any part of the record was not understood.
+    pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
+        let record = |frame: &Frame<'_>| format!("{} of version {}", self.type_name(), frame.version);
+        let (code, message) = match self {
+            Self::Typed(_) | Self::ByName(..) | Self::SuppliedOnly(_) => {
+                let tags = self.unknown_tags();
+                return (tags > 0).then(|| unknown_tags_defect(location(), self.type_name(), tags));
+            }
+            Self::Undecodable(error) => return Some(parse_error_defect(location(), error)),
+            Self::Assumed(_, decoded, frame) => {
+                let applied = format!("applied with the layout of version {}, as requested", decoded.frame.version);
+                (Code::UnknownRecordVersion, format!("{} is newer than any known version; {applied}", record(frame)))
+            }
+            Self::Incompatible(decoded, error) => (
+                Code::UnknownRecordVersion,
+                format!("{} is described by --schema, but cannot be applied: {error}", record(&decoded.frame)),
+            ),
+            Self::Leftover(decoded) => {
+                let (record, bytes) = (record(&decoded.frame), counted(decoded.leftover.len(), "byte", "bytes"));
+                (Code::LeftoverBytes, format!("{record} with {bytes} after its end, according to --schema"))
+            }
+        };
+        Some(Defect::new(code, location(), message))
+    }
+
+    /// The schema name, or `record` for an unknown type.
+    pub(crate) fn type_name(&self) -> &str {
+        if let Some(decoded) = self.dynamic() {
+            return decoded.schema.name();
+        }
+        self.frame().map_or("record", |frame| type_name(frame.api_key))
+    }
+
+    /// Whether the record cannot be applied even though it might affect the image.
+    pub(crate) fn is_lost(&self) -> bool {
+        !matches!(self, Self::SuppliedOnly(_)) && self.parsed().is_none()
+    }
+
+    /// The typed record, even if it has trailing bytes.
+    pub(crate) fn record(&self) -> Option<&MetadataRecord<'a>> {
+        match self {
+            Self::Undecodable(ParseError::Leftover(_, record, _)) => Some(record),
+            _ => self.parsed().map(|parsed| &parsed.record),
+        }
+    }
+}
+
+pub(super) fn type_name(api_key: i16) -> &'static str {
+    Schemas::builtin().metadata(api_key).map_or("record", |schema| schema.name())
+}
+
+/// Builds the defect for unknown tagged fields. `name` is the record type's name.
+pub(crate) fn unknown_tags_defect(location: Location, name: &str, tags: u32) -> Defect {
+    let tags = counted(tags, "tagged field", "tagged fields");
+    let message = format!("{name} with {tags} that no known release writes");
+    Defect::new(Code::UnknownTag, location, message).kafka("ignores them, and drops them from the next snapshot")
+}
+
+/// What Kafka does with a record that it cannot decode.
+// Kafka: the Raft client decodes all records, whoever they are for.
+const STOPS_EVERY_NODE: &str =
+    "no node starts with this record in its log, and a running node stops when it fetches it";
+
+/// Builds the defect for a record that cannot be decoded.
+pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> Defect {
+    let stops = |defect: Defect, kafka| {
+        Defect { rest_loads: Some(true), ..defect }.startup_effect(StartupEffect::FailsReading, kafka)
+    };
+    let defect = match error {
+        ParseError::Frame(FrameError::Preview) => {
+            let message = "record of the 2.8 preview format, which Kafka cannot upgrade and no later release reads";
+            Defect::new(Code::PreviewFrame, location, message).values("frame version 1", "frame version 0")
+        }
+        ParseError::Frame(FrameError::Malformed(
+            _,
+            CursorError { position: 0, kind: CursorErrorKind::UnexpectedEnd { left: 0, .. } },
+        )) => {
+            // Kafka: RecordsIterator throws before the value is decoded.
+            let defect = Defect::new(Code::BadFrame, location, "a record without a value");
+            return stops(defect, "its Raft reader stops at this record");
+        }
+        ParseError::Frame(error) => Defect::new(Code::BadFrame, location, format!("record value: {error}")),
+        &ParseError::UnknownType(Frame { api_key, version, .. }) => {
+            let retired = describe_retired_type(api_key).map_or_else(String::new, |text| format!(": {text}"));
+            let message = format!("unknown record type {api_key} (version {version}){retired}");
+            Defect::new(Code::UnknownRecordType, location, message)
+        }
+        &ParseError::UnknownVersion(Frame { api_key, version, .. }) => {
+            let message =
+                format!("{} has version {version}, which is newer than any known version", type_name(api_key));
+            let defect = Defect::new(Code::UnknownRecordVersion, location, message)
+                .values(format!("version {} at most", highest_version(api_key)), format!("version {version}"));
+            // Kafka: AbstractApiMessageSerde; the generated readers check versions of nested structs only.
+            if !has_nested_structs(api_key) {
+                return defect.kafka("reads it as the highest version it knows; a controller stops if that fails");
+            }
+            defect
+        }
+        ParseError::Body(Frame { api_key, version, .. }, error) => {
+            let (name, position) = (type_name(*api_key), error.position);
+            let message = format!("{name} of version {version}: {error}, at byte {position} of its value");
+            let defect = Defect::new(Code::BadRecord, location, message);
+            // Kafka: the generated readers ignore the size of a known tag and read the value by its type.
+            if let CursorErrorKind::TagSize { size, used, .. } = error.kind {
+                return defect
+                    .values(counted(used, "byte", "bytes"), counted(size, "byte", "bytes"))
+                    .kafka("ignores this size and uses the field's own type");
+            }
+            defect
+        }
+        ParseError::Leftover(frame, _, left) => {
+            let (name, bytes) = (type_name(frame.api_key), counted(left.len(), "byte", "bytes"));
+            let layout = describe_old_layout(frame);
+            let layout = layout.as_deref().unwrap_or("a different layout with the same version number");
+            let message = format!("{name} of version {} with {bytes} after its end: {layout}", frame.version);
+            Defect::new(Code::LeftoverBytes, location, message).values("0 bytes left", format!("{bytes} left"))
+        }
+    };
+    stops(defect, STOPS_EVERY_NODE)
+}
+
+/// AccessControlRecord is decoded with the schema of 3.3 and 3.4, where it had no effect.
+pub(super) fn retired_type_defect(location: Location) -> Defect {
+    let description = describe_retired_type(6).unwrap_or_default();
+    let mut defect =
+        Defect::new(Code::UnknownRecordType, location, format!("record of type 6 version 0: {description}"))
+            .kafka("up to 3.4 it has no effect; a controller of 3.5 and later stops at this record");
+    defect.rest_loads = Some(true);
+    defect
+}
+
+/// Whether a record type has an untagged list of structs.
+fn has_nested_structs(api_key: i16) -> bool {
+    let is_struct_list = |field: &Field| {
+        matches!(&field.kind, Type::Array(item) if matches!(**item, Type::Struct(_))) && field.tagged.is_empty()
+    };
+    let schema = Schemas::builtin().metadata(api_key);
+    schema.is_some_and(|schema| schema.layout.fields.iter().any(is_struct_list))
+}
+
+pub(super) fn highest_version(api_key: i16) -> i16 {
+    Schemas::builtin().metadata(api_key).map_or(-1, |schema| schema.versions.highest())
+}

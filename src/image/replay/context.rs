@@ -1,0 +1,98 @@
+//! What a pass collects besides the image: record counts and defects.
+
+use super::observer::Observer;
+use super::tally::Tally;
+use super::unapplied::UnappliedRecords;
+use crate::base::ids::Offset;
+use crate::base::problem::{Code, Defect, Defects, Severity};
+use crate::image::conflict::Conflict;
+use crate::log::{Batch, Log};
+use crate::record::ParsedRecord;
+use std::collections::BTreeSet;
+
+/// The log that a pass reads, and everything that it reports to.
+pub(crate) struct ReplayContext<'a, O> {
+    pub(super) log: &'a Log,
+    pub(super) batch: Option<Batch<'a>>,
+    pub(crate) result: ReplayResult,
+    pub(crate) observer: O,
+}
+
+/// The results accumulated during a pass.
+#[derive(Clone, Debug)]
+pub(crate) struct ReplayResult {
+    /// Defects of records. Byte-level defects are stored in the log.
+    pub(crate) defects: Defects,
+    pub(crate) snapshot_tally: Tally,
+    pub(crate) log_tally: Tally,
+    pub(crate) unapplied: UnappliedRecords,
+    /// The first offset in the files, if earlier records are missing.
+    history_start: Option<Offset>,
+    /// The level of metadata.version last read, in a transaction or not.
+    pub(super) level: Option<i16>,
+    /// Whether a record that may set that level was not understood.
+    pub(super) level_may_be_missed: bool,
+    /// The (type, version, level) combinations already reported as too new for the level.
+    pub(super) reported_versions: BTreeSet<(i16, i16, i16)>,
+    /// Decides whether a decoded record is applied.
+    pub(crate) filter: fn(&ParsedRecord<'_>) -> bool,
+}
+
+impl ReplayResult {
+    /// The initial value, before the first record.
+    pub(crate) fn new(log: &Log, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+        Self {
+            defects: Defects::default(),
+            snapshot_tally: Tally::default(),
+            log_tally: Tally::default(),
+            unapplied: UnappliedRecords::default(),
+            history_start: history_start(log),
+            level: None,
+            level_may_be_missed: may_hide_level(log),
+            reported_versions: BTreeSet::new(),
+            filter,
+        }
+    }
+
+    /// Whether every record that could set metadata.version has been read.
+    pub(super) fn is_level_certain(&self) -> bool {
+        self.history_start.is_none() && !self.level_may_be_missed
+    }
+}
+
+impl<'a, O: Observer> ReplayContext<'a, O> {
+    /// Resumes from `result`.
+    pub(crate) fn new(log: &'a Log, result: ReplayResult, observer: O) -> Self {
+        Self { log, batch: None, result, observer }
+    }
+
+    /// Reports a record that cannot be applied, or is applied with a warning.
+    pub(crate) fn report_conflict(&mut self, conflict: Conflict) {
+        let history_start = self.result.history_start.filter(|_| conflict.may_lack_history());
+        let (handle, applied) = (conflict.record(), conflict.is_applied());
+        let mut defect = conflict.into_defect(self.log);
+        if let Some(start) = history_start {
+            if self.log.dir().is_none() {
+                // The node itself has the files that are missing here.
+                (defect.kafka, defect.rest_loads) = (None, None);
+            }
+            defect.severity = defect.severity.min(Severity::Warning);
+            defect.summary.push_str(&format!("; it may be older than offset {start}, and that history is missing"));
+        }
+        self.observer.conflict(handle, &defect, applied);
+        self.result.defects.push(defect);
+    }
+}
+
+/// Whether damage may hide a record that sets the level. Missing offsets do not count, because Kafka lacks those
+/// records too.
+fn may_hide_level(log: &Log) -> bool {
+    let mut all = log.defects().stored().iter();
+    all.any(|defect| defect.code != Code::OffsetGap && log.hides_records(defect))
+}
+
+/// The first offset in the files, if earlier records are missing.
+fn history_start(log: &Log) -> Option<Offset> {
+    let missing = |defect: &&Defect| matches!(defect.code, Code::HistoryMissing | Code::StateBeforeUnknown);
+    log.defects().stored().iter().find(missing)?.location.offset
+}
