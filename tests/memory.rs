@@ -126,7 +126,7 @@ fn shell_commands_free_their_memory() {
     let dir = tempfile::tempdir().unwrap();
     let path = large::write_snapshot(dir.path(), 200, 20);
     let path = path.to_str().unwrap();
-    for args in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--compat"]] {
+    for args in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--untrusted"]] {
         let command = kraftlens::internal::cli::InProcessCommand::new([&["shell", path], args].concat()).unwrap();
         assert!(!command.run().unwrap()[0].is_empty(), "{args:?}");
         let before = HEAP.current_usage();

@@ -2,9 +2,11 @@
 
 use super::args::global::GlobalArgs;
 use super::outcome::{Failure, usage};
+use super::signal::set_on_interrupt;
 use crate::base::ids::Offset;
 use crate::image::{LiveState, LiveUpdate};
 use crate::log::{BaseSnapshot, LogOptions};
+use signal_hook::consts::{SIGINT, SIGTERM};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,21 +14,21 @@ use std::time::Duration;
 
 pub(crate) struct FollowSession {
     pub(crate) followed: LiveState,
-    /// Whether the user has asked to end.
+    /// Set by SIGINT or SIGTERM.
     interrupted: Arc<AtomicBool>,
 }
 
 impl FollowSession {
-    /// Opens a log, of which nothing is read yet.
+    /// Opens a log without reading it.
     pub(crate) fn open(path: &Path, common: &GlobalArgs, base: BaseSnapshot) -> Result<Self, Failure> {
         if common.as_kafka {
-            let message = "--as-kafka simulates a restart and cannot be used with --follow";
-            return Err(usage(message));
+            return Err(usage("--as-kafka simulates a restart and cannot be used with --follow"));
         }
         let options = LogOptions { base, ..common.options() };
         let followed = LiveState::new(&common.resolve_copy(path)?, options)?;
         let interrupted = Arc::new(AtomicBool::new(false));
-        register_signals(&interrupted)?;
+        set_on_interrupt(SIGINT, &interrupted)?;
+        set_on_interrupt(SIGTERM, &interrupted)?;
         Ok(Self { followed, interrupted })
     }
 
@@ -51,18 +53,6 @@ impl FollowSession {
     }
 }
 
-/// SIGINT or SIGTERM ends the loop; a second one ends the process.
-fn register_signals(interrupted: &Arc<AtomicBool>) -> std::io::Result<()> {
-    use signal_hook::consts::{SIGINT, SIGTERM};
-    use signal_hook::flag;
-    for signal in [SIGINT, SIGTERM] {
-        let status = signal.saturating_add(128);
-        flag::register_conditional_shutdown(signal, status, Arc::clone(interrupted))?;
-        flag::register(signal, Arc::clone(interrupted))?;
-    }
-    Ok(())
-}
-
 /// Sleeps until the timeout or a signal. Returns false if stdout was closed, as by `| head`: the next write, which
 /// would reveal that, may be hours away.
 #[cfg(unix)]
@@ -71,14 +61,8 @@ fn wait_unless_stdout_closed(pause: Duration) -> bool {
     let stdout = std::io::stdout();
     // poll reports errors and hang-ups without being asked.
     let mut watched = [PollFd::new(&stdout, PollFlags::empty())];
-    let Ok(pause) = Timespec::try_from(pause) else {
-        return false;
-    };
-    match poll(&mut watched, Some(&pause)) {
-        Ok(0) | Err(rustix::io::Errno::INTR) => true,
-        Ok(_) => false,
-        Err(_) => false,
-    }
+    let pause = Timespec::try_from(pause).unwrap_or_default();
+    matches!(poll(&mut watched, Some(&pause)), Ok(0) | Err(rustix::io::Errno::INTR))
 }
 
 #[cfg(not(unix))]

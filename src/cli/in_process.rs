@@ -9,10 +9,10 @@ use clap::{ArgMatches, FromArgMatches as _};
 pub struct InProcessCommand(ArgMatches);
 
 impl InProcessCommand {
-    /// Parses the words after the name of the program.
+    /// Parses the arguments after the name of the program.
     ///
     /// # Errors
-    /// When they are not a command line.
+    /// If they are not a valid command line.
     pub fn new<'a>(args: impl IntoIterator<Item = &'a str>) -> Result<Self, clap::Error> {
         command().try_get_matches_from(std::iter::once("kraftlens").chain(args)).map(Self)
     }
@@ -20,7 +20,7 @@ impl InProcessCommand {
     /// Returns stdout and stderr as a terminal without colors would get them.
     ///
     /// # Errors
-    /// When the words are not a command line.
+    /// If the arguments are not a valid command line.
     pub fn run(&self) -> Result<[Vec<u8>; 2], clap::Error> {
         let mut cli = Cli::from_arg_matches(&self.0)?;
         let (mut out, mut err) = (Vec::new(), Vec::new());
@@ -28,7 +28,8 @@ impl InProcessCommand {
         let common = cli.common.clone();
         let answer =
             cli.resolve_at(first_path(&self.0)).and_then(|()| run_with_warnings(cli, is_text(&self.0), &mut console));
-        outcome::finish(answer, self.0.subcommand_name().unwrap_or_default(), &common, &mut console);
+        common.print_notes(console.err);
+        outcome::finish(answer, self.0.subcommand_name().unwrap_or_default(), common.strict, console.err);
         Ok([out, err])
     }
 }

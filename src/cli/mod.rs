@@ -17,18 +17,21 @@ mod usage_hints;
 use crate::base::error::{Error, ErrorKind};
 use crate::base::text::{Utc, escape_sentence};
 use crate::log::Moment;
-use args::global::{AtArg, GlobalArgs};
-use args::when::When;
-use clap::error::{ContextKind, ErrorKind as Unparsed};
-use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use args::global::GlobalArgs;
+use args::when::{AtArg, When};
+use clap::error::{ContextKind, ErrorKind as ClapErrorKind};
+use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
+use commands::Command;
 use outcome::{CommandResult, Failure, Outcome};
 use output::console::Console;
+use output::messages::WarningWriter;
 use output::pager::Pager;
-use output::warnings::WarningWriter;
+use output::pipe::{DiscardingWriter, ignore_closed};
 use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::atomic::Ordering;
 
 /// Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down
 #[derive(Debug, Parser)]
@@ -65,61 +68,6 @@ const LONG_VERSION: &str = concat!(
     "\nMirrorTopicStateChangeRecord and metadata.version 4.5-IV1",
 );
 
-#[derive(Debug, Subcommand)]
-enum Command {
-    Info(commands::check::InfoArgs),
-    List(commands::list::ListArgs),
-    Records(commands::records::RecordsArgs),
-    History(commands::history::HistoryArgs),
-    Ls(commands::tree::ls::LsArgs),
-    Cat(commands::tree::cat::CatArgs),
-    Find(commands::tree::find::FindArgs),
-    Tree(commands::tree::TreeArgs),
-    Shell(commands::shell::ShellArgs),
-    Audit(commands::check::AuditArgs),
-    Compare(commands::check::CompareArgs),
-    Preflight(commands::preflight::PreflightArgs),
-    Diff(commands::diff::DiffArgs),
-    Whatif(commands::whatif::WhatifArgs),
-    Growth(commands::growth::GrowthArgs),
-    Explain(commands::explain::ExplainArgs),
-    Verify(commands::check::VerifyArgs),
-    Completions(commands::completions::CompletionsArgs),
-    Help(commands::help::HelpArgs),
-    #[command(hide = true)]
-    Complete(commands::completions::CompleteArgs),
-    #[command(hide = true)]
-    Pages(commands::completions::ManPagesArgs),
-}
-
-impl Command {
-    fn at(&self) -> Option<When> {
-        match self {
-            Self::Info(args) => args.at.at,
-            Self::Ls(args) => args.at.at,
-            Self::Cat(args) => args.at.at,
-            Self::Find(args) => args.at.at,
-            Self::Tree(args) => args.at.at,
-            Self::List(args) => args.at.at,
-            Self::Shell(args) => args.at.at,
-            Self::Audit(args) => args.at.at,
-            Self::Preflight(args) => args.at.at,
-            Self::Whatif(args) => args.at.at,
-            Self::Records(_)
-            | Self::History(_)
-            | Self::Growth(_)
-            | Self::Explain(_)
-            | Self::Verify(_)
-            | Self::Compare(_)
-            | Self::Diff(_)
-            | Self::Completions(_)
-            | Self::Help(_)
-            | Self::Complete(_)
-            | Self::Pages(_) => None,
-        }
-    }
-}
-
 fn command() -> clap::Command {
     Cli::command()
 }
@@ -132,7 +80,7 @@ pub fn main() -> ExitCode {
     signal::install_crash_handlers();
     let (stdout, mut stderr) = (std::io::stdout(), std::io::stderr());
     let terminal = stdout.is_terminal();
-    // A pipe that holds whole pieces of an answer saves up to a third of the time. Anything else refuses.
+    // A pipe that holds whole chunks saves up to a third of the time. This fails harmlessly if stdout is no pipe.
     #[cfg(target_os = "linux")]
     let _ = rustix::pipe::fcntl_setpipe_size(&stdout, 2 * crate::render::formats::chunks::CHUNK_BYTES);
     // Neither stream is locked: the browser's threads and the panic hook write to them too.
@@ -143,14 +91,14 @@ pub fn main() -> ExitCode {
 
 fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u8 {
     let args: Vec<OsString> = args.into_iter().collect();
-    let name = command_name(&args);
-    let tokens = args.iter().skip(1);
-    let tokens: Vec<_> = tokens.map(|token| token.to_string_lossy().into()).collect();
-    let matches = Cli::command().try_get_matches_from(args);
+    let tokens: Vec<String> = args.iter().skip(1).map(|arg| arg.to_string_lossy().into()).collect();
+    let program = command();
+    let name = tokens.iter().find(|token| program.find_subcommand(token).is_some()).map_or("", String::as_str);
+    let matches = program.try_get_matches_from(args);
     let parsed = matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
     let (mut cli, matches) = match parsed {
         Ok(parsed) => parsed,
-        Err(error) => return handle_parse_error(error, &name, &tokens, console),
+        Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
     cli.common.exits_afterwards = true;
     console.set_color(cli.common.color);
@@ -159,19 +107,21 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let common = cli.common.clone();
     let is_paged = console.is_terminal && !common.no_pager && is_finite(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
-    let outlives_reader = output::pipe::has_verdict(&name) && is_finite(&matches);
-    let mut out = output::pipe::DiscardingWriter::new(&mut pager, &common, outlives_reader);
+    common.is_output_discarded.store(common.quiet, Ordering::Relaxed);
+    let outlives_reader = outcome::has_verdict(name) && is_finite(&matches);
+    let mut out = DiscardingWriter { out: &mut pager, is_discarded: &common.is_output_discarded, outlives_reader };
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
         Ok(()) if is_at_misplaced => Err(outcome::usage("--at goes after the command")),
         Ok(()) => run_with_warnings(cli, is_text(&matches), &mut paged),
         Err(error) => Err(error),
     };
-    let ended = output::pipe::ignore_closed(pager.finish());
+    let ended = ignore_closed(pager.finish());
     let answer = answer.and_then(|outcome| Ok(ended.map(|()| outcome)?));
     let is_usage_error = |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
-    let status = outcome::finish(answer, &name, &common, console);
+    common.print_notes(console.err);
+    let status = outcome::finish(answer, name, common.strict, console.err);
     if is_misplaced {
         hint_misplaced(&tokens, console);
     }
@@ -193,24 +143,24 @@ impl Cli {
 /// The first input path.
 fn first_path(matches: &ArgMatches) -> &Path {
     let command = matches.subcommand().map_or(matches, |(_, command)| command);
-    let mut paths =
-        ["path", "paths", "snapshot"].into_iter().filter_map(|id| command.try_get_many::<PathBuf>(id).ok().flatten());
-    paths.find_map(|mut paths| paths.next()).map_or(Path::new("."), PathBuf::as_path)
+    // With `shell --snapshot`, what clap takes for PATH is the command.
+    let first = |id| command.try_get_raw(id).ok()??.next();
+    ["snapshot", "path", "paths"].into_iter().find_map(first).map_or(Path::new("."), Path::new)
 }
 
 /// Handles `--help`, `--version` and usage errors.
 fn handle_parse_error(mut error: clap::Error, name: &str, tokens: &[String], console: &mut Console<'_>) -> u8 {
     let answer = match error.kind() {
-        Unparsed::DisplayHelp => {
+        ClapErrorKind::DisplayHelp => {
             let is_long = tokens.iter().any(|token| token == "--help");
             commands::help::command_help(&command(), name, is_long).unwrap_or_else(commands::help::program_help)
         }
-        Unparsed::DisplayVersion => error.render().to_string(),
-        Unparsed::DisplayHelpOnMissingArgumentOrSubcommand => {
+        ClapErrorKind::DisplayVersion => error.render().to_string(),
+        ClapErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             let _ = console.err.write_all(commands::help::program_help().as_bytes());
             return outcome::EXIT_ERROR;
         }
-        Unparsed::UnknownArgument if tokens.iter().any(|token| token.starts_with("--bootstrap-")) => {
+        ClapErrorKind::UnknownArgument if tokens.iter().any(|token| token.starts_with("--bootstrap-")) => {
             let _ = writeln!(console.err, "kraftlens: it reads files, and does not connect to a cluster");
             let _ = writeln!(console.err, "hint: give a node's log directory, as in `kraftlens info /var/lib/kafka`");
             return outcome::EXIT_ERROR;
@@ -226,7 +176,7 @@ fn handle_parse_error(mut error: clap::Error, name: &str, tokens: &[String], con
         }
     };
     let written = console.out.write_all(answer.as_bytes()).and_then(|()| console.out.flush());
-    written.map_or_else(|error| outcome::write_error_status(&error, "help", console.err), |()| outcome::EXIT_OK)
+    outcome::finish(written.map(|()| Outcome::default()).map_err(Failure::Write), "help", false, console.err)
 }
 
 /// Whether the output is finite, so that it can be paged.
@@ -240,11 +190,11 @@ fn is_finite(matches: &ArgMatches) -> bool {
 /// Runs the command. Text output starts with any warning about an incomplete state.
 fn run_with_warnings(cli: Cli, is_text: bool, console: &mut Console<'_>) -> CommandResult {
     if !is_text {
-        return dispatch(cli.command, cli.path, &cli.common, console);
+        return dispatch(cli, console);
     }
     let mut out = WarningWriter { out: &mut *console.out, warnings: cli.common.warnings.clone(), has_started: false };
     let mut inner = Console { out: &mut out, err: &mut *console.err, ..*console };
-    let answer = dispatch(cli.command, cli.path, &cli.common, &mut inner);
+    let answer = dispatch(cli, &mut inner);
     out.print_warnings()?;
     answer
 }
@@ -265,20 +215,9 @@ fn hint_misplaced(tokens: &[String], console: &mut Console<'_>) {
     }
 }
 
-/// The command that arguments name, empty for none.
-fn command_name(args: &[OsString]) -> String {
-    let all = Cli::command();
-    let tokens = args.iter().skip(1).filter_map(|token| token.to_str());
-    let mut commands = tokens.filter_map(|token| all.find_subcommand(token));
-    let found = commands.next().map(clap::Command::get_name);
-    found.unwrap_or_default().to_owned()
-}
-
 /// Whether a command shows one moment and takes --at.
 fn takes_at(name: &str) -> bool {
-    let all = Cli::command();
-    let command = all.find_subcommand(name);
-    command.is_some_and(|command| command.get_arguments().any(|arg| arg.get_id() == "at"))
+    command().find_subcommand(name).is_some_and(|command| command.get_arguments().any(|arg| arg.get_id() == "at"))
 }
 
 /// The commands for the `shell` prompt, where PATH is implicit.
@@ -291,38 +230,13 @@ fn prompt_command() -> clap::Command {
     })
 }
 
-fn dispatch(
-    command: Option<Command>,
-    paths: Vec<PathBuf>,
-    common: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    match (command, paths.first()) {
+fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
+    match (cli.command, cli.path.first()) {
         (Some(_), Some(path)) => {
             Err(outcome::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
         }
-        (Some(Command::Info(args)), None) => commands::check::info(&args, common, console),
-        (Some(Command::Ls(args)), None) => commands::tree::ls::run(&args, common, console),
-        (Some(Command::Cat(args)), None) => commands::tree::cat::run(&args, common, console),
-        (Some(Command::Find(args)), None) => commands::tree::find::run(&args, common, console),
-        (Some(Command::Tree(args)), None) => commands::tree::run(&args, common, console),
-        (Some(Command::Shell(args)), None) => commands::shell::run(&args, common, console),
-        (Some(Command::Records(args)), None) => commands::records::run(&args, common, console),
-        (Some(Command::History(args)), None) => commands::history::run(&args, common, console),
-        (Some(Command::List(args)), None) => commands::list::run(&args, common, console),
-        (Some(Command::Verify(args)), None) => commands::check::verify(&args, common, console),
-        (Some(Command::Compare(args)), None) => commands::check::compare(&args, common, console),
-        (Some(Command::Audit(args)), None) => commands::check::audit(&args, common, console),
-        (Some(Command::Preflight(args)), None) => commands::preflight::run(&args, common, console),
-        (Some(Command::Diff(args)), None) => commands::diff::run(&args, common, console),
-        (Some(Command::Whatif(args)), None) => commands::whatif::run(&args, common, console),
-        (Some(Command::Growth(args)), None) => commands::growth::run(&args, common, console),
-        (Some(Command::Explain(args)), None) => commands::explain::run(&args, console),
-        (Some(Command::Completions(args)), None) => commands::completions::run(&args, console),
-        (Some(Command::Help(args)), None) => commands::help::run(&args, console),
-        (Some(Command::Complete(args)), None) => commands::completions::complete(&args, common, console),
-        (Some(Command::Pages(args)), None) => commands::completions::write_man_pages(&args),
-        (None, Some(_)) => commands::browse::run(paths, common, console),
+        (Some(command), None) => command.run(&cli.common, console),
+        (None, Some(_)) => commands::browse::run(cli.path, &cli.common, console),
         (None, None) => {
             console.err.write_all(commands::help::program_help().as_bytes())?;
             Ok(Outcome::failed())

@@ -1,5 +1,14 @@
 //! Handles SIGBUS (a mapped file was truncated) and SIGABRT (out of memory). Otherwise the process would die without a
-//! message, and leave the terminal in raw mode.
+//! message, and leave the terminal in raw mode. Also catches Ctrl-C for commands that can stop in an orderly way.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+/// Makes a signal set `flag`. If the flag is set already, the signal ends the process.
+pub(super) fn set_on_interrupt(signal: i32, flag: &Arc<AtomicBool>) -> std::io::Result<()> {
+    signal_hook::flag::register_conditional_shutdown(signal, 128 + signal, Arc::clone(flag))?;
+    signal_hook::flag::register(signal, Arc::clone(flag)).map(drop)
+}
 
 #[cfg(unix)]
 const TRUNCATED: &[u8] =
@@ -31,9 +40,8 @@ pub(super) fn install_crash_handlers() {
 
 #[cfg(unix)]
 fn report_truncated_input() {
-    use std::sync::atomic::{AtomicBool, Ordering};
     static IS_EXITING: AtomicBool = AtomicBool::new(false);
-    if IS_EXITING.swap(true, Ordering::SeqCst) {
+    if IS_EXITING.swap(true, std::sync::atomic::Ordering::SeqCst) {
         // Another thread hit the same fault, and exits once it has restored the terminal.
         loop {
             std::thread::sleep(std::time::Duration::from_secs(1));
@@ -88,4 +96,4 @@ fn write_stderr(message: &[u8]) {
 }
 
 #[cfg(not(unix))]
-pub(super) fn explain_sudden_ends() {}
+pub(super) fn install_crash_handlers() {}

@@ -1,10 +1,98 @@
-//! Picks one copy of the metadata, for commands that need a single state.
+//! Opens PATH for commands that need a single state, and picks a copy if it has several.
 
 use super::global::GlobalArgs;
 use crate::base::error::{Error, ErrorKind, Location, Result};
-use crate::base::text::{Utc, counted};
+use crate::base::problem::Defects;
+use crate::base::text::{Utc, counted, join_and};
 use crate::evidence::{Cluster, Evidence, ForkKind, Node, collect};
-use std::path::PathBuf;
+use crate::image::State;
+use crate::log::{BaseSnapshot, Log, LogOptions, Moment};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, PoisonError};
+
+impl GlobalArgs {
+    /// Reads the state, and queues a warning if it is incomplete.
+    pub(crate) fn read(&self, path: &Path) -> Result<State> {
+        let state = State::read(self.open(path)?);
+        self.warnings.add(&state);
+        Ok(state)
+    }
+
+    /// Opens a log.
+    pub(crate) fn open(&self, path: &Path) -> Result<Arc<Log>> {
+        self.open_from(path, BaseSnapshot::Newest)
+    }
+
+    /// Opens a log. If the path has several copies that agree, opens the newest intact one.
+    pub(crate) fn open_from(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
+        match self.open_single(path, base) {
+            Err(error) if matches!(error.kind(), ErrorKind::SeveralMetadata { .. } | ErrorKind::NoMetadata) => {
+                self.open_single(&self.choose_copy(path)?, base)
+            }
+            result => result,
+        }
+    }
+
+    /// Resolves a path with several copies to the chosen one.
+    pub(crate) fn resolve_copy(&self, path: &Path) -> Result<PathBuf> {
+        let found = self.options().storage(path).and_then(|files| crate::log::discover(&files, path));
+        match found {
+            Ok(found)
+                if found.metadata_dirs.len() > 1
+                    || found.metadata_dirs.is_empty() && !(found.files.is_empty() && found.archives.is_empty()) =>
+            {
+                self.choose_copy(path)
+            }
+            // Any error is reported when the path is opened.
+            _ => Ok(path.to_owned()),
+        }
+    }
+
+    /// Chooses a copy once.
+    fn choose_copy(&self, path: &Path) -> Result<PathBuf> {
+        let mut chosen = self.chosen.lock().unwrap_or_else(PoisonError::into_inner);
+        if !chosen.contains_key(path) {
+            chosen.insert(path.to_owned(), choose_copy(&[path.to_owned()], self)?);
+        }
+        Ok(chosen[path].clone())
+    }
+
+    /// Opens a log; fails if the path has several.
+    fn open_single(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
+        let options = LogOptions { base, ..self.options() };
+        let log = Log::open(path, &options)?;
+        self.check_at_in_range(&log)?;
+        log.trust_note().into_iter().chain(log.deleted_files_note()).for_each(|note| self.note(note));
+        let denied: Vec<_> = log.unreadable_dirs().iter().map(|dir| dir.display()).collect();
+        if !denied.is_empty() {
+            self.note(format!(
+                "not searched: {} (permission denied, and other copies may be there)",
+                join_and(&denied)
+            ));
+        }
+        Ok(Arc::new(log))
+    }
+
+    /// An offset past the end is a mistake. A time past the end is fine: the state was still the same.
+    fn check_at_in_range(&self, log: &Log) -> Result<()> {
+        let end = log.end().filter(|_| !log.segments().is_empty());
+        match (self.at, end) {
+            (Some(Moment::Offset(at)), Some(end)) if at >= end => {
+                let message = format!("offset {at} is past the end of the log, which ends at {}", end.plus(-1));
+                Err(Error::new(ErrorKind::MomentUnavailable(message), Location::file(log.path())))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Damage in the newest snapshot, if this log was opened from an earlier one.
+    pub(crate) fn newest_snapshot_damage(&self, log: &Log) -> Result<Defects> {
+        if !log.has_other_snapshots() {
+            return Ok(Defects::default());
+        }
+        Ok(self.open(log.path())?.defects().clone())
+    }
+}
 
 /// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
 pub(crate) fn choose_copy(paths: &[PathBuf], common: &GlobalArgs) -> Result<PathBuf> {

@@ -1,34 +1,20 @@
 //! Flags that every command takes.
 
-use super::choose_copy;
-use super::when::{When, parse_when};
-use crate::base::error::{Error, ErrorKind, Location, Result};
-use crate::base::problem::Defects;
-use crate::base::text::{Rfc3339, shell_quote};
-use crate::cli::outcome::describe_denied;
-use crate::cli::output::warnings::Warnings;
-use crate::image::State;
-use crate::log::{BaseSnapshot, Log, LogOptions, Moment, Trust};
+use crate::base::error::Result;
+use crate::base::text::{Escaped, Rfc3339, join_and, shell_quote};
+use crate::cli::output::console::ColorWhen;
+use crate::cli::output::messages::MessageQueue;
+use crate::log::{LogOptions, Moment, Trust};
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SkippedFile, SuppliedSchemas};
 use crate::source::{ArchiveCache, LoadOptions};
-use clap::{Args, ValueEnum};
+use clap::Args;
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::io::Write;
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError};
-
-/// The flag of commands that show one state.
-#[derive(Clone, Copy, Debug, Default, Args)]
-pub(crate) struct AtArg {
-    /// Show the state at this offset or time, or at last-healthy
-    ///
-    /// A time is RFC 3339 (2026-01-01T14:00:00Z) or a date, and UTC by default. `yesterday 14:00`, `14:00` and `-2h`
-    /// are relative to the last record.
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
-    pub(crate) at: Option<When>,
-}
+use std::sync::{Arc, Mutex};
 
 /// Options that every command takes.
 #[derive(Clone, Debug, Args)]
@@ -109,41 +95,15 @@ pub(crate) struct GlobalArgs {
 
     /// Warnings about incomplete states.
     #[arg(skip)]
-    pub(crate) warnings: Warnings,
+    pub(crate) warnings: MessageQueue,
 
     /// The copy chosen for each path that has several.
     #[arg(skip)]
-    chosen: ChosenCopies,
+    pub(super) chosen: Arc<Mutex<BTreeMap<PathBuf, PathBuf>>>,
 
-    /// Notes for stderr, and whether each has been printed.
+    /// Notes for stderr.
     #[arg(skip)]
-    notes: Arc<Mutex<Vec<(String, bool)>>>,
-}
-
-type ChosenCopies = Arc<Mutex<BTreeMap<PathBuf, PathBuf>>>;
-
-/// The skipped files, in one line.
-fn describe_skipped(skipped: &[SkippedFile]) -> Option<String> {
-    const MAX_LISTED: usize = 5;
-    let name = |skipped: &SkippedFile| {
-        let name = skipped.path.file_name().unwrap_or_default().to_string_lossy();
-        format!("{name} ({})", skipped.reason)
-    };
-    let mut names: Vec<_> = skipped.iter().take(MAX_LISTED).map(name).collect();
-    let more = skipped.len().saturating_sub(MAX_LISTED);
-    if more > 0 {
-        names.push(format!("{more} more"));
-    }
-    (!names.is_empty()).then(|| format!("skipped {}", names.join(", ")))
-}
-
-/// When colors are used.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub(crate) enum ColorWhen {
-    #[default]
-    Auto,
-    Always,
-    Never,
+    notes: MessageQueue,
 }
 
 impl GlobalArgs {
@@ -159,12 +119,10 @@ impl GlobalArgs {
                 defaults.max_expanded
             },
             at: self.at,
-            base: defaults.base,
             trust: self.trust(),
             schemas: self.schemas.clone(),
             assume_compatible: self.assume_compatible,
-            follow: false,
-            overlay: None,
+            ..defaults
         }
     }
 
@@ -183,8 +141,11 @@ impl GlobalArgs {
         };
         let supplied = SuppliedSchemas::load(path)?;
         self.schemas = Some(supplied.schemas);
-        if let Some(message) = describe_skipped(&supplied.skipped) {
-            self.note(format!("--schema: {message}"));
+        let describe =
+            |file: &SkippedFile| format!("{} ({})", file.path.file_name().unwrap_or_default().display(), file.reason);
+        let skipped: Vec<_> = supplied.skipped.iter().map(describe).collect();
+        if !skipped.is_empty() {
+            self.note(format!("--schema: skipped {}", join_and(&skipped)));
         }
         Ok(())
     }
@@ -193,98 +154,16 @@ impl GlobalArgs {
         self.schemas.as_deref().unwrap_or(Schemas::builtin())
     }
 
-    /// Opens a log.
-    pub(crate) fn open(&self, path: &Path) -> Result<Arc<Log>> {
-        self.open_from(path, BaseSnapshot::Newest)
-    }
-
-    /// Opens a log. If the path has several copies that agree, opens the newest intact one.
-    pub(crate) fn open_from(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
-        match self.open_single(path, base) {
-            Err(error) if matches!(error.kind(), ErrorKind::SeveralMetadata { .. } | ErrorKind::NoMetadata) => {
-                self.open_single(&self.choose_copy(path)?, base)
-            }
-            result => result,
-        }
-    }
-
-    /// Resolves a path with several copies to the chosen one.
-    pub(crate) fn resolve_copy(&self, path: &Path) -> Result<PathBuf> {
-        let found = self.options().storage(path).and_then(|files| crate::log::discover(&files, path));
-        match found {
-            Ok(found)
-                if found.metadata_dirs.len() > 1
-                    || found.metadata_dirs.is_empty() && !(found.files.is_empty() && found.archives.is_empty()) =>
-            {
-                self.choose_copy(path)
-            }
-            // Any error is reported when the path is opened.
-            _ => Ok(path.to_owned()),
-        }
-    }
-
-    /// Chooses a copy once.
-    fn choose_copy(&self, path: &Path) -> Result<PathBuf> {
-        let cached = |chosen: &ChosenCopies| chosen.lock().unwrap_or_else(PoisonError::into_inner).get(path).cloned();
-        if let Some(chosen) = cached(&self.chosen) {
-            return Ok(chosen);
-        }
-        let chosen = choose_copy::choose_copy(&[path.to_owned()], self)?;
-        let mut all = self.chosen.lock().unwrap_or_else(PoisonError::into_inner);
-        all.insert(path.to_owned(), chosen.clone());
-        Ok(chosen)
-    }
-
-    /// Opens a log; fails if the path has several.
-    pub(crate) fn open_single(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
-        let options = LogOptions { base, ..self.options() };
-        let log = Log::open(path, &options)?;
-        self.check_at_in_range(&log)?;
-        let denied = describe_denied(log.unreadable_dirs());
-        for message in log.trust_note().into_iter().chain(log.deleted_files_note()).chain(denied) {
-            self.note(message);
-        }
-        Ok(Arc::new(log))
-    }
-
-    /// An offset past the end is a mistake. A time past the end is fine: the state was still the same.
-    fn check_at_in_range(&self, log: &Log) -> Result<()> {
-        let end = log.end().filter(|_| !log.segments().is_empty());
-        match (self.at, end) {
-            (Some(Moment::Offset(at)), Some(end)) if at >= end => {
-                let message = format!("offset {at} is past the end of the log, which ends at {}", end.plus(-1));
-                Err(Error::new(ErrorKind::MomentUnavailable(message), Location::file(log.path())))
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// Damage in the newest snapshot, if this log was opened from an earlier one.
-    pub(crate) fn newest_snapshot_damage(&self, log: &Log) -> Result<Defects> {
-        if !log.has_other_snapshots() {
-            return Ok(Defects::default());
-        }
-        Ok(self.open(log.path())?.defects().clone())
-    }
-
     /// Queues a note for stderr, unless it is a duplicate.
     pub(crate) fn note(&self, message: String) {
-        let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner);
-        if notes.iter().all(|(is_printed, _)| *is_printed != message) {
-            notes.push((message, false));
-        }
+        self.notes.push(message);
     }
 
-    /// Takes the notes that have not been printed.
-    pub(crate) fn take_notes(&self) -> Vec<String> {
-        let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner);
-        let pending = notes.iter_mut().filter(|(_, is_printed)| !is_printed);
-        pending
-            .map(|(message, is_printed)| {
-                *is_printed = true;
-                message.clone()
-            })
-            .collect()
+    /// Prints the pending notes and warnings about how the inputs were read.
+    pub(crate) fn print_notes(&self, err: &mut dyn Write) {
+        for note in self.notes.take().into_iter().chain(self.warnings.take()) {
+            let _ = writeln!(err, "kraftlens: {}", Escaped(&note));
+        }
     }
 
     /// Merges in the flags of a shell command.
@@ -323,7 +202,7 @@ impl GlobalArgs {
         std::iter::once("kraftlens".to_owned()).chain(tokens).collect::<Vec<_>>().join(" ")
     }
 
-    /// The flags that another command needs to see the same state, unless `words` has them already.
+    /// The flags that another command needs to see the same state, unless `tokens` has them already.
     pub(crate) fn inherited_flags(&self, tokens: &[String]) -> Vec<String> {
         let has_flag = |flag: &str| {
             let mut tokens = tokens.iter().filter_map(|token| token.strip_prefix(flag));
@@ -368,12 +247,6 @@ impl GlobalArgs {
     /// Whether both lead to the same state.
     pub(crate) fn reads_same_state(&self, other: &Self) -> bool {
         self.at == other.at && self.trust() == other.trust() && self.assume_compatible == other.assume_compatible
-    }
-
-    pub(crate) fn read(&self, path: &Path) -> Result<State> {
-        let state = State::read(self.open(path)?);
-        self.warnings.add(&state);
-        Ok(state)
     }
 
     /// Never frees a value if the process is about to end: freeing millions of partitions is slow.

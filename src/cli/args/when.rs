@@ -9,6 +9,17 @@ use crate::history::{ClusterEvent, ClusterHistory, HistoryOptions, ProblemOnset}
 use crate::log::{BaseSnapshot, Moment};
 use std::path::Path;
 
+/// The flag of commands that show one state.
+#[derive(Clone, Copy, Debug, Default, clap::Args)]
+pub(crate) struct AtArg {
+    /// Show the state at this offset or time, or at last-healthy
+    ///
+    /// A time is RFC 3339 (2026-01-01T14:00:00Z) or a date, and UTC by default. `yesterday 14:00`, `14:00` and `-2h`
+    /// are relative to the last record.
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    pub(crate) at: Option<When>,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum When {
     At(Moment),
@@ -41,10 +52,8 @@ impl When {
             Self::Relative(time) => {
                 let log = common.with_moment(None).open(path)?;
                 let last = log.batches().rev().find(|batch| batch.is_applicable());
-                let end = last
-                    .ok_or_else(|| usage("the log has no record to count a relative time from"))?
-                    .header()
-                    .max_timestamp;
+                let last = last.ok_or_else(|| usage("the log has no record to count a relative time from"))?;
+                let end = last.header().max_timestamp;
                 Ok(Moment::Time(time.resolve(end, end)))
             }
             Self::End => {

@@ -41,7 +41,7 @@ enum ExplainFormat {
     Json,
 }
 
-/// A problem, as JSON has it.
+/// What a problem code means.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Explanation {
@@ -93,22 +93,9 @@ impl Explanation {
 struct ExplainDocument {
     /// The messages of Kafka that were recognized: those with the fewest possible causes first, then the latest.
     #[serde(skip_serializing_if = "Option::is_none")]
-    messages: Option<Vec<Message>>,
+    messages: Option<Vec<KnownMessage>>,
     rules: Vec<Explanation>,
     reading: Vec<Explanation>,
-}
-
-/// A message of Kafka.
-#[derive(Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-struct Message {
-    /// Its last occurrence, shortened.
-    text: String,
-    /// The line of that, from 1.
-    line: u64,
-    count: u64,
-    /// The problems that can cause it.
-    codes: Vec<Code>,
 }
 
 impl ExplainDocument {
@@ -134,7 +121,7 @@ impl ExplainDocument {
 }
 
 /// Each message with its causes. It gives no advice, because what is safe depends on the files.
-fn causes_page(messages: &[Message], is_log: bool) -> Page {
+fn causes_page(messages: &[KnownMessage], is_log: bool) -> Page {
     let (mut page, mut explained) = (Page::default(), Vec::new());
     for message in messages {
         // A fault is often logged in several ways.
@@ -201,7 +188,7 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResul
 }
 
 /// The known messages in a text or on standard input. Fails if there is none.
-fn find_messages(subject: &str) -> Result<Vec<Message>, Failure> {
+fn find_messages(subject: &str) -> Result<Vec<KnownMessage>, Failure> {
     let found = if subject == STDIN {
         find_known_messages(std::io::stdin().lock())
     } else {
@@ -215,10 +202,7 @@ fn find_messages(subject: &str) -> Result<Vec<Message>, Failure> {
             _ => "this message is not known. Try the whole log (`kraftlens explain - < server.log`), or check the files with `kraftlens audit DIR`".to_owned(),
         }));
     }
-    Ok(found
-        .into_iter()
-        .map(|KnownMessage { codes, count, line, text }| Message { text, line, count, codes })
-        .collect())
+    Ok(found)
 }
 
 /// Rejects an unknown problem code.

@@ -14,12 +14,15 @@ pub(crate) struct HelpArgs {
     topic: Option<String>,
 }
 
-/// The commands, as people look for them.
+/// The commands on the first screen.
 const GROUPS: [(&str, &[&str]); 3] = [
-    ("Look", &["info", "list", "records", "history", "ls", "cat", "find", "tree", "shell"]),
-    ("Judge", &["audit", "compare", "preflight", "diff", "whatif", "growth", "explain", "verify"]),
+    ("Look", &["info", "list", "records", "history", "cat", "growth", "shell"]),
+    ("Check", &["audit", "verify", "compare", "preflight", "whatif", "diff", "explain"]),
     ("More", &["completions", "help"]),
 ];
+
+/// Commands that the first screen only mentions.
+const SHELL_COMMANDS: [&str; 3] = ["ls", "find", "tree"];
 
 const INTRODUCTION: &str = "\
 Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down.
@@ -35,6 +38,7 @@ Examples:
 ";
 
 const FOOTER: &str = "
+The shell's ls, find and tree are commands too: kraftlens tree PATH -o lines.
 PATH is a log directory, its __cluster_metadata-0, a .log or .checkpoint file,
 a directory or archive (tar, tar.gz, tar.zst, zip) of these, or - for stdin.
 
@@ -118,7 +122,7 @@ fn options_help() -> String {
 pub fn pages() -> Vec<(String, String)> {
     let all = crate::cli::command();
     let mut pages = vec![("kraftlens --help".to_owned(), program_help())];
-    for name in GROUPS.iter().flat_map(|(_, names)| *names) {
+    for name in GROUPS.iter().flat_map(|(_, names)| *names).chain(&SHELL_COMMANDS) {
         pages.extend(command_help(&all, name, true).map(|page| (format!("kraftlens {name} --help"), page)));
     }
     pages.push(("kraftlens help options".to_owned(), options_help()));
@@ -137,7 +141,8 @@ mod tests {
         let all = crate::cli::command();
         let mut visible: Vec<&str> =
             all.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name).collect();
-        let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
+        let mut grouped: Vec<&str> =
+            GROUPS.iter().flat_map(|(_, names)| *names).copied().chain(SHELL_COMMANDS).collect();
         visible.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(visible, grouped);

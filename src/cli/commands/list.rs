@@ -1,8 +1,9 @@
 //! `list`: tables for people and scripts.
 
 use crate::base::text::{Escaped, Thousands, escape_sentence, join_and};
-use crate::cli::args::global::{AtArg, GlobalArgs};
+use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::node_config::read_all_server_properties;
+use crate::cli::args::when::AtArg;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
 use crate::cli::output::table::{Column, RowBuffer, TableWriter};
@@ -11,9 +12,8 @@ use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::log::{Origin, ServerProperties};
 use crate::model::{DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value};
 use crate::query::table::{Filter, FilterError, Table, count, select, sort};
-use crate::query::tree::Secrets;
 use crate::render::formats::rows::RowFormat;
-use crate::render::{Page as Answered, Row as Line, stopped_cluster_note, wrap_text};
+use crate::render::{Page, Row, stopped_cluster_note, wrap_text};
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::error::ErrorKind;
 use clap::{Arg, Args, Command};
@@ -98,9 +98,10 @@ impl TypedValueParser for KindParser {
     fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<Self::Value, clap::Error> {
         // Elsewhere a bare word is a topic name; here it is a mistyped kind.
         let text = value.to_str().filter(|text| text.contains(':') || Kind::from_name(text).is_some());
-        let query = text.and_then(|text| text.parse::<Selector>().ok());
-        let kind = Kind::ALL.iter().copied().find(|kind| query.as_ref().is_some_and(|query| query.targets(*kind)));
-        kind.zip(query).ok_or_else(|| {
+        let selector = text.and_then(|text| text.parse::<Selector>().ok());
+        let kind =
+            Kind::ALL.iter().copied().find(|kind| selector.as_ref().is_some_and(|selector| selector.targets(*kind)));
+        kind.zip(selector).ok_or_else(|| {
             let known = PossibleValuesParser::new(Kind::ALL.iter().map(|kind| kind.plural()));
             let error = known.parse_ref(command, arg, value).err();
             error.unwrap_or_else(|| clap::Error::new(ErrorKind::InvalidValue).with_cmd(command))
@@ -116,7 +117,7 @@ pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_
     if args.help {
         return help(args, console);
     }
-    let Some((kind, query)) = &args.kind else {
+    let Some((kind, selector)) = &args.kind else {
         return Err(usage("KIND is missing"));
     };
     // Validate the arguments before reading the input.
@@ -131,32 +132,30 @@ pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_
     };
     let state = common.leak_on_exit(state);
     let derived = DerivedState::with_files(&state, &files).with_history();
-    let table = Table::from_derived(derived, *kind, common.secrets() == Secrets::Revealed);
-    let rows = print(&table, query, &request, args, console)?;
-    if let (Selector::Acls(resource, name), RowFormat::Text) = (query, args.format) {
+    let table = Table::from_derived(derived, *kind, common.reveal);
+    let rows = print(&table, selector, &request, args, console)?;
+    if let (Selector::Acls(resource, name), RowFormat::Text) = (selector, args.format) {
         console.show(&access_page(&Acls::from_image(state.image()), *resource, name))?;
     }
     console.out.flush()?;
     let shows_offline = args.format == RowFormat::Text || args.filters.iter().any(|filter| filter.contains("offline"));
     let note = match kind {
         Kind::Problem if unlisted > 0 => {
-            format!("{} more problems with the same codes are not listed", Thousands(unlisted))
+            Some(format!("{} more problems with the same codes are not listed", Thousands(unlisted)))
         }
-        Kind::Topic | Kind::Partition | Kind::Broker if shows_offline => match stopped_cluster_note(state.image()) {
-            Some(note) => format!("{note}; --at last-healthy shows the state before"),
-            None => return Ok(Outcome::new(state.defects())),
-        },
-        Kind::EffectiveConfig | Kind::ConfigDifference => match describe_static_sources(table.derived(), &files) {
-            Some(note) => note,
-            None => return Ok(Outcome::new(state.defects())),
-        },
-        Kind::Acl if rows == 0 && !args.filters.is_empty() => {
+        Kind::Topic | Kind::Partition | Kind::Broker if shows_offline => {
+            stopped_cluster_note(state.image()).map(|note| format!("{note}; --at last-healthy shows the state before"))
+        }
+        Kind::EffectiveConfig | Kind::ConfigDifference => describe_static_sources(table.derived(), &files),
+        Kind::Acl if rows == 0 && !args.filters.is_empty() => Some(
             "prefixed and wildcard ACLs may apply too: `kraftlens list acl:topic:NAME` shows all ACLs for a topic"
-                .to_owned()
-        }
-        _ => return Ok(Outcome::new(state.defects())),
+                .into(),
+        ),
+        _ => None,
     };
-    writeln!(console.err, "kraftlens: {}", escape_sentence(&note))?;
+    if let Some(note) = note {
+        writeln!(console.err, "kraftlens: {}", escape_sentence(&note))?;
+    }
     Ok(Outcome::new(state.defects()))
 }
 
@@ -180,8 +179,8 @@ fn describe_static_sources(derived: &DerivedState<'_>, files: &[ServerProperties
 }
 
 /// Who may use a topic or a group, as far as the ACLs say.
-fn access_page(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Answered {
-    let mut page = Answered::default();
+fn access_page(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Page {
+    let mut page = Page::default();
     let operations = match resource {
         AclResourceType::TOPIC => [("may read", AclOperation::READ), ("may write", AclOperation::WRITE)].as_slice(),
         AclResourceType::GROUP => &[("may join", AclOperation::READ)],
@@ -189,7 +188,7 @@ fn access_page(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Answer
     };
     let row = |(label, operation): &(&str, AclOperation)| {
         let principals = acls.allowed_principals(*operation, resource, name);
-        Line::new(*label, if principals.is_empty() { "no ACL allows it".to_owned() } else { principals.join(", ") })
+        Row::new(*label, if principals.is_empty() { "no ACL allows it".to_owned() } else { principals.join(", ") })
     };
     page.line("", None);
     page.rows(operations.iter().map(row).collect());
@@ -265,7 +264,7 @@ impl RequestError {
 
 fn print(
     table: &Table<'_>,
-    query: &Selector,
+    selector: &Selector,
     request: &ListRequest,
     args: &ListArgs,
     console: &mut Console<'_>,
@@ -273,13 +272,13 @@ fn print(
     let keep_going = |_| true;
     let limit = args.limit.unwrap_or(usize::MAX);
     let mut rows = select(table, table.rows(), &request.filters, &keep_going).unwrap_or_default();
-    if !matches!(query, Selector::Kind(_)) {
+    if !matches!(selector, Selector::Kind(_)) {
         let mut cursor = table.cursor();
         rows.retain(|row| {
-            cursor.seek(*row).is_some_and(|object| query.matches(&object.subject_as(object.id().clone())))
+            cursor.seek(*row).is_some_and(|object| selector.matches(&object.subject_as(object.id().clone())))
         });
     }
-    let sheet = |list, columns| TableWriter {
+    let writer = |list, columns| TableWriter {
         format: args.format,
         document: [table.kind().plural(), list],
         columns,
@@ -292,13 +291,13 @@ fn print(
             Column(field.name, field.value_type.element().unwrap_or(field.value_type)),
             Column("count", FieldType::Number),
         ];
-        let write = |page: &mut RowBuffer<'_>| {
-            while let Some((value, count)) = page.next_row(&counts) {
-                page.cell(|to| to.put(value));
-                page.cell(|to| to.scalar(&Value::Count(*count)));
+        let write = |buffer: &mut RowBuffer<'_>| {
+            while let Some((value, count)) = buffer.next_row(&counts) {
+                buffer.cell(|sink| sink.put(value));
+                buffer.cell(|sink| sink.scalar(&Value::Count(*count)));
             }
         };
-        return sheet("counts", &columns).print(counts.len(), &write, console).map(|()| counts.len());
+        return writer("counts", &columns).print(counts.len(), &write, console).map(|()| counts.len());
     }
     if !request.sort.is_empty() {
         rows = sort(table, rows, &request.sort, &keep_going).unwrap_or_default();
@@ -309,11 +308,11 @@ fn print(
     let runs: Vec<_> = request.columns.chunk_by(|one, next| shared(one) == shared(next)).collect();
     let has_snapshot_fields =
         !table.derived().has_history() && request.columns.iter().any(|field| field.same_per_snapshot);
-    let write = |page: &mut RowBuffer<'_>| {
+    let write = |buffer: &mut RowBuffer<'_>| {
         let mut cursor = table.cursor();
         let (mut topic, mut origin) = (None, None);
         let mut written = vec![Default::default(); runs.len()];
-        while let Some(row) = page.next_row(&rows) {
+        while let Some(row) = buffer.next_row(&rows) {
             let Some(object) = cursor.seek(*row) else { continue };
             let same_topic = topic.is_some() && topic == object.id().topic();
             topic = object.id().topic();
@@ -328,21 +327,21 @@ fn print(
                 if run.first().is_some_and(|field| {
                     (field.same_per_topic && same_topic) || (field.same_per_snapshot && same_snapshot)
                 }) {
-                    page.repeat_cells(written);
+                    buffer.repeat_cells(written);
                     continue;
                 }
-                written.start = page.position();
+                written.start = buffer.position();
                 for field in run {
-                    page.cell(
+                    buffer.cell(
                         #[inline(always)]
-                        |to| field.write(object, Some(table.derived()), to),
+                        |sink| field.write(object, Some(table.derived()), sink),
                     );
                 }
-                written.end = page.position();
+                written.end = buffer.position();
             }
         }
     };
-    sheet("rows", &columns).print(rows.len(), &write, console).map(|()| rows.len())
+    writer("rows", &columns).print(rows.len(), &write, console).map(|()| rows.len())
 }
 
 /// Whether two records are in the same snapshot.
@@ -362,17 +361,17 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
     writeln!(console.out, "{}: {}\n", kind.plural(), kind.about())?;
     let fields: Vec<&Field> = kind.fields().collect();
     let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, FieldType::Text));
-    let sheet = TableWriter { format: RowFormat::Text, document: ["", ""], columns: &columns, reveal: false };
-    let write = |page: &mut RowBuffer<'_>| {
-        while let Some(field) = page.next_row(&fields) {
+    let writer = TableWriter { format: RowFormat::Text, document: ["", ""], columns: &columns, reveal: false };
+    let write = |buffer: &mut RowBuffer<'_>| {
+        while let Some(field) = buffer.next_row(&fields) {
             let star = if field.usual { "*" } else { "" };
-            page.cell(|to| to.put(format!("{}{star}", field.name)));
-            page.cell(|to| to.put(field.value_type.to_string()));
-            page.cell(|to| to.put(field.unit));
-            page.cell(|to| to.put(field.description));
+            buffer.cell(|sink| sink.put(format!("{}{star}", field.name)));
+            buffer.cell(|sink| sink.put(field.value_type.to_string()));
+            buffer.cell(|sink| sink.put(field.unit));
+            buffer.cell(|sink| sink.put(field.description));
         }
     };
-    sheet.print(fields.len(), &write, console)?;
+    writer.print(fields.len(), &write, console)?;
     let legend = console.paint.text(Tone::Dim, "* shown by default in text output");
     writeln!(console.out, "\n{legend}")?;
     Ok(Outcome::default())

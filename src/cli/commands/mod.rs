@@ -14,3 +14,72 @@ pub(crate) mod records;
 pub(crate) mod shell;
 pub(crate) mod tree;
 pub(crate) mod whatif;
+
+use super::args::global::GlobalArgs;
+use super::args::when::When;
+use super::outcome::CommandResult;
+use super::output::console::Console;
+
+#[derive(Debug, clap::Subcommand)]
+pub(super) enum Command {
+    Info(check::InfoArgs),
+    List(list::ListArgs),
+    Records(records::RecordsArgs),
+    History(history::HistoryArgs),
+    #[command(flatten)]
+    Tree(tree::TreeCommand),
+    Shell(shell::ShellArgs),
+    Audit(check::AuditArgs),
+    Compare(check::CompareArgs),
+    Preflight(preflight::PreflightArgs),
+    Diff(diff::DiffArgs),
+    Whatif(whatif::WhatifArgs),
+    Growth(growth::GrowthArgs),
+    Explain(explain::ExplainArgs),
+    Verify(check::VerifyArgs),
+    Completions(completions::CompletionsArgs),
+    Help(help::HelpArgs),
+    #[command(hide = true)]
+    Complete(completions::CompleteArgs),
+    #[command(hide = true)]
+    Pages(completions::ManPagesArgs),
+}
+
+impl Command {
+    /// The value of `--at`.
+    pub(super) fn at(&self) -> Option<When> {
+        match self {
+            Self::Info(args) => args.at.at,
+            Self::List(args) => args.at.at,
+            Self::Tree(command) => command.entry_args().at.at,
+            Self::Shell(args) => args.at.at,
+            Self::Audit(args) => args.at.at,
+            Self::Preflight(args) => args.at.at,
+            Self::Whatif(args) => args.at.at,
+            _ => None,
+        }
+    }
+
+    pub(super) fn run(&self, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+        match self {
+            Self::Info(args) => check::info(args, common, console),
+            Self::List(args) => list::run(args, common, console),
+            Self::Records(args) => records::run(args, common, console),
+            Self::History(args) => history::run(args, common, console),
+            Self::Tree(command) => command.run(common, console),
+            Self::Shell(args) => shell::run(args, common, console),
+            Self::Audit(args) => check::audit(args, common, console),
+            Self::Compare(args) => check::compare(args, common, console),
+            Self::Preflight(args) => preflight::run(args, common, console),
+            Self::Diff(args) => diff::run(args, common, console),
+            Self::Whatif(args) => whatif::run(args, common, console),
+            Self::Growth(args) => growth::run(args, common, console),
+            Self::Explain(args) => explain::run(args, console),
+            Self::Verify(args) => check::verify(args, common, console),
+            Self::Completions(args) => completions::run(args, console),
+            Self::Help(args) => help::run(args, console),
+            Self::Complete(args) => completions::complete(args, common, console),
+            Self::Pages(args) => completions::write_man_pages(args),
+        }
+    }
+}

@@ -1,8 +1,9 @@
 //! `preflight`: would an upgrade or the retirement of a controller work, and what blocks it.
 
 use crate::base::error::Result;
-use crate::cli::args::global::{AtArg, GlobalArgs};
+use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::node_config::{Voters, parse_voters, read_all_server_properties};
+use crate::cli::args::when::AtArg;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::evidence::Subject;

@@ -1,16 +1,24 @@
 //! Output streams: results go to one, diagnostics to the other.
 
-use crate::cli::args::global::ColorWhen;
+use crate::base::text::Escaped;
 use crate::render::Page;
 pub(crate) use crate::render::Tone;
 pub(crate) use crate::render::formats::paint::Paint;
 use std::io::{self, Write};
 
+/// When colors are used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum ColorWhen {
+    Auto,
+    Always,
+    Never,
+}
+
 /// The two streams, and the capabilities of the first.
 pub(crate) struct Console<'a> {
     /// Results. Buffered; flushed at the end.
     pub(crate) out: &'a mut dyn Write,
-    /// Words about the run.
+    /// Errors and notes.
     pub(crate) err: &'a mut dyn Write,
     /// Whether a terminal shows the results: Kafka's raw texts are escaped there.
     pub(crate) is_terminal: bool,
@@ -20,13 +28,21 @@ pub(crate) struct Console<'a> {
 }
 
 impl<'a> Console<'a> {
-    pub(crate) fn new(out: &'a mut dyn Write, err: &'a mut dyn Write, terminal: bool) -> Self {
-        Self { out, err, is_terminal: terminal, paint: Paint::new(false), columns: None }
+    pub(crate) fn new(out: &'a mut dyn Write, err: &'a mut dyn Write, is_terminal: bool) -> Self {
+        Self { out, err, is_terminal, paint: Paint::new(false), columns: None }
     }
 
     /// Prints a page at the width of the terminal; for a pipe nothing is wrapped.
     pub(crate) fn show(&mut self, page: &Page) -> io::Result<()> {
         self.paint.write_page(page, self.width(), self.out)
+    }
+
+    /// Prints Kafka's text: verbatim to a file or pipe, and escaped line by line on a terminal.
+    pub(crate) fn write_kafka_text(&mut self, text: &str) -> io::Result<()> {
+        if !self.is_terminal {
+            return writeln!(self.out, "{text}");
+        }
+        text.split('\n').try_for_each(|line| writeln!(self.out, "{}", Escaped(line)))
     }
 
     /// The width of the terminal; None for a pipe.
@@ -35,7 +51,7 @@ impl<'a> Console<'a> {
         size.map(|(width, _)| usize::from(width.0).max(40))
     }
 
-    /// Decides about colors, once the flag is known.
+    /// Applies `--color`.
     pub(crate) fn set_color(&mut self, when: ColorWhen) {
         let is_disabled = std::env::var_os("NO_COLOR").is_some_and(|v| !v.is_empty())
             || std::env::var_os("TERM").is_some_and(|v| v == "dumb");

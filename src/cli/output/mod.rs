@@ -1,9 +1,9 @@
 //! Where results go: the console, a pager, a pipe that may close.
 
-pub(crate) mod columns;
 pub(crate) mod console;
+pub(crate) mod listing;
+pub(crate) mod messages;
 pub(crate) mod pager;
 pub(crate) mod pipe;
 pub(crate) mod progress;
 pub(crate) mod table;
-pub(crate) mod warnings;

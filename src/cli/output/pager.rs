@@ -17,7 +17,7 @@ enum Destination {
 }
 
 impl<'a> Pager<'a> {
-    /// Passes output straight through unless `is_wanted`.
+    /// Passes output straight through unless `is_enabled`.
     pub(crate) fn new(out: &'a mut dyn Write, is_enabled: bool) -> Self {
         let size = terminal_size::terminal_size().filter(|_| is_enabled);
         let destination =
@@ -41,14 +41,14 @@ impl<'a> Pager<'a> {
     }
 }
 
-/// The pager of the user, or `less`; none when there is none.
+/// Starts `$PAGER` or `less`; None if that fails.
 fn spawn() -> Option<Child> {
     let pager = std::env::var("PAGER").unwrap_or_else(|_| "less".to_owned());
     let args_with_name = shlex::split(&pager)?;
     let (name, args) = args_with_name.split_first()?;
     let mut command = Command::new(name);
     if std::env::var_os("LESS").is_none() {
-        // Ends by itself when all fits, keeps colors, and leaves the text on the screen.
+        // Quits if the text fits, keeps colors, and leaves the text on the screen.
         command.env("LESS", "FRX");
     }
     let child = command.args(args).stdin(Stdio::piped()).spawn().ok()?;

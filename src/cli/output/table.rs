@@ -48,7 +48,7 @@ pub(crate) struct RowBuffer<'s> {
     rows: Range<usize>,
 }
 
-/// A place between two cells of a page.
+/// A position between two cells of a buffer.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct CellPosition {
     text: usize,
@@ -56,9 +56,8 @@ pub(crate) struct CellPosition {
     column: usize,
 }
 
-#[allow(clippy::arithmetic_side_effects, reason = "positions in a buffer of our own")]
 impl RowBuffer<'_> {
-    /// The next of `rows` to write, or `None` if the page is complete.
+    /// The next of `rows` to write, or `None` if the buffer is full.
     pub(crate) fn next_row<'r, T>(&mut self, rows: &'r [T]) -> Option<&'r T> {
         if self.text.len() < CHUNK_BYTES { rows.get(self.rows.next()?) } else { None }
     }
@@ -108,7 +107,7 @@ impl RowBuffer<'_> {
     #[inline]
     pub(crate) fn repeat_cells(&mut self, Range { start, end }: &Range<CellPosition>) {
         for cell in start.ends..end.ends {
-            self.ends.extend(self.ends.get(cell).map(|end| end - start.text + self.text.len()));
+            self.ends.push(self.ends[cell] - start.text + self.text.len());
         }
         self.text.extend_from_within(start.text..end.text);
         self.column = end.column;
@@ -116,7 +115,7 @@ impl RowBuffer<'_> {
 
     fn cells(&self) -> Vec<&str> {
         let from = [0].into_iter().chain(self.ends.iter().copied());
-        from.zip(&self.ends).map(|(from, &end)| self.text.get(from..end).unwrap_or_default()).collect()
+        from.zip(&self.ends).map(|(from, &end)| &self.text[from..end]).collect()
     }
 }
 
@@ -146,18 +145,18 @@ impl TableWriter<'_> {
             let end = buffer.rows.start;
             (buffer, end)
         };
-        let (mut buffers, mut from, mut bytes) = (Vec::new(), 0, 0usize);
+        let (mut buffers, mut from, mut bytes) = (Vec::new(), 0, 0);
         format_in_order(0..rows, &make, &mut |mut buffer: RowBuffer<'_>, end| {
             if self.format != RowFormat::Text {
                 if self.format == RowFormat::Json && end == rows {
-                    buffer.text.truncate(buffer.text.len().saturating_sub(2));
+                    buffer.text.truncate(buffer.text.len().saturating_sub(",\n".len()));
                     buffer.text.push_str("\n]}\n");
                 }
                 return console.out.write_all(buffer.text.as_bytes());
             }
-            bytes = bytes.saturating_add(buffer.text.len());
+            bytes += buffer.text.len();
             buffers.push(buffer);
-            if end < rows && end.saturating_sub(from) < MAX_BATCH_ROWS && bytes < MAX_BATCH_BYTES {
+            if end < rows && end - from < MAX_BATCH_ROWS && bytes < MAX_BATCH_BYTES {
                 return Ok(());
             }
             text.print(&std::mem::take(&mut buffers), from == 0, console)?;
@@ -205,7 +204,7 @@ impl<'s> TextLayout<'s> {
 
     /// Shrinks the widest non-numeric columns until the table fits.
     fn fit(&mut self, screen_width: usize) {
-        let gaps = self.columns.len().saturating_sub(1).saturating_mul(GAP);
+        let gaps = self.columns.len().saturating_sub(1) * GAP;
         let available = screen_width.saturating_sub(gaps);
         for width in &mut self.widths {
             *width = (*width).min(screen_width.max(MIN_COLUMN_WIDTH));
@@ -218,7 +217,7 @@ impl<'s> TextLayout<'s> {
             let Some((width, _)) = widest else {
                 break;
             };
-            *width = width.saturating_sub(1);
+            *width -= 1;
         }
     }
 
@@ -253,7 +252,7 @@ impl<'s> TextLayout<'s> {
             };
             let blanks = width.saturating_sub(cell_width(cell));
             let (before, after) = if kind.is_numeric() { (blanks, 0) } else { (0, blanks) };
-            line.extend(std::iter::repeat_n(' ', if n == 0 { before } else { before.saturating_add(GAP) }));
+            line.extend(std::iter::repeat_n(' ', if n == 0 { before } else { before + GAP }));
             line.push_str(cell);
             line.extend(std::iter::repeat_n(' ', after));
         }

@@ -9,7 +9,8 @@ use std::io::{self, BufRead, Read as _};
 use std::sync::LazyLock;
 
 /// A known message that was found in a text.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct KnownMessage {
     /// The problems that make Kafka log it.
     pub codes: Vec<Code>,

@@ -53,7 +53,8 @@ pub struct LogActivity {
 }
 
 /// From the first batch to the last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LogSpan {
     /// The first offset.
     pub first: Offset,
@@ -69,7 +70,8 @@ pub struct LogSpan {
 ///
 /// Detected only in logs with NoOp records, as at least a minute without a batch. If such pauses are common, it must
 /// also be ten times the average interval.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Silence {
     /// The last offset before it.
     pub after: Offset,
@@ -80,7 +82,9 @@ pub struct Silence {
 }
 
 /// A leader began an epoch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct LeaderElection {
     pub epoch: Epoch,
     pub leader: NodeId,
@@ -93,7 +97,8 @@ pub struct LeaderElection {
 }
 
 /// A snapshot of the directory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SnapshotInfo {
     /// The offset after the last record in it.
     pub end: Offset,

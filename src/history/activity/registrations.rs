@@ -29,7 +29,9 @@ pub struct NodeRegistrations {
     pub processes: Vec<NodeProcess>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct Registration {
     pub offset: Offset,
     /// When it was written.
@@ -39,8 +41,11 @@ pub struct Registration {
 }
 
 /// One run of a node. Each start generates a new incarnation id.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct NodeProcess {
+    #[cfg_attr(test, schemars(with = "String"))]
     pub incarnation: Uuid,
     /// The host of the first endpoint of its first registration. Raw.
     pub host: Option<String>,
@@ -49,7 +54,8 @@ pub struct NodeProcess {
 }
 
 /// A node that keeps re-registering, or whose id several processes use in turn.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Flapping {
     /// How often another process took over. One process may register several times, as brokers of 3.7 do.
     pub restarts: u64,

@@ -5,16 +5,16 @@ use std::io;
 use std::ops::Range;
 use std::sync::mpsc;
 
-/// The size in bytes at which a piece is ready to print.
+/// The size in bytes at which a chunk is ready to print.
 pub(crate) const CHUNK_BYTES: usize = 256 << 10;
 
 /// Preallocates a buffer for `rows`, since growing it costs more than filling it.
 pub(crate) fn chunk_buffer(rows: &Range<usize>) -> String {
-    String::with_capacity(rows.len().saturating_mul(1024).min(CHUNK_BYTES))
+    String::with_capacity((rows.len() * 1024).min(CHUNK_BYTES))
 }
 
-/// Formats `rows` in parallel pieces and passes each to `print` in order, with its end row. `make` must format at least
-/// one row and may stop early, ideally once the piece reaches [`CHUNK_BYTES`] bytes.
+/// Formats `rows` in parallel chunks and passes each to `print` in order, with its end row. `format` must format at least
+/// one row and may stop early, ideally once the chunk reaches [`CHUNK_BYTES`] bytes.
 pub(crate) fn format_in_order<T: Send>(
     rows: Range<usize>,
     format: &(dyn Fn(Range<usize>) -> (T, usize) + Sync),
@@ -22,13 +22,13 @@ pub(crate) fn format_in_order<T: Send>(
 ) -> io::Result<()> {
     const MAX_CHUNK_ROWS: usize = 1 << 8;
     const MAX_PENDING_CHUNKS: usize = 16;
-    let max_pending = rayon::current_num_threads().saturating_mul(4).min(MAX_PENDING_CHUNKS);
+    let max_pending = (rayon::current_num_threads() * 4).min(MAX_PENDING_CHUNKS);
     let mut size = rows.len().div_ceil(max_pending).clamp(1, MAX_CHUNK_ROWS);
     rayon::in_place_scope(|scope| {
         let (mut pending, mut next) = (VecDeque::new(), rows.start);
         loop {
             while pending.len() < max_pending && next < rows.end {
-                let (from, end) = (next, rows.end.min(next.saturating_add(size)));
+                let (from, end) = (next, rows.end.min(next + size));
                 let (sender, receiver) = mpsc::sync_channel(1);
                 scope.spawn(move |_| drop(sender.send(format(from..end))));
                 pending.push_back((from, end, receiver));
@@ -38,13 +38,13 @@ pub(crate) fn format_in_order<T: Send>(
             // If this is a thread of the pool, there may be no other to do the work.
             while rayon::yield_local() == Some(rayon::Yield::Executed) {}
             let (chunk, stopped) = receiver.recv().map_err(io::Error::other)?;
-            let stopped = stopped.clamp(from.saturating_add(1), end);
+            let stopped = stopped.clamp(from + 1, end);
             print(chunk, stopped)?;
             if stopped < end {
                 size = (from..stopped).len().div_ceil(2);
                 format_in_order(stopped..end, format, print)?;
             } else {
-                size = MAX_CHUNK_ROWS.min(size.saturating_add(1));
+                size = MAX_CHUNK_ROWS.min(size + 1);
             }
         }
     })

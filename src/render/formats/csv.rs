@@ -9,7 +9,7 @@ use std::io::{self, Write};
 /// Quotes `text[from..]` as a CSV cell and prevents formula injection. Line breaks are already escaped.
 #[inline]
 pub(crate) fn quote_csv_cell(text: &mut String, from: usize, kind: FieldType) {
-    let cell = text.get(from..).unwrap_or_default();
+    let cell = &text[from..];
     // A leading apostrophe stops spreadsheets from evaluating a formula. Text that starts with an apostrophe gets one
     // too, so that removing one always restores the original.
     let formula = matches!(cell.as_bytes(), [b'=' | b'+' | b'-' | b'@' | b'\'', ..]) && cell.parse::<f64>().is_err();

@@ -7,7 +7,7 @@ use crate::source::RecordRef;
 use serde::Serialize;
 use std::io::{self, Write};
 
-/// Raised when a change could break a reader.
+/// Incremented when a change could break a reader.
 pub(crate) const VERSION: u32 = 2;
 
 #[derive(Serialize)]

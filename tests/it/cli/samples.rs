@@ -19,9 +19,10 @@ fn file_states(dir: &Path) -> BTreeMap<PathBuf, (SystemTime, Vec<u8>)> {
 fn command_lines(path: &str) -> Vec<Vec<&str>> {
     let mut all = vec![vec!["info", path], vec!["info", path, "--format", "json"]];
     for format in ["text", "json", "jsonl", "kafka"] {
-        all.push(vec!["ls", path, "/image/*", "/*", "--format", format]);
+        let row_format = if format == "kafka" { "csv" } else { format };
+        all.push(vec!["ls", path, "/image/*", "/*", "--format", row_format]);
         all.push(vec!["cat", path, "/image/provenance", "--format", format]);
-        all.push(vec!["find", path, "--format", format]);
+        all.push(vec!["find", path, "--format", row_format]);
         all.push(vec!["tree", path, "/image", "--format", format]);
     }
     all.push(vec!["tree", path, "/"]);

@@ -127,7 +127,8 @@ fn all_command_lines<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
         for command in ["ls", "cat", "find", "tree"] {
             let mut args = vec![command, path];
             args.extend(EVERYTHING);
-            args.extend(["--format", format]);
+            let is_csv = format == "kafka" && ["ls", "find"].contains(&command);
+            args.extend(["--format", if is_csv { "csv" } else { format }]);
             all.push(args);
         }
     }

@@ -10,7 +10,7 @@ use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::args::when::{When, parse_when};
-use crate::cli::outcome::{CommandResult, Failure, Outcome, print_notes, usage};
+use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::diff::{Change, Comparison, RiskLevel, Selection, SelectionTerm, Totals};
 use crate::render::formats::csv::CsvWriter;
@@ -132,7 +132,7 @@ pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_
         common,
     )?);
     let (before, after) = (&inputs.before.state, &inputs.after.state);
-    print_notes(common, console.err);
+    common.print_notes(console.err);
     // Damage may be why an object is absent, and is the more important thing to report.
     if !inputs.is_damaged() {
         args.selection.check_names(&[before.image(), after.image()])?;

@@ -11,7 +11,7 @@ use crate::base::text::Clock;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::args::when::{When, parse_when};
-use crate::cli::outcome::{CommandResult, Failure, print_notes, usage};
+use crate::cli::outcome::{CommandResult, Failure, usage};
 use crate::cli::output::console::Console;
 use crate::history::{HistoryBounds, HistoryOptions};
 use crate::log::Moment;
@@ -98,7 +98,7 @@ pub(crate) fn run(args: &HistoryArgs, common: &GlobalArgs, console: &mut Console
         return Err(usage("--follow needs a streaming format: use -o jsonl"));
     }
     let options = args.options(common)?;
-    print_notes(common, console.err);
+    common.print_notes(console.err);
     match (&args.object, args.follow) {
         (None, false) => cluster::run(args, options, common, console),
         (None, true) => cluster::follow(args, options, common, console),

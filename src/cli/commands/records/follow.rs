@@ -14,14 +14,14 @@ use std::sync::Arc;
 /// Prints new records until following ends, and returns the defects found.
 pub(super) fn follow(
     session: &mut FollowSession,
-    selection: &RecordFilter,
+    filter: &RecordFilter,
     mut transactions: Transactions,
     printer: &mut Printer<'_>,
 ) -> Result<Defects, Failure> {
     let mut defects = Defects::default();
     session.followed.read(NoObserver);
     printer.out.flush()?;
-    let end = match selection.to {
+    let end = match filter.to {
         Some(Moment::Offset(offset)) => Some(offset),
         Some(Moment::Time(_)) | None => None,
     };
@@ -39,7 +39,7 @@ pub(super) fn follow(
             }
             LiveUpdate::Diverged(divergence) => {
                 if divergence.is_loss() {
-                    printer.emit(|form, out| form.diverged(&divergence, out))?;
+                    printer.emit(|formatter, out| formatter.diverged(&divergence, out))?;
                 }
                 session.followed.read(NoObserver);
                 let new = log.batches().filter(|b| !b.in_snapshot());
@@ -57,7 +57,7 @@ pub(super) fn follow(
             last,
             defects: log.defects().stored().get(defect_count..).unwrap_or_default(),
         };
-        defects.extend(walk_appended(&appended, selection, &transactions, printer)?.defects);
+        defects.extend(walk_appended(&appended, filter, &transactions, printer)?.defects);
         printer.out.flush()?;
     }
     defects.extend(session.followed.log().defects().clone());

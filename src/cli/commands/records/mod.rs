@@ -7,18 +7,18 @@ use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::when::{When, parse_when};
 use crate::cli::follow::FollowSession;
-use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::log::{BaseSnapshot, Log, LogFile, Moment};
 use crate::model::Selector;
-use crate::record::schema::Schemas;
 use crate::render::formats::records::filter::{RecordFilter, parse_type};
 use crate::render::formats::records::formatter::RecordFormatter;
 use crate::render::formats::records::walk::{Printer, walk};
 use crate::render::formats::records::{csv, dump_log, jsonl, text};
 use crate::render::records::transactions::Transactions;
 use clap::{Args, ValueEnum};
-use std::path::PathBuf;
+use itertools::Itertools as _;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Print the records of the log, one by one
@@ -82,25 +82,14 @@ enum RecordsFormat {
     DumpLog,
 }
 
-impl RecordsArgs {
-    fn selection(&self, schemas: &Schemas, bounds: [Option<Moment>; 2]) -> Result<RecordFilter, Failure> {
-        let [from, to] = bounds;
-        let read = |text: &String| parse_type(text, schemas).map_err(|what| usage(format!("--type {text}: {what}")));
-        Ok(RecordFilter {
-            types: self.types.iter().map(read).collect::<Result<_, _>>()?,
-            object: self.object.clone(),
-            from,
-            to,
-        })
-    }
-}
-
 pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.from == Some(When::End) && !args.follow {
         return Err(usage("--from end needs --follow"));
     }
     // Validate the arguments before reading anything.
-    args.selection(common.schemas(), [None; 2])?;
+    let parse =
+        |text: &String| parse_type(text, common.schemas()).map_err(|why| usage(format!("--type {text}: {why}")));
+    let types = args.types.iter().map(parse).collect::<Result<_, _>>()?;
     let follow = || FollowSession::open(&args.path, common, BaseSnapshot::Earliest);
     let mut session = args.follow.then(follow).transpose()?;
     let log = match &session {
@@ -113,7 +102,7 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
         Some(When::End) => log.log_end().map(Moment::Offset),
         when => resolve(when)?,
     };
-    let selection = args.selection(common.schemas(), [from, resolve(args.to)?])?;
+    let filter = RecordFilter { types, object: args.object.clone(), from, to: resolve(args.to)? };
     let files = files(&log);
     print_sources(&log, &files, console)?;
     let transactions = match args.format {
@@ -135,12 +124,12 @@ pub(crate) fn run(args: &RecordsArgs, common: &GlobalArgs, console: &mut Console
     };
     let mut printer = Printer { formatter, out: console.out };
     let mut defects = log.defects().clone();
-    let summary = walk(&log, &files, &selection, &transactions, &mut printer)?;
+    let summary = walk(&log, &files, &filter, &transactions, &mut printer)?;
     if let Some(session) = &mut session {
-        defects = follow::follow(session, &selection, transactions, &mut printer)?;
+        defects = follow::follow(session, &filter, transactions, &mut printer)?;
     }
     printer.emit(|formatter, out| formatter.finish(out))?;
-    if !selection.is_all() && summary.shown == 0 && session.is_none() {
+    if !filter.is_all() && summary.shown == 0 && session.is_none() {
         let begins = log.batches().next().map_or(Offset(0), |first| first.header().base_offset);
         let begins = if begins.0 > 0 { format!("; the first one here has offset {begins}") } else { String::new() };
         writeln!(console.err, "kraftlens: no record matches{begins}")?;
@@ -177,23 +166,12 @@ fn print_sources(log: &Log, files: &[&LogFile], console: &mut Console<'_>) -> st
     let Some(dir) = log.dir() else {
         return Ok(());
     };
-    let name = |file: &LogFile| {
-        let name = file.path().file_name().unwrap_or_default();
-        name.to_string_lossy().into_owned()
-    };
-    let names: Vec<_> = files.iter().map(|file| name(file)).collect();
-    let dir = dir.to_string_lossy();
-    let line = format!("{dir}: reading {}", names.join(", "));
-    writeln!(console.err, "{}", Escaped(&line))?;
-    let unread = log.snapshot().filter(|snapshot| files.iter().all(|file| file.path() != snapshot.path()));
-    if let Some(snapshot) = unread {
-        let line = format!("ignored: {} (the log has everything up to its end)", name(snapshot));
-        writeln!(console.err, "{}", Escaped(&line))?;
+    let name = |path: &Path| path.file_name().unwrap_or_default().display().to_string();
+    let mut lines =
+        vec![format!("{}: reading {}", dir.display(), files.iter().map(|file| name(file.path())).join(", "))];
+    if let Some(snapshot) = log.snapshot().filter(|snapshot| files.iter().all(|file| file.path() != snapshot.path())) {
+        lines.push(format!("ignored: {} (the log has everything up to its end)", name(snapshot.path())));
     }
-    for file in log.ignored_files() {
-        let name = file.path.file_name().unwrap_or_default().to_string_lossy();
-        let line = format!("ignored: {name} ({})", file.reason);
-        writeln!(console.err, "{}", Escaped(&line))?;
-    }
-    Ok(())
+    lines.extend(log.ignored_files().iter().map(|file| format!("ignored: {} ({})", name(&file.path), file.reason)));
+    lines.iter().try_for_each(|line| writeln!(console.err, "{}", Escaped(line)))
 }

@@ -5,7 +5,7 @@ use crate::cli::commands::tree::entries::WorkingDir;
 use crate::query::tree::{Completions, quote};
 use rustyline::completion::{FilenameCompleter, Pair};
 
-/// The most names that are offered; of more, the first and how many there are.
+/// Further names are only counted.
 pub(super) const MAX_CANDIDATES: usize = 1000;
 
 /// Possible replacements for the end of a line.
@@ -22,12 +22,12 @@ pub(super) enum Target<'w> {
     /// A command, by its beginning.
     Command(&'w str),
     Path(&'w str),
-    /// A file of the system.
+    /// A file on disk.
     File,
     Nothing,
 }
 
-/// The place in the line that is completed: words before it, where it begins, and its text.
+/// The tokens before the one that is completed, the byte where that starts, and its text.
 pub(super) fn split_last(tokens: &[Token], line: &str) -> (Vec<String>, usize, String) {
     let mut before: Vec<String> = tokens.iter().map(|token| token.text.clone()).collect();
     match tokens.last() {
@@ -41,7 +41,7 @@ pub(super) fn split_last(tokens: &[Token], line: &str) -> (Vec<String>, usize, S
 
 // A space after a word ends it, unless the word holds it in quotes.
 fn ends_after(line: &str, token: &Token) -> bool {
-    let typed = line.get(token.start..).unwrap_or_default();
+    let typed = &line[token.start..];
     typed.ends_with(char::is_whitespace) && !token.text.ends_with(char::is_whitespace)
 }
 
@@ -52,7 +52,7 @@ pub(super) fn target<'w>(before: &[String], last: &'w str) -> Target<'w> {
         [man] if man == "man" => Target::Command(last),
         [cd] if cd == "cd" => Target::Path(last),
         [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => Target::Path(last),
-        [first, ..] if matches!(first.as_str(), "diff" | "compare" | "open") => Target::File,
+        [first, ..] if matches!(first.as_str(), "diff" | "compare") => Target::File,
         _ => Target::Nothing,
     }
 }
@@ -73,24 +73,18 @@ pub(crate) fn commands<'n>(names: impl Iterator<Item = &'n str>, prefix: &str, f
 
 /// Completes a flag or its value.
 pub(crate) fn arguments(program: &clap::Command, before: &[String], last: &str, from: usize) -> Candidates {
-    let command = before.first().and_then(|name| program.find_subcommand(name));
-    let Some(command) = command else {
+    let Some(command) = before.first().and_then(|name| program.find_subcommand(name)) else {
         return Candidates::default();
     };
     let (operands, pending_flag) = tokens::operands(program, before);
     let mut positionals = command.get_positionals().filter(|arg| !arg.is_hide_set());
     let positional = positionals.nth(operands.len());
-    let names: Vec<String> = match last.starts_with("--") {
-        true => {
-            let all = program.get_arguments().chain(command.get_arguments());
-            let names = all.filter_map(|arg| arg.get_long().filter(|_| !arg.is_hide_set()));
-            names.map(|name| format!("--{name}")).collect()
-        }
-        false => {
-            let values = pending_flag.or(positional).map(clap::Arg::get_possible_values);
-            let values = values.into_iter().flatten();
-            values.map(|value| value.get_name().to_owned()).collect()
-        }
+    let names: Vec<String> = if last.starts_with("--") {
+        let flags = program.get_arguments().chain(command.get_arguments()).filter(|arg| !arg.is_hide_set());
+        flags.filter_map(|arg| Some(format!("--{}", arg.get_long()?))).collect()
+    } else {
+        let values = pending_flag.or(positional).into_iter().flat_map(clap::Arg::get_possible_values);
+        values.map(|value| value.get_name().to_owned()).collect()
     };
     commands(names.iter().map(String::as_str), last, from)
 }
@@ -103,27 +97,18 @@ pub(crate) fn entries(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidate
         (Some(node), None) if node.is_directory() => node,
         _ => return Candidates::default(),
     };
-    names(cwd.tree.complete(&node, &unquote_prefix(name), MAX_CANDIDATES), dir, from, typed)
+    names(cwd.tree.complete(&node, &unquote_prefix(name), MAX_CANDIDATES), dir, from, quote_component)
 }
 
 /// The names in the typed directory that have this prefix.
 pub(super) fn names(matching: Completions<bool>, dir: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
-    let single = matching.total == 1;
-    let omitted = matching.total.saturating_sub(matching.matches.len());
-    let mut list: Vec<(String, String)> = matching
-        .matches
-        .iter()
-        .map(|(name, directory)| {
-            let end = match (*directory, single) {
-                (true, _) => "/",
-                (false, true) => " ",
-                (false, false) => "",
-            };
-            let mark = if *directory { "/" } else { "" };
-            let shown = quote(name);
-            (format!("{shown}{mark}"), format!("{dir}{}{end}", typed(name)))
-        })
-        .collect();
+    let omitted = matching.total - matching.matches.len();
+    let candidate = |(name, is_directory): &(String, bool)| {
+        let slash = if *is_directory { "/" } else { "" };
+        let end = if matching.total == 1 && !is_directory { " " } else { slash };
+        (format!("{}{slash}", quote(name)), format!("{dir}{}{end}", typed(name)))
+    };
+    let mut list: Vec<_> = matching.matches.iter().map(candidate).collect();
     if omitted > 0 {
         let shown = format!("... and {omitted} more");
         list.push((shown, format!("{dir}{}", matching.common_prefix)));
@@ -132,7 +117,7 @@ pub(super) fn names(matching: Completions<bool>, dir: &str, from: usize, typed: 
 }
 
 /// A name as a component of a path at our prompt.
-pub(super) fn typed(name: &str) -> String {
+fn quote_component(name: &str) -> String {
     let quoted = quote(name);
     if quoted.starts_with('"') || !name.contains(|c: char| c.is_whitespace() || c == '\'' || c == '"') {
         return quoted.into_owned();
@@ -153,7 +138,7 @@ pub(super) fn escape_for_kafka(name: &str) -> String {
     typed
 }
 
-/// Splits what was typed of a path at its last slash that is in no quotes.
+/// Splits a typed path after its last unquoted slash.
 pub(super) fn split_dir(path: &str) -> (&str, &str) {
     let mut quoted = false;
     let mut escaped = false;
@@ -163,14 +148,14 @@ pub(super) fn split_dir(path: &str) -> (&str, &str) {
             _ if escaped => escaped = false,
             '\\' if quoted => escaped = true,
             '"' => quoted = !quoted,
-            '/' if !quoted => cut = position.saturating_add(1),
+            '/' if !quoted => cut = position + 1,
             _ => {}
         }
     }
-    path.split_at_checked(cut).unwrap_or((path, ""))
+    path.split_at(cut)
 }
 
-/// What was typed of a component, as it begins a name: without the quotes and backslashes around it.
+/// Removes the quotes and backslashes from a partly typed component.
 pub(super) fn unquote_prefix(component: &str) -> String {
     let Some(quoted) = component.strip_prefix('"') else {
         return component.to_owned();
@@ -226,9 +211,9 @@ mod tests {
 
     #[test]
     fn names_with_spaces_are_quoted() {
-        assert_eq!(typed("clientId(a)"), "clientId(a)");
-        assert_eq!(typed("clientId(my app)"), "\"clientId(my app)\"");
-        assert_eq!(typed("a/b"), "\"a/b\"");
+        assert_eq!(quote_component("clientId(a)"), "clientId(a)");
+        assert_eq!(quote_component("clientId(my app)"), "\"clientId(my app)\"");
+        assert_eq!(quote_component("a/b"), "\"a/b\"");
         assert_eq!(split_dir("/image/\"a/b"), ("/image/", "\"a/b"));
         assert_eq!(split_dir("ima"), ("", "ima"));
         assert_eq!(unquote_prefix("\"a \\\"b"), "a \"b");

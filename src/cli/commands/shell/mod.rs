@@ -2,15 +2,16 @@
 
 mod compat;
 pub(crate) mod complete;
-pub(crate) mod history_file;
 mod native;
 mod prompt;
 pub(crate) mod tokens;
 
-use crate::cli::args::global::{AtArg, GlobalArgs};
-use crate::cli::outcome::{CommandResult, Failure, Outcome, print_notes, report_damage, usage};
-use crate::cli::output::console::Console;
-use crate::query::tree::{ShellTree, Tree};
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::when::AtArg;
+use crate::cli::outcome::{CommandResult, Failure, Outcome, report_damage, usage};
+use crate::cli::output::console::{Console, Paint};
+use crate::image::State;
+use crate::query::tree::{ShellTree, Tree, read_as_shell};
 use crate::source::STDIN;
 use clap::Args;
 use compat::KafkaShell;
@@ -50,18 +51,6 @@ pub(crate) struct ShellArgs {
     pub(crate) at: AtArg,
 }
 
-/// Runs ls, cat, find or tree as Kafka's shell does.
-pub(crate) fn run_compat(
-    path: &Path,
-    name: &str,
-    nodes: &[String],
-    common: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let tokens: Vec<String> = std::iter::once(name.to_owned()).chain(nodes.iter().cloned()).collect();
-    compat::run_command(path, &tokens, common, console)
-}
-
 pub(crate) fn run(args: &ShellArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     // With --snapshot every word belongs to the command.
     let (path, first) = match (&args.snapshot, &args.path) {
@@ -74,43 +63,51 @@ pub(crate) fn run(args: &ShellArgs, common: &GlobalArgs, console: &mut Console<'
     if tokens.is_empty() && path == Path::new(STDIN) {
         return Err(usage("stdin is used for the metadata, so there is no prompt: add a COMMAND"));
     }
-    if args.compat && !tokens.is_empty() {
-        return compat::run_command(path, &tokens, common, console);
+    if !args.compat {
+        let state = common.read(path)?;
+        return run_shell(&mut NativeShell::new(path.to_owned(), common, &state), &tokens, &state, common, console);
     }
-    if args.compat {
-        let state = compat::read(path, common)?;
-        let tree = ShellTree::new(Tree::new(&state, common.secrets()));
-        print_notes(common, console.err);
-        report_damage(state.defects(), console.err);
-        writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
-        console.out.flush()?;
-        return run_prompt(&mut KafkaShell::new(tree, true), common, console);
+    let log = common.open(path)?;
+    if log.dir().is_some() {
+        return Err(usage(format!(
+            "--compat reads one file, as Kafka's shell does; {} is a directory",
+            path.display()
+        )));
     }
-    let state = common.read(path)?;
-    let mut shell = NativeShell::new(path.to_owned(), common, &state);
+    let state = read_as_shell(log);
+    let mut shell = KafkaShell::new(ShellTree::new(Tree::new(&state, common.secrets())), tokens.is_empty());
+    console.paint = Paint::new(false);
     if tokens.is_empty() {
-        print_notes(common, console.err);
-        report_damage(state.defects(), console.err);
-        return run_prompt(&mut shell, common, console);
+        writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
     }
-    let status = shell.run(&tokens, &[], console)?;
-    Ok(Outcome { failed: status == LineStatus::Failed, ..Outcome::new(state.defects()) })
+    run_shell(&mut shell, &tokens, &state, common, console)
 }
 
-// Damage was reported before the first prompt, so leaving the shell is a success.
-fn run_prompt(shell: &mut dyn Interpreter, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let failed = prompt::run(shell, &common.stop, console)?;
-    Ok(Outcome { failed, ..Outcome::default() })
+/// Runs one command, or the prompt if there are no `tokens`.
+fn run_shell(
+    shell: &mut dyn Interpreter,
+    tokens: &[String],
+    state: &State,
+    common: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    if !tokens.is_empty() {
+        let failed = shell.run(tokens, &[], console)? == LineStatus::Failed;
+        return Ok(Outcome { failed, ..Outcome::new(state.defects()) });
+    }
+    // Damage is reported before the first prompt, so leaving the shell is a success.
+    common.print_notes(console.err);
+    report_damage(state.defects(), console.err);
+    console.out.flush()?;
+    Ok(Outcome { failed: prompt::run(shell, &common.stop, console)?, ..Outcome::default() })
 }
 
-/// What is left to do after a line.
+/// The result of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum LineStatus {
-    /// The command succeeded.
     Done,
     /// The command failed; the shell continues.
     Failed,
-    /// End.
     Exit,
 }
 
@@ -120,19 +117,15 @@ impl LineStatus {
     }
 }
 
-/// What a line leads to.
 type LineResult = Result<LineStatus, Failure>;
 
 /// The commands of a prompt.
 trait Interpreter {
-    /// The words of a line.
+    /// Splits a line into a command and its arguments.
     fn tokens(&self, line: &str) -> Vec<String>;
 
-    /// Runs the words of a line. `lines` is what was typed so far, this line included.
+    /// Runs a command. `lines` is what was typed so far, this line included.
     fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult;
-
-    /// Says why a line could not be run, unless that ends the prompt.
-    fn report_failure(&self, failure: Failure, console: &mut Console<'_>) -> Result<(), Failure>;
 
     /// Completes a partly typed line.
     fn complete(&self, line: &str) -> Candidates;

@@ -4,11 +4,11 @@ use super::complete::{self, Candidates, Target};
 use super::{Interpreter, LineResult, LineStatus, tokens};
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::commands::tree::entries::{WorkingDir, report_not_directory};
-use crate::cli::commands::tree::{self, cat, find, ls};
-use crate::cli::outcome::{Failure, print_clap_error, print_error, usage};
+use crate::cli::commands::Command;
+use crate::cli::commands::tree::entries::WorkingDir;
+use crate::cli::outcome::{print_clap_error, usage};
 use crate::cli::output::console::Console;
-use crate::cli::{self, Cli, Command};
+use crate::cli::{self, Cli};
 use crate::image::State;
 use crate::query::tree::Tree;
 use clap::FromArgMatches as _;
@@ -16,8 +16,8 @@ use clap::error::ErrorKind;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-/// Commands that exist only at the prompt.
-const BUILTINS: [Builtin; 6] = [
+/// Commands that exist only at the prompt: name, arguments, description.
+const BUILTINS: [(&str, &str, &str); 6] = [
     ("cd", "[NODE]", "Change directory (default: the root)"),
     ("pwd", "", "Print the current directory"),
     ("history", "[COUNT]", "Print the lines typed so far, or the last COUNT"),
@@ -38,9 +38,6 @@ pub(super) struct NativeShell<'a> {
     command: clap::Command,
 }
 
-/// A command of the prompt alone: name, arguments, and what it does.
-type Builtin = (&'static str, &'static str, &'static str);
-
 impl<'a> NativeShell<'a> {
     pub(super) fn new(path: PathBuf, common: &'a GlobalArgs, state: &'a State) -> Self {
         Self { path, common, state, cwd: "/".to_owned(), command: cli::prompt_command() }
@@ -59,68 +56,43 @@ impl<'a> NativeShell<'a> {
         names
     }
 
-    fn cd(&mut self, target: &str, console: &mut Console<'_>) -> LineResult {
+    fn cd(&mut self, target: &[String], console: &mut Console<'_>) -> LineResult {
         let tree = self.tree();
-        let target = [target.to_owned()];
-        let (found, missing) = WorkingDir { tree, path: &self.cwd }.resolve(&target, console);
-        let mut status = LineStatus::from_failed(missing);
-        for node in found.into_iter().flat_map(|(_, nodes)| nodes) {
+        let (nodes, is_missing) = WorkingDir { tree, path: &self.cwd }.resolve(target, "/", console);
+        let mut status = LineStatus::from_failed(is_missing);
+        for node in nodes {
             let path = tree.path(&node);
             if node.is_directory() {
                 self.cwd = path;
             } else {
-                report_not_directory(&path, console);
+                let _ = writeln!(console.err, "kraftlens: {}: not a directory", Escaped(&path));
                 status = LineStatus::Failed;
             }
         }
         Ok(status)
     }
 
-    fn help(&self, name: Option<&String>, console: &mut Console<'_>) -> LineResult {
+    fn help(&self, name: Option<&str>, console: &mut Console<'_>) -> LineResult {
         let Some(name) = name else {
             for name in self.names() {
-                let own = BUILTINS.iter().find(|(own, ..)| *own == name);
-                let about = match own {
-                    Some((_, _, about)) => (*about).to_owned(),
-                    None => {
-                        let command = self.command.find_subcommand(name);
-                        let about = command.and_then(clap::Command::get_about);
-                        about.map(ToString::to_string).unwrap_or_default()
-                    }
-                };
-                writeln!(console.out, "  {name:9}  {about}")?;
+                let builtin = BUILTINS.iter().find(|(builtin, ..)| *builtin == name).map(|(.., about)| (*about).into());
+                let about = builtin.or_else(|| self.command.find_subcommand(name)?.get_about().cloned());
+                writeln!(console.out, "  {name:9}  {}", about.unwrap_or_default())?;
             }
             writeln!(console.out, "\nOmit PATH here. Tab completes; `COMMAND --help` explains one.")?;
             return Ok(LineStatus::Done);
         };
-        if let Some((name, arguments, about)) = BUILTINS.iter().find(|(own, ..)| own == name) {
+        if let Some((name, arguments, about)) = BUILTINS.iter().find(|(builtin, ..)| *builtin == name) {
             let usage = format!("{name} {arguments}");
             writeln!(console.out, "{about}\n\nUsage: {}", usage.trim_end())?;
             return Ok(LineStatus::Done);
         }
-        self.command_line(&[name.clone(), "--help".to_owned()], console)
+        self.run_command(&[name.to_owned(), "--help".to_owned()], console)
     }
 
-    fn history(&self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> Option<LineResult> {
-        let wanted = match tokens {
-            [_] => usize::MAX,
-            [_, count] => count.parse().ok()?,
-            _ => return None,
-        };
-        let skip = lines.len().saturating_sub(wanted);
-        for (number, line) in lines.iter().enumerate().skip(skip) {
-            if let Err(error) = writeln!(console.out, "{number:5}  {}", Escaped(line)) {
-                return Some(Err(error.into()));
-            }
-        }
-        Some(Ok(LineStatus::Done))
-    }
-
-    /// A command of the command line, its PATH put in.
-    fn command_line(&self, tokens: &[String], console: &mut Console<'_>) -> LineResult {
-        let Some(name) = tokens.first() else {
-            return Ok(LineStatus::Done);
-        };
+    /// Runs a command of the command line, with the shell's PATH inserted. `tokens` is not empty.
+    fn run_command(&self, tokens: &[String], console: &mut Console<'_>) -> LineResult {
+        let name = &tokens[0];
         let names = self.names();
         if !names.contains(&name.as_str()) {
             let candidates = names.iter().filter(|known| known.starts_with(name.as_str()));
@@ -157,25 +129,19 @@ impl<'a> NativeShell<'a> {
             return Err(usage("--schema can only be given when the shell starts"));
         }
         let mut common = self.common.merge(&line.common);
-        let own = line.command.as_ref().and_then(Command::at);
-        let own = own.map(|when| when.resolve(&self.path, &common)).transpose()?;
-        common.at = own.or(self.common.at).filter(|_| cli::takes_at(name));
-        let other;
-        let state = if common.reads_same_state(self.common) {
-            self.state
-        } else {
-            other = common.read(&self.path)?;
-            &other
-        };
-        let cwd = WorkingDir { tree: Tree::new(state, common.secrets()), path: &self.cwd };
+        let at = line.command.as_ref().and_then(Command::at);
+        let at = at.map(|when| when.resolve(&self.path, &common)).transpose()?;
+        common.at = at.or(self.common.at).filter(|_| cli::takes_at(name));
         let failed = match line.command {
-            Some(Command::Ls(args)) if !args.compat => ls::show(&args, cwd, console)?,
-            Some(Command::Cat(args)) if !args.compat => cat::show(&args, cwd, console)?,
-            Some(Command::Find(args)) if !args.compat => find::show(&args, cwd, console)?,
-            Some(Command::Tree(args)) if !args.compat => tree::show(&args, cwd, console)?,
-            command => cli::dispatch(command, Vec::new(), &common, console)?.failed,
+            Some(Command::Tree(command)) => {
+                let reread = (!common.reads_same_state(self.common)).then(|| common.read(&self.path)).transpose()?;
+                let tree = Tree::new(reread.as_ref().unwrap_or(self.state), common.secrets());
+                command.show(WorkingDir { tree, path: &self.cwd }, console)?
+            }
+            Some(command) => command.run(&common, console)?.failed,
+            None => false,
         };
-        cli::outcome::print_notes(&common, console.err);
+        common.print_notes(console.err);
         Ok(LineStatus::from_failed(failed))
     }
 }
@@ -189,59 +155,32 @@ impl Interpreter for NativeShell<'_> {
         let Some((name, arguments)) = tokens.split_first() else {
             return Ok(LineStatus::Done);
         };
-        let asks_help = arguments.iter().any(|token| token == "--help" || token == "-h");
-        let own = BUILTINS.iter().find(|(own, ..)| own == name);
-        if asks_help && own.is_some() {
-            return self.help(Some(name), console);
-        }
-        let check_max_args = |max: usize| match arguments.get(max) {
-            None => Ok(()),
-            Some(extra) => Err(usage(format!("{name} takes no {extra}"))),
+        let name = if name == "quit" { "exit" } else { name };
+        let Some((_, syntax, _)) = BUILTINS.iter().find(|(builtin, ..)| *builtin == name) else {
+            return self.run_command(tokens, console);
         };
-        match name.as_str() {
-            "cd" => {
-                check_max_args(1)?;
-                self.cd(arguments.first().map_or("/", String::as_str), console)
-            }
-            "pwd" => {
-                check_max_args(0)?;
-                writeln!(console.out, "{}", self.cwd)?;
-                Ok(LineStatus::Done)
-            }
-            "exit" | "quit" => {
-                check_max_args(0)?;
-                Ok(LineStatus::Exit)
-            }
-            "help" => {
-                check_max_args(1)?;
-                self.help(arguments.first(), console)
-            }
-            "man" => {
-                check_max_args(1)?;
-                match arguments.first() {
-                    Some(name) => self.help(Some(name), console),
-                    None => Err(usage("man takes the name of a command")),
+        let count = arguments.first().map_or(Ok(lines.len()), |count| count.parse());
+        if arguments.iter().any(|token| token == "--help" || token == "-h") {
+            return self.help(Some(name), console);
+        } else if name == "history" && (count.is_err() || arguments.len() > 1) {
+            // The history of the cluster, not of the prompt.
+            return self.run_command(tokens, console);
+        } else if let Some(extra) = arguments.get(usize::from(!syntax.is_empty())) {
+            return Err(usage(format!("{name} takes no {extra}")));
+        }
+        match name {
+            "cd" => return self.cd(arguments, console),
+            "pwd" => writeln!(console.out, "{}", self.cwd)?,
+            "history" => {
+                for (number, line) in lines.iter().enumerate().skip(lines.len().saturating_sub(count.unwrap_or(0))) {
+                    writeln!(console.out, "{number:5}  {}", Escaped(line))?;
                 }
             }
-            "history" if BUILTINS.iter().any(|(name, ..)| *name == "history") => {
-                match self.history(tokens, lines, console) {
-                    Some(result) => result,
-                    None if self.command.find_subcommand("history").is_some() => self.command_line(tokens, console),
-                    None => Err(usage("history takes a number of lines")),
-                }
-            }
-            _ => self.command_line(tokens, console),
+            "man" if arguments.is_empty() => return Err(usage("man takes the name of a command")),
+            "help" | "man" => return self.help(arguments.first().map(String::as_str), console),
+            _ => return Ok(LineStatus::Exit),
         }
-    }
-
-    fn report_failure(&self, failure: Failure, console: &mut Console<'_>) -> Result<(), Failure> {
-        match failure {
-            Failure::Error(error) => {
-                print_error(&error, console.err);
-                Ok(())
-            }
-            other => Err(other),
-        }
+        Ok(LineStatus::Done)
     }
 
     fn complete(&self, line: &str) -> Candidates {

@@ -1,19 +1,20 @@
 //! The prompt: line editing, completion and history.
 
-use super::{Interpreter, LineStatus};
-use crate::cli::commands::shell::history_file;
-use crate::cli::outcome::Failure;
+use super::{Interpreter, LineResult, LineStatus};
+use crate::cli::outcome::{Failure, print_error};
 use crate::cli::output::console::Console;
+use crate::cli::signal::set_on_interrupt;
+use etcetera::BaseStrategy as _;
 use rustyline::completion::{Completer, Pair};
 use rustyline::error::ReadlineError;
 use rustyline::highlight::Highlighter;
 use rustyline::hint::Hinter;
-use rustyline::history::{DefaultHistory, History as _, SearchDirection};
+use rustyline::history::DefaultHistory;
 use rustyline::validate::Validator;
 use rustyline::{CompletionType, Config, Context, Editor, Helper};
 use std::cell::RefCell;
 use std::io::{self, BufRead as _, IsTerminal as _, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -33,14 +34,11 @@ pub(super) fn run(
 }
 
 fn run_piped(shell: &mut dyn Interpreter, console: &mut Console<'_>) -> Result<bool, Failure> {
-    let mut lines = Vec::new();
-    let mut failed = false;
-    for line in io::stdin().lock().lines() {
-        // Invalid UTF-8 cannot match anything.
-        let Ok(line) = line else { break };
-        let tokens = shell.tokens(&line);
-        lines.push(line);
-        match run_line(shell, &tokens, &lines, console)? {
+    let (mut lines, mut failed) = (Vec::new(), false);
+    // Invalid UTF-8 cannot match anything.
+    for line in io::stdin().lock().lines().map_while(Result::ok) {
+        lines.push(line.clone());
+        match run_line(shell, &line, &lines, console)? {
             LineStatus::Done => {}
             LineStatus::Failed => failed = true,
             LineStatus::Exit => break,
@@ -50,106 +48,80 @@ fn run_piped(shell: &mut dyn Interpreter, console: &mut Console<'_>) -> Result<b
     Ok(failed)
 }
 
-fn run_line(
-    shell: &mut dyn Interpreter,
-    tokens: &[String],
-    lines: &[String],
-    console: &mut Console<'_>,
-) -> Result<LineStatus, Failure> {
-    match shell.run(tokens, lines, console) {
-        Ok(status) => Ok(status),
-        Err(failure) => {
-            shell.report_failure(failure, console)?;
+/// Runs a line and prints its error. Only output that cannot be written ends the prompt.
+fn run_line(shell: &mut dyn Interpreter, line: &str, lines: &[String], console: &mut Console<'_>) -> LineResult {
+    match shell.run(&shell.tokens(line), lines, console) {
+        Err(Failure::Error(error)) => {
+            print_error(&error, console.err);
             Ok(LineStatus::Failed)
         }
+        result => result,
     }
 }
 
-fn run_interactive<'s>(
-    shell: &'s mut (dyn Interpreter + 's),
+fn run_interactive(
+    shell: &mut dyn Interpreter,
     stop: &Arc<AtomicBool>,
     console: &mut Console<'_>,
 ) -> Result<(), Failure> {
-    let config = Config::builder()
-        .completion_type(CompletionType::List)
-        .history_ignore_space(true)
-        .auto_add_history(false)
-        .build();
+    let config = Config::builder().completion_type(CompletionType::List).history_ignore_space(true).build();
     let shell = RefCell::new(shell);
-    let mut editor: Editor<PromptHelper<'_, '_>, DefaultHistory> =
-        Editor::with_config(config).map_err(readline_failure)?;
+    let mut editor = Editor::<_, DefaultHistory>::with_config(config).map_err(io::Error::other)?;
     editor.set_helper(Some(PromptHelper { shell: &shell }));
-    let mut history_file = HistoryFile::load(&mut editor);
-    catch_interrupts(stop);
+    // The prompt works without a history file, so its errors are ignored.
+    let history_file = history_file();
+    if let Some(file) = &history_file {
+        let _ = editor.load_history(file);
+    }
+    // Ctrl-C ends the search or the output of a running command.
+    set_on_interrupt(signal_hook::consts::SIGINT, stop)?;
     loop {
         let line = match editor.readline(PROMPT) {
-            Ok(line) => line,
-            Err(ReadlineError::Interrupted) => continue,
+            Ok(line) if !line.trim().is_empty() => line,
+            Ok(_) | Err(ReadlineError::Interrupted) => continue,
             Err(ReadlineError::Eof) => return Ok(()),
-            Err(error) => return Err(readline_failure(error)),
+            Err(error) => return Err(io::Error::other(error).into()),
         };
-        if line.trim().is_empty() {
-            continue;
+        if editor.add_history_entry(&line).unwrap_or(false)
+            && let Some(file) = &history_file
+            && file.parent().is_some_and(create_private_dir)
+        {
+            let _ = editor.append_history(file);
         }
-        history_file.add(&mut editor, &line);
-        let lines = lines(&editor);
-        console.columns = width();
+        let lines: Vec<String> = editor.history().iter().cloned().collect();
         stop.store(false, Ordering::Relaxed);
-        let mut shell = shell.borrow_mut();
-        let tokens = shell.tokens(&line);
         let mut out = InterruptibleWriter { out: &mut *console.out, stop };
-        let mut line_console = Console {
-            out: &mut out,
-            err: &mut *console.err,
-            is_terminal: console.is_terminal,
-            paint: console.paint,
-            columns: console.columns,
-        };
-        let status = run_line(&mut **shell, &tokens, &lines, &mut line_console);
-        let stopped = stop.swap(false, Ordering::Relaxed);
+        let mut line_console = Console { out: &mut out, err: &mut *console.err, columns: width(), ..*console };
+        let status = run_line(&mut **shell.borrow_mut(), &line, &lines, &mut line_console);
+        let is_stopped = stop.swap(false, Ordering::Relaxed);
         match status {
             Ok(LineStatus::Exit) => return Ok(()),
-            Ok(_) => {}
-            Err(Failure::Write(_)) if stopped => {}
-            Err(failure) => return Err(failure),
+            Err(failure) if !is_stopped => return Err(failure),
+            _ => console.out.flush()?,
         }
-        console.out.flush()?;
     }
 }
 
-fn readline_failure(error: ReadlineError) -> Failure {
-    match error {
-        ReadlineError::Io(error) => Failure::Write(error),
-        other => Failure::Write(io::Error::other(other)),
-    }
+/// The file of typed lines in the user's state directory, if the user has one.
+fn history_file() -> Option<PathBuf> {
+    let dirs = etcetera::choose_base_strategy().ok()?;
+    Some(dirs.state_dir().unwrap_or_else(|| dirs.data_dir()).join("kraftlens").join("history"))
 }
 
-/// The lines typed so far, the oldest first.
-fn lines(editor: &Editor<PromptHelper<'_, '_>, DefaultHistory>) -> Vec<String> {
-    let history = editor.history();
-    let line = |index| history.get(index, SearchDirection::Forward).ok().flatten();
-    (0..history.len()).filter_map(|index| line(index).map(|found| found.entry.into_owned())).collect()
+/// Returns whether the directory exists now.
+fn create_private_dir(dir: &Path) -> bool {
+    let mut builder = std::fs::DirBuilder::new();
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder.recursive(true).create(dir).is_ok()
 }
 
-/// How wide the terminal is now; none for one that cannot place text.
+/// The current width of the terminal; None for a dumb one.
 fn width() -> Option<usize> {
     if std::env::var_os("TERM").is_none_or(|term| term == "dumb") {
         return None;
     }
     terminal_size::terminal_size().map(|(width, _)| usize::from(width.0))
-}
-
-/// Makes Ctrl-C set `stop` while a command runs, which ends its search or output. A second one ends the process.
-fn catch_interrupts(stop: &Arc<AtomicBool>) {
-    #[cfg(unix)]
-    {
-        use signal_hook::consts::SIGINT;
-        // Without the handlers Ctrl-C ends the process, as it does elsewhere.
-        drop(signal_hook::flag::register_conditional_shutdown(SIGINT, 130, stop.clone()));
-        drop(signal_hook::flag::register(SIGINT, stop.clone()));
-    }
-    #[cfg(not(unix))]
-    let _ = stop;
 }
 
 /// A writer that fails after Ctrl-C.
@@ -171,33 +143,6 @@ impl Write for InterruptibleWriter<'_> {
     }
 }
 
-/// The history file. Errors are ignored: the prompt works without it.
-#[derive(Default)]
-struct HistoryFile {
-    file: Option<Option<PathBuf>>,
-}
-
-impl HistoryFile {
-    const NAME: &str = "history";
-
-    fn load(editor: &mut Editor<PromptHelper<'_, '_>, DefaultHistory>) -> Self {
-        if let Some(file) = history_file::state_path(Self::NAME) {
-            let _ = editor.load_history(&file);
-        }
-        Self::default()
-    }
-
-    fn add(&mut self, editor: &mut Editor<PromptHelper<'_, '_>, DefaultHistory>, line: &str) {
-        if !editor.add_history_entry(line).unwrap_or(false) {
-            return;
-        }
-        let history_file = self.file.get_or_insert_with(|| history_file::create_state_path(Self::NAME));
-        if history_file.as_ref().is_some_and(|file| editor.append_history(file).is_err()) {
-            *history_file = None;
-        }
-    }
-}
-
 struct PromptHelper<'a, 's> {
     shell: &'a RefCell<&'s mut (dyn Interpreter + 's)>,
 }
@@ -206,8 +151,7 @@ impl Completer for PromptHelper<'_, '_> {
     type Candidate = Pair;
 
     fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
-        let typed = line.get(..pos).unwrap_or(line);
-        let found = self.shell.borrow().complete(typed);
+        let found = self.shell.borrow().complete(&line[..pos]);
         let pairs = found.list.into_iter().map(|(display, replacement)| Pair { display, replacement });
         Ok((found.from, pairs.collect()))
     }

@@ -1,4 +1,4 @@
-//! A typed line as words.
+//! Splits a typed line into tokens.
 
 use clap::{Arg, Command};
 
@@ -47,7 +47,7 @@ pub(super) fn path_index(program: &Command, tokens: &[String]) -> Option<usize> 
     let mut arguments = program.find_subcommand(name)?.get_arguments();
     arguments.find(|arg| ["path", "paths"].contains(&arg.get_id().as_str()))?;
     let other = operands(program, tokens).0.first().copied();
-    Some(other.filter(|_| ["diff", "list"].contains(&name.as_str())).unwrap_or(0).saturating_add(1))
+    Some(other.filter(|_| ["diff", "list"].contains(&name.as_str())).unwrap_or(0) + 1)
 }
 
 /// Splits at spaces. Double quotes group words and are kept, because they mark a literal path component. Single quotes
@@ -60,20 +60,12 @@ pub(super) fn split_native(line: &str) -> Vec<Token> {
             rest.next();
             continue;
         }
-        let mut text = String::new();
-        let mut open = true;
         if first == '\'' {
-            rest.next();
-            for (_, c) in rest.by_ref() {
-                if c == '\'' {
-                    open = false;
-                    break;
-                }
-                text.push(c);
-            }
-            tokens.push(Token { start, text, is_open: open });
+            let text = rest.by_ref().skip(1).map(|(_, c)| c).take_while(|c| *c != '\'').collect();
+            tokens.push(Token { start, text, is_open: !line[start + 1..].contains('\'') });
             continue;
         }
+        let mut text = String::new();
         let mut quoted = false;
         while let Some((_, c)) = rest.next_if(|(_, c)| quoted || !c.is_whitespace()) {
             text.push(c);
@@ -90,8 +82,7 @@ pub(super) fn split_native(line: &str) -> Vec<Token> {
         if let Some(path) = unquoted {
             text = path.to_owned();
         }
-        let open = rest.peek().is_none();
-        tokens.push(Token { start, text, is_open: open });
+        tokens.push(Token { start, text, is_open: rest.peek().is_none() });
     }
     tokens
 }
@@ -116,17 +107,15 @@ pub(super) fn split_kafka(line: &str) -> Vec<Token> {
                 _ => text.push(c),
             }
         }
-        let open = rest.peek().is_none();
-        tokens.push(Token { start, text, is_open: open });
+        tokens.push(Token { start, text, is_open: rest.peek().is_none() });
     }
     tokens
 }
 
-/// Commands whose words are nodes, of which double quotes may be a part.
+/// Commands that take tree paths, in which double quotes have a meaning.
 pub(crate) const ENTRY_COMMANDS: [&str; 5] = ["cat", "cd", "find", "ls", "tree"];
 
-/// The words of a line at our prompt: those of commands that take nodes as [`split_native`], of others as a shell
-/// splits them. A quote that is never closed stays.
+/// Splits a line of our prompt: with [`split_native`] for [`ENTRY_COMMANDS`] or an unclosed quote, else like a shell.
 pub(super) fn tokenize(line: &str) -> Vec<String> {
     let tokens = texts(split_native(line));
     let nodes = tokens.first().is_none_or(|name| ENTRY_COMMANDS.contains(&&**name));
@@ -136,7 +125,6 @@ pub(super) fn tokenize(line: &str) -> Vec<String> {
     }
 }
 
-/// The words alone.
 pub(super) fn texts(tokens: Vec<Token>) -> Vec<String> {
     tokens.into_iter().map(|token| token.text).collect()
 }

@@ -1,51 +1,47 @@
 //! Code shared by `ls`, `cat`, `find` and `tree`: ENTRY arguments, formats, and nodes as JSON.
 
 use super::suggest::report_missing;
-use crate::base::error::{Error, ErrorKind, Location};
-use crate::base::text::Escaped;
-use crate::cli::args::global::GlobalArgs;
-use crate::cli::outcome::{CommandResult, Failure, Outcome, print_error};
+use crate::cli::args::when::AtArg;
 use crate::cli::output::console::{Console, Tone};
-use crate::model::{Fields, Id};
-use crate::query::tree::{Node, StatusMark, Tree};
+use crate::model::{Fields, Id, selected_paths};
+use crate::query::tree::{Node, StatusMark, Tree, push_component};
 use crate::render::formats::rows::{RowFormat, RowWriter};
-use clap::ValueEnum;
 use serde::Serialize;
 use std::borrow::Cow;
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::PathBuf;
 
-/// The formats of nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum NodeFormat {
-    /// Readable text; the layout may change
-    Text,
-    /// One JSON document: {"version": 2, "nodes": [...]}
-    Json,
-    /// One JSON object a line, without the document around them
-    Jsonl,
-    /// What Kafka's metadata shell prints
-    Kafka,
+#[derive(Debug, clap::Args)]
+pub(crate) struct EntryArgs {
+    /// Directory, file or archive to read, or - for stdin
+    pub(super) path: PathBuf,
+
+    /// A path (/image/topics) or an object (topic:orders) [default: /]
+    #[arg(value_name = "ENTRY")]
+    pub(super) nodes: Vec<String>,
+
+    #[command(flatten)]
+    pub(crate) at: AtArg,
 }
 
-/// What a node is, as JSON has it.
+/// An entry of the tree.
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct NodeJson<'a> {
-    /// Leads back to the node when given as ENTRY.
+    /// Can be passed as ENTRY.
     pub(crate) path: &'a str,
-    /// Of an object: what tables.json calls it.
+    /// The kind of object, as in tables.json.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) kind: Option<&'static str>,
     /// Whether it has children.
     pub(crate) directory: bool,
-    /// What is to be seen of it at a glance: decommissioned, fenced, ...
+    /// A remark such as decommissioned or fenced.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) note: Option<String>,
-    /// Of cat, and of leaves in tree: those of tables.json.
+    /// In cat, and for leaves in tree: the fields in tables.json.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fields: Option<Fields>,
-    /// Of a directory in ls, without fields and children of their own.
+    /// In ls: the children of a directory, without their fields and children.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) children: Option<Vec<NodeJson<'a>>>,
 }
@@ -63,22 +59,30 @@ impl<'a> NodeJson<'a> {
     }
 }
 
-/// Starts the output of nodes.
-pub(super) fn node_writer(format: NodeFormat, out: &mut dyn Write) -> io::Result<RowWriter> {
-    let format = if format == NodeFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
-    RowWriter::begin(format, (&(), "nodes"), &[], out)
+/// Starts the output of [`NodeJson`] rows.
+pub(super) fn node_writer(format: RowFormat, out: &mut dyn Write) -> io::Result<RowWriter> {
+    RowWriter::begin(format, (&(), "nodes"), &["path", "kind", "directory", "note"], out)
 }
 
-/// Reads the state at `path` and calls `show` at the root of its tree. `show` returns whether part of the request
-/// failed.
-pub(crate) fn with_tree(
-    path: &Path,
-    common: &GlobalArgs,
-    show: impl FnOnce(WorkingDir<'_>) -> Result<bool, Failure>,
-) -> CommandResult {
-    let state = common.leak_on_exit(common.read(path)?);
-    let failed = show(WorkingDir::root(Tree::new(&state, common.secrets())))?;
-    Ok(Outcome { failed, ..Outcome::new(state.defects()) })
+/// Visits a node and all below it with their paths, parents first. Paths are built on the way down: asking the tree for
+/// each would cost a search among its siblings.
+pub(super) fn walk(
+    tree: &Tree<'_>,
+    node: &Node,
+    path: &mut String,
+    visit: &mut dyn FnMut(&Node, &str) -> io::Result<()>,
+) -> io::Result<()> {
+    visit(node, path)?;
+    if !node.is_directory() {
+        return Ok(());
+    }
+    let length = path.len();
+    for child in tree.children(node) {
+        push_component(path, &child.name);
+        walk(tree, &child.node, path, visit)?;
+        path.truncate(length);
+    }
+    Ok(())
 }
 
 /// A tree and the working directory for relative paths.
@@ -103,61 +107,28 @@ impl<'a> WorkingDir<'a> {
         }
     }
 
-    /// Resolves each argument, a path or object name, to its nodes. Arguments with no match are reported on stderr and
-    /// set the returned flag.
-    pub(crate) fn resolve<'p>(
-        &self,
-        arguments: &'p [String],
-        console: &mut Console<'_>,
-    ) -> (Vec<(&'p str, Vec<Node>)>, bool) {
-        let mut missing = false;
-        let mut found = Vec::new();
-        for argument in arguments {
+    /// The nodes that the arguments name by path or as objects, or else those of `default`. An argument without a match
+    /// is reported on stderr and sets the returned flag.
+    pub(crate) fn resolve(&self, arguments: &[String], default: &str, console: &mut Console<'_>) -> (Vec<Node>, bool) {
+        let (mut found, mut is_missing) = (Vec::new(), false);
+        for argument in arguments.iter().map(String::as_str).chain(arguments.is_empty().then_some(default)) {
             let path = self.absolute(argument);
             let mut nodes = self.tree.find(&path);
             // A bare name is a topic, or else a partition.
-            for query in [argument.parse(), format!("partition:{argument}").parse()].into_iter().flatten() {
-                if !nodes.is_empty() {
-                    break;
+            for selector in [argument.parse(), format!("partition:{argument}").parse()].into_iter().flatten() {
+                if nodes.is_empty() {
+                    let paths = selected_paths(&selector, self.tree.state());
+                    nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
                 }
-                let paths = crate::model::selected_paths(&query, self.tree.state());
-                nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
             }
             if nodes.is_empty() {
                 report_missing(&self.tree, &path, console.err);
-                missing = true;
-            } else {
-                found.push((argument.as_str(), nodes));
+                is_missing = true;
             }
+            found.extend(nodes);
         }
-        (found, missing)
+        (found, is_missing)
     }
-}
-
-pub(crate) fn report_is_directory(path: &str, console: &mut Console<'_>) {
-    let _ = writeln!(console.err, "kraftlens: {path}: is a directory");
-    let _ = writeln!(console.err, "hint: `kraftlens ls` lists what is in it, `tree` shows all below it");
-}
-
-pub(crate) fn report_not_directory(path: &str, console: &mut Console<'_>) {
-    let _ = writeln!(console.err, "kraftlens: {}: not a directory", Escaped(path));
-}
-
-/// Reports that a node is not in Kafka's tree.
-pub(crate) fn report_no_kafka_text(path: &str, console: &mut Console<'_>) {
-    let message = format!("{path} is not in Kafka's tree, so it cannot be printed in Kafka's format");
-    print_error(&Error::new(ErrorKind::Usage(message), Location::default()), console.err);
-}
-
-/// Prints Kafka's text: verbatim to a file or pipe, and escaped line by line on a terminal.
-pub(crate) fn write_kafka_text(text: &str, console: &mut Console<'_>) -> io::Result<()> {
-    if !console.is_terminal {
-        return writeln!(console.out, "{text}");
-    }
-    for line in text.split('\n') {
-        writeln!(console.out, "{}", Escaped(line))?;
-    }
-    Ok(())
 }
 
 /// The note next to a name in a listing: anything that needs attention, or a description of an ignored file or a

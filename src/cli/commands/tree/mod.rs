@@ -1,358 +1,49 @@
-//! `tree`: prints nodes recursively.
+//! `ls`, `cat`, `find` and `tree`: the tree of kafka-metadata-shell, with our additions.
 
-pub(crate) mod cat;
-pub(crate) mod entries;
-pub(crate) mod find;
-pub(crate) mod ls;
-pub(crate) mod suggest;
+mod cat;
+pub(super) mod entries;
+mod find;
+mod ls;
+mod print;
+mod suggest;
 
-use super::shell;
-use crate::base::text::{Append as _, Escaped, escape};
-use crate::cli::args::global::{AtArg, GlobalArgs};
-use crate::cli::args::selection::SelectionArgs;
-use crate::cli::outcome::{CommandResult, Failure, usage};
-use crate::cli::output::console::{Console, Paint, Tone};
-use crate::diff::{damage_problems, write_state_lines};
-use crate::image::Topic;
-use crate::log::Trust;
-use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter};
-use crate::query::tree::{Child, Node, TopicsBy, Tree, partitions_by_name, push_component, quote, topic_fields};
-use crate::render::formats::chunks::{CHUNK_BYTES, format_in_order};
-use crate::render::formats::rows::RowWriter;
-use clap::{Args, ValueEnum};
-use entries::{NodeFormat, NodeJson, WorkingDir};
-use std::io::{self, Write};
-use std::ops::Range;
-use std::path::PathBuf;
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::outcome::{CommandResult, Failure, Outcome};
+use crate::cli::output::console::Console;
+use crate::query::tree::Tree;
+use entries::{EntryArgs, WorkingDir};
 
-/// Print entries of the tree with everything below them
-///
-/// /image is the tree of kafka-metadata-shell. Beside it are /quorum, /static-configs, /files, /problems and others: / shows
-/// all. Formats: `kafka` is what Kafka's shell prints; `kafka-jsonl` is for comparing with a running Kafka.
-///
-/// `-o lines` prints the state for git: sorted, one fact per line, with secrets masked and without volatile fields. It
-/// takes --only and --ignore as `diff` does. If the input is damaged, it prints nothing and exits with 2.
-#[derive(Debug, Args)]
-#[command(after_help = "\
-Examples:
-  kraftlens tree /var/lib/kafka /image/cluster
-  kraftlens tree /var/lib/kafka / -o jsonl
-  kraftlens tree /var/lib/kafka -o lines --only settings > cluster.txt")]
-pub(crate) struct TreeArgs {
-    /// Directory, file or archive to read, or - for stdin
-    path: PathBuf,
-
-    /// Path or object to start at [default: /image]
-    #[arg(value_name = "ENTRY")]
-    nodes: Vec<String>,
-
-    /// Print what kafka-metadata-shell 4.3.1 prints, byte for byte
-    #[arg(long, conflicts_with = "format")]
-    pub(crate) compat: bool,
-
-    #[command(flatten)]
-    selection: SelectionArgs,
-
-    #[command(flatten)]
-    pub(crate) at: AtArg,
-
-    /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = TreeFormat::Text)]
-    format: TreeFormat,
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum TreeCommand {
+    Ls(ls::LsArgs),
+    Cat(cat::CatArgs),
+    Find(find::FindArgs),
+    Tree(print::TreeArgs),
 }
 
-/// The formats of trees.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum TreeFormat {
-    /// Readable text, laid out as in Kafka's metadata shell; may change
-    Text,
-    /// One JSON document: {"version": 2, "nodes": [...]}
-    Json,
-    /// One JSON object a line, without the document around them
-    Jsonl,
-    /// Sorted lines, one fact each; the same state gives the same bytes
-    Lines,
-    /// What Kafka's metadata shell prints
-    Kafka,
-    /// Kafka's tree as a server holds it, a {"path","kind","text"} a line; takes no ENTRY
-    KafkaJsonl,
-}
-
-pub(crate) fn run(args: &TreeArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    if args.compat {
-        return shell::run_compat(&args.path, "tree", &args.nodes, common, console);
-    }
-    if args.format == TreeFormat::KafkaJsonl && !args.nodes.is_empty() {
-        return Err(usage("--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY"));
-    }
-    entries::with_tree(&args.path, common, |cwd| show(args, cwd, console))
-}
-
-/// Returns true if part of the request failed; the error is already on stderr.
-pub(crate) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
-    let tree = cwd.tree;
-    if args.format == TreeFormat::Lines {
-        return write_facts(args, tree, console);
-    } else if !args.selection.parse()?.is_everything() {
-        return Err(usage("--only and --ignore need -o lines; other formats take an ENTRY"));
-    }
-    let default_entry = [if cwd.path == "/" { "/image" } else { "." }.to_owned()];
-    let entries = if args.nodes.is_empty() { default_entry.as_slice() } else { &args.nodes };
-    let (found, failed) = cwd.resolve(entries, console);
-    let found: Vec<Node> = found.into_iter().flat_map(|(_, nodes)| nodes).collect();
-    match args.format {
-        TreeFormat::KafkaJsonl => tree.kafka_lines(&mut |line| {
-            writeln!(console.out, "{line}")?;
-            Ok::<_, Failure>(())
-        })?,
-        TreeFormat::Text | TreeFormat::Lines => {
-            for node in &found {
-                TextWriter { tree, paint: console.paint }.write(node, 0, console.out)?;
-            }
-        }
-        TreeFormat::Kafka => {
-            for node in &found {
-                write_kafka(&tree, node, 0, console)?;
-            }
-        }
-        TreeFormat::Json | TreeFormat::Jsonl => {
-            let format = match args.format {
-                TreeFormat::Json => NodeFormat::Json,
-                _ => NodeFormat::Jsonl,
-            };
-            let mut json = entries::node_writer(format, console.out)?;
-            let derived = DerivedState::new(tree.state());
-            for node in &found {
-                let mut path = tree.path(node);
-                write_json(&tree, &derived, node, &mut path, &mut json, console)?;
-            }
-            json.end(&(), console.out)?;
-        }
-    }
-    Ok(failed)
-}
-
-/// Returns true if the input is damaged: in git, whatever it lacks would look deleted.
-fn write_facts(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
-    if !args.nodes.is_empty() {
-        return Err(usage("-o lines takes no ENTRY; use --only"));
-    }
-    let (selection, image) = (args.selection.parse()?, tree.state().image());
-    let is_damaged = damage_problems(tree.state()).next().is_some();
-    if is_damaged && image.log().trust() != Trust::Untrusted {
-        writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
-        return Ok(true);
-    }
-    args.selection.check_names(&[image])?;
-    write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| console.out.write_all(lines.as_bytes()))?;
-    Ok(is_damaged)
-}
-
-const INDENT: &str = "  ";
-/// The separator between fields.
-const GAP: &str = "  ";
-
-/// Kafka's layout with readable values. An object's fields follow its name. Empty fields are omitted, except for a
-/// partition's default columns, where a missing leader matters.
-struct TextWriter<'a> {
-    tree: Tree<'a>,
-    paint: Paint,
-}
-
-impl<'a> TextWriter<'a> {
-    /// Writes a leaf, or everything below a directory. Children are formatted in parallel.
-    fn write(&self, node: &Node, depth: usize, out: &mut dyn Write) -> io::Result<()> {
-        /// Topics with up to this many partitions are formatted in one piece.
-        const MAX_INLINE_PARTITIONS: usize = 4096;
-        if !node.is_directory() {
-            let mut text = String::new();
-            self.leaf(node, depth, 0, &mut text);
-            return out.write_all(text.as_bytes());
-        }
-        let is_small = |node: &Node| match node {
-            Node::Topic(_, id) => {
-                let topic = self.tree.state().image().topics().by_id(*id);
-                topic.is_some_and(|topic| topic.partitions().len() <= MAX_INLINE_PARTITIONS)
-            }
-            node => !node.is_directory(),
-        };
-        let children = self.tree.children(node);
-        let make = |range: Range<usize>| {
-            // Preallocate: a topic takes many lines, and growing the buffer costs more than filling it.
-            let (mut text, mut end) = (String::with_capacity(CHUNK_BYTES.saturating_mul(2)), range.start);
-            for child in children.get(range).unwrap_or_default() {
-                end = end.saturating_add(1);
-                if !is_small(&child.node) {
-                    self.heading(child, depth, &mut text);
-                    text.push('\n');
-                    break;
-                }
-                self.object(child, depth, &mut text);
-                if text.len() > CHUNK_BYTES {
-                    break;
-                }
-            }
-            (text, end)
-        };
-        format_in_order(0..children.len(), &make, &mut |text, end| {
-            out.write_all(text.as_bytes())?;
-            match children.get(end.saturating_sub(1)) {
-                Some(child) if !is_small(&child.node) => self.write(&child.node, depth.saturating_add(1), out),
-                _ => Ok(()),
-            }
-        })
-    }
-
-    fn heading(&self, child: &Child, depth: usize, out: &mut String) {
-        indent(depth, out);
-        match self.paint.is_on() {
-            true => out.push_str(&self.paint.text(Tone::Heading, quote(&child.name))),
-            false => out.push_str(&quote(&child.name)),
-        }
-        out.push(':');
-        // A partition's fields already show what its note would.
-        if !matches!(child.node, Node::Partition(..) | Node::TopicField(..))
-            && let Some((tone, note)) = entries::note(&self.tree, &child.node)
-        {
-            out.push_str(&format!("  ({})", self.paint.text(tone, Escaped(&note))));
+impl TreeCommand {
+    pub(super) fn entry_args(&self) -> &EntryArgs {
+        match self {
+            Self::Ls(args) => &args.entries,
+            Self::Cat(args) => &args.entries,
+            Self::Find(args) => &args.entries,
+            Self::Tree(args) => &args.entries,
         }
     }
 
-    fn object(&self, child: &Child, depth: usize, out: &mut String) {
-        let line_start = out.len();
-        self.heading(child, depth, out);
-        let depth = depth.saturating_add(1);
-        if !child.node.is_directory() {
-            out.push(' ');
-            return self.leaf(&child.node, depth, line_start, out);
-        }
-        out.push('\n');
-        if let Node::Topic(by, id) = child.node
-            && let Some(topic) = self.tree.state().image().topics().by_id(id)
-        {
-            return self.topic(by, topic, depth, out);
-        }
-        for child in self.tree.children(&child.node) {
-            self.object(&child, depth, out);
-        }
+    pub(super) fn run(&self, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+        let state = common.leak_on_exit(common.read(&self.entry_args().path)?);
+        let failed = self.show(WorkingDir::root(Tree::new(&state, common.secrets())), console)?;
+        Ok(Outcome { failed, ..Outcome::new(state.defects()) })
     }
 
-    /// Writes a topic's children directly. Creating nodes for millions of partitions would be slower than printing
-    /// them.
-    fn topic(&self, by: TopicsBy, topic: &'a Topic, depth: usize, out: &mut String) {
-        let fields: Vec<_> = Kind::Partition.compared_fields().collect();
-        self.tree.state().image().records().prefetch_partitions([topic]);
-        let mut object = None;
-        for partition in partitions_by_name(topic) {
-            let object = object.get_or_insert_with(|| {
-                let (id, part) =
-                    (Id::Partition(topic.id(), partition.id()), ObjectData::Partition(Some(topic), partition));
-                Object::new(self.tree.state().image().log(), id, part)
-            });
-            object.set_partition(partition);
-            let line_start = out.len();
-            indent(depth, out);
-            match self.paint.is_on() {
-                true => out.push_str(&self.paint.text(Tone::Heading, partition.id())),
-                false => _ = out.number(partition.id()),
-            }
-            out.push_str(": ");
-            self.fields(object, &fields, depth.saturating_add(1), line_start, out);
-        }
-        for field in topic_fields(topic) {
-            let node = Node::TopicField(by, topic.id(), field);
-            self.object(&Child { name: (*field).to_owned(), node }, depth, out);
+    /// Returns true if part of the request failed; the error is already on stderr.
+    pub(super) fn show(&self, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+        match self {
+            Self::Ls(args) => ls::show(args, cwd, console),
+            Self::Cat(args) => cat::show(args, cwd, console),
+            Self::Find(args) => find::show(args, cwd, console),
+            Self::Tree(args) => print::show(args, cwd, console),
         }
     }
-
-    /// Appends a leaf's contents and a newline. The current line starts at `begin`.
-    fn leaf(&self, node: &Node, depth: usize, line_start: usize, out: &mut String) {
-        match (self.tree.object(node), node) {
-            (Some(object), Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_)) => {
-                self.fields(&object, &Vec::from_iter(object.id().kind().compared_fields()), depth, line_start, out);
-            }
-            // The name or the id of a topic, or our version.
-            _ => out.add(&escape(&self.tree.annotation(node).text)).push('\n'),
-        }
-    }
-
-    /// Appends an object's fields, wrapping as needed, and a newline.
-    fn fields(&self, object: &Object<'_>, fields: &[&Field], depth: usize, mut line_start: usize, out: &mut String) {
-        const WIDTH: usize = 100;
-        let is_single = fields.len() < 2;
-        let is_partition = object.partition().is_some();
-        let mut is_first = true;
-        let mut value = String::with_capacity(WIDTH);
-        for field in fields {
-            value.clear();
-            field.write(
-                object,
-                None,
-                &mut ValueWriter::new(&mut value, ValueFormat::Cell, self.tree.reveals_secrets()),
-            );
-            if value == "-" && !is_single && !(is_partition && field.usual) {
-                continue;
-            }
-            let name = if is_single { "" } else { field.name };
-            let length = [out.len(), GAP.len(), name.len(), usize::from(!is_single), value.len()].iter().sum::<usize>();
-            if is_first {
-                is_first = false;
-            } else if length.saturating_sub(line_start) > WIDTH {
-                out.push('\n');
-                line_start = out.len();
-                indent(depth, out);
-            } else {
-                out.push_str(GAP);
-            }
-            if !is_single {
-                out.add(name).push(' ');
-            }
-            out.push_str(&value);
-        }
-        out.push('\n');
-    }
-}
-
-fn indent(depth: usize, out: &mut String) {
-    (0..depth).for_each(|_| out.push_str(INDENT));
-}
-
-/// Prints in the shell's format (`TreeCommandHandler`), with each leaf's text indented below its name.
-fn write_kafka(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
-    let blanks = INDENT.repeat(depth);
-    if !node.is_directory() {
-        let text = tree.kafka_text(node).unwrap_or_default();
-        for line in text.split('\n') {
-            entries::write_kafka_text(&format!("{blanks}{line}"), console)?;
-        }
-        return Ok(());
-    }
-    for child in tree.children(node) {
-        entries::write_kafka_text(&format!("{blanks}{}:", child.name), console)?;
-        write_kafka(tree, &child.node, depth.saturating_add(1), console)?;
-    }
-    Ok(())
-}
-
-fn write_json<'a>(
-    tree: &Tree<'a>,
-    derived: &DerivedState<'a>,
-    node: &Node,
-    path: &mut String,
-    json: &mut RowWriter,
-    console: &mut Console<'_>,
-) -> io::Result<()> {
-    let mut entry = NodeJson::new(tree, node, path);
-    if !entry.directory {
-        entry.fields = Some(tree.fields(node, derived));
-        return json.write(&entry, console.out);
-    }
-    json.write(&entry, console.out)?;
-    let length = path.len();
-    for child in tree.children(node) {
-        push_component(path, &child.name);
-        write_json(tree, derived, &child.node, path, json, console)?;
-        path.truncate(length);
-    }
-    Ok(())
 }

@@ -3,8 +3,9 @@
 mod json;
 mod page;
 
-use crate::cli::args::global::{AtArg, GlobalArgs};
+use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::node_config::read_server_properties;
+use crate::cli::args::when::AtArg;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::diagnosis::audit;

@@ -17,22 +17,21 @@ impl RecordFormatter for CsvFormatter {
         Box::new(Self { ..*self })
     }
 
-    fn record(&self, step: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
-        let value =
-            RecordLine { context: step, reveal: self.reveal, highlighter: NoHighlight, value_only: true }.to_string();
+    fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
+        let value = RecordLine { context, reveal: self.reveal, highlighter: NoHighlight, value_only: true }.to_string();
         let cells = [
-            step.offset.to_string(),
-            step.batch.header().epoch.to_string(),
-            if step.time.0 < 0 { String::new() } else { Rfc3339(step.time).to_string() },
-            step.batch.is_applicable().to_string(),
-            record_type_label(step),
-            escape(&step.subject().notation()).into_owned(),
+            context.offset.to_string(),
+            context.batch.header().epoch.to_string(),
+            if context.time.0 < 0 { String::new() } else { Rfc3339(context.time).to_string() },
+            context.batch.is_applicable().to_string(),
+            record_type_label(context),
+            escape(&context.subject().notation()).into_owned(),
             value.trim().trim_start_matches("= ").to_owned(),
         ];
         add_csv_row(cells, out);
     }
 
-    fn diverged(&mut self, diverged: &Divergence, out: &mut String) {
-        add_csv_row(["", "", "", "", "", "", &escape(&describe_divergence(diverged))], out);
+    fn diverged(&mut self, divergence: &Divergence, out: &mut String) {
+        add_csv_row(["", "", "", "", "", "", &escape(&describe_divergence(divergence))], out);
     }
 }

@@ -5,8 +5,7 @@
 
 use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::ids::Offset;
-use crate::base::problem::Defect;
-use crate::base::text::{Append as _, Escaped, escape};
+use crate::base::text::{Append as _, escape};
 use crate::log::{Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind, TimestampType};
 use crate::record::json::{JsonWriter, begin_record};
 use crate::record::schema::Schemas;
@@ -40,10 +39,7 @@ impl DumpLogFormatter {
 
     fn display_path(&self, path: &Path) -> String {
         let path = path.to_string_lossy();
-        match self.is_terminal {
-            true => Escaped(&path).to_string(),
-            false => path.into_owned(),
-        }
+        if self.is_terminal { escape(&path).into_owned() } else { path.into_owned() }
     }
 
     /// Appends JSON that may contain input text, escaping it on a terminal.
@@ -61,11 +57,11 @@ impl DumpLogFormatter {
         let value = value.unwrap_or_default();
         out.push_str(" payload: ");
         if let Ok(frame) = Frame::parse(value)
-            && let Some(plan) = JsonTemplate::for_frame(&frame)
+            && let Some(template) = JsonTemplate::for_frame(&frame)
         {
             let before = out.len();
-            begin_record(plan.schema, plan.version, out);
-            match plan.write(frame.body, out) {
+            begin_record(template.schema, template.version, out);
+            match template.write(frame.body, out) {
                 Some(_) => return out.push_str("}\n"),
                 None => out.truncate(before),
             }
@@ -88,7 +84,7 @@ impl DumpLogFormatter {
     fn write_control(&self, record: &Record<'_>, out: &mut String) {
         let (key, value) = (record.key().unwrap_or_default(), record.value().unwrap_or_default());
         let read = crate::record::read_control_with(key, value, &mut ());
-        let name = match read.map(|reading| (reading.type_id, reading.record)) {
+        let name = match read.map(|parsed| (parsed.type_id, parsed.record)) {
             Err(fault) => return self.report_bad_control_record(&fault, out),
             Ok((_, ControlRecord::Abort { coordinator_epoch: n })) => {
                 return out.push_str(&format!(" endTxnMarker: ABORT coordinatorEpoch: {n}\n"));
@@ -138,16 +134,7 @@ fn timestamp_type_name(batch: &Batch<'_>) -> &'static str {
 
 /// Escapes text for a terminal, but keeps backslashes because they are JSON escapes.
 fn escape_json_for_terminal(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for part in text.split_inclusive('\\') {
-        let (plain, slash) = match part.strip_suffix('\\') {
-            Some(plain) => (plain, "\\"),
-            None => (part, ""),
-        };
-        out.push_str(&escape(plain));
-        out.push_str(slash);
-    }
-    out
+    text.split('\\').map(escape).collect::<Vec<_>>().join("\\")
 }
 
 impl RecordFormatter for DumpLogFormatter {
@@ -221,8 +208,8 @@ impl RecordFormatter for DumpLogFormatter {
         }
     }
 
-    fn record(&self, step: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
-        let (batch, record) = (step.batch, step.record);
+    fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
+        let (batch, record) = (context.batch, context.record);
         out.add("| offset: ").number(record.offset().0).add(" ").add(timestamp_type_name(batch));
         out.add(": ").number(record.timestamp().0).add(" keySize: ").number(length(record.key()));
         out.add(" valueSize: ").number(length(record.value())).add(" sequence: ");
@@ -231,16 +218,14 @@ impl RecordFormatter for DumpLogFormatter {
         for (n, (key, _)) in record.headers().enumerate() {
             out.push_str(if n > 0 { "," } else { "" });
             let key = Text::new(key).to_str();
-            match self.is_terminal {
-                _ if hidden => out.push_str(redaction::REDACTED),
-                true => out.push_str(&escape(&key)),
-                false => out.push_str(&key),
-            }
+            let key = if self.is_terminal { escape(&key) } else { key.as_ref().into() };
+            out.push_str(if hidden { redaction::REDACTED } else { &key });
         }
         out.push(']');
-        match batch.header().is_control() {
-            true => self.write_control(record, out),
-            false => self.write_payload(batch, record.offset(), record.value(), out),
+        if batch.header().is_control() {
+            self.write_control(record, out);
+        } else {
+            self.write_payload(batch, record.offset(), record.value(), out);
         }
     }
 
@@ -253,8 +238,6 @@ impl RecordFormatter for DumpLogFormatter {
             _ => self.report_fatal(fault, out),
         }
     }
-
-    fn defect(&mut self, _: &Defect, _: &mut String) {}
 
     fn file_end(&mut self, file: &LogFile, tail: &[u8], out: &mut String) {
         if tail.is_empty() {
@@ -273,7 +256,7 @@ impl RecordFormatter for DumpLogFormatter {
         out.push_str(&format!("Found {} invalid bytes at the end of {name}\n", tail.len()));
     }
 
-    fn diverged(&mut self, diverged: &Divergence, out: &mut String) {
-        out.add(NOTE_PREFIX).add(&describe_divergence(diverged)).add("\n");
+    fn diverged(&mut self, divergence: &Divergence, out: &mut String) {
+        out.add(NOTE_PREFIX).add(&describe_divergence(divergence)).add("\n");
     }
 }

@@ -1,5 +1,6 @@
 //! Selects records by type, object, offset and time.
 
+use super::formatter::CONTROL_TYPE_NAMES;
 use crate::base::text::edit_distance;
 use crate::log::Moment;
 use crate::model::Selector;
@@ -23,21 +24,21 @@ impl RecordFilter {
         self.types.is_empty() && self.object.is_none() && self.from.is_none() && self.to.is_none()
     }
 
-    pub(crate) fn matches(&self, step: &RecordContext<'_, '_>) -> bool {
+    pub(crate) fn matches(&self, context: &RecordContext<'_, '_>) -> bool {
         let is_early = match self.from {
-            Some(Moment::Offset(from)) => step.offset < from,
-            Some(Moment::Time(from)) => step.time < from,
+            Some(Moment::Offset(from)) => context.offset < from,
+            Some(Moment::Time(from)) => context.time < from,
             None => false,
         };
         let is_late = match self.to {
-            Some(Moment::Offset(to)) => step.offset > to,
-            Some(Moment::Time(to)) => step.time > to,
+            Some(Moment::Offset(to)) => context.offset > to,
+            Some(Moment::Time(to)) => context.time > to,
             None => false,
         };
         !is_early
             && !is_late
-            && (self.types.is_empty() || self.types.iter().any(|t| t.matches(step)))
-            && self.object.as_ref().is_none_or(|query| step.matches(query))
+            && (self.types.is_empty() || self.types.iter().any(|t| t.matches(context)))
+            && self.object.as_ref().is_none_or(|query| context.matches(query))
     }
 }
 
@@ -51,14 +52,14 @@ pub(crate) enum RecordType {
 }
 
 impl RecordType {
-    fn matches(self, step: &RecordContext<'_, '_>) -> bool {
-        match (self, step.content) {
+    fn matches(self, context: &RecordContext<'_, '_>) -> bool {
+        match (self, context.content) {
             (Self::Metadata(key), RecordContent::Data(_) | RecordContent::External(_)) => {
-                let value = step.record.value().unwrap_or_default();
+                let value = context.record.value().unwrap_or_default();
                 Frame::parse(value).is_ok_and(|frame| frame.api_key == key)
             }
             (Self::Control(kind), RecordContent::Control(_)) => {
-                let key = step.record.key().unwrap_or_default();
+                let key = context.record.key().unwrap_or_default();
                 crate::record::control_type(key) == Ok(kind)
             }
             _ => false,
@@ -78,20 +79,11 @@ fn normalize(name: &str) -> String {
 }
 
 fn known_types(schemas: &Schemas) -> impl Iterator<Item = (&str, RecordType)> {
-    let others = [
-        ("ABORT", 0),
-        ("COMMIT", 1),
-        ("LEADER_CHANGE", 2),
-        ("SNAPSHOT_HEADER", 3),
-        ("SNAPSHOT_FOOTER", 4),
-        ("KRAFT_VERSION", 5),
-        ("KRAFT_VOTERS", 6),
-    ];
     let metadata = schemas.supplied().iter().chain(schemas.all_metadata());
     let control = schemas.all_control().iter().map(|r| (r.kafka_name(), r.key));
-    metadata
-        .map(|r| (r.kafka_name(), RecordType::Metadata(r.key)))
-        .chain(control.chain(others).map(|(name, kind)| (name, RecordType::Control(kind))))
+    metadata.map(|r| (r.kafka_name(), RecordType::Metadata(r.key))).chain(
+        control.chain(CONTROL_TYPE_NAMES.into_iter().zip(0..)).map(|(name, kind)| (name, RecordType::Control(kind))),
+    )
 }
 
 /// Parses a record type: Kafka's name, the schema name, an apiKey, or `control:` and a number.

@@ -5,6 +5,10 @@ use crate::base::problem::Defect;
 use crate::log::{Batch, Divergence, LogFile, RecordError};
 use crate::render::records::RecordContext;
 
+/// Kafka's `ControlRecordType`, by id.
+pub(super) const CONTROL_TYPE_NAMES: [&str; 7] =
+    ["ABORT", "COMMIT", "LEADER_CHANGE", "SNAPSHOT_HEADER", "SNAPSHOT_FOOTER", "KRAFT_VERSION", "KRAFT_VOTERS"];
+
 /// An output format, with a callback for each item of the walk.
 pub(crate) trait RecordFormatter: Sync {
     /// A copy with which other threads format metadata records while this one prints.
@@ -14,7 +18,7 @@ pub(crate) trait RecordFormatter: Sync {
     /// Called at the start of a batch that is shown.
     fn batch(&mut self, _: &Batch<'_>, _: &mut String) {}
     /// Formats a record. Called from many threads, so it must not depend on the previous record.
-    fn record(&self, step: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String);
+    fn record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String);
     /// Whether a record is folded into a count instead of getting its own line.
     fn is_folded(&self, _: &RecordContext<'_, '_>) -> bool {
         false
@@ -30,7 +34,7 @@ pub(crate) trait RecordFormatter: Sync {
     /// Called at the end of a file, with the bytes after its last batch.
     fn file_end(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
     /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
-    fn diverged(&mut self, diverged: &Divergence, out: &mut String);
+    fn diverged(&mut self, divergence: &Divergence, out: &mut String);
     /// Called after the last item.
     fn finish(&mut self, _: &mut String) {}
 }

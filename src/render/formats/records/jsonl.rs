@@ -1,6 +1,6 @@
 //! `--format jsonl`: one line per batch, record and defect. See docs/json.md.
 
-use super::formatter::{LineCache, RecordFormatter};
+use super::formatter::{CONTROL_TYPE_NAMES, LineCache, RecordFormatter};
 use super::raw;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Defect;
@@ -80,10 +80,10 @@ impl RecordFormatter for JsonlFormatter {
         out.push_str("}\n");
     }
 
-    fn record(&self, step: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String) {
-        RecordLine { step, reveal: self.reveal }.write(&self.file, cache, out);
+    fn record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String) {
+        RecordLine { context, reveal: self.reveal }.write(&self.file, cache, out);
         if self.raw {
-            raw::record_json(step, self.reveal, out);
+            raw::record_json(context, self.reveal, out);
         }
         out.push_str("}\n");
     }
@@ -103,15 +103,13 @@ impl RecordFormatter for JsonlFormatter {
     }
 
     fn defect(&mut self, defect: &Defect, out: &mut String) {
-        let write_fields = Fields::new().with("kind", "problem").chain(problem_fields(defect, None));
+        let fields = Fields::new().with("kind", "problem").chain(problem_fields(defect, None));
         // Fields always serialize.
-        out.add(&serde_json::to_string(&write_fields).unwrap_or_default()).add("\n");
+        out.add(&serde_json::to_string(&fields).unwrap_or_default()).add("\n");
     }
 
-    fn file_end(&mut self, _: &LogFile, _: &[u8], _: &mut String) {}
-
-    fn diverged(&mut self, diverged: &Divergence, out: &mut String) {
-        let (offset, begins) = (diverged.offset, or_null(diverged.new_start));
+    fn diverged(&mut self, divergence: &Divergence, out: &mut String) {
+        let (offset, begins) = (divergence.offset, or_null(divergence.new_start));
         out.push_str(&format!("{{\"kind\":\"cut\",\"offset\":{offset},\"begins\":{begins}}}\n"));
     }
 }
@@ -134,26 +132,17 @@ fn add_bool(out: &mut String, key: &str, value: bool) {
 
 /// A record's line, without the closing brace.
 struct RecordLine<'s, 'w, 'l> {
-    step: &'s RecordContext<'w, 'l>,
+    context: &'s RecordContext<'w, 'l>,
     reveal: bool,
 }
 
-fn control_name(reading: &ParsedControlRecord<'_>) -> Option<&'static str> {
-    Some(match reading.record {
-        ControlRecord::Abort { .. } => "ABORT",
-        ControlRecord::Commit { .. } => "COMMIT",
-        ControlRecord::LeaderChange(_) => "LEADER_CHANGE",
-        ControlRecord::SnapshotHeader(_) => "SNAPSHOT_HEADER",
-        ControlRecord::SnapshotFooter(_) => "SNAPSHOT_FOOTER",
-        ControlRecord::KRaftVersion(_) => "KRAFT_VERSION",
-        ControlRecord::Voters(_) => "KRAFT_VOTERS",
-        ControlRecord::Unknown { .. } => return None,
-    })
+fn control_name(parsed: &ParsedControlRecord<'_>) -> Option<&'static str> {
+    CONTROL_TYPE_NAMES.get(usize::try_from(parsed.type_id).ok()?).copied()
 }
 
 impl RecordLine<'_, '_, '_> {
     fn write(&self, file: &str, cache: &mut LineCache, out: &mut String) {
-        let RecordContext { batch, record, content, transaction: within, offset, .. } = self.step;
+        let RecordContext { batch, record, content, transaction, offset, .. } = self.context;
         let position = if batch.is_decompressed() { batch.position() } else { record.reference().position() };
         let value = record.value().unwrap_or_default();
         let frame = Frame::parse(value).ok();
@@ -163,8 +152,8 @@ impl RecordLine<'_, '_, '_> {
         let hidden = !self.reveal
             && match content {
                 RecordContent::Data(_) => redaction::hides_value(trusted, key, value),
-                RecordContent::External(given) => {
-                    given.dynamic().is_none_or(|decoded| redaction::hides_external(trusted, decoded))
+                RecordContent::External(external) => {
+                    external.dynamic().is_none_or(|decoded| redaction::hides_external(trusted, decoded))
                 }
                 RecordContent::Control(_) => false,
             };
@@ -184,13 +173,13 @@ impl RecordLine<'_, '_, '_> {
             }
             _ => self.write_object(out),
         }
-        if let Some(within) = within {
+        if let Some(transaction) = transaction {
             out.push_str(",\"transaction\":{\"name\":");
-            match &within.name {
+            match &transaction.name {
                 Some(name) => add_string(out, name),
                 None => out.push_str("null"),
             }
-            out.add(",\"state\":\"").add(within.outcome.name()).add("\"}");
+            out.add(",\"state\":\"").add(transaction.outcome.name()).add("\"}");
         }
         self.write_envelope(out, is_control);
         if let RecordContent::Data(Ok(ParsedRecord { frame, .. })) = content
@@ -206,7 +195,7 @@ impl RecordLine<'_, '_, '_> {
         match content {
             RecordContent::Data(content) => self.write_data(out, content, value, key, hidden),
             RecordContent::External(record) => self.write_decoded(out, record, hidden),
-            RecordContent::Control(Ok(reading)) => self.write_control(out, reading, value),
+            RecordContent::Control(Ok(parsed)) => self.write_control(out, parsed, value),
             RecordContent::Control(Err(fault)) => {
                 add_string(out.add(",\"fault\":"), &fault.to_string());
                 self.write_value(out, self.hides_control_bytes());
@@ -215,7 +204,7 @@ impl RecordLine<'_, '_, '_> {
     }
 
     fn write_object(&self, out: &mut String) {
-        let object = self.step.subject().notation();
+        let object = self.context.subject().notation();
         if !object.is_empty() {
             add_string(out.add(",\"object\":"), &object);
         }
@@ -223,7 +212,7 @@ impl RecordLine<'_, '_, '_> {
 
     /// Writes the keys from `epoch` to `version`.
     fn write_head(&self, frame: Option<Frame<'_>>, out: &mut String) {
-        let RecordContext { batch, record, content, time, .. } = self.step;
+        let RecordContext { batch, record, content, time, .. } = self.context;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header().is_control());
         let epoch = match batch.file().kind().epoch() {
             Some(epoch) if batch.in_snapshot() => epoch,
@@ -258,17 +247,17 @@ impl RecordLine<'_, '_, '_> {
 
     /// Whether to redact bytes outside any known field.
     fn hides_bytes(&self, key: Option<i16>) -> bool {
-        !self.reveal && redaction::hides_bytes(self.step.batch.has_valid_crc(), key)
+        !self.reveal && redaction::hides_bytes(self.context.batch.has_valid_crc(), key)
     }
 
     fn hides_control_bytes(&self) -> bool {
-        !self.reveal && redaction::hides_control_bytes(self.step.batch, self.step.record)
+        !self.reveal && redaction::hides_control_bytes(self.context.batch, self.context.record)
     }
 
     /// Writes the key, attributes, timestamp delta and headers if present. Metadata records normally have none.
     fn write_envelope(&self, out: &mut String, is_control: bool) {
-        let record = self.step.record;
-        let hidden = !self.reveal && !self.step.batch.has_valid_crc();
+        let record = self.context.record;
+        let hidden = !self.reveal && !self.context.batch.has_valid_crc();
         if !is_control && let Some(key) = record.key() {
             add_bytes(out.add(",\"key\":"), key, hidden);
         }
@@ -283,8 +272,7 @@ impl RecordLine<'_, '_, '_> {
             return;
         }
         if hidden {
-            out.add(",\"headers\":\"").add(REDACTED).add("\"");
-            return;
+            return add_redacted(out.add(",\"headers\":"));
         }
         let mut separator = ",\"headers\":[";
         for (key, value) in headers {
@@ -322,15 +310,14 @@ impl RecordLine<'_, '_, '_> {
             add_string(out.add(",\"fault\":"), fault);
         }
         if hidden && matches!(content, Ok(_) | Err(ParseError::Leftover(..))) {
-            out.add(",\"data\":\"").add(REDACTED).add("\"");
-            return;
+            return add_redacted(out.add(",\"data\":"));
         }
         match dynamic::decode(Schemas::builtin(), value) {
             Ok(record) => {
                 let hide = redaction::redactor(self.reveal, record.frame.api_key);
                 JsonWriter { exact: true, redact: hide }.fields(&record.data, out.add(",\"data\":"));
                 write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tags(), out);
-                if !matches!(content, Ok(reading) if reading.unknown_tags == 0) {
+                if !matches!(content, Ok(parsed) if parsed.unknown_tags == 0) {
                     write_unknown_tags(&record.data, hides_bytes, out);
                 }
             }
@@ -359,26 +346,25 @@ impl RecordLine<'_, '_, '_> {
         if let Some(fault) = &fault {
             add_string(out.add(",\"fault\":"), fault);
         }
-        match hidden {
-            true => {
-                out.add(",\"data\":\"").add(REDACTED).add("\"");
-            }
-            false => write_fields(out, &decoded.data, (!self.reveal).then_some(hides_field), hides_bytes),
+        if hidden {
+            add_redacted(out.add(",\"data\":"));
+        } else {
+            write_fields(out, &decoded.data, (!self.reveal).then_some(hides_field), hides_bytes);
         }
     }
 
-    fn write_control(&self, out: &mut String, reading: &ParsedControlRecord<'_>, value: &[u8]) {
+    fn write_control(&self, out: &mut String, parsed: &ParsedControlRecord<'_>, value: &[u8]) {
         let hides_bytes = self.hides_control_bytes();
-        if !reading.leftover.is_empty() {
-            add_bytes(out.add(",\"leftover\":"), reading.leftover, hides_bytes);
+        if !parsed.leftover.is_empty() {
+            add_bytes(out.add(",\"leftover\":"), parsed.leftover, hides_bytes);
         }
-        match reading.record {
+        match parsed.record {
             ControlRecord::Abort { coordinator_epoch } | ControlRecord::Commit { coordinator_epoch } => {
                 out.add(",\"data\":{\"coordinatorEpoch\":").number(coordinator_epoch).add("}");
             }
             ControlRecord::Unknown { .. } => self.write_value(out.add(",\"fault\":\"unknown type\""), hides_bytes),
             _ => {
-                let key = self.step.record.key().unwrap_or_default();
+                let key = self.context.record.key().unwrap_or_default();
                 match dynamic::decode_control(Schemas::builtin(), key, value) {
                     Ok(Some(control)) => {
                         write_fields(out, &control.data, (!self.reveal).then_some(hides_field), hides_bytes);
@@ -392,7 +378,7 @@ impl RecordLine<'_, '_, '_> {
     /// Writes the undecoded value.
     fn write_value(&self, out: &mut String, hidden: bool) {
         out.push_str(",\"value\":");
-        match self.step.record.value() {
+        match self.context.record.value() {
             Some(value) => add_bytes(out, value, hidden),
             None => out.push_str("null"),
         }
@@ -447,10 +433,9 @@ fn add_number(out: &mut String, key: &str, number: Option<i16>) {
 
 /// Appends bytes in base64, or the redaction placeholder.
 fn add_bytes(out: &mut String, bytes: &[u8], hidden: bool) {
-    match hidden {
-        true => {
-            out.add("\"").add(REDACTED).add("\"");
-        }
-        false => UNREDACTED.value(Value::Bytes(bytes), out),
-    }
+    if hidden { add_redacted(out) } else { UNREDACTED.value(Value::Bytes(bytes), out) }
+}
+
+fn add_redacted(out: &mut String) {
+    out.add("\"").add(REDACTED).push('"');
 }

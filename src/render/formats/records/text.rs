@@ -6,7 +6,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::base::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
 use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType};
-use crate::record::{Frame, MetadataRecord, ParsedRecord};
+use crate::record::{Frame, MetadataRecord, NoOpRecord, ParsedRecord};
 use crate::render::Tone;
 use crate::render::formats::paint::Paint;
 use crate::render::records::{RecordContent, RecordContext, RecordLine};
@@ -139,34 +139,34 @@ impl RecordFormatter for TextFormatter {
         }
     }
 
-    fn record(&self, step: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
-        let last = step.batch.header().last_offset().to_string();
-        let mark = match (step.batch.is_trusted(), step.batch.is_applicable()) {
+    fn record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
+        let last = context.batch.header().last_offset().to_string();
+        let mark = match (context.batch.is_trusted(), context.batch.is_applicable()) {
             (true, true) => " ",
             (false, true) => "+",
             (false, false) => "?",
             (true, false) => "-",
         };
-        let offset = step.record.offset();
-        let line = RecordLine { context: step, reveal: self.reveal, highlighter: self.paint, value_only: false };
+        let offset = context.record.offset();
+        let line = RecordLine { context, reveal: self.reveal, highlighter: self.paint, value_only: false };
         out.push_str(&format!("{mark} {offset:>width$}  {line}\n", width = last.len()));
         if self.raw {
-            raw::record_text(step, self.reveal, self.paint, out);
+            raw::record_text(context, self.reveal, self.paint, out);
         }
     }
 
-    fn is_folded(&self, step: &RecordContext<'_, '_>) -> bool {
+    fn is_folded(&self, context: &RecordContext<'_, '_>) -> bool {
         let is_noop = matches!(
-            step.content,
+            context.content,
             RecordContent::Data(Ok(ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tags: 0, .. }))
         );
-        is_noop && !self.shows_noops && is_applied_and_trusted(step.batch) && is_plain(step)
+        is_noop && !self.shows_noops && is_applied_and_trusted(context.batch) && is_plain(context)
     }
 
     fn fold(&mut self, offset: Offset, time: Timestamp) {
         let point = (offset, time);
         let run = self.run.get_or_insert(NoOpRun { count: 0, first: point, last: point });
-        run.count = run.count.saturating_add(1);
+        run.count += 1;
         run.last = point;
         if let Some((_, folded)) = &mut self.deferred_batch {
             *folded = true;
@@ -190,25 +190,19 @@ impl RecordFormatter for TextFormatter {
         if matches!(defect.code, Code::CrcMismatch | Code::UnsupportedMagic) {
             return;
         }
-        self.end_batch(out);
-        self.flush_noops(out);
-        let tone = match defect.severity {
-            Severity::Error => Tone::Error,
-            _ => Tone::Warning,
-        };
+        self.finish(out);
+        let tone = if defect.severity == Severity::Error { Tone::Error } else { Tone::Warning };
         let text = format!("! {}: {} [{}]", defect.severity, defect.summary, defect.code);
         out.add(&self.paint.text(tone, Escaped(&text))).add("\n");
     }
 
     fn file_end(&mut self, _: &LogFile, _: &[u8], out: &mut String) {
-        self.end_batch(out);
-        self.flush_noops(out);
+        self.finish(out);
     }
 
-    fn diverged(&mut self, diverged: &Divergence, out: &mut String) {
-        self.end_batch(out);
-        self.flush_noops(out);
-        out.add(&self.paint.text(Tone::Warning, format!("! {}", describe_divergence(diverged)))).add("\n");
+    fn diverged(&mut self, divergence: &Divergence, out: &mut String) {
+        self.finish(out);
+        out.add(&self.paint.text(Tone::Warning, format!("! {}", describe_divergence(divergence)))).add("\n");
     }
 
     fn finish(&mut self, out: &mut String) {
@@ -223,16 +217,16 @@ fn is_applied_and_trusted(batch: &Batch<'_>) -> bool {
 
 /// Whether the batch is non-empty and contains only NoOp records.
 fn holds_only_noops(batch: &Batch<'_>) -> bool {
-    let is_noop = |value: &[u8]| Frame::parse(value).is_ok_and(|frame| frame.api_key == 20);
+    let is_noop = |value: &[u8]| Frame::parse(value).is_ok_and(|frame| frame.api_key == NoOpRecord::API_KEY);
     let mut records = batch.records().peekable();
     records.peek().is_some() && records.all(|record| record.is_ok_and(|r| is_noop(r.value().unwrap_or_default())))
 }
 
 /// Whether a record has nothing but its value.
-fn is_plain(step: &RecordContext<'_, '_>) -> bool {
-    step.record.key().is_none()
-        && step.record.headers().next().is_none()
-        && step.record.attributes() == 0
-        && step.record.timestamp_delta() == 0
-        && step.transaction.is_none()
+fn is_plain(context: &RecordContext<'_, '_>) -> bool {
+    context.record.key().is_none()
+        && context.record.headers().next().is_none()
+        && context.record.attributes() == 0
+        && context.record.timestamp_delta() == 0
+        && context.transaction.is_none()
 }

@@ -50,11 +50,11 @@ pub(crate) struct WalkSummary {
 pub(crate) fn walk<'l>(
     log: &'l Log,
     files: &[&'l LogFile],
-    selection: &RecordFilter,
+    filter: &RecordFilter,
     transactions: &Transactions,
     printer: &mut Printer<'_>,
 ) -> io::Result<WalkSummary> {
-    let mut walk = Walk::new(TopicNames::default(), selection, transactions, printer);
+    let mut walk = Walk::new(TopicNames::default(), filter, transactions, printer);
     let mut by_file = log.defects().by_file();
     for file in files {
         let defects = by_file.remove(&Some(&**file.path()));
@@ -79,12 +79,11 @@ pub(crate) struct AppendedBatches<'l> {
 /// Continues a walk over the newly appended batches.
 pub(crate) fn walk_appended<'l>(
     appended: &AppendedBatches<'l>,
-    selection: &RecordFilter,
+    filter: &RecordFilter,
     transactions: &Transactions,
     printer: &mut Printer<'_>,
 ) -> io::Result<WalkSummary> {
-    let mut walk = Walk::new(TopicNames::from_image(appended.before), selection, transactions, printer);
-    walk.resume_open_transaction();
+    let mut walk = Walk::new(TopicNames::from_image(appended.before), filter, transactions, printer);
     let files = appended.log.segments().iter();
     let file_of = |path: &Path| files.clone().find(|file| **file.path() == *path);
     let mut last = appended.last.clone();
@@ -98,8 +97,8 @@ pub(crate) fn walk_appended<'l>(
             walk.printer.emit(|formatter, out| formatter.file(file, out))?;
             last = Some(Arc::clone(file.path()));
         }
-        let is_before_batch = |f: &&Defect| {
-            f.location.file.as_ref() == Some(file.path()) && f.location.position <= Some(batch.position())
+        let is_before_batch = |defect: &&Defect| {
+            defect.location.file.as_ref() == Some(file.path()) && defect.location.position <= Some(batch.position())
         };
         while let Some(defect) = defects.next_if(is_before_batch) {
             walk.defect(defect)?;
@@ -128,7 +127,7 @@ struct Walk<'w, 'l, 'o> {
     transactions: &'w Transactions,
     next_transaction: usize,
     current_transaction: Option<usize>,
-    selection: &'w RecordFilter,
+    filter: &'w RecordFilter,
     printer: &'w mut Printer<'o>,
     summary: WalkSummary,
 }
@@ -136,35 +135,29 @@ struct Walk<'w, 'l, 'o> {
 impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
     fn new(
         names: TopicNames<'l>,
-        selection: &'w RecordFilter,
+        filter: &'w RecordFilter,
         transactions: &'w Transactions,
         printer: &'w mut Printer<'o>,
     ) -> Self {
+        // While following, a transaction may have begun before the first batch.
+        let is_open = transactions.begins_open();
         Self {
             names,
             transactions,
-            next_transaction: 0,
-            current_transaction: None,
-            selection,
+            next_transaction: usize::from(is_open),
+            current_transaction: is_open.then_some(0),
+            filter,
             printer,
             summary: WalkSummary::default(),
         }
     }
 
-    /// Enters the transaction that was open before the first batch, if any.
-    fn resume_open_transaction(&mut self) {
-        if self.transactions.begins_open() {
-            self.current_transaction = Some(0);
-            self.next_transaction = 1;
-        }
-    }
-
     fn file(&mut self, log: &'l Log, file: &'l LogFile, mut defects: Vec<&Defect>) -> io::Result<()> {
         self.printer.emit(|formatter, out| formatter.file(file, out))?;
-        defects.sort_by_key(|f| f.location.position);
+        defects.sort_by_key(|defect| defect.location.position);
         let mut defects = defects.into_iter().peekable();
         for batch in log.file_batches(file) {
-            while let Some(defect) = defects.next_if(|f| f.location.position <= Some(batch.position())) {
+            while let Some(defect) = defects.next_if(|defect| defect.location.position <= Some(batch.position())) {
                 self.defect(defect)?;
             }
             self.batch(&batch)?;
@@ -177,14 +170,14 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
 
     /// Prints a byte-level defect, unless records are being filtered.
     fn defect(&mut self, defect: &Defect) -> io::Result<()> {
-        if self.selection.is_all() {
+        if self.filter.is_all() {
             self.printer.emit(|formatter, out| formatter.defect(defect, out))?;
         }
         Ok(())
     }
 
     fn batch(&mut self, batch: &Batch<'l>) -> io::Result<()> {
-        let mut is_batch_printed = self.selection.is_all();
+        let mut is_batch_printed = self.filter.is_all();
         if is_batch_printed {
             self.printer.emit(|formatter, out| formatter.batch(batch, out))?;
         }
@@ -194,8 +187,8 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
             match record {
                 Ok(record) => {
                     self.record_topic_name(batch, record);
-                    let within = self.track_transaction(record);
-                    pending.push((position, within));
+                    let transaction = self.track_transaction(record);
+                    pending.push((position, transaction));
                     if pending.len() == MAX_PENDING_RECORDS {
                         self.records(batch, &pending, &mut is_batch_printed)?;
                         pending.clear();
@@ -220,10 +213,10 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
 
     /// Formats records on all cores, and prints them in order.
     fn records(&mut self, batch: &Batch<'l>, pending: &[RecordSlot], is_batch_printed: &mut bool) -> io::Result<()> {
-        let context = FormatContext { names: &self.names, transactions: self.transactions, selection: self.selection };
+        let context = FormatContext { names: &self.names, transactions: self.transactions, filter: self.filter };
         let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown, .. }| {
             self.summary.defects.extend(defects);
-            self.summary.shown = self.summary.shown.saturating_add(shown);
+            self.summary.shown += shown;
             for part in parts {
                 if !std::mem::replace(is_batch_printed, true) {
                     printer.emit(|formatter, out| formatter.batch(batch, out))?;
@@ -268,13 +261,13 @@ impl<'w, 'l, 'o> Walk<'w, 'l, 'o> {
         let next = self.transactions.get(self.next_transaction);
         if next.is_some_and(|t| t.begin == record.reference()) {
             self.current_transaction = Some(self.next_transaction);
-            self.next_transaction = self.next_transaction.saturating_add(1);
+            self.next_transaction += 1;
         }
-        let within = self.current_transaction;
-        if within.and_then(|n| self.transactions.get(n)).is_some_and(|t| t.end == Some(record.reference())) {
+        let transaction = self.current_transaction;
+        if transaction.and_then(|n| self.transactions.get(n)).is_some_and(|t| t.end == Some(record.reference())) {
             self.current_transaction = None;
         }
-        within
+        transaction
     }
 }
 
@@ -299,7 +292,7 @@ enum ChunkPart {
 struct FormatContext<'w, 'l> {
     names: &'w TopicNames<'l>,
     transactions: &'w Transactions,
-    selection: &'w RecordFilter,
+    filter: &'w RecordFilter,
 }
 
 impl<'l> FormatContext<'_, 'l> {
@@ -311,7 +304,7 @@ impl<'l> FormatContext<'_, 'l> {
         all: &[RecordSlot],
         rows: Range<usize>,
     ) -> (Chunk, usize) {
-        let pending = all.get(rows.clone()).unwrap_or_default();
+        let pending = &all[rows.clone()];
         let mut chunk = Chunk { spare: chunk_buffer(&rows), ..Chunk::default() };
         let snapshot_end = batch.in_snapshot().then(|| {
             let file = batch.file();
@@ -320,7 +313,7 @@ impl<'l> FormatContext<'_, 'l> {
         });
         let (position, index) = pending.first().map(|(position, _)| *position).unwrap_or_default();
         let mut records = batch.records().resume_at(position, index);
-        for (row, (_, within)) in rows.clone().zip(pending) {
+        for (row, (_, transaction)) in rows.clone().zip(pending) {
             if matches!(chunk.parts.last(), Some(ChunkPart::Lines(lines)) if lines.len() >= CHUNK_BYTES) {
                 return (chunk, row);
             }
@@ -340,17 +333,17 @@ impl<'l> FormatContext<'_, 'l> {
                 Some((end, time)) => (end, time.unwrap_or(record.timestamp())),
                 None => (record.offset(), record.timestamp()),
             };
-            let step = RecordContext {
+            let context = RecordContext {
                 batch,
                 record,
                 content: &content,
                 names: self.names,
-                transaction: within.and_then(|n| self.transactions.get(n)),
+                transaction: transaction.and_then(|n| self.transactions.get(n)),
                 offset,
                 time,
             };
-            if self.selection.matches(&step) {
-                chunk.add(&step, formatter);
+            if self.filter.matches(&context) {
+                chunk.add(&context, formatter);
             }
         }
         (chunk, rows.end)
@@ -358,15 +351,15 @@ impl<'l> FormatContext<'_, 'l> {
 }
 
 impl Chunk {
-    fn add(&mut self, step: &RecordContext<'_, '_>, formatter: &dyn RecordFormatter) {
-        self.shown = self.shown.saturating_add(1);
-        if formatter.is_folded(step) {
-            self.parts.push(ChunkPart::Folded(step.record.offset(), step.record.timestamp()));
+    fn add(&mut self, context: &RecordContext<'_, '_>, formatter: &dyn RecordFormatter) {
+        self.shown += 1;
+        if formatter.is_folded(context) {
+            self.parts.push(ChunkPart::Folded(context.record.offset(), context.record.timestamp()));
         } else if let Some(ChunkPart::Lines(lines)) = self.parts.last_mut() {
-            formatter.record(step, &mut self.cache, lines);
+            formatter.record(context, &mut self.cache, lines);
         } else {
             let mut lines = std::mem::take(&mut self.spare);
-            formatter.record(step, &mut self.cache, &mut lines);
+            formatter.record(context, &mut self.cache, &mut lines);
             self.parts.push(ChunkPart::Lines(lines));
         }
     }

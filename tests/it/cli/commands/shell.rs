@@ -107,6 +107,18 @@ fn compat_errors_match_kafka() {
 }
 
 #[test]
+fn relative_at_counts_from_the_shells_own_log() {
+    let path = crate::support::samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let path = path.to_str().unwrap();
+    let (expected, ..) = run_shell(&["cat", path, "/image/provenance", "--at", "-5s"]);
+    assert_ne!(expected, run_shell(&["cat", path, "/image/provenance"]).0);
+    for input in [&[path][..], &["--snapshot", path]] {
+        let (out, err, status) = run_shell(&[&["shell", "--at", "-5s"], input, &["cat", "/image/provenance"]].concat());
+        assert_eq!((out.as_str(), status), (expected.as_str(), 0), "{err}");
+    }
+}
+
+#[test]
 fn path_is_accepted_in_three_positions() {
     let file = snapshot();
     let file = file.to_str().unwrap();
@@ -117,7 +129,6 @@ fn path_is_accepted_in_three_positions() {
         &["shell", "--compat", "-s", file, "cat", "/image/provenance"],
         &["shell", "--compat", file, "--", "cat", "/image/provenance"],
         &["shell", "--compat", "--", file, "cat", "/image/provenance"],
-        &["cat", "--compat", file, "/image/provenance"],
     ] {
         assert_eq!(run_shell(args), (wanted.to_owned(), String::new(), 0), "{args:?}");
     }

@@ -68,11 +68,36 @@ fn listings_match_metadata_shell() {
             }
             let mut args = vec![command, arg(&golden.sample)];
             args.extend(nodes);
-            args.extend(["--format", "kafka", "--reveal"]);
+            let has_kafka_format = ["cat", "tree"].contains(&command);
+            args.extend(["--format", if has_kafka_format { "kafka" } else { "text" }, "--reveal"]);
             let ran = kraftlens(args);
-            assert_eq!(ran.out, printed, "{}: {tokens:?}: {}", golden.name(), ran.err);
+            // Two spaces separate a name from our note.
+            let without_notes = || ran.out.lines().flat_map(|line| [line.split("  ").next().unwrap(), "\n"]).collect();
+            let ours: String = if has_kafka_format { ran.out.clone() } else { without_notes() };
+            // Kafka's find repeats a wildcard as it was typed; ours prints real paths.
+            assert_eq!(
+                ours,
+                printed.replace("/image/cl*/", "/image/cluster/"),
+                "{}: {tokens:?}: {}",
+                golden.name(),
+                ran.err
+            );
             compared += 1;
         }
     }
     assert!(compared > 30, "only {compared} runs");
+}
+
+#[test]
+fn ls_and_find_print_csv() {
+    let path = "sample-snapshots/marked-controllers/option-a";
+    let dir = "/image/cluster/controllers";
+    let [ls, find] = ["ls", "find"].map(|command| kraftlens([command, path, dir, "-o", "csv"]).out);
+    let (ls, find): (Vec<_>, Vec<_>) = (ls.lines().collect(), find.lines().collect());
+    assert_eq!(find[..2], ["path,kind,directory,note", "/image/cluster/controllers,,true,"]);
+    // `ls` has the children without the directory itself.
+    assert_eq!((ls[0], &ls[1..]), (find[0], &find[2..]));
+    assert_eq!(ls.len(), 1 + kraftlens(["ls", path, dir]).out.lines().count());
+    assert!(ls[1].starts_with("/image/cluster/controllers/3000,controller,false,") && ls[1].contains("decommissioned"));
+    assert_eq!(kraftlens(["ls", path, &format!("{dir}/3000"), "-o", "csv"]).out.lines().collect::<Vec<_>>(), ls[..2]);
 }

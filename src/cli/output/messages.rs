@@ -1,41 +1,40 @@
-//! The warning that precedes any answer from a state with unknown records.
+//! Notes and warnings that wait to be printed.
 
 use crate::base::text::Escaped;
-pub(crate) use crate::evidence::IncompleteState;
+use crate::evidence::IncompleteState;
 use crate::image::State;
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The warnings collected so far, and how many have been printed.
+/// Messages without duplicates, and how many of them have been taken. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Warnings(Arc<Mutex<(Vec<String>, usize)>>);
+pub(crate) struct MessageQueue(Arc<Mutex<(Vec<String>, usize)>>);
 
-impl Warnings {
-    pub(crate) fn add(&self, state: &State) {
-        let Some(incomplete) = IncompleteState::from_state(state) else {
-            return;
-        };
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        for sentence in incomplete.summary {
-            if !all.0.contains(&sentence) {
-                all.0.push(sentence);
-            }
+impl MessageQueue {
+    pub(crate) fn push(&self, message: String) {
+        let (messages, _) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if !messages.contains(&message) {
+            messages.push(message);
         }
     }
 
-    /// Takes the warnings that have not been printed.
+    /// Adds the warnings about a state with unknown records.
+    pub(crate) fn add(&self, state: &State) {
+        let warnings = IncompleteState::from_state(state).into_iter().flat_map(|incomplete| incomplete.summary);
+        warnings.for_each(|warning| self.push(warning));
+    }
+
+    /// Takes the messages that are new since the last call.
     pub(crate) fn take(&self) -> Vec<String> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let count = all.0.len();
-        let printed = std::mem::replace(&mut all.1, count);
-        all.0.get(printed..).unwrap_or_default().to_vec()
+        let (messages, taken) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        messages[std::mem::replace(taken, messages.len())..].to_vec()
     }
 }
 
 /// A writer that prints the warnings before the first line of output.
 pub(crate) struct WarningWriter<'a> {
     pub(crate) out: &'a mut dyn Write,
-    pub(crate) warnings: Warnings,
+    pub(crate) warnings: MessageQueue,
     pub(crate) has_started: bool,
 }
 

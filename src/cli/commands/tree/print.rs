@@ -1,0 +1,296 @@
+//! `tree`: prints nodes recursively.
+
+use super::entries::{self, EntryArgs, NodeJson, WorkingDir};
+use crate::base::text::{Append as _, Escaped, escape};
+use crate::cli::args::selection::SelectionArgs;
+use crate::cli::outcome::{Failure, usage};
+use crate::cli::output::console::{Console, Paint, Tone};
+use crate::diff::{damage_problems, write_state_lines};
+use crate::image::Topic;
+use crate::log::Trust;
+use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter};
+use crate::query::tree::{Child, Node, TopicsBy, Tree, partitions_by_name, quote, topic_fields};
+use crate::render::formats::chunks::{CHUNK_BYTES, format_in_order};
+use crate::render::formats::rows::RowFormat;
+use clap::{Args, ValueEnum};
+use std::io::{self, Write};
+use std::ops::Range;
+
+/// Print entries of the tree with everything below them
+///
+/// /image is the tree of kafka-metadata-shell. Beside it are /quorum, /static-configs, /files, /problems and others: / shows
+/// all. Formats: `kafka` is what Kafka's shell prints; `kafka-jsonl` is for comparing with a running Kafka.
+///
+/// `-o lines` prints the state for git: sorted, one fact per line, with secrets masked and without volatile fields. It
+/// takes --only and --ignore as `diff` does. If the input is damaged, it prints nothing and exits with 2.
+#[derive(Debug, Args)]
+#[command(mut_arg("nodes", |arg| arg.help("Path or object to start at [default: /image]")))]
+#[command(after_help = "\
+Examples:
+  kraftlens tree /var/lib/kafka /image/cluster
+  kraftlens tree /var/lib/kafka / -o jsonl
+  kraftlens tree /var/lib/kafka -o lines --only settings > cluster.txt")]
+pub(crate) struct TreeArgs {
+    #[command(flatten)]
+    pub(super) entries: EntryArgs,
+
+    #[command(flatten)]
+    selection: SelectionArgs,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = TreeFormat::Text)]
+    format: TreeFormat,
+}
+
+/// The formats of trees.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum TreeFormat {
+    /// Readable text, laid out as in Kafka's metadata shell; may change
+    Text,
+    /// One JSON document
+    Json,
+    /// One JSON object per entry
+    Jsonl,
+    /// Sorted lines, one fact each; the same state gives the same bytes
+    Lines,
+    /// What Kafka's metadata shell prints
+    Kafka,
+    /// Kafka's tree as a server holds it, a {"path","kind","text"} a line; takes no ENTRY
+    KafkaJsonl,
+}
+
+pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+    let tree = cwd.tree;
+    if args.format != TreeFormat::Lines && !args.selection.parse()?.is_everything() {
+        return Err(usage("--only and --ignore need -o lines; other formats take an ENTRY"));
+    }
+    match (args.format, args.entries.nodes.is_empty()) {
+        (TreeFormat::Lines, false) => return Err(usage("-o lines takes no ENTRY; use --only")),
+        (TreeFormat::Lines, true) => return write_facts(args, tree, console),
+        (TreeFormat::KafkaJsonl, false) => {
+            return Err(usage("--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY"));
+        }
+        _ => {}
+    }
+    let (nodes, failed) = cwd.resolve(&args.entries.nodes, if cwd.path == "/" { "/image" } else { "." }, console);
+    match args.format {
+        TreeFormat::KafkaJsonl => {
+            tree.kafka_lines(&mut |line| writeln!(console.out, "{line}").map_err(Failure::Write))?
+        }
+        TreeFormat::Text | TreeFormat::Lines => {
+            let writer = TextWriter { tree, paint: console.paint };
+            nodes.iter().try_for_each(|node| writer.write(node, 0, console.out))?;
+        }
+        TreeFormat::Kafka => nodes.iter().try_for_each(|node| write_kafka(&tree, node, 0, console))?,
+        TreeFormat::Json => write_rows(&tree, &nodes, RowFormat::Json, console.out)?,
+        TreeFormat::Jsonl => write_rows(&tree, &nodes, RowFormat::Jsonl, console.out)?,
+    }
+    Ok(failed)
+}
+
+/// Returns true if the input is damaged: in git, whatever it lacks would look deleted.
+fn write_facts(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> Result<bool, Failure> {
+    let (selection, image) = (args.selection.parse()?, tree.state().image());
+    let is_damaged = damage_problems(tree.state()).next().is_some();
+    if is_damaged && image.log().trust() != Trust::Untrusted {
+        writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
+        return Ok(true);
+    }
+    args.selection.check_names(&[image])?;
+    write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| console.out.write_all(lines.as_bytes()))?;
+    Ok(is_damaged)
+}
+
+const INDENT: &str = "  ";
+/// The separator between fields.
+const GAP: &str = "  ";
+
+/// Kafka's layout with readable values. An object's fields follow its name. Empty fields are omitted, except for a
+/// partition's default columns, where a missing leader matters.
+struct TextWriter<'a> {
+    tree: Tree<'a>,
+    paint: Paint,
+}
+
+impl<'a> TextWriter<'a> {
+    /// Writes a leaf, or everything below a directory. Children are formatted in parallel.
+    fn write(&self, node: &Node, depth: usize, out: &mut dyn Write) -> io::Result<()> {
+        /// Topics with up to this many partitions are formatted in one piece.
+        const MAX_INLINE_PARTITIONS: usize = 4096;
+        if !node.is_directory() {
+            let mut text = String::new();
+            self.leaf(node, depth, 0, &mut text);
+            return out.write_all(text.as_bytes());
+        }
+        let is_small = |node: &Node| match node {
+            Node::Topic(_, id) => {
+                let topic = self.tree.state().image().topics().by_id(*id);
+                topic.is_some_and(|topic| topic.partitions().len() <= MAX_INLINE_PARTITIONS)
+            }
+            node => !node.is_directory(),
+        };
+        let children = self.tree.children(node);
+        let make = |range: Range<usize>| {
+            // Preallocate: a topic takes many lines, and growing the buffer costs more than filling it.
+            let (mut text, mut end) = (String::with_capacity(2 * CHUNK_BYTES), range.start);
+            for child in &children[range] {
+                end += 1;
+                if !is_small(&child.node) {
+                    self.heading(child, depth, &mut text);
+                    text.push('\n');
+                    break;
+                }
+                self.object(child, depth, &mut text);
+                if text.len() > CHUNK_BYTES {
+                    break;
+                }
+            }
+            (text, end)
+        };
+        format_in_order(0..children.len(), &make, &mut |text, end| {
+            out.write_all(text.as_bytes())?;
+            let last = &children[end - 1].node;
+            if is_small(last) { Ok(()) } else { self.write(last, depth + 1, out) }
+        })
+    }
+
+    fn heading(&self, child: &Child, depth: usize, out: &mut String) {
+        indent(depth, out);
+        if self.paint.is_on() {
+            out.push_str(&self.paint.text(Tone::Heading, quote(&child.name)));
+        } else {
+            out.push_str(&quote(&child.name));
+        }
+        out.push(':');
+        // A partition's fields already show what its note would.
+        if !matches!(child.node, Node::Partition(..) | Node::TopicField(..))
+            && let Some((tone, note)) = entries::note(&self.tree, &child.node)
+        {
+            out.push_str(&format!("  ({})", self.paint.text(tone, Escaped(&note))));
+        }
+    }
+
+    fn object(&self, child: &Child, depth: usize, out: &mut String) {
+        let line_start = out.len();
+        self.heading(child, depth, out);
+        let depth = depth + 1;
+        if !child.node.is_directory() {
+            out.push(' ');
+            return self.leaf(&child.node, depth, line_start, out);
+        }
+        out.push('\n');
+        if let Node::Topic(by, id) = child.node
+            && let Some(topic) = self.tree.state().image().topics().by_id(id)
+        {
+            return self.topic(by, topic, depth, out);
+        }
+        for child in self.tree.children(&child.node) {
+            self.object(&child, depth, out);
+        }
+    }
+
+    /// Writes a topic's children directly. Creating nodes for millions of partitions would be slower than printing
+    /// them.
+    fn topic(&self, by: TopicsBy, topic: &'a Topic, depth: usize, out: &mut String) {
+        let fields: Vec<_> = Kind::Partition.compared_fields().collect();
+        self.tree.state().image().records().prefetch_partitions([topic]);
+        let mut object = None;
+        for partition in partitions_by_name(topic) {
+            let object = object.get_or_insert_with(|| {
+                let (id, part) =
+                    (Id::Partition(topic.id(), partition.id()), ObjectData::Partition(Some(topic), partition));
+                Object::new(self.tree.state().image().log(), id, part)
+            });
+            object.set_partition(partition);
+            let line_start = out.len();
+            indent(depth, out);
+            if self.paint.is_on() {
+                out.push_str(&self.paint.text(Tone::Heading, partition.id()));
+            } else {
+                out.number(partition.id());
+            }
+            out.push_str(": ");
+            self.fields(object, &fields, depth + 1, line_start, out);
+        }
+        for field in topic_fields(topic) {
+            let node = Node::TopicField(by, topic.id(), field);
+            self.object(&Child { name: (*field).to_owned(), node }, depth, out);
+        }
+    }
+
+    /// Appends a leaf's contents and a newline. The current line starts at `line_start`.
+    fn leaf(&self, node: &Node, depth: usize, line_start: usize, out: &mut String) {
+        match (self.tree.object(node), node) {
+            (Some(object), Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_)) => {
+                self.fields(&object, &Vec::from_iter(object.id().kind().compared_fields()), depth, line_start, out);
+            }
+            // The name or the id of a topic, or our version.
+            _ => out.add(&escape(&self.tree.annotation(node).text)).push('\n'),
+        }
+    }
+
+    /// Appends an object's fields, wrapping as needed, and a newline.
+    fn fields(&self, object: &Object<'_>, fields: &[&Field], depth: usize, mut line_start: usize, out: &mut String) {
+        const WIDTH: usize = 100;
+        let is_single = fields.len() < 2;
+        let is_partition = object.partition().is_some();
+        let (reveal, mut is_first) = (self.tree.reveals_secrets(), true);
+        let mut value = String::with_capacity(WIDTH);
+        for field in fields {
+            value.clear();
+            field.write(object, None, &mut ValueWriter::new(&mut value, ValueFormat::Cell, reveal));
+            if value == "-" && !is_single && !(is_partition && field.usual) {
+                continue;
+            }
+            let name = if is_single { "" } else { field.name };
+            let length = out.len() + GAP.len() + name.len() + usize::from(!is_single) + value.len();
+            if is_first {
+                is_first = false;
+            } else if length - line_start > WIDTH {
+                out.push('\n');
+                line_start = out.len();
+                indent(depth, out);
+            } else {
+                out.push_str(GAP);
+            }
+            if !is_single {
+                out.add(name).push(' ');
+            }
+            out.push_str(&value);
+        }
+        out.push('\n');
+    }
+}
+
+fn indent(depth: usize, out: &mut String) {
+    (0..depth).for_each(|_| out.push_str(INDENT));
+}
+
+/// Prints in the shell's format (`TreeCommandHandler`), with each leaf's text indented below its name.
+fn write_kafka(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
+    let blanks = INDENT.repeat(depth);
+    if !node.is_directory() {
+        let text = tree.kafka_text(node).unwrap_or_default();
+        for line in text.split('\n') {
+            console.write_kafka_text(&format!("{blanks}{line}"))?;
+        }
+        return Ok(());
+    }
+    for child in tree.children(node) {
+        console.write_kafka_text(&format!("{blanks}{}:", child.name))?;
+        write_kafka(tree, &child.node, depth + 1, console)?;
+    }
+    Ok(())
+}
+
+fn write_rows(tree: &Tree<'_>, nodes: &[Node], format: RowFormat, out: &mut dyn Write) -> io::Result<()> {
+    let mut rows = entries::node_writer(format, out)?;
+    let derived = DerivedState::new(tree.state());
+    for node in nodes {
+        entries::walk(tree, node, &mut tree.path(node), &mut |node, path| {
+            let fields = (!node.is_directory()).then(|| tree.fields(node, &derived));
+            rows.write(&NodeJson { fields, ..NodeJson::new(tree, node, path) }, out)
+        })?;
+    }
+    rows.end(&(), out)
+}
