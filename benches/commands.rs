@@ -127,7 +127,8 @@ fn diffs(directory: &Path) {
     let [base, few, all] = [0, 1000, TOPICS * PARTITIONS].map(|shrunk| {
         let directory = directory.join(shrunk.to_string());
         fs::create_dir_all(&directory).unwrap();
-        large::write_snapshot_with_shrunk_isr(&directory, TOPICS, PARTITIONS, shrunk)
+        // Moved replicas and leaders are the worst case for `-o commands`.
+        large::write_snapshot_with_changes(&directory, TOPICS, PARTITIONS, shrunk, 5)
     });
     let reads = median(KRAFTLENS, &base, &["diff", "PATH", few.to_str().unwrap()]) / median(KRAFTLENS, &base, READ);
     println!("diff, 1,000 partitions differ: {reads:.2} reads");

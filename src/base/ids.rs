@@ -47,6 +47,13 @@ number!(
     Timestamp(i64)
 );
 
+impl Timestamp {
+    /// Milliseconds from `earlier` to this time: negative if it is later, and saturating on overflow.
+    pub(crate) fn millis_since(self, earlier: Self) -> i64 {
+        self.0.saturating_sub(earlier.0)
+    }
+}
+
 impl Offset {
     /// Adds `delta`, saturating on overflow.
     pub fn plus(self, delta: i64) -> Self {

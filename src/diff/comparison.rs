@@ -2,30 +2,19 @@
 
 use super::damage::RecordLosses;
 use super::describe::Describer;
+use super::risk::RiskAssessor;
 use super::summary::{SummaryBuilder, SummaryRow};
-use super::{Action, Difference, Risk, RiskAssessor, RiskCode, RiskLevel, Selection, for_each_difference};
+use super::{Action, Change, Difference, RiskCode, RiskLevel, Selection, for_each_difference};
 use crate::image::State;
 use crate::model::{Kind, Object};
 use std::collections::BTreeMap;
 
-/// A difference and its risks, worst first.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Change {
-    pub difference: Difference,
-    pub risks: Vec<Risk>,
-}
-
-impl Change {
-    /// The danger of its worst risk.
-    pub fn risk_level(&self) -> Option<RiskLevel> {
-        self.risks.first().map(|risk| risk.code.danger())
-    }
-}
-
 /// The counts of a comparison. A change is one object that differs, however many of its fields do.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Totals {
+    /// The selected changes.
     pub changes: u64,
+    /// The same, by kind of object and by action.
     pub by_kind: BTreeMap<(Kind, Action), u64>,
     /// A change counts once, by its worst risk.
     pub by_risk_level: BTreeMap<RiskLevel, u64>,
@@ -38,7 +27,6 @@ pub struct Totals {
 }
 
 impl Totals {
-    #[allow(clippy::arithmetic_side_effects, reason = "counts of objects in memory")]
     fn add(&mut self, verdict: &Verdict) {
         match verdict {
             Verdict::Unselected => self.unselected += 1,
@@ -49,8 +37,8 @@ impl Totals {
                 if let Some(level) = change.risk_level() {
                     *self.by_risk_level.entry(level).or_default() += 1;
                 }
-                for same in change.risks.chunk_by(|a, b| a.code == b.code).filter_map(<[Risk]>::first) {
-                    *self.by_risk_code.entry(same.code).or_default() += 1;
+                for risk in &change.risks {
+                    *self.by_risk_code.entry(risk.code).or_default() += 1;
                 }
             }
         }
@@ -75,9 +63,10 @@ pub struct Comparison<'a> {
 }
 
 impl<'a> Comparison<'a> {
+    /// Prepares a comparison. Differences that damage in either state could explain are withheld.
     pub fn new(before: &'a State, after: &'a State, selection: &'a Selection) -> Self {
         let losses = Some(RecordLosses::assess(before, after, !selection.by_name));
-        Self { before, after, selection, assessor: RiskAssessor::new(before, after), losses }
+        Self { before, after, selection, assessor: RiskAssessor::new(before, after, selection.by_name), losses }
     }
 
     /// Also reports the differences that unreadable records may have caused.
@@ -85,10 +74,10 @@ impl<'a> Comparison<'a> {
         Self { losses: None, ..self }
     }
 
-    /// Calls `found` for every selected change, in the order of [`diff`](super::diff).
+    /// Calls `emit` for every selected change, in the order of [`diff`](super::diff).
     ///
     /// # Errors
-    /// Stops at the first error from `found` and returns it.
+    /// Stops at the first error from `emit` and returns it.
     pub fn run<E>(&self, emit: &mut dyn FnMut(Change) -> Result<(), E>) -> Result<Totals, E> {
         let assess = |difference: Difference, object: &Object<'_>| {
             let is_change = self.selection.include_volatile || !difference.is_volatile();
@@ -96,9 +85,7 @@ impl<'a> Comparison<'a> {
             match self.selection.narrow(difference, object) {
                 None => (is_change && !is_doubtful).then_some(Verdict::Unselected),
                 Some(_) if is_doubtful => Some(Verdict::Withheld),
-                Some(difference) => {
-                    Some(Verdict::Change(Change { risks: self.assessor.assess(&difference), difference }))
-                }
+                Some(difference) => Some(Verdict::Change(self.assessor.assess(difference))),
             }
         };
         let mut totals = Totals::default();
@@ -110,7 +97,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// The changes in a few rows, ordered by kind, with identical changes grouped. No change of high risk is left out.
-    /// Returns `None` if `go_on`, which is asked after every change, returns false.
+    /// Returns `None` if `should_continue`, which is asked after every change, returns false.
     pub fn summary(&self, reveal: bool, should_continue: &dyn Fn() -> bool) -> Option<(Vec<SummaryRow>, Totals)> {
         let mut summary = SummaryBuilder::new(self.describer(reveal));
         let totals = self.run(&mut |change| {

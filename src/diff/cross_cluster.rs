@@ -19,60 +19,51 @@ pub(crate) fn are_different_clusters(before: &Image, after: &Image) -> bool {
 
 fn share_any_id(before: &Image, after: &Image) -> bool {
     let directories = |image: &Image| {
-        let brokers = image.cluster().brokers().values();
-        let all = brokers.filter_map(|broker| image.broker(broker)).flat_map(|view| {
-            let log_dirs = view.log_dirs.iter().collect::<Vec<_>>();
-            log_dirs.into_iter().chain([view.broker.incarnation])
-        });
-        all.collect::<HashSet<_>>()
+        let brokers = image.cluster().brokers().values().filter_map(|broker| image.broker(broker));
+        brokers.flat_map(|view| view.log_dirs.iter().chain([view.broker.incarnation])).collect::<HashSet<_>>()
     };
     before.topics().iter().any(|topic| after.topics().by_id(topic.id()).is_some())
         || before.acls().iter().any(|(id, _)| after.acls().get(id).is_some())
         || !directories(before).is_disjoint(&directories(after))
 }
 
+/// Whether objects of a kind mean anything in another cluster.
+pub(super) fn is_comparable_kind(kind: Kind) -> bool {
+    !matches!(kind, Kind::ProducerIds | Kind::Token | Kind::EpochLeader | Kind::Provenance)
+}
+
+/// Whether a field, or a subfield, means anything in another cluster.
+pub(super) fn is_comparable_field(kind: Kind, name: &str) -> bool {
+    const IDS: [&str; 5] = ["directoryId", "epoch", "incarnationId", "logDirs", "cordonedLogDirs"];
+    const STATUS: [&str; 3] = ["fenced", "inControlledShutdown", "zkMigrationReady"];
+    match kind {
+        Kind::Topic => name != "id",
+        Kind::Partition => name == "replicas",
+        Kind::Broker | Kind::Controller | Kind::Voter => {
+            !(name.starts_with("endpoints") || IDS.contains(&name) || STATUS.contains(&name))
+        }
+        Kind::Scram => name == "iterations",
+        _ => true,
+    }
+}
+
 /// Strips the cluster-specific parts of a difference. Returns `None` if nothing remains.
 pub(super) fn strip_cluster_specific(mut difference: Difference) -> Option<Difference> {
     let kind = difference.kind();
-    let is_cluster_specific = match &difference.id {
-        Id::StaticConfig(_, key) => is_node_specific(key),
-        _ => matches!(kind, Kind::ProducerIds | Kind::Token | Kind::EpochLeader | Kind::Provenance),
-    };
-    if is_cluster_specific || difference.action == Action::Renumbered {
+    let is_node_config = matches!(&difference.id, Id::StaticConfig(_, key) if is_node_specific(key));
+    if !is_comparable_kind(kind) || is_node_config || difference.action == Action::Renumbered {
         return None;
     }
-    difference.fields.retain(|field| match (kind, &*field.name) {
-        (Kind::Topic, name) => name != "id",
-        // The replica count is comparable across clusters, but placement is not.
-        (Kind::Partition, "replicas") => list_len(&field.before) != list_len(&field.after),
-        (Kind::Partition, _) => false,
-        (Kind::Broker | Kind::Controller | Kind::Voter, name) => {
-            !name.starts_with("endpoints")
-                && !matches!(
-                    name,
-                    "directoryId"
-                        | "epoch"
-                        | "fenced"
-                        | "inControlledShutdown"
-                        | "incarnationId"
-                        | "logDirs"
-                        | "cordonedLogDirs"
-                        | "zkMigrationReady"
-                )
-        }
-        (Kind::Scram, name) => name == "iterations",
-        _ => true,
+    let count = |value: &Option<Value>| if let Some(Value::List(all)) = value { all.len() } else { 0 };
+    // The number of replicas is comparable, but their placement is not.
+    difference.fields.retain(|field| {
+        is_comparable_field(kind, &field.name)
+            && (kind != Kind::Partition || count(&field.before) != count(&field.after))
     });
     if difference.action == Action::Recreated {
         difference.action = Action::Changed;
-        difference.former_id = None;
+        // A partition keeps the id by which its counterpart is found.
+        difference.former_id.take_if(|_| kind == Kind::Topic);
     }
     (difference.action != Action::Changed || !difference.fields.is_empty()).then_some(difference)
-}
-
-fn list_len(value: &Option<Value>) -> usize {
-    match value {
-        Some(Value::List(all)) => all.len(),
-        _ => 0,
-    }
 }

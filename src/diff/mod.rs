@@ -2,8 +2,6 @@
 //!
 //! Equal objects need only a byte comparison, so comparing two large, similar snapshots is faster than reading them.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
-
 mod comparison;
 mod cross_cluster;
 mod damage;
@@ -14,16 +12,14 @@ mod selection;
 mod state_lines;
 mod summary;
 
-pub use comparison::Comparison;
-pub(crate) use comparison::{Change, Totals};
+pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
 pub(crate) use damage::damage_problems;
-pub(crate) use describe::describe_change;
-pub(crate) use risk::Risk;
-pub use risk::{RiskAssessor, RiskCode, RiskLevel};
+pub(crate) use describe::{describe_change, describe_setting, id_list};
+pub use risk::{Change, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
 pub use state_lines::write_state_lines;
-pub(crate) use summary::SummaryRow;
+pub use summary::SummaryRow;
 
 use crate::base::text::named;
 use crate::image::{self, Image, State};
@@ -36,10 +32,13 @@ named! {
     /// How an object changed from the first state to the second.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum Action {
-        Added = "added",
-        Removed = "removed",
-        Changed = "changed",
-        /// The topic was deleted and created again under the same name.
+        /// Only the second state has it.
+Added = "added",
+        /// Only the first state has it.
+Removed = "removed",
+        /// Both states have it, with different fields.
+Changed = "changed",
+        /// The topic, or the topic of this partition, was deleted and created again under the same name.
         Recreated = "recreated",
         /// The same ACL under another id: no permission changed.
         Renumbered = "renumbered",
@@ -55,6 +54,7 @@ pub struct Difference {
     pub former_id: Option<Id>,
     /// The topic's name, if that name resolves to this topic.
     pub topic: Option<String>,
+    /// What happened to the object.
     pub action: Action,
     /// The record that last set it in the first state.
     pub before_record: Option<RecordRef>,
@@ -65,6 +65,7 @@ pub struct Difference {
 }
 
 impl Difference {
+    /// The kind of the object.
     pub fn kind(&self) -> Kind {
         self.id.kind()
     }
@@ -95,16 +96,26 @@ impl Difference {
         self.fields.iter().find(|field| field.name == name)
     }
 
+    /// The old and the new value of a field. Both are `None` if it does not differ.
+    pub(crate) fn values(&self, name: &str) -> [Option<&Value>; 2] {
+        self.field(name).map_or([None, None], |field| [field.before.as_ref(), field.after.as_ref()])
+    }
+
+    /// Like [`Self::values`], for a numeric field.
+    pub(crate) fn numbers(&self, name: &str) -> [Option<i64>; 2] {
+        self.values(name).map(|value| value?.as_i64())
+    }
+
     /// Whether a field changed to true.
     pub(crate) fn became_true(&self, name: &str) -> bool {
-        self.field(name).is_some_and(|field| field.after == Some(Value::Bool(true)))
+        self.values(name)[1] == Some(&Value::Bool(true))
     }
 }
 
-/// Calls `found` for every selected difference, ordered by kind, then by name or number. Partitions follow their topic.
+/// Calls `emit` for every selected difference, ordered by kind, then by name or number. Partitions follow their topic.
 ///
 /// # Errors
-/// Stops at the first error from `found` and returns it.
+/// Stops at the first error from `emit` and returns it.
 pub fn diff<E>(
     before: &State,
     after: &State,
@@ -115,7 +126,7 @@ pub fn diff<E>(
     for_each_difference(before, after, selection.by_name, |kind| selection.can_select(kind), narrow, emit)
 }
 
-/// Compares the objects of the wanted kinds. `map` runs on all cores, and `found` gets its results in order.
+/// Compares the objects of the wanted kinds. `map` runs on all cores, and `emit` gets its results in order.
 fn for_each_difference<T: Send, E>(
     before: &State,
     after: &State,
@@ -147,25 +158,21 @@ fn for_each_difference<T: Send, E>(
     }
 }
 
-/// Reports the differences that one record caused, excluding side effects. `after` is a resulting state.
-pub(crate) fn diff_change(change: &image::Change, after: &State, emit: &mut dyn FnMut(Difference)) {
-    diff_change_in_image(change, after.image(), emit);
-}
-
-/// Like `differences_by`, but takes any image of the same log. With an empty image, topic names are unknown.
-pub(crate) fn diff_change_in_image(change: &image::Change, image: &Image, emit: &mut dyn FnMut(Difference)) {
+/// The differences that one record caused, each with whether it is a side effect, such as a config of a deleted topic.
+/// `image` is any image of the same log; with an empty one, topic names are unknown.
+pub(crate) fn diff_change(change: &image::Change, image: &Image, emit: &mut dyn FnMut(Difference, bool)) {
     for_each_change(change, image.records(), &mut |change| {
-        if !change.is_side_effect {
-            let removed_topic = match change.before {
-                Some(ObjectData::Topic(topic)) if change.after.is_none() => Some(topic.name().to_string()),
-                _ => None,
-            };
-            let pair = Pair { id: change.id, former_id: None, before: change.before, after: change.after };
-            if let Some(difference) =
-                compare_pair(pair, ImagePair { before: image, after: image }, |difference, _| Some(difference))
-            {
-                emit(Difference { topic: difference.topic.clone().or(removed_topic), ..difference });
-            }
+        // A deleted topic has any number of partitions, and they say no more than the topic does.
+        if change.is_side_effect && change.id.kind() == Kind::Partition {
+            return;
+        }
+        let removed_topic = match change.before {
+            Some(ObjectData::Topic(topic)) if change.after.is_none() => Some(topic.name().to_string()),
+            _ => None,
+        };
+        let pair = Pair { id: change.id, former_id: None, before: change.before, after: change.after };
+        if let Some(found) = compare_pair(pair, ImagePair { before: image, after: image }, |found, _| Some(found)) {
+            emit(Difference { topic: removed_topic.or(found.topic), ..found }, change.is_side_effect);
         }
     });
 }
@@ -188,6 +195,7 @@ fn compare_pair<T>(
         (Some(old), Some(new)) => match former_id {
             None if states.have_same_record(old, new) => return None,
             Some(Id::Acl(_)) => Action::Renumbered,
+            Some(Id::Partition(..)) => Action::Recreated,
             // Two topics with the same name may both still exist.
             Some(Id::Topic(former_id)) if after.topics().by_id(*former_id).is_none() => Action::Recreated,
             _ => Action::Changed,

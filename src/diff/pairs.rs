@@ -107,10 +107,8 @@ impl<'a> ImagePair<'a> {
         let same =
             new.filter_map(|(index, pair)| Some((removed.get_mut(&rule(self.after, pair.after)?)?.pop()?, index)));
         for (old, new) in same.collect::<Vec<_>>() {
-            let old = pairs.get_mut(old).map(|old| (old.id.clone(), old.before.take()));
-            if let Some((new, (id, before))) = pairs.get_mut(new).zip(old) {
-                (new.former_id, new.before) = (Some(id), before);
-            }
+            pairs[new].former_id = Some(pairs[old].id.clone());
+            pairs[new].before = pairs[old].before.take();
         }
         pairs.into_iter()
     }

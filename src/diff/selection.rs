@@ -1,8 +1,10 @@
 //! Selections of objects and fields: the meaning of `--only` and `--ignore`.
 
+use super::cross_cluster::{is_comparable_field, is_comparable_kind};
 use super::{Action, Difference};
 use crate::base::text::edit_distance;
-use crate::model::{FieldChange, Id, Kind, Object, Selector, Subject};
+use crate::image::Image;
+use crate::model::{FieldChange, Id, Kind, Object, Selector, Subject, diff_fields, find_data_in_image, ids_in_image};
 use std::str::FromStr;
 
 /// One term of a selection.
@@ -13,6 +15,7 @@ pub enum SelectionTerm {
     Settings,
     /// `image`: every field of the objects in Kafka's image tree, except the provenance.
     Image,
+    /// Objects with everything that belongs to them: `topics`, `broker:3`, `/image/acls`.
     Objects(Selector),
     /// A field of any object, or a part of one: `isr`, `features.metadata.version`.
     Field(String),
@@ -36,7 +39,7 @@ impl FromStr for SelectionTerm {
         match text.parse::<Selector>().map_err(|error| error.to_string())? {
             // Elsewhere a bare word is a topic name, but here it is a field name.
             Selector::Named(Kind::Topic, name) if *name == *text => {}
-            query if compared_kinds().any(|kind| query.can_match(kind)) => return Ok(Self::Objects(query)),
+            selector if compared_kinds().any(|kind| selector.can_match(kind)) => return Ok(Self::Objects(selector)),
             _ => return Err(format!("{text} has no object of a cluster; `kraftlens help objects` lists them")),
         }
         let field = Self::Field(text.to_owned());
@@ -52,7 +55,7 @@ impl FromStr for SelectionTerm {
     }
 }
 
-/// Whether `name` is the field `whole`, or one of its parts.
+/// Whether `name` is the field `parent`, or one of its parts.
 fn is_field_or_part(name: &str, parent: &str) -> bool {
     name.strip_prefix(parent).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '#']))
 }
@@ -72,7 +75,7 @@ impl SelectionTerm {
                     | Kind::Scram
             ),
             Self::Image => kind.is_in_kafka_tree(),
-            Self::Objects(query) => query.can_match(kind),
+            Self::Objects(selector) => selector.can_match(kind),
             Self::Field(name) => kind
                 .compared_fields()
                 .any(|field| name == field.name || (field.has_subfields() && is_field_or_part(name, field.name))),
@@ -80,11 +83,11 @@ impl SelectionTerm {
     }
 
     /// Whether the term covers the object itself, which includes its creation and removal.
-    fn covers(&self, about: &Subject<'_>) -> bool {
+    fn covers(&self, subject: &Subject<'_>) -> bool {
         match self {
-            Self::Settings => about.kind.is_some_and(|kind| self.can_match(kind)),
-            Self::Image => about.id.as_ref().is_some_and(Id::is_in_kafka_tree),
-            Self::Objects(query) => query.matches(about),
+            Self::Settings => subject.kind.is_some_and(|kind| self.can_match(kind)),
+            Self::Image => subject.id.as_ref().is_some_and(Id::is_in_kafka_tree),
+            Self::Objects(selector) => selector.matches(subject),
             Self::Field(_) => false,
         }
     }
@@ -105,7 +108,7 @@ impl SelectionTerm {
     fn explicitly_targets(&self, kind: Kind) -> bool {
         match self {
             Self::Objects(Selector::Path(path)) => path.len() > 1 && self.can_match(kind),
-            Self::Objects(query) => query.targets(kind),
+            Self::Objects(selector) => selector.targets(kind),
             Self::Settings | Self::Image | Self::Field(_) => false,
         }
     }
@@ -116,6 +119,7 @@ impl SelectionTerm {
 pub struct Selection {
     /// Empty means everything.
     pub only: Vec<SelectionTerm>,
+    /// Takes precedence over `only`.
     pub ignore: Vec<SelectionTerm>,
     /// Includes values that change on their own: epochs, incarnation ids, the provenance, epoch leaders and ACL ids.
     /// Without it they are included only if a term of `only` names them.
@@ -129,11 +133,45 @@ impl Selection {
     /// configs.
     pub(crate) fn snapshot_contents() -> Self {
         let kinds = [Kind::Quota, Kind::Scram, Kind::Feature, Kind::Voter, Kind::StaticConfig];
-        let kinds = kinds.into_iter().map(|kind| SelectionTerm::Objects(Selector::Kind(kind)));
-        Self {
-            only: [SelectionTerm::Image].into_iter().chain(kinds).collect(),
-            include_volatile: true,
-            ..Self::default()
+        let mut only = Vec::from(kinds.map(|kind| SelectionTerm::Objects(Selector::Kind(kind))));
+        only.push(SelectionTerm::Image);
+        Self { only, include_volatile: true, ..Self::default() }
+    }
+
+    /// Why a comparison of these images cannot find what a term of `only` asks for, even if that has changed.
+    pub(crate) fn blind_spot(&self, term: &SelectionTerm, images: [&Image; 2]) -> Option<&'static str> {
+        use SelectionTerm::{Field, Objects};
+        let kinds = || compared_kinds().filter(|kind| term.can_match(*kind));
+        let has_any = |kind, test: &dyn Fn(&Object<'_>) -> bool| {
+            images.into_iter().any(|image| {
+                let find = |id: Id| Some(Object::new(image.log(), id.clone(), find_data_in_image(image, &id)?));
+                ids_in_image(image, kind).into_iter().filter_map(find).any(|object| test(&object))
+            })
+        };
+        let is_ignored = |ignored: &SelectionTerm| match (term, ignored) {
+            (Objects(selector), Objects(Selector::Kind(kind))) => selector.targets(*kind),
+            _ => term == ignored,
+        };
+        let is_comparable =
+            |kind| is_comparable_kind(kind) && !matches!(term, Field(name) if !is_comparable_field(kind, name));
+        match term {
+            _ if self.ignore.iter().any(is_ignored) => Some("--ignore leaves it out"),
+            _ if self.by_name && !kinds().any(is_comparable) => Some("it is not compared between two clusters"),
+            Objects(selector) if selector.targets(Kind::Voter) && !has_any(Kind::Voter, &|_| true) => {
+                Some("a static quorum has its voters in server.properties, not in its state")
+            }
+            Objects(selector) if selector.targets(Kind::StaticConfig) && !has_any(Kind::StaticConfig, &|_| true) => {
+                Some("no broker reports its static configs")
+            }
+            // Subfields are named by the cluster, so only the images can show a typo.
+            Field(name) if name.contains('.') => {
+                let has_field = |object: &Object<'_>| {
+                    let fields = diff_fields(object.id().kind(), None, Some(object));
+                    fields.iter().any(|field| is_field_or_part(&field.name, name))
+                };
+                (!kinds().any(|kind| has_any(kind, &has_field))).then_some("no object has this field")
+            }
+            _ => None,
         }
     }
 
@@ -149,16 +187,17 @@ impl Selection {
     }
 
     /// Whether it includes the object itself. Fields are not considered: see [`Self::selects_field`].
-    pub(crate) fn selects(&self, about: &Subject<'_>) -> bool {
-        (self.only.is_empty() || self.only.iter().any(|term| term.covers(about)))
-            && !self.ignore.iter().any(|term| term.covers(about))
+    pub(crate) fn selects(&self, subject: &Subject<'_>) -> bool {
+        (self.only.is_empty() || self.only.iter().any(|term| term.covers(subject)))
+            && !self.ignore.iter().any(|term| term.covers(subject))
     }
 
     /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's `replicas`, but not
     /// its `leader`.
-    pub(crate) fn selects_field(&self, about: &Subject<'_>, field: &FieldChange) -> bool {
-        let covers =
-            |term: &SelectionTerm| about.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers(about)));
+    pub(crate) fn selects_field(&self, subject: &Subject<'_>, field: &FieldChange) -> bool {
+        let covers = |term: &SelectionTerm| {
+            subject.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers(subject)))
+        };
         (self.only.is_empty() || self.only.iter().any(covers)) && !self.ignore.iter().any(covers)
     }
 

@@ -14,7 +14,7 @@ use rayon::prelude::*;
 ///
 /// A line is `OBJECT FIELD=VALUE`, or only `OBJECT` if none of its selected fields has a value. Since ACLs are compared
 /// by content, an ACL is one line with all its fields. Two images give the same lines exactly when [`diff`](super::diff)
-/// with this selection finds no difference, except in secrets that are masked.
+/// with this selection finds no difference in what they show: not in masked secrets, or the id of an unselected topic.
 ///
 /// # Errors
 /// Stops at the first error from `write` and returns it.

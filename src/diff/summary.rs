@@ -1,10 +1,8 @@
 //! Groups identical changes into rows.
 
-#![allow(clippy::arithmetic_side_effects, reason = "counts of objects in memory")]
-
-use super::describe::{Describer, kind_nouns, subject};
-use super::{Action, Change, RiskCode, RiskLevel};
-use crate::base::text::{Thousands, join_and};
+use super::describe::{Describer, PARTITION_LOSSES, id_list, kind_nouns, object_name, subject};
+use super::{Action, Change, Difference, RiskCode, RiskLevel};
+use crate::base::text::Thousands;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
 use std::cmp::Reverse;
@@ -13,6 +11,7 @@ use std::collections::{HashMap, HashSet};
 /// One line of a diff: an object, or several with the same change. Its texts are not escaped.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SummaryRow {
+    /// What happened to the objects.
     pub action: Action,
     /// The worst risk of what the message says.
     pub risk: Option<RiskCode>,
@@ -28,16 +27,15 @@ pub struct SummaryRow {
 
 impl SummaryRow {
     pub(crate) fn risk_level(&self) -> Option<RiskLevel> {
-        self.risk.map(RiskCode::danger)
+        self.risk.map(RiskCode::level)
     }
 
     pub(super) fn from_change(change: Change, describer: Describer<'_>) -> Self {
-        let (name, message) = describer.describe(&change);
         Self {
             action: change.difference.action,
-            risk: change.risks.first().map(|risk| risk.code),
-            subject: subject(change.difference.kind(), &name),
-            message,
+            risk: change.worst_risk(),
+            subject: subject(change.difference.kind(), &object_name(&change.difference)),
+            message: describer.describe(&change),
             count: 1,
             changes: vec![change],
         }
@@ -59,7 +57,7 @@ struct GroupClass {
 
 impl GroupClass {
     fn is_high_risk(self) -> bool {
-        self.risk.is_some_and(|risk| risk.danger() == RiskLevel::High)
+        self.risk.is_some_and(|risk| risk.level() == RiskLevel::High)
     }
 
     /// Whether every object gets a row of its own. Partitions can be millions, so they never do.
@@ -86,11 +84,11 @@ struct GroupMember {
     first: Change,
 }
 
-/// The partitions that were added to a topic, or removed from it.
+/// Partitions of one topic that were added, removed or recreated, where the topic itself has no row.
 #[derive(Debug)]
 struct TopicResize {
     first: Change,
-    numbers: Vec<i32>,
+    numbers: Vec<i64>,
 }
 
 /// Condenses changes, added in diff order, into rows.
@@ -120,24 +118,22 @@ impl<'a> SummaryBuilder<'a> {
     pub(super) fn add(&mut self, change: &Change) {
         let difference = &change.difference;
         let (kind, action) = (difference.kind(), difference.action);
-        // Match by name: the old partitions of a recreated topic have a different topic id.
-        let topic = || difference.id.topic().map(|id| Id::Topic(id).name(difference.topic.as_deref()));
+
         match &difference.id {
             Id::Partition(_, number) => {
+                // Match by name: the old partitions of a recreated topic have a different topic id.
                 let is_implied = !self.created_or_deleted_topics.is_empty()
-                    && topic().is_some_and(|name| self.created_or_deleted_topics.contains(&name));
+                    && topic_name(difference).is_some_and(|name| self.created_or_deleted_topics.contains(&name));
                 if !is_implied && action != Action::Changed {
                     self.track_resize(change, *number);
                 }
-                for (risk, message) in
-                    self.describer.describe_partition(change, !is_implied && action == Action::Changed)
-                {
-                    let class = GroupClass { kind, action: Action::Changed, risk };
-                    self.add_to_group(class, message, change, || difference.id.name(difference.topic.as_deref()));
+                let is_in_both = !is_implied && action == Action::Changed;
+                for (risk, message) in self.describer.describe_partition(change, is_in_both) {
+                    self.add_to_group(GroupClass { kind, action: Action::Changed, risk }, message, change);
                 }
                 return;
             }
-            Id::Topic(_) if action != Action::Changed => self.created_or_deleted_topics.extend(topic()),
+            Id::Topic(_) if action != Action::Changed => self.created_or_deleted_topics.extend(topic_name(difference)),
             Id::Config(resource, _)
                 if change.risks.is_empty()
                     && resource.kind == ConfigResourceType::TOPIC.0
@@ -148,13 +144,8 @@ impl<'a> SummaryBuilder<'a> {
             _ => {}
         }
         self.end_resize();
-        let (name, message) = self.describer.describe(change);
-        self.add_to_group(
-            GroupClass { kind, action, risk: change.risks.first().map(|risk| risk.code) },
-            message,
-            change,
-            || name,
-        );
+        let class = GroupClass { kind, action, risk: change.worst_risk() };
+        self.add_to_group(class, self.describer.describe(change), change);
     }
 
     fn track_resize(&mut self, change: &Change, number: i32) {
@@ -162,24 +153,19 @@ impl<'a> SummaryBuilder<'a> {
         if self.resize.as_ref().is_some_and(|resize| key(&resize.first) != key(change)) {
             self.end_resize();
         }
-        self.resize
-            .get_or_insert_with(|| TopicResize { first: change.clone(), numbers: Vec::new() })
-            .numbers
-            .push(number);
+        let resize = self.resize.get_or_insert_with(|| TopicResize { first: change.clone(), numbers: Vec::new() });
+        resize.numbers.push(number.into());
     }
 
     fn end_resize(&mut self) {
         let Some(TopicResize { first, numbers }) = self.resize.take() else { return };
         let action = first.difference.action;
-        let risk = first.risks.iter().map(|risk| risk.code).find(|code| *code == RiskCode::PartitionRemoved);
-        let noun = if numbers.len() == 1 { "partition" } else { "partitions" };
-        let message = format!("{noun} {} {}", join_and(&numbers), self.describer.presence_text(action));
-        let name = first.difference.id.topic().map(|id| Id::Topic(id).name(first.difference.topic.as_deref()));
-        self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first, || name.unwrap_or_default());
+        let risk = first.worst_risk().filter(|code| PARTITION_LOSSES.contains(code));
+        let message = format!("{} {}", id_list("partition", &numbers), self.describer.presence_text(action));
+        self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first);
     }
 
-    /// Adds an object to its group. `name` is lazy because there can be millions of objects.
-    fn add_to_group(&mut self, class: GroupClass, message: String, change: &Change, name: impl FnOnce() -> String) {
+    fn add_to_group(&mut self, class: GroupClass, message: String, change: &Change) {
         let mut key = (class, Some(message));
         if !self.group_indexes.contains_key(&key) && !class.is_unlimited() {
             let groups = self.group_counts.entry(class).or_default();
@@ -192,18 +178,17 @@ impl<'a> SummaryBuilder<'a> {
             self.groups.push(Group { class, message: message.clone(), count: 0, members: Vec::new() });
             self.groups.len() - 1
         });
-        let Some(group) = self.groups.get_mut(index) else { return };
+        let group = &mut self.groups[index];
         group.count += 1;
         let has_room = group.members.len() < MAX_LISTED || class.is_unlimited();
-        match group.members.last_mut() {
-            Some(last)
-                if class.kind == Kind::Partition
-                    && last.first.difference.id.topic() == change.difference.id.topic() =>
-            {
-                last.count += 1;
-            }
-            _ if has_room => group.members.push(GroupMember { name: name(), count: 1, first: change.clone() }),
-            _ => {}
+        let is_same_topic = |last: &&mut GroupMember| last.first.difference.id.topic() == change.difference.id.topic();
+        if let Some(last) = group.members.last_mut().filter(|last| class.kind == Kind::Partition && is_same_topic(last))
+        {
+            last.count += 1;
+        } else if has_room {
+            let name = topic_name(&change.difference).filter(|_| class.kind == Kind::Topic);
+            let name = name.unwrap_or_else(|| object_name(&change.difference));
+            group.members.push(GroupMember { name, count: 1, first: change.clone() });
         }
     }
 
@@ -211,13 +196,8 @@ impl<'a> SummaryBuilder<'a> {
     pub(super) fn finish(mut self) -> Vec<SummaryRow> {
         self.end_resize();
         self.groups.sort_by_key(|Group { class, message, count, .. }| {
-            let rank = (class.kind == Kind::Partition).then_some((
-                class.risk.is_none(),
-                class.risk,
-                message.is_none(),
-                Reverse(*count),
-            ));
-            (class.kind, rank)
+            let rank = (class.risk.is_none(), class.risk, message.is_none(), Reverse(*count));
+            (class.kind, (class.kind == Kind::Partition).then_some(rank))
         });
         let mut listed: Vec<Group> = Vec::new();
         // Of each class: its rows so far, and the index of the group for the rest.
@@ -227,7 +207,7 @@ impl<'a> SummaryBuilder<'a> {
             if group.class.is_unlimited() || (*rows < MAX_LISTED && group.message.is_some()) {
                 *rows += if group.is_listed_singly() { group.members.len() } else { 1 };
                 listed.push(group);
-            } else if let Some(rest) = rest.and_then(|index| listed.get_mut(index)) {
+            } else if let Some(rest) = rest.map(|index| &mut listed[index]) {
                 rest.count += group.count;
                 rest.members.extend(group.members.into_iter().take(MAX_LISTED - rest.members.len()));
             } else {
@@ -239,18 +219,19 @@ impl<'a> SummaryBuilder<'a> {
     }
 }
 
-impl Group {
-    fn is_complete(&self) -> bool {
-        self.count == self.members.len() as u64
-    }
+/// The name of a topic, or of the topic of a partition.
+fn topic_name(difference: &Difference) -> Option<String> {
+    Some(Id::Topic(difference.id.topic()?).name(difference.topic.as_deref()))
+}
 
+impl Group {
     fn is_about_nodes(&self) -> bool {
         matches!(self.class.kind, Kind::Broker | Kind::Controller | Kind::Voter | Kind::StaticConfig)
     }
 
     fn is_listed_singly(&self) -> bool {
         let is_grouped = self.class.kind == Kind::Partition || (self.is_about_nodes() && !self.class.is_unlimited());
-        self.message.is_some() && self.is_complete() && (self.count == 1 || !is_grouped)
+        self.message.is_some() && self.count == self.members.len() as u64 && (self.count == 1 || !is_grouped)
     }
 
     fn into_rows(self) -> Vec<SummaryRow> {
@@ -274,10 +255,8 @@ impl Group {
             (Some(message), _) => (format!("{} {plural}", Thousands(self.count)), with_names(message)),
             (None, _) => {
                 let risk = risk.map_or_else(String::new, |risk| format!(" ({})", risk.name()));
-                (
-                    format!("{} more", Thousands(self.count)),
-                    with_names(&format!("{singular} changes{risk}")).trim().to_owned(),
-                )
+                let message = with_names(&format!("{singular} changes{risk}"));
+                (format!("{} more", Thousands(self.count)), message.trim().to_owned())
             }
         };
         vec![row(subject, message, self.count, self.members.into_iter().map(|member| member.first).collect())]

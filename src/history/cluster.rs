@@ -1,13 +1,12 @@
 //! The history of a whole cluster: its events, and the intervals between them.
 
-use super::{ClusterEvent, Elapsed, HistoryBounds, HistoryRecorder, LogPoint};
+use super::{ClusterEvent, Elapsed, HistoryBounds, LogPoint};
 use crate::base::ids::{Epoch, NodeId, Offset};
 use crate::base::problem::Severity;
 use crate::base::text::named;
 use crate::diff::Selection;
-use crate::image::{Pass, Progress};
-use crate::log::{BaseSnapshot, Log};
-use std::sync::Arc;
+
+use crate::log::Log;
 
 /// What happened to a cluster, as far as its log shows. Nothing in a snapshot is an event, since its time is unknown.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -148,12 +147,6 @@ pub(crate) enum ProblemOnset<'a> {
 }
 
 impl ClusterHistory {
-    /// Replays `log`. Open it with [`BaseSnapshot::History`] for the longest history. Returns `None` if canceled.
-    pub fn replay(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
-        let mut pass = Pass::new(log, HistoryRecorder::new(log, options.clone()));
-        pass.read_with_progress(0..log.batch_count(), progress).then(|| pass.finish_with_observer().1.finish())
-    }
-
     /// The events with all folds opened, in log order.
     pub(crate) fn all_events(&self) -> Vec<&ClusterEvent> {
         let (mut all, mut folded) = (Vec::new(), Vec::from_iter(self.events.iter().rev()));
@@ -171,7 +164,7 @@ impl ClusterHistory {
     /// The event with which an interval began, if the history has it.
     pub(crate) fn cause(&self, interval: &Interval) -> Option<&ClusterEvent> {
         fn containing(events: &[ClusterEvent], offset: Offset) -> Option<&ClusterEvent> {
-            let started = events.get(..events.partition_point(|event| event.start.offset <= offset))?;
+            let started = &events[..events.partition_point(|event| event.start.offset <= offset)];
             let mut spanning = started.iter().rev().filter(|event| offset <= event.end.offset);
             spanning.find_map(|event| if event.is_fold() { containing(&event.children, offset) } else { Some(event) })
         }
@@ -181,7 +174,7 @@ impl ClusterHistory {
 
     /// Finds the beginning of the problems that last until the end of the log: brokers that are not up and offline
     /// partitions, or else replicas out of sync. A problem that overlaps one of these belongs to the same incident. One
-    /// that is older than the log is a standing problem, and is ignored if there are others.
+    /// that is older than the log is ignored if there are others.
     pub(crate) fn problem_onset(&self) -> ProblemOnset<'_> {
         let started_in_log = || self.intervals.iter().filter(|interval| !interval.began_earlier);
         for is_problem in [Interval::is_outage, Interval::is_out_of_sync] {
@@ -197,20 +190,16 @@ impl ClusterHistory {
                 matches!(other.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. })
                     && (other.began_earlier || other.start.offset < first.start.offset)
             };
-            return if self.intervals.iter().any(was_up) {
-                ProblemOnset::StartedWith(first)
-            } else {
-                ProblemOnset::BeforeLog(first)
-            };
+            let onset =
+                if self.intervals.iter().any(was_up) { ProblemOnset::StartedWith } else { ProblemOnset::BeforeLog };
+            return onset(first);
         }
-        let preexisting = self
-            .intervals
-            .iter()
-            .find(|interval| interval.ongoing && (interval.is_outage() || interval.is_out_of_sync()));
+        let mut ongoing = self.intervals.iter().filter(|interval| interval.ongoing);
+        let preexisting = ongoing.find(|interval| interval.is_outage() || interval.is_out_of_sync());
         preexisting.map_or(ProblemOnset::NoProblem, ProblemOnset::BeforeLog)
     }
 
-    /// The last offset before the [`problem_onset`](Self::problem_onset) of the problems, or the end of `log` if there are none.
+    /// The last offset before the [`Self::problem_onset`], or the end of `log` if there is no problem.
     pub(crate) fn last_healthy_offset(&self, log: &Log) -> Option<Offset> {
         match self.problem_onset() {
             ProblemOnset::NoProblem => log.until().or(log.end().map(|end| end.plus(-1))),
@@ -218,11 +207,4 @@ impl ClusterHistory {
             ProblemOnset::BeforeLog(_) => None,
         }
     }
-}
-
-/// Reads the longest history of the directory of `log` and returns [`ClusterHistory::last_healthy`]. Also `None` if it
-/// is canceled, or the files can no longer be read.
-pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
-    let log = Arc::new(log.reopen(log.until(), BaseSnapshot::History).ok()?);
-    ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
 }

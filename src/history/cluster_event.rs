@@ -4,10 +4,12 @@ use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
 use crate::base::text::named;
 use crate::diff::Action;
+use crate::model::analysis::RangeForm;
 use crate::model::{Id, ObjectKey, Value};
+use ClusterEventKind as K;
 use std::sync::Arc;
 
-/// A record's place in the log.
+/// A record's position in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LogPoint {
     pub offset: Offset,
@@ -18,7 +20,7 @@ pub struct LogPoint {
 impl LogPoint {
     /// Milliseconds from `earlier` to this point, never negative.
     pub(crate) fn millis_since(self, earlier: Self) -> i64 {
-        self.time.0.saturating_sub(earlier.time.0).max(0)
+        self.time.millis_since(earlier.time).max(0)
     }
 }
 
@@ -33,7 +35,7 @@ pub struct Elapsed {
 /// Something that happened to a cluster, with its effects on partitions.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClusterEvent {
-    pub kind: ClusterEventKind,
+    pub(crate) kind: ClusterEventKind,
     /// Its first record. The state before the event is at the preceding offset.
     pub start: LogPoint,
     /// Its last record.
@@ -43,11 +45,13 @@ pub struct ClusterEvent {
     pub duration: Option<Elapsed>,
     /// What it unfolds to, in log order: the steps of a restart, the members of a group, the configs of a topic.
     pub children: Vec<Self>,
+    /// Whether its own object is selected. It may be reported anyway, for its effects or its children.
+    pub(super) is_selected: bool,
 }
 
 /// What kind of event it is.
 #[derive(Clone, Debug, PartialEq)]
-pub enum ClusterEventKind {
+pub(crate) enum ClusterEventKind {
     /// A controller became the leader of the metadata log (`LeaderChangeMessage`).
     Election {
         leader: NodeId,
@@ -109,7 +113,7 @@ pub enum ClusterEventKind {
 named! {
     /// A step in the life of a broker.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum BrokerChange {
+    pub(crate) enum BrokerChange {
         /// It registered under an id that had no registration.
         Registered = "broker-registered",
         /// A new process registered after the previous one was fenced.
@@ -135,14 +139,17 @@ named! {
 
 /// A step in the life of a controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ControllerChange {
+pub(crate) enum ControllerChange {
     /// It registered under an id that had no registration.
     Registered,
     /// A new process registered.
     Restarted,
     VoterAdded,
     VoterRemoved,
-    Decommissioned(DecommissionForm),
+    /// Patched Kafka marked it with the entry `__decommissioned_controller`, and left it these feature ranges.
+    Decommissioned(RangeForm),
+    /// Patched Kafka gave it permissive feature ranges, without that entry.
+    MadePermissive,
     /// It registered normally after it had been decommissioned.
     Returned,
     Unregistered,
@@ -150,28 +157,16 @@ pub enum ControllerChange {
     UnregisteredUnknown,
 }
 
-/// How patched Kafka recorded that a controller is decommissioned.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DecommissionForm {
-    /// The registration as it was, with the entry `__decommissioned_controller`.
-    Marked,
-    /// The entry without any feature ranges, which blocks every upgrade on stock Kafka.
-    MarkedWithoutRanges,
-    /// Permissive feature ranges, without the entry.
-    PermissiveRanges,
-    MarkedAndPermissive,
-}
-
 /// The Kafka releases of a node before and after it restarted, inferred from the levels that it supports.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReleaseChange {
+pub(crate) struct ReleaseChange {
     pub before: String,
     pub after: String,
 }
 
 /// A change to an object that has no event kind of its own.
 #[derive(Clone, Debug, PartialEq)]
-pub struct ObjectUpdate {
+pub(crate) struct ObjectUpdate {
     pub id: Id,
     pub action: Action,
     /// What happened, unescaped.
@@ -231,14 +226,8 @@ impl PartitionEffects {
 
 impl ClusterEvent {
     pub(super) fn new(kind: ClusterEventKind, point: LogPoint) -> Self {
-        Self {
-            kind,
-            start: point,
-            end: point,
-            effects: PartitionEffects::default(),
-            duration: None,
-            children: Vec::new(),
-        }
+        let (effects, children) = Default::default();
+        Self { kind, start: point, end: point, effects, duration: None, children, is_selected: true }
     }
 
     /// Adds a child, with its records and its effects.
@@ -255,13 +244,11 @@ impl ClusterEvent {
 
     /// Whether it only folds other events, and has no record of its own.
     pub(crate) fn is_fold(&self) -> bool {
-        use ClusterEventKind as K;
         matches!(self.kind, K::Restart { .. } | K::RollingRestart | K::Group)
     }
 
     /// The name of its kind in JSON and CSV, such as `broker-down` or `config-changed`.
     pub fn name(&self) -> String {
-        use ClusterEventKind as K;
         let name = match &self.kind {
             K::Election { .. } => "election",
             K::Broker { change, .. } => change.name(),
@@ -270,7 +257,7 @@ impl ClusterEvent {
                 ControllerChange::Restarted => "controller-restarted",
                 ControllerChange::VoterAdded => "voter-added",
                 ControllerChange::VoterRemoved => "voter-removed",
-                ControllerChange::Decommissioned(_) => "controller-decommissioned",
+                ControllerChange::Decommissioned(_) | ControllerChange::MadePermissive => "controller-decommissioned",
                 ControllerChange::Returned => "controller-returned",
                 ControllerChange::Unregistered => "controller-unregistered",
                 ControllerChange::UnregisteredUnknown => "controller-unregistered-unknown",
@@ -291,7 +278,6 @@ impl ClusterEvent {
 
     /// The object that it is about. `None` if it is about several objects, or none.
     pub(crate) fn key(&self) -> Option<ObjectKey> {
-        use ClusterEventKind as K;
         use ControllerChange::{VoterAdded, VoterRemoved};
         let id = match &self.kind {
             K::Election { leader, .. } => Id::Controller(leader.0),
@@ -309,7 +295,7 @@ impl ClusterEvent {
         Some(ObjectKey::new(&id, None))
     }
 
-    /// That object in the notation of [`Query`](crate::model::Query), unescaped: `broker:2`.
+    /// That object in the notation of [`crate::model::Selector`], unescaped: `broker:2`.
     pub fn notation(&self) -> Option<String> {
         self.key().map(|key| key.object)
     }
@@ -325,17 +311,17 @@ impl ClusterEvent {
     /// An error if partitions went offline or records were lost, a warning for other failures, `None` for routine.
     pub(crate) fn severity(&self) -> Option<Severity> {
         use BrokerChange as B;
-        let own = match self.kind {
-            _ if self.effects.offline > 0 || self.effects.unclean > 0 => Some(Severity::Error),
-            ClusterEventKind::Missing { .. } => Some(Severity::Error),
-            ClusterEventKind::Broker {
-                change: B::Down | B::StartedUncleanly | B::DirectoryFailed | B::UnregisteredUnknown,
-                ..
+        let is_failure = match self.kind {
+            K::Broker { change, .. } => {
+                matches!(change, B::Down | B::StartedUncleanly | B::DirectoryFailed | B::UnregisteredUnknown)
             }
-            | ClusterEventKind::Controller { change: ControllerChange::UnregisteredUnknown, .. } => {
-                Some(Severity::Warning)
-            }
-            _ => (self.effects.out_of_sync > 0).then_some(Severity::Warning),
+            K::Controller { change, .. } => change == ControllerChange::UnregisteredUnknown,
+            _ => false,
+        };
+        let own = if self.effects.offline > 0 || self.effects.unclean > 0 || matches!(self.kind, K::Missing { .. }) {
+            Some(Severity::Error)
+        } else {
+            (is_failure || self.effects.out_of_sync > 0).then_some(Severity::Warning)
         };
         self.children.iter().map(Self::severity).fold(own, Option::max)
     }

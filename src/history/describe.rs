@@ -3,11 +3,13 @@
 use super::cluster_event::MAX_NAMES;
 use super::fold::node_id;
 use super::{
-    BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, DecommissionForm, Elapsed, Interval,
-    IntervalKind, ObjectUpdate, PartitionEffects, ReleaseChange,
+    BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, Elapsed, Interval, IntervalKind,
+    PartitionEffects, ReleaseChange,
 };
 use crate::base::text::{Clock, HumanDuration, Thousands, counted, join_and};
-use crate::model::{self, Id, Value};
+use crate::diff::{describe_setting, id_list};
+use crate::model::analysis::RangeForm;
+use crate::model::{self, Id};
 use std::collections::BTreeSet;
 use std::fmt;
 
@@ -47,29 +49,8 @@ fn named_partitions(names: &[String], count: u64) -> String {
 
 /// `broker 2`, `brokers 1 and 3` or `brokers 1 to 50`.
 fn describe_nodes<'a>(role: &str, events: impl IntoIterator<Item = &'a ClusterEvent>) -> String {
-    let ids = Vec::from_iter(events.into_iter().filter_map(node_id).collect::<BTreeSet<_>>());
-    match ids.as_slice() {
-        [id] => format!("{role} {id}"),
-        [first, _, _, .., last] if last.abs_diff(*first) as usize == ids.len() - 1 => {
-            format!("{role}s {first} to {last}")
-        }
-        _ => format!("{role}s {}", join_and(&ids)),
-    }
-}
-
-/// `key 8 -> 2`, for a static config or the config of a deleted topic.
-pub(super) fn describe_setting(key: &str, before: Option<&Value>, after: Option<&Value>) -> String {
-    let text = |value: &Value| match value {
-        Value::Null => "null".to_owned(),
-        Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
-        value => value.inline(),
-    };
-    match (before.map(text), after.map(text)) {
-        (Some(old), Some(new)) if old == new => format!("{key} changed"),
-        (Some(old), Some(new)) => format!("{key} {old} -> {new}"),
-        (Some(old), None) => format!("{key} was {old}"),
-        (None, new) => format!("{key}={}", new.unwrap_or_default()),
-    }
+    let ids: BTreeSet<i64> = events.into_iter().filter_map(node_id).map(i64::from).collect();
+    id_list(role, &Vec::from_iter(ids))
 }
 
 impl BrokerChange {
@@ -97,16 +78,10 @@ impl ControllerChange {
             Self::Restarted => "restarted",
             Self::VoterAdded => "added to the voters",
             Self::VoterRemoved => "removed from the voters",
-            Self::Decommissioned(DecommissionForm::Marked) => "decommissioned (marked, feature ranges kept)",
-            Self::Decommissioned(DecommissionForm::MarkedWithoutRanges) => {
-                "decommissioned (marked, without feature ranges)"
-            }
-            Self::Decommissioned(DecommissionForm::PermissiveRanges) => {
-                "decommissioned (permissive ranges, not marked)"
-            }
-            Self::Decommissioned(DecommissionForm::MarkedAndPermissive) => {
-                "decommissioned (marked, with permissive ranges)"
-            }
+            Self::Decommissioned(RangeForm::Kept) => "decommissioned (marked, feature ranges kept)",
+            Self::Decommissioned(RangeForm::Missing) => "decommissioned (marked, without feature ranges)",
+            Self::MadePermissive => "decommissioned (permissive ranges, not marked)",
+            Self::Decommissioned(RangeForm::Permissive) => "decommissioned (marked, with permissive ranges)",
             Self::Returned => "back in service after being decommissioned",
             Self::Unregistered => "unregistered",
             Self::UnregisteredUnknown => "unregistered, but had no registration",
@@ -158,7 +133,7 @@ impl ClusterEvent {
                 let how = if are_together { "simultaneous" } else { "rolling" };
                 format!("{how} restart of {}{took}", describe_nodes("broker", restarts()))
             }
-            Kind::Group => self.children.first().map(|first| first.group_title(self)).unwrap_or_default(),
+            Kind::Group => self.children[0].group_title(self),
         }
     }
 
@@ -224,12 +199,9 @@ impl ClusterEvent {
 
     fn describe_settings(&self) -> Option<String> {
         self.first_children(|child| {
-            let ObjectUpdate { id: Id::Config(_, key) | Id::StaticConfig(_, key), before, after, .. } =
-                child.update()?
-            else {
-                return None;
-            };
-            Some(describe_setting(key, before.as_ref(), after.as_ref()))
+            let update = child.update()?;
+            let (Id::Config(_, key) | Id::StaticConfig(_, key)) = &update.id else { return None };
+            Some(describe_setting(key, update.before.as_ref(), update.after.as_ref()))
         })
     }
 

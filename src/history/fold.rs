@@ -19,22 +19,18 @@ pub(super) fn fold(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     fold_bursts(fold_nodes(fold_rolling_restarts(fold_restarts(events))))
 }
 
-fn new_parent(kind: Kind, first: ClusterEvent) -> ClusterEvent {
-    let mut parent = ClusterEvent::new(kind, first.start);
-    parent.add_child(first);
-    parent
-}
-
-/// Replaces the events at `members`, which must be in ascending order, by one of `kind`.
-fn fold_into(kind: Kind, members: &[usize], slots: &mut [Option<ClusterEvent>]) {
-    let mut children = members.iter().filter_map(|index| slots.get_mut(*index)?.take());
-    let Some(mut folded) = children.next().map(|first| new_parent(kind, first)) else { return };
-    children.for_each(|child| folded.add_child(child));
-    let last = folded.children.iter().filter(|child| child.kind != Kind::Partitions).map(|child| child.end).max();
-    folded.duration = last.map(|last| Elapsed { ms: last.millis_since(folded.start), ongoing: false });
-    if let Some(slot) = members.first().and_then(|index| slots.get_mut(*index)) {
-        *slot = Some(folded);
+/// Replaces each list of events, given by ascending indexes, by one event of the given kind.
+fn fold_into(events: Vec<ClusterEvent>, folds: impl IntoIterator<Item = (Kind, Vec<usize>)>) -> Vec<ClusterEvent> {
+    let mut slots: Vec<_> = events.into_iter().map(Some).collect();
+    for (kind, members) in folds {
+        let children: Vec<_> = members.iter().filter_map(|index| slots[*index].take()).collect();
+        let last = children.iter().filter(|child| child.kind != Kind::Partitions).map(|child| child.end).max();
+        let mut folded = ClusterEvent::new(kind, children[0].start);
+        children.into_iter().for_each(|child| folded.add_child(child));
+        folded.duration = last.map(|last| Elapsed { ms: last.millis_since(folded.start), ongoing: false });
+        slots[members[0]] = Some(folded);
     }
+    slots.into_iter().flatten().collect()
 }
 
 /// A restart is a controlled shutdown, a new registration and the unfencing. A crash is never hidden in one.
@@ -52,16 +48,12 @@ fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
             }
             (B::UpAgain, Some((first, mut steps))) if event.start.millis_since(first.start) <= MAX_RESTART_MS => {
                 steps.push(index);
-                restarts.push((id, steps));
+                restarts.push((Kind::Restart { broker: id }, steps));
             }
             _ => {}
         }
     }
-    let mut slots: Vec<_> = events.into_iter().map(Some).collect();
-    for (broker, steps) in restarts {
-        fold_into(Kind::Restart { broker }, &steps, &mut slots);
-    }
-    slots.into_iter().flatten().collect()
+    fold_into(events, restarts)
 }
 
 /// A rolling restart ends with a long pause, or when a broker has its second turn.
@@ -93,11 +85,8 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         }
         latest = Some(event);
     }
-    let mut slots: Vec<_> = events.into_iter().map(Some).collect();
-    for (_, members) in rounds.iter().filter(|(brokers, _)| brokers.len() > 1) {
-        fold_into(Kind::RollingRestart, members, &mut slots);
-    }
-    slots.into_iter().flatten().collect()
+    rounds.retain(|(brokers, _)| brokers.len() > 1);
+    fold_into(events, rounds.into_iter().map(|(_, members)| (Kind::RollingRestart, members)))
 }
 
 /// The node that an event is about. A combined node has one id for both of its roles.

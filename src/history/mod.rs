@@ -2,10 +2,8 @@
 //! objects record by record ([`ObjectHistory`]).
 //!
 //! A history starts where replay can start: at offset 0, or at a snapshot, which does not record when its objects were
-//! set. Open the log with [`Base::ObjectHistory`](crate::log::Base) for the longest history. Records that had no effect,
+//! set. Open the log with [`crate::log::BaseSnapshot::History`] for the longest history. Records that had no effect,
 //! later snapshots and missing offsets are also events.
-
-#![deny(clippy::indexing_slicing)]
 
 pub mod activity;
 mod cluster;
@@ -13,35 +11,24 @@ mod cluster_event;
 mod describe;
 mod fold;
 mod log_events;
+mod object;
 mod object_event;
 mod recorder;
 
 pub(crate) use cluster::{BrokerPhase, Interval, ProblemOnset};
-pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind, find_last_healthy};
+pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind};
 pub(crate) use cluster_event::{
-    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, DecommissionForm, Elapsed, LogPoint, ObjectUpdate,
-    PartitionEffects, ReleaseChange,
+    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, LogPoint, PartitionEffects, ReleaseChange,
 };
+pub use object::ObjectHistory;
+pub(crate) use object::schema_name;
 pub use object_event::ObjectEvent;
 pub(crate) use object_event::ObjectEventKind;
 pub(crate) use recorder::HistoryRecorder;
+pub use recorder::find_last_healthy;
 
-use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
-use crate::base::problem::Defect;
-use crate::image::{
-    Change, DecodedRecord, Image, METADATA_VERSION, Observer, Pass, Progress, Records, State, Transaction,
-};
-use crate::log::{Batch, Log, Moment};
-use crate::model::{
-    FieldChange, Id, Object, ObjectChange, ObjectData, Selector, Subject, TopicNames, diff_fields, for_each_change,
-};
-use crate::record::schema::Schemas;
-use crate::record::{self, Frame, MetadataRecord};
-use crate::source::RecordRef;
-use std::collections::BTreeMap;
-use std::iter::Peekable;
-use std::ops::Range;
-use std::sync::Arc;
+use crate::base::ids::{Offset, Timestamp};
+use crate::log::Moment;
 
 /// Which part of a history is reported.
 #[derive(Clone, Copy, Debug, Default)]
@@ -70,285 +57,4 @@ impl HistoryBounds {
         Self { from: None, ..self }.contains(start.offset, Some(start.time))
             && Self { to: None, ..self }.contains(end.offset, Some(end.time))
     }
-}
-
-/// Observes a pass over a log and sends the events of the selected objects to a sink.
-pub struct ObjectHistory<'a, S> {
-    log: &'a Log,
-    query: Selector,
-    bounds: HistoryBounds,
-    names: TopicNames<'a>,
-    leaders: BTreeMap<Epoch, NodeId>,
-    /// Events about the log itself that are not yet reported, oldest first.
-    log_events: Peekable<std::vec::IntoIter<ObjectEvent<'a>>>,
-    sink: S,
-    skips_unselected: bool,
-    event_count: u64,
-}
-
-impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
-    /// Creates an observer for a pass over the same `log`.
-    pub fn new(log: &'a Log, query: Selector, bounds: HistoryBounds, sink: S) -> Self {
-        Self {
-            log,
-            query,
-            bounds,
-            names: TopicNames::default(),
-            leaders: BTreeMap::new(),
-            log_events: log_events::log_events(log, log.ignored_files(), Offset(i64::MIN)).into_iter().peekable(),
-            sink,
-            skips_unselected: false,
-            event_count: 0,
-        }
-    }
-
-    /// Resumes after the log has grown. `before` is the previous image, `files` the range of new entries in
-    /// [`Log::ignored_files`], and `met` the number of events so far.
-    pub(crate) fn resume_from(mut self, before: &'a Image, files: Range<usize>, event_count: u64) -> Self {
-        let files = self.log.ignored_files().get(files).unwrap_or_default();
-        self.log_events = log_events::log_events(self.log, files, before.provenance().offset).into_iter().peekable();
-        self.names = TopicNames::from_image(before);
-        self.leaders = before.quorum().leaders().iter().map(|l| (l.epoch, l.leader)).collect();
-        self.event_count = event_count;
-        self
-    }
-
-    /// Skips unselected partitions, for callers that need only the events. The resulting image is incomplete and its
-    /// defects are meaningless.
-    pub fn skip_unselected_partitions(mut self) -> Self {
-        self.skips_unselected = true;
-        self
-    }
-
-    /// Reads all of `log`, which must be the log this history was created for. Returns `None` if cancelled.
-    pub fn read(self, log: &'a Arc<Log>, progress: &dyn Progress) -> Option<(State, Self)> {
-        let mut pass = Pass::new(log, self.emit_pre_snapshot_records());
-        if !pass.read_with_progress(0..log.batch_count(), progress) {
-            return None;
-        }
-        let pending = pass.replay().pending().to_vec();
-        let history = pass.observer();
-        history.emit_unapplied(ObjectEventKind::Pending, &pending, "its transaction has not ended");
-        history.finish();
-        Some(pass.finish_with_observer())
-    }
-
-    /// The number of object events, including those out of bounds.
-    pub(crate) fn event_count(&self) -> u64 {
-        self.event_count
-    }
-
-    /// The topics seen.
-    pub(crate) fn names(&self) -> &TopicNames<'a> {
-        &self.names
-    }
-
-    /// Emits the log records that precede the initial snapshot. Call this before the pass.
-    pub(crate) fn emit_pre_snapshot_records(mut self) -> Self {
-        let log = self.log;
-        if log.snapshot().is_none() {
-            return self;
-        }
-        let batches = log.batches().filter(|b| !b.in_snapshot() && b.is_applicable() && !b.header().is_control());
-        for record in batches.flat_map(|batch| batch.records().map_while(Result::ok)) {
-            if record.offset() >= log.apply_from() {
-                break;
-            }
-            if let Some(decoded) = DecodedRecord::decode(log, &record).parsed() {
-                self.names.insert(&decoded.record);
-                let note = "older than the snapshot that this history starts from";
-                self.emit_record(ObjectEventKind::BeforeSnapshot, record.reference(), &decoded.record, note);
-            }
-        }
-        self
-    }
-
-    /// Emits the log events that follow the last object event.
-    pub(crate) fn finish(&mut self) {
-        if self.event_count > 0 {
-            self.emit_log_events(None);
-        }
-    }
-
-    fn emit_log_events(&mut self, up_to: Option<Offset>) {
-        while let Some(note) = self.log_events.next_if(|note| up_to.is_none_or(|up_to| note.offset <= up_to)) {
-            if self.bounds.contains(note.offset, note.time) {
-                (self.sink)(&note);
-            }
-        }
-    }
-
-    fn emit(
-        &mut self,
-        kind: ObjectEventKind,
-        record_ref: RecordRef,
-        about: Subject<'a>,
-        fields: Vec<FieldChange>,
-        note: Option<String>,
-    ) {
-        let origin = self.log.origin(record_ref);
-        let (offset, time) = origin.as_ref().map_or((Offset(-1), None), |o| (o.offset, Some(o.time)));
-        if origin.as_ref().is_some_and(|o| o.in_snapshot) {
-            // Snapshot records precede all log events, so there is nothing to emit yet.
-        } else if self.event_count > 0 {
-            self.emit_log_events(Some(offset));
-        } else {
-            while self.log_events.next_if(|note| note.offset <= offset).is_some() {}
-        }
-        self.event_count = self.event_count.saturating_add(1);
-        if !self.bounds.contains(offset, time) {
-            return;
-        }
-        let leader = origin.as_ref().filter(|o| !o.in_snapshot).and_then(|o| self.leaders.get(&o.epoch).copied());
-        let record = schema_name(self.log, record_ref);
-        (self.sink)(&ObjectEvent { kind, about, record, origin, leader, fields, note, offset, time });
-    }
-
-    /// Emits an event for a record that was not applied normally.
-    fn emit_record(&mut self, kind: ObjectEventKind, record_ref: RecordRef, record: &MetadataRecord<'a>, note: &str) {
-        let about = self.names.record_subject(record);
-        if self.query.matches(&about) {
-            self.emit(kind, record_ref, about, Vec::new(), Some(note.to_owned()));
-        }
-    }
-
-    /// Emits events for records that had no effect.
-    fn emit_unapplied(&mut self, kind: ObjectEventKind, held_records: &[RecordRef], note: &str) {
-        let records = Records::from_log(self.log);
-        // Learn the names of topics whose creation was never applied.
-        for record in held_records.iter().filter_map(|&record_ref| records.read(record_ref)) {
-            self.names.insert_if_absent(&record);
-        }
-        for &record_ref in held_records {
-            if let Some(record) = records.read(record_ref) {
-                self.emit_record(kind, record_ref, &record, note);
-            }
-        }
-    }
-
-    /// The subject of a change, including its principal or leader if it has one.
-    fn about(&self, change: &ObjectChange<'_>) -> Subject<'a> {
-        let named = self.names.subject(change.id.clone());
-        match (&change.id, change.after.or(change.before)) {
-            (Id::EpochLeader(_), Some(ObjectData::EpochLeader(leader))) => {
-                Subject { owner: Some(leader.leader.to_string().into()), ..named }
-            }
-            (Id::Acl(_) | Id::Token(_), Some(ObjectData::Record(record_ref))) => {
-                Records::from_log(self.log).read(record_ref).map_or(named, |record| self.names.record_subject(&record))
-            }
-            _ => named,
-        }
-    }
-
-    /// Emits an event for a change to an object.
-    fn emit_change<'c>(&mut self, record_ref: RecordRef, about: Subject<'a>, change: &ObjectChange<'c>)
-    where
-        'a: 'c,
-    {
-        let log: &'c Log = self.log;
-        let side = |part: Option<ObjectData<'c>>| Some(Object::new(log, change.id.clone(), part?));
-        let fields = diff_fields(change.id.kind(), side(change.before).as_ref(), side(change.after).as_ref());
-        if change.is_side_effect && fields.is_empty() {
-            return;
-        }
-        let is_in_snapshot = self.log.record_batch(record_ref).is_some_and(|batch| batch.in_snapshot());
-        let (kind, note) = match (change.before, change.after) {
-            _ if is_in_snapshot => (ObjectEventKind::InSnapshot, None),
-            (None, after) => (ObjectEventKind::Created, level_note(&change.id, after)),
-            (Some(_), Some(after)) => (ObjectEventKind::Changed, level_note(&change.id, Some(after))),
-            (Some(_), None) => (ObjectEventKind::Removed, None),
-        };
-        self.emit(kind, record_ref, about, fields, note);
-    }
-}
-
-/// Kafka's name of a metadata.version.
-fn level_note(id: &Id, after: Option<ObjectData<'_>>) -> Option<String> {
-    match (id, after) {
-        (Id::Feature(name), Some(ObjectData::Level(Some(level), _))) if **name == *METADATA_VERSION => {
-            crate::kafka::levels::level(level).map(|known| known.name.to_owned())
-        }
-        _ => None,
-    }
-}
-
-impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
-    fn batch(&mut self, batch: &Batch<'_>) {
-        // Fetch the batch from the log again to get the longer lifetime.
-        let Some(batch) = self.log.batch(batch.index()).filter(|b| !b.is_applicable() && !b.header().is_control())
-        else {
-            return;
-        };
-        for record in batch.records().map_while(Result::ok) {
-            if let Some(decoded) = DecodedRecord::decode(self.log, &record).parsed() {
-                self.names.insert_if_absent(&decoded.record);
-                let note = "its batch is damaged, and is not applied";
-                self.emit_record(ObjectEventKind::Untrusted, record.reference(), &decoded.record, note);
-            }
-        }
-    }
-
-    fn accepts_partition(&self, topic: Uuid, number: i32) -> bool {
-        !self.skips_unselected || self.query.matches(&self.names.subject(Id::Partition(topic, number)))
-    }
-
-    fn change(&mut self, record_ref: RecordRef, change: &Change) {
-        let records = Records::from_log(self.log);
-        match change {
-            Change::Topic { .. } => records.read(record_ref).iter().for_each(|record| self.names.insert(record)),
-            Change::Leader { after, .. } => {
-                self.leaders.insert(after.epoch, after.leader);
-            }
-            _ => {}
-        }
-        // Skip side effects, such as a deleted topic's partitions, if the main object was reported.
-        let mut is_reported = false;
-        for_each_change(change, records, &mut |change| {
-            if change.is_side_effect && is_reported {
-                return;
-            }
-            let about = self.about(&change);
-            if self.query.matches(&about) {
-                is_reported |= !change.is_side_effect;
-                self.emit_change(record_ref, about, &change);
-            }
-        });
-    }
-
-    fn conflict(&mut self, record_ref: RecordRef, defect: &Defect, applied: bool) {
-        let kind = if applied { ObjectEventKind::AppliedWithWarning } else { ObjectEventKind::Refused };
-        if let Some(record) = Records::from_log(self.log).read(record_ref) {
-            self.emit_record(kind, record_ref, &record, &format!("{} [{}]", defect.summary, defect.code));
-        }
-    }
-
-    fn undecodable(&mut self, record_ref: RecordRef, defect: &Defect) {
-        // Only the bytes before the leftover show what the record is about.
-        let record = self.log.record(record_ref).map(|record| record::read(record.value().unwrap_or_default()));
-        if let Some(Err(record::ParseError::Leftover(_, partial, _))) = record {
-            self.emit_record(
-                ObjectEventKind::Undecoded,
-                record_ref,
-                &partial,
-                &format!("{} [{}]", defect.summary, defect.code),
-            );
-        }
-    }
-
-    fn aborted(&mut self, transaction: &Transaction, held_records: &[RecordRef]) {
-        let name = transaction.name.as_deref().unwrap_or("without a name");
-        self.emit_unapplied(ObjectEventKind::Aborted, held_records, &format!("its transaction {name:?} was aborted"));
-    }
-}
-
-/// The name of the schema of a record.
-pub(crate) fn schema_name(log: &Log, record_ref: RecordRef) -> Option<&'static str> {
-    let control = log.record_batch(record_ref)?.header().is_control();
-    let record = log.record(record_ref)?;
-    if control {
-        let kind = crate::log::control_type(record.key().unwrap_or_default())?;
-        return Schemas::builtin().control(kind).map(|schema| schema.name());
-    }
-    let frame = Frame::parse(record.value().unwrap_or_default()).ok()?;
-    Schemas::builtin().metadata(frame.api_key).map(|schema| schema.name())
 }

@@ -1,10 +1,11 @@
-//! History events.
+//! The events in the history of an object.
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::log::Origin;
 use crate::model::{FieldChange, ObjectKey, Subject};
 use crate::record::Text;
 
+/// What a record did to an object, or what happened to the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ObjectEventKind {
     /// The object is in the initial snapshot, so it is unknown when it was set.
@@ -70,6 +71,7 @@ impl ObjectEventKind {
     }
 }
 
+/// One entry in the history of an object.
 #[derive(Clone, Debug)]
 pub struct ObjectEvent<'a> {
     pub kind: ObjectEventKind,

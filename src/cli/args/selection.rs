@@ -4,7 +4,7 @@ use crate::cli::outcome::{Failure, usage};
 use crate::diff::{Selection, SelectionTerm};
 use crate::image::Image;
 use crate::model::{Selector, TopicNames, suggestions};
-use crate::record::MetadataRecord;
+
 use clap::Args;
 
 #[derive(Clone, Debug, Default, Args)]
@@ -21,15 +21,10 @@ pub(crate) struct SelectionArgs {
 impl SelectionArgs {
     /// Fails on a term that can match nothing in any cluster.
     pub(crate) fn parse(&self) -> Result<Selection, Failure> {
-        let terms = |flag: &str, values: &[String]| {
-            let term = |text: &str| text.parse().map_err(|error| usage(format!("{flag}: {error}")));
-            values
-                .iter()
-                .flat_map(|value| split_terms(value))
-                .map(term)
-                .collect::<Result<Vec<SelectionTerm>, Failure>>()
+        let parse = |flag: &str, values: &[String]| -> Result<Vec<SelectionTerm>, Failure> {
+            terms(values).map(|text| text.parse().map_err(|error| usage(format!("{flag}: {error}")))).collect()
         };
-        let (only, ignore) = (terms("--only", &self.only)?, terms("--ignore", &self.ignore)?);
+        let (only, ignore) = (parse("--only", &self.only)?, parse("--ignore", &self.ignore)?);
         Ok(Selection { only, ignore, ..Selection::default() })
     }
 
@@ -38,18 +33,30 @@ impl SelectionArgs {
         self.check_names_or(images, |_| false)
     }
 
-    /// Like `check`, but also accepts the objects for which `existed` is true.
+    /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find what `--only` names.
+    pub(crate) fn check_comparable(&self, selection: &Selection, images: [&Image; 2]) -> Result<(), Failure> {
+        let mut terms = terms(&self.only).zip(&selection.only);
+        match terms.find_map(|(text, term)| Some((text, selection.blind_spot(term, images)?))) {
+            Some((text, reason)) => Err(usage(format!("--only: {text} would never differ: {reason}"))),
+            None => self.check_names(&images),
+        }
+    }
+
+    /// Like `check_names`, but also accepts the objects for which `existed` is true.
     pub(crate) fn check_names_or(&self, images: &[&Image], existed: impl Fn(&Selector) -> bool) -> Result<(), Failure> {
-        for text in self.only.iter().flat_map(|value| split_terms(value)) {
-            let Ok(SelectionTerm::Objects(query)) = text.parse() else { continue };
-            if !query.is_exact() || images.iter().any(|image| query.find(image).next().is_some()) || existed(&query) {
+        for text in terms(&self.only) {
+            let Ok(SelectionTerm::Objects(selector)) = text.parse() else { continue };
+            if !selector.is_exact()
+                || images.iter().any(|image| selector.find(image).next().is_some())
+                || existed(&selector)
+            {
                 continue;
             }
             let similar = images.iter().find_map(|image| {
                 let mut names = TopicNames::default();
                 let topics = image.topics().iter().filter_map(|topic| image.records().read(topic.record()));
-                topics.for_each(|record: MetadataRecord<'_>| names.insert(&record));
-                suggestions(&query, image, &names).into_iter().next()
+                topics.for_each(|record| names.insert(&record));
+                suggestions(&selector, image, &names).into_iter().next()
             });
             let hint = match similar {
                 Some(name) => format!("did you mean {name}?"),
@@ -61,28 +68,31 @@ impl SelectionArgs {
     }
 }
 
+fn terms(values: &[String]) -> impl Iterator<Item = &str> {
+    values.iter().flat_map(|value| split_terms(value))
+}
+
 /// Splits at commas, but not within `{a,b}`, a quoted name, or a name like `user=alice,client-id=app`.
 fn split_terms(text: &str) -> Vec<&str> {
     let mut terms = Vec::new();
     let (mut from, mut braces, mut quoted, mut escaped) = (0, 0u32, false, false);
     for (index, c) in text.char_indices() {
-        let continues_name =
-            || text.get(index..).and_then(|rest| rest.matches([',', ':', '/', '=']).nth(1)) == Some("=");
+        let continues_name = || text[index..].matches([',', ':', '/', '=']).nth(1) == Some("=");
         match c {
             _ if escaped => escaped = false,
             '\\' => escaped = true,
             '"' => quoted = !quoted,
             _ if quoted => {}
-            '{' => braces = braces.saturating_add(1),
+            '{' => braces += 1,
             '}' => braces = braces.saturating_sub(1),
             ',' if braces == 0 && !continues_name() => {
-                terms.push(text.get(from..index).unwrap_or_default().trim());
-                from = index.saturating_add(1);
+                terms.push(text[from..index].trim());
+                from = index + 1;
             }
             _ => {}
         }
     }
-    terms.push(text.get(from..).unwrap_or_default().trim());
+    terms.push(text[from..].trim());
     terms
 }
 

@@ -2,39 +2,50 @@
 
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::base::text::{Thousands, counted};
-use crate::image::KRAFT_VERSION;
+use crate::image::{Image, KRAFT_VERSION};
 use crate::kafka::codes::SecurityProtocol;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use std::collections::HashMap;
 
-pub(super) fn assess_broker(difference: &Difference, id: i32, assessor: &RiskAssessor<'_>, found: &mut RiskList) {
-    if difference.action == Action::Removed {
-        let replicas = assessor.replicas_after.get_or_init(|| replicas_by_broker(assessor));
-        if let Some(count) = replicas.get(&id) {
-            found.add_with(R::BrokerRemoved, counted(Thousands(*count), "replica", "replicas"));
+impl RiskAssessor<'_> {
+    pub(super) fn assess_broker(&self, difference: &Difference, id: i32, found: &mut RiskList) {
+        if difference.action == Action::Removed {
+            let replicas = self.replicas_after.get_or_init(|| replicas_by_broker(self.after));
+            if let Some(count) = replicas.get(&id) {
+                found.add_with(R::BrokerRemoved, counted(Thousands(*count), "replica", "replicas"));
+            }
+        } else if difference.action == Action::Changed {
+            found.add_if(
+                difference.became_true("fenced") || difference.became_true("inControlledShutdown"),
+                R::BrokerFenced,
+            );
+            if let [Some(Value::List(before)), Some(Value::List(after))] = difference.values("logDirs") {
+                found.add_if(before.iter().any(|id| !after.contains(id)), R::LogDirectoryLost);
+            }
+            found.add_if(difference.field("rack").is_some(), R::RackChanged);
+            assess_registration(difference, found);
         }
-    } else if difference.action == Action::Changed {
-        found.add_if(
-            difference.became_true("fenced") || difference.became_true("inControlledShutdown"),
-            R::BrokerFenced,
-        );
-        if let Some(field) = difference.field("logDirs")
-            && let (Some(Value::List(before)), Some(Value::List(after))) = (&field.before, &field.after)
-        {
-            found.add_if(before.iter().any(|id| !after.contains(id)), R::LogDirectoryLost);
+    }
+
+    pub(super) fn assess_voter(&self, difference: &Difference, found: &mut RiskList) {
+        let count = self.after.quorum().voters().map_or(0, |set| set.voters.len());
+        let quorum = || format!("a majority is now {} of {count}", count / 2 + 1);
+        match difference.action {
+            Action::Removed => found.add_with(R::VoterRemoved, quorum()),
+            Action::Added => found.add_with(R::VoterAdded, quorum()),
+            _ => {
+                found.add_if(difference.field("directoryId").is_some(), R::VoterReplaced);
+                found.add_if(difference.fields.iter().any(|field| field.name.starts_with("endpoints.")), R::VoterMoved);
+            }
         }
-        found.add_if(difference.field("rack").is_some(), R::RackChanged);
-        assess_registration(difference, found);
     }
 }
 
-fn replicas_by_broker(assessor: &RiskAssessor<'_>) -> HashMap<i32, u64> {
-    let mut counts: HashMap<i32, u64> = HashMap::new();
-    let topics = assessor.after.topics().iter();
-    for partition in topics.flat_map(|topic| topic.partitions()) {
-        for id in assessor.after.partition(partition).replicas.iter() {
-            let count = counts.entry(id).or_default();
-            *count = count.saturating_add(1);
+fn replicas_by_broker(image: &Image) -> HashMap<i32, u64> {
+    let mut counts = HashMap::new();
+    for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
+        for id in image.partition(partition).replicas.iter() {
+            *counts.entry(id).or_default() += 1;
         }
     }
     counts
@@ -67,34 +78,11 @@ fn assess_registration(difference: &Difference, found: &mut RiskList) {
     }
 }
 
-pub(super) fn assess_voter(difference: &Difference, assessor: &RiskAssessor<'_>, found: &mut RiskList) {
-    let voters = assessor.after.quorum().voters();
-    let voter_count = voters.map_or(0, |set| set.voters.len());
-    let majority = voter_count.div_euclid(2).saturating_add(1);
-    let quorum = || format!("a majority is now {majority} of {voter_count}");
-    match difference.action {
-        Action::Removed => found.add_with(R::VoterRemoved, quorum()),
-        Action::Added => found.add_with(R::VoterAdded, quorum()),
-        _ => {
-            found.add_if(difference.field("directoryId").is_some(), R::VoterReplaced);
-            found.add_if(difference.fields.iter().any(|field| field.name.starts_with("endpoints.")), R::VoterMoved);
-        }
-    }
-}
-
 pub(super) fn assess_feature(difference: &Difference, name: &str, found: &mut RiskList) {
-    let Some(field) = difference.field("level") else {
-        return;
-    };
     // A missing feature has level 0, except metadata.version, which every log has.
     let is_metadata_version = name == METADATA_VERSION;
-    let level = |value: &Option<Value>| {
-        let level = value.as_ref().and_then(Value::as_i64);
-        i16::try_from(if is_metadata_version { level? } else { level.unwrap_or(0) }).ok()
-    };
-    let (Some(before), Some(after)) = (level(&field.before), level(&field.after)) else {
-        return;
-    };
+    let level = |level: Option<i64>| i16::try_from(if is_metadata_version { level? } else { level.unwrap_or(0) }).ok();
+    let [Some(before), Some(after)] = difference.numbers("level").map(level) else { return };
     let is_irreversible = name == KRAFT_VERSION || (is_metadata_version && downgrade_blocker(after, before).is_some());
     found.add_if(after < before, R::FeatureLowered);
     found.add_if(after > before && is_irreversible, R::FeatureRaised);

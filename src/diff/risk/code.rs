@@ -16,7 +16,7 @@ named! {
 }
 
 macro_rules! codes {
-    ($($variant:ident = $name:literal $danger:ident, $reason:literal;)*) => {
+    ($($variant:ident = $name:literal $level:ident, $reason:literal;)*) => {
         /// A kind of risk. Ordered by severity, and worst first within a severity.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[non_exhaustive]
@@ -42,9 +42,10 @@ macro_rules! codes {
                 }
             }
 
-            pub fn danger(self) -> RiskLevel {
+            /// How severe such a change is.
+            pub fn level(self) -> RiskLevel {
                 match self {
-                    $(Self::$variant => RiskLevel::$danger,)*
+                    $(Self::$variant => RiskLevel::$level,)*
                 }
             }
         }
@@ -117,7 +118,7 @@ mod tests {
     #[test]
     fn codes_are_ordered_by_level_and_have_unique_names() {
         assert!(RiskCode::ALL.is_sorted());
-        assert!(RiskCode::ALL.is_sorted_by_key(|code| code.danger()));
+        assert!(RiskCode::ALL.is_sorted_by_key(|code| code.level()));
         let names: BTreeSet<_> = RiskCode::ALL.iter().map(|code| code.name()).collect();
         assert_eq!(names.len(), RiskCode::ALL.len());
     }

@@ -5,79 +5,62 @@ use crate::image::{Image, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config as defined, definition, topic_synonyms};
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
-pub(super) fn assess_config(
-    difference: &Difference,
-    resource: &Resource,
-    key: &Arc<str>,
-    assessor: &RiskAssessor<'_>,
-    found: &mut RiskList,
-) {
-    let kind = ConfigResourceType(resource.kind);
-    if kind == ConfigResourceType::TOPIC {
-        // Config changes matter only for topics that exist in both states.
-        let topic_exists = |image: &Image| image.topics().by_name(&resource.name).is_some();
-        if !(topic_exists(assessor.before) && topic_exists(assessor.after)) {
+impl RiskAssessor<'_> {
+    pub(super) fn assess_config(&self, difference: &Difference, resource: &Resource, key: &str, found: &mut RiskList) {
+        let kind = ConfigResourceType(resource.kind);
+        // The configs of a topic matter only if both states have the topic.
+        let has_topic = |image: &Image| image.topics().by_name(&resource.name).is_some();
+        if kind == ConfigResourceType::TOPIC && !(has_topic(self.before) && has_topic(self.after)) {
             return;
         }
+        let Some([old, new]) = plain_values(difference, found) else { return };
+        let effective = |image: &Image, own: Option<&Value>| match own {
+            Some(value) => EffectiveValue::explicit(value.as_text()),
+            None => EffectiveValue::inherited(inherited_value(image, resource, key)),
+        };
+        let mut before = effective(self.before, old);
+        // Kafka: a local retention of -2 means the topic's total retention. A broker's default has no single total.
+        if let (Some(total), Some(-2)) = (key.strip_prefix("local."), before.number()) {
+            let record = self.before.configs().get(resource).and_then(|configs| configs.get(total));
+            let own = record.and_then(|record| self.before.config_value(*record)).map(String::from);
+            before = EffectiveValue::inherited(own.or_else(|| inherited_value(self.before, resource, total)));
+        }
+        assess_key(kind, key, &before, &effective(self.after, new), found);
     }
-    if assess_secret(difference, found) {
-        return;
-    }
-    let effective = |image: &Image, own: Option<&Value>| match own {
-        Some(value) => EffectiveValue { value: value.as_text().map(str::to_owned), is_explicit: true },
-        None => EffectiveValue { value: inherited_value(image, resource, key), is_explicit: false },
-    };
-    let Some(field) = difference.field("value") else {
-        return;
-    };
-    let mut before = effective(assessor.before, field.before.as_ref());
-    // Kafka: a local retention of -2 means the topic's total retention. A broker's default has no single total.
-    if let (Some(total), Some(-2)) = (key.strip_prefix("local."), before.number()) {
-        let own = assessor
-            .before
-            .configs()
-            .get(resource)
-            .and_then(|configs| assessor.before.config_value(*configs.get(total)?));
-        let value = own.map(String::from).or_else(|| inherited_value(assessor.before, resource, total));
-        before = EffectiveValue { value, is_explicit: false };
-    }
-    let after = effective(assessor.after, field.after.as_ref());
-    // The bare name of `listener.name.LISTENER.KEY`.
-    let name = definition(kind, key).map_or(&**key, |definition| definition.name);
-    let topic_key = (kind == ConfigResourceType::BROKER).then(|| topic_config_name(name));
-    assess_value(topic_key.flatten().unwrap_or(name), &before, &after, found);
-    if kind == ConfigResourceType::BROKER {
-        assess_security(name, &before, &after, found);
-    }
-}
-
-/// The topic config for which a broker config provides the default.
-fn topic_config_name(broker_name: &str) -> Option<&'static str> {
-    topic_synonyms(broker_name).next().map(|config| config.name)
 }
 
 pub(super) fn assess_static_config(difference: &Difference, key: &str, found: &mut RiskList) {
     // A key that appears or disappears indicates different software, not necessarily a different value.
-    if difference.action != Action::Changed || assess_secret(difference, found) {
+    if difference.action != Action::Changed {
         return;
     }
-    let Some(field) = difference.field("value") else {
-        return;
-    };
-    let kind = ConfigResourceType::BROKER;
-    let definition = definition(kind, key);
-    let side = |value: Option<&Value>| match value.and_then(Value::as_text) {
-        None => {
-            EffectiveValue { value: definition.and_then(|d| d.default_value()).map(str::to_owned), is_explicit: false }
-        }
-        Some(value) => EffectiveValue { value: Some(value.to_owned()), is_explicit: true },
-    };
-    let (before, after) = (side(field.before.as_ref()), side(field.after.as_ref()));
-    let name = definition.map_or(key, |definition| definition.name);
-    assess_value(topic_config_name(name).unwrap_or(name), &before, &after, found);
-    assess_security(name, &before, &after, found);
+    let Some(values) = plain_values(difference, found) else { return };
+    let default = definition(ConfigResourceType::BROKER, key).and_then(|definition| definition.default_value());
+    let [before, after] = values.map(|value| match value.and_then(Value::as_text) {
+        None => EffectiveValue::inherited(default.map(str::to_owned)),
+        text => EffectiveValue::explicit(text),
+    });
+    assess_key(ConfigResourceType::BROKER, key, &before, &after, found);
+}
+
+/// The old and the new value. `None` if they are not selected, or if they are secret, which is reported.
+fn plain_values<'a>(difference: &'a Difference, found: &mut RiskList) -> Option<[Option<&'a Value>; 2]> {
+    let values = difference.values("value");
+    let is_secret = values.iter().any(|value| matches!(value, Some(Value::Secret(_))));
+    found.add_if(is_secret, R::SecretChanged);
+    (!is_secret && values != [None, None]).then_some(values)
+}
+
+fn assess_key(kind: ConfigResourceType, key: &str, old: &EffectiveValue, new: &EffectiveValue, found: &mut RiskList) {
+    // The bare name of `listener.name.LISTENER.KEY`.
+    let name = definition(kind, key).map_or(key, |definition| definition.name);
+    if kind == ConfigResourceType::BROKER {
+        assess_value(topic_synonyms(name).next().map_or(name, |topic_config| topic_config.name), old, new, found);
+        assess_security(name, old, new, found);
+    } else {
+        assess_value(name, old, new, found);
+    }
 }
 
 /// The effective value in one of the two states.
@@ -89,6 +72,14 @@ struct EffectiveValue {
 }
 
 impl EffectiveValue {
+    fn explicit(value: Option<&str>) -> Self {
+        Self { value: value.map(str::to_owned), is_explicit: true }
+    }
+
+    fn inherited(value: Option<String>) -> Self {
+        Self { value, is_explicit: false }
+    }
+
     fn number(&self) -> Option<i64> {
         self.value.as_deref()?.trim().parse().ok()
     }
@@ -126,17 +117,6 @@ fn inherited_value(image: &Image, resource: &Resource, key: &str) -> Option<Stri
     });
     let value = dynamic.map(|value| value.into_owned());
     value.or_else(|| definition.default_value().map(str::to_owned))
-}
-
-/// Reports a changed secret. Returns whether either value is secret.
-fn assess_secret(difference: &Difference, found: &mut RiskList) -> bool {
-    let Some(field) = difference.field("value") else {
-        return false;
-    };
-    let holds_secret = |value: &Option<Value>| matches!(value, Some(Value::Secret(_)));
-    let is_secret = holds_secret(&field.before) || holds_secret(&field.after);
-    found.add_if(is_secret, R::SecretChanged);
-    is_secret
 }
 
 /// Assesses a config change. `name` is the topic config name if there is one, otherwise the broker config name.
@@ -194,9 +174,7 @@ fn assess_security(name: &str, before: &EffectiveValue, after: &EffectiveValue, 
 }
 
 pub(super) fn assess_quota(difference: &Difference, found: &mut RiskList) {
-    let Some(field) = difference.field("value") else {
-        return;
-    };
-    let limit = |value: &Option<Value>| if let Some(Value::Real(limit)) = value { *limit } else { f64::INFINITY };
-    found.add(if limit(&field.after) < limit(&field.before) { R::QuotaTightened } else { R::QuotaLoosened });
+    let limit = |value: Option<&Value>| if let Some(Value::Real(limit)) = value { *limit } else { f64::INFINITY };
+    let [old, new] = difference.values("value").map(limit);
+    found.add_if(difference.field("value").is_some(), if new < old { R::QuotaTightened } else { R::QuotaLoosened });
 }

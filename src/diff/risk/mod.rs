@@ -20,42 +20,65 @@ use std::sync::OnceLock;
 /// A risk of one difference.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Risk {
+    /// What kind of risk it is.
     pub code: RiskCode,
     /// [`RiskCode::reason`], followed by any facts that the difference itself does not show.
     pub reason: String,
 }
 
+/// A difference and its risks.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Change {
+    /// The object, and its selected fields that differ.
+    pub difference: Difference,
+    /// Worst first, each code at most once.
+    pub risks: Vec<Risk>,
+}
+
+impl Change {
+    pub(crate) fn worst_risk(&self) -> Option<RiskCode> {
+        self.risks.first().map(|risk| risk.code)
+    }
+
+    /// The level of its worst risk.
+    pub fn risk_level(&self) -> Option<RiskLevel> {
+        self.worst_risk().map(RiskCode::level)
+    }
+}
+
 /// Assesses the differences between two states.
 #[derive(Debug)]
-pub struct RiskAssessor<'a> {
+pub(super) struct RiskAssessor<'a> {
     before: &'a Image,
     after: &'a Image,
+    by_name: bool,
     min_isr_before: OnceLock<MinIsr<'a>>,
     min_isr_after: OnceLock<MinIsr<'a>>,
     replicas_after: OnceLock<HashMap<i32, u64>>,
 }
 
 impl<'a> RiskAssessor<'a> {
-    pub fn new(before: &'a State, after: &'a State) -> Self {
+    /// With `by_name` the states are of different clusters, where topics with the same name correspond.
+    pub(super) fn new(before: &'a State, after: &'a State, by_name: bool) -> Self {
         Self {
             before: before.image(),
             after: after.image(),
+            by_name,
             min_isr_before: OnceLock::new(),
             min_isr_after: OnceLock::new(),
             replicas_after: OnceLock::new(),
         }
     }
 
-    fn min_isr_before(&self) -> &MinIsr<'a> {
-        self.min_isr_before.get_or_init(|| MinIsr::new(self.before))
+    /// Adds the known risks to a difference.
+    pub(super) fn assess(&self, difference: Difference) -> Change {
+        let mut found = self.find_risks(&difference).0;
+        found.sort_by_key(|risk| risk.code);
+        found.dedup_by_key(|risk| risk.code);
+        Change { difference, risks: found }
     }
 
-    fn min_isr_after(&self) -> &MinIsr<'a> {
-        self.min_isr_after.get_or_init(|| MinIsr::new(self.after))
-    }
-
-    /// The known risks of a difference, worst first.
-    pub fn assess(&self, difference: &Difference) -> Vec<Risk> {
+    fn find_risks(&self, difference: &Difference) -> RiskList {
         let mut found = RiskList(Vec::new());
         match &difference.id {
             Id::Topic(_) => {
@@ -63,25 +86,23 @@ impl<'a> RiskAssessor<'a> {
                 // The former topic may still exist, if two share the name.
                 found.add_if(difference.former_id.is_some(), RiskCode::TopicRecreated);
             }
-            Id::Partition(topic, number) => partitions::assess_partition(difference, *topic, *number, self, &mut found),
-            Id::Broker(id) => cluster::assess_broker(difference, *id, self, &mut found),
+            Id::Partition(topic, number) => self.assess_partition(difference, *topic, *number, &mut found),
+            Id::Broker(id) => self.assess_broker(difference, *id, &mut found),
             Id::Controller(_) => cluster::assess_controller(difference, &mut found),
-            Id::Voter(_) => cluster::assess_voter(difference, self, &mut found),
+            Id::Voter(_) => self.assess_voter(difference, &mut found),
             Id::Feature(name) => cluster::assess_feature(difference, name, &mut found),
             Id::ZkMigration => found.add_if(difference.field("state").is_some(), RiskCode::MigrationChanged),
             Id::ProducerIds => found.add_if(difference.decreased("nextProducerId"), RiskCode::ProducerIdsWentBack),
-            Id::Config(resource, key) => configs::assess_config(difference, resource, key, self, &mut found),
+            Id::Config(resource, key) => self.assess_config(difference, resource, key, &mut found),
             Id::StaticConfig(_, key) => configs::assess_static_config(difference, key, &mut found),
             Id::Quota(..) => configs::assess_quota(difference, &mut found),
-            Id::Acl(_) => security::assess_acl(difference, self, &mut found),
-            Id::Scram(mechanism, user) => security::assess_credential(difference, *mechanism, user, self, &mut found),
+            Id::Acl(_) => self.assess_acl(difference, &mut found),
+            Id::Scram(mechanism, user) => self.assess_credential(difference, *mechanism, user, &mut found),
             Id::Token(_) if difference.action == Action::Removed => found.add(RiskCode::TokenRemoved),
             Id::Token(_) => found.add_if(difference.field("owner").is_some(), RiskCode::TokenAdded),
-            Id::Provenance | Id::EpochLeader(_) | Id::EffectiveConfig(..) | Id::ConfigDifference(_) => {}
-            Id::File(_) | Id::IgnoredFile(_) | Id::SideFile(_) | Id::Problem(_) | Id::Transaction(_) => {}
+            _ => {}
         }
-        found.0.sort_by_key(|risk| risk.code);
-        found.0
+        found
     }
 }
 
@@ -105,9 +126,6 @@ impl RiskList {
 impl Difference {
     /// Whether a numeric field is lower than it was.
     fn decreased(&self, name: &str) -> bool {
-        let number = |value: &Option<Value>| value.as_ref()?.as_i64();
-        self.field(name)
-            .and_then(|field| number(&field.before).zip(number(&field.after)))
-            .is_some_and(|(old, new)| new < old)
+        matches!(self.numbers(name), [Some(old), Some(new)] if new < old)
     }
 }

@@ -6,42 +6,37 @@ use crate::kafka::codes::AclPermissionType;
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 
-pub(super) fn assess_acl(difference: &Difference, assessor: &RiskAssessor<'_>, found: &mut RiskList) {
-    if difference.action == Action::Renumbered {
-        return;
-    }
-    let permission = |image: &Image, record: Option<RecordRef>| match image.records().read(record?)? {
-        MetadataRecord::AccessControlEntry(rule) => Some(AclPermissionType(rule.permission_type)),
-        _ => None,
-    };
-    let (old, new) =
-        (permission(assessor.before, difference.before_record), permission(assessor.after, difference.after_record));
-    let (allow, deny) = (Some(AclPermissionType::ALLOW), Some(AclPermissionType::DENY));
-    found.add_if(old == deny, R::DenyRemoved);
-    found.add_if(new == allow, R::AclOpened);
-    found.add_if(old == allow || new == deny, R::AclClosed);
-}
-
-pub(super) fn assess_credential(
-    difference: &Difference,
-    mechanism: i8,
-    user: &str,
-    assessor: &RiskAssessor<'_>,
-    found: &mut RiskList,
-) {
-    match difference.action {
-        Action::Added => found.add(R::ScramAdded),
-        Action::Removed => {
-            let has_weaker = (1..mechanism).any(|code| assessor.after.scram().get(&(code, user.into())).is_some());
-            found.add(if has_weaker { R::ScramWeakened } else { R::ScramRemoved });
+impl RiskAssessor<'_> {
+    pub(super) fn assess_acl(&self, difference: &Difference, found: &mut RiskList) {
+        if difference.action == Action::Renumbered {
+            return;
         }
-        _ => {
-            found.add_if(difference.decreased("iterations"), R::ScramWeakened);
-            // Setting a password always generates a new salt.
-            found.add_if(
-                ["storedKey", "serverKey", "salt"].iter().any(|name| difference.field(name).is_some()),
-                R::ScramChanged,
-            );
+        let permission = |image: &Image, record: Option<RecordRef>| match image.records().read(record?)? {
+            MetadataRecord::AccessControlEntry(rule) => Some(AclPermissionType(rule.permission_type)),
+            _ => None,
+        };
+        let (old, new) =
+            (permission(self.before, difference.before_record), permission(self.after, difference.after_record));
+        let (allow, deny) = (Some(AclPermissionType::ALLOW), Some(AclPermissionType::DENY));
+        found.add_if(old == deny, R::DenyRemoved);
+        found.add_if(new == allow, R::AclOpened);
+        found.add_if(old == allow || new == deny, R::AclClosed);
+    }
+
+    pub(super) fn assess_credential(&self, difference: &Difference, mechanism: i8, user: &str, found: &mut RiskList) {
+        match difference.action {
+            Action::Added => found.add(R::ScramAdded),
+            Action::Removed => {
+                let has_weaker = (1..mechanism).any(|code| self.after.scram().get(&(code, user.into())).is_some());
+                found.add(if has_weaker { R::ScramWeakened } else { R::ScramRemoved });
+            }
+            _ => {
+                found.add_if(difference.decreased("iterations"), R::ScramWeakened);
+                // Setting a password always generates a new salt.
+                let has_new_password =
+                    ["storedKey", "serverKey", "salt"].iter().any(|name| difference.field(name).is_some());
+                found.add_if(has_new_password, R::ScramChanged);
+            }
         }
     }
 }

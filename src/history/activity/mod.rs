@@ -2,8 +2,6 @@
 //!
 //! Reads only segments and needs no image: a snapshot shows the result of growth, not its rate.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
-
 mod buckets;
 mod node_exit;
 mod registrations;
@@ -17,10 +15,10 @@ pub use shutdown::Stop;
 pub(crate) use shutdown::{Shutdown, stopped_majority};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
-use crate::image::{DecodedRecord, TypeTally};
+use crate::image::TypeTally;
 use crate::log::{Batch, FileKind, Log};
-use crate::record::{self, ControlRecord, Frame, MetadataRecord, NoOpRecord};
-use buckets::{TimeBuckets, add_tallies, tally_batch};
+use crate::record::{self, ControlRecord, NoOpRecord};
+use buckets::{add_tallies, empty_buckets, tally_batch};
 use registrations::RegistrationCollector;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -29,16 +27,16 @@ use std::path::Path;
 ///
 /// Times are the leaders' batch timestamps. Each batch's size on disk, including its header, is divided among its
 /// records in proportion to their lengths, so the sizes per type add up to the total.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct LogActivity {
     /// The first and the last batch, by offset.
     pub span: Option<LogSpan>,
     pub batch_count: u64,
     /// Record counts and bytes on disk, by type.
     pub types: BTreeMap<RecordType, TypeTally>,
-    /// The length of a step, in milliseconds.
+    /// The length of a bucket, in milliseconds.
     pub bucket_ms: i64,
-    /// At most 21 steps from the first batch to the last, including empty ones.
+    /// At most 21 buckets from the first batch to the last, including empty ones.
     pub buckets: Vec<TimeBucket>,
     /// Periods without writes, see [`Silence`].
     pub silences: Vec<Silence>,
@@ -123,19 +121,8 @@ impl LogActivity {
             })
         };
         let span = span(valid_batches());
-        let mut buckets = TimeBuckets::new(span);
-        let mut activity = Self {
-            span,
-            batch_count: 0,
-            types: BTreeMap::new(),
-            bucket_ms: buckets.length(),
-            buckets: Vec::new(),
-            silences: Vec::new(),
-            elections: Vec::new(),
-            snapshots: snapshots(log),
-            registrations: Vec::new(),
-            first_bytes: 0,
-        };
+        let (buckets, bucket_ms) = span.map(empty_buckets).unwrap_or_default();
+        let mut activity = Self { span, bucket_ms, buckets, snapshots: snapshots(log), ..Self::default() };
         let mut collector = RegistrationCollector::default();
         let mut before: Option<(Offset, Timestamp)> = None;
         for batch in valid_batches() {
@@ -143,7 +130,7 @@ impl LogActivity {
             let (last, time) = (header.last_offset(), header.max_timestamp);
             match before {
                 None => activity.first_bytes = header.length.into(),
-                Some((after, from)) if time.0.saturating_sub(from.0) >= Self::MIN_SILENCE_MS => {
+                Some((after, from)) if time.millis_since(from) >= Self::MIN_SILENCE_MS => {
                     activity.silences.push(Silence { after, from, to: time });
                 }
                 Some(_) => {}
@@ -151,23 +138,23 @@ impl LogActivity {
             // A new leader's clock may be behind the previous leader's.
             let latest = before.map_or(time, |(_, latest)| latest.max(time));
             before = Some((last, latest));
-            activity.batch_count = activity.batch_count.saturating_add(1);
+            activity.batch_count += 1;
             let shares = tally_batch(&batch);
             add_tallies(&mut activity.types, &shares);
-            if let Some(bucket) = buckets.bucket_at(time) {
-                bucket.batch_count = bucket.batch_count.saturating_add(1);
-                add_tallies(&mut bucket.types, &shares);
-            }
+            // The first bucket begins at or before the earliest batch.
+            let index = activity.buckets.partition_point(|bucket| bucket.start <= time) - 1;
+            activity.buckets[index].batch_count += 1;
+            add_tallies(&mut activity.buckets[index].types, &shares);
             activity.scan_batch(&batch, &mut collector);
         }
-        let average_gap = activity.elapsed_ms().checked_div(i64::try_from(activity.batch_count).unwrap_or(0));
-        let unusual_gap = average_gap.unwrap_or(0).saturating_mul(Self::UNUSUAL_GAP_FACTOR);
+        let elapsed_ms = span.map_or(0, |span| span.to.millis_since(span.from));
+        let unusual_gap = (elapsed_ms / activity.batch_count.max(1) as i64).saturating_mul(Self::UNUSUAL_GAP_FACTOR);
         // One very long pause raises the average, and must not hide the shorter ones.
-        let are_rare = (activity.silences.len() as u64).saturating_mul(10) <= activity.batch_count;
-        let is_long = |s: &Silence| are_rare || s.to.0.saturating_sub(s.from.0) >= unusual_gap;
+        let are_rare = activity.silences.len() as u64 * 10 <= activity.batch_count;
+        let is_long = |s: &Silence| are_rare || s.to.millis_since(s.from) >= unusual_gap;
         let has_no_ops = activity.no_ops().records > 0;
         activity.silences.retain(|silence| has_no_ops && is_long(silence));
-        activity.buckets = buckets.finish();
+
         activity.registrations = collector.finish();
         activity
     }
@@ -179,9 +166,8 @@ impl LogActivity {
             election.active_until = Some(header.max_timestamp);
         }
         for record in batch.records().map_while(Result::ok) {
-            let value = record.value().unwrap_or_default();
             if header.is_control() {
-                let read = record::read_control(record.key().unwrap_or_default(), value);
+                let read = record::read_control(record.key().unwrap_or_default(), record.value().unwrap_or_default());
                 if let Ok(ControlRecord::LeaderChange(change)) = read {
                     self.elections.push(LeaderElection {
                         epoch: header.epoch,
@@ -191,25 +177,8 @@ impl LogActivity {
                         active_until: None,
                     });
                 }
-                continue;
-            }
-            // Decode only registrations.
-            if !Frame::parse(value).is_ok_and(|frame| collector.wants(frame.api_key)) {
-                continue;
-            }
-            let decoded = DecodedRecord::decode(batch.log(), &record);
-            match decoded.record() {
-                Some(MetadataRecord::RegisterBroker(r)) => {
-                    let host = r.end_points.iter().next().map(|e| e.host);
-                    let node = (NodeRole::Broker, r.broker_id);
-                    collector.add(node, &record, r.incarnation_id, host);
-                }
-                Some(MetadataRecord::RegisterController(r)) => {
-                    let host = r.end_points.iter().next().map(|e| e.host);
-                    let node = (NodeRole::Controller, r.controller_id);
-                    collector.add(node, &record, r.incarnation_id, host);
-                }
-                _ => {}
+            } else {
+                collector.add(batch, &record);
             }
         }
     }
@@ -230,11 +199,6 @@ impl LogActivity {
         self.types.get(&kind).copied().unwrap_or_default()
     }
 
-    /// Milliseconds from the first batch to the last.
-    fn elapsed_ms(&self) -> i64 {
-        self.span.map_or(0, |span| span.to.0.saturating_sub(span.from.0))
-    }
-
     /// Milliseconds from the first batch to the last, without the silences.
     pub(crate) fn active_ms(&self) -> i64 {
         self.span.map_or(0, |span| self.uptime_ms(span.from, span.to))
@@ -242,8 +206,8 @@ impl LogActivity {
 
     /// Milliseconds that the cluster ran between two times.
     pub(crate) fn uptime_ms(&self, from: Timestamp, to: Timestamp) -> i64 {
-        let silent = self.silences.iter().map(|s| s.to.min(to).0.saturating_sub(s.from.max(from).0).max(0));
-        silent.fold(to.0.saturating_sub(from.0), i64::saturating_sub).max(0)
+        let silent = self.silences.iter().map(|s| s.to.min(to).millis_since(s.from.max(from)).max(0));
+        silent.fold(to.millis_since(from), i64::saturating_sub).max(0)
     }
 
     /// The average growth in bytes per day, excluding silences. `None` for less than a minute of activity, which may be
@@ -254,7 +218,7 @@ impl LogActivity {
         if active_ms < 60_000 {
             return None;
         }
-        u64::try_from(bytes.saturating_mul(Self::DAY_MS).checked_div(active_ms)?).ok()
+        u64::try_from(bytes * Self::DAY_MS / active_ms).ok()
     }
 
     /// The elections at the end of the log whose winners wrote nothing else, although a leader writes NoOp records as
@@ -262,9 +226,7 @@ impl LogActivity {
     pub(crate) fn failed_elections(&self) -> &[LeaderElection] {
         /// More batches than a new leader writes before its first NoOp record.
         const MAX_STARTUP_BATCHES: usize = 4;
-        if self.no_ops().records == 0
-            && self.batch_count > self.elections.len().saturating_add(MAX_STARTUP_BATCHES) as u64
-        {
+        if self.no_ops().records == 0 && self.batch_count > (self.elections.len() + MAX_STARTUP_BATCHES) as u64 {
             return &[];
         }
         self.elections.rsplit(|election| election.active_until.is_some()).next().unwrap_or_default()
@@ -272,51 +234,31 @@ impl LogActivity {
 
     /// The nodes that keep re-registering.
     pub fn flapping_nodes(&self) -> impl Iterator<Item = (&NodeRegistrations, Flapping)> {
-        let all = self.registrations.iter();
-        all.filter_map(|node| Some((node, node.flapping()?)))
+        self.registrations.iter().filter_map(|node| Some((node, node.flapping()?)))
     }
 }
 
 fn span<'a>(batches: impl Iterator<Item = Batch<'a>>) -> Option<LogSpan> {
-    let to_item = |batch: &Batch<'_>| {
+    batches.fold(None, |span, batch| {
         let header = batch.header();
-        LogSpan {
-            first: header.base_offset,
-            last: header.last_offset(),
-            from: header.max_timestamp,
-            to: header.max_timestamp,
-        }
-    };
-    batches.map(|batch| to_item(&batch)).reduce(|all, one| LogSpan {
-        first: all.first,
-        last: one.last,
-        from: all.from.min(one.from),
-        to: all.to.max(one.to),
+        let (last, time) = (header.last_offset(), header.max_timestamp);
+        let span = span.unwrap_or(LogSpan { first: header.base_offset, last, from: time, to: time });
+        Some(LogSpan { last, from: span.from.min(time), to: span.to.max(time), ..span })
     })
 }
 
 fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
     let used = log.snapshot().map(|file| &**file.path());
     let others = log.ignored_files().iter().map(|file| &*file.path);
-    let to_item = |path: &Path| {
+    let snapshot = |path: &Path| {
         let name = path.file_name()?.to_string_lossy();
         let kind = FileKind::from_name(&name).filter(|_| name.ends_with(".checkpoint"))?;
-        let FileKind::Snapshot { end, epoch } = kind else {
-            return None;
-        };
-        let last = end.plus(-1);
-        let time = || {
-            let batch = log.batch_at_offset(last)?;
-            Some(batch.header().max_timestamp)
-        };
-        (!kind.is_bootstrap() && log.includes_offset(last)).then(|| SnapshotInfo {
-            end,
-            epoch,
-            bytes: log.storage().size(path).unwrap_or(0),
-            time: time(),
-        })
+        let FileKind::Snapshot { end, epoch } = kind else { return None };
+        let time = log.batch_at_offset(end.plus(-1)).map(|batch| batch.header().max_timestamp);
+        let is_listed = !kind.is_bootstrap() && log.includes_offset(end.plus(-1));
+        is_listed.then(|| SnapshotInfo { end, epoch, bytes: log.storage().size(path).unwrap_or(0), time })
     };
-    let mut all: Vec<_> = used.into_iter().chain(others).filter_map(to_item).collect();
+    let mut all: Vec<_> = used.into_iter().chain(others).filter_map(snapshot).collect();
     all.sort_by_key(|snapshot| (snapshot.end, snapshot.epoch));
     all
 }

@@ -2,8 +2,9 @@
 
 use crate::base::ids::{Offset, Timestamp, Uuid};
 use crate::base::text::named;
-use crate::log::Record;
-use crate::record::{RegisterBrokerRecord, RegisterControllerRecord, Text};
+use crate::image::DecodedRecord;
+use crate::log::{Batch, Record};
+use crate::record::{Frame, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord};
 use std::collections::BTreeMap;
 
 named! {
@@ -68,7 +69,7 @@ pub struct Flapping {
 impl Flapping {
     /// Restarts per minute; `None` if no time passed.
     pub fn restarts_per_minute(&self) -> Option<f64> {
-        let elapsed_ms = self.last.time.0.saturating_sub(self.first.time.0);
+        let elapsed_ms = self.last.time.millis_since(self.first.time);
         (elapsed_ms > 0).then(|| self.restarts as f64 * 60_000.0 / elapsed_ms as f64)
     }
 }
@@ -82,7 +83,7 @@ impl NodeRegistrations {
 
     /// The longest abnormal run of registrations; `None` for a healthy node.
     pub(crate) fn flapping(&self) -> Option<Flapping> {
-        let near = |a: &Registration, b: &Registration| b.time.0.saturating_sub(a.time.0) <= Self::MAX_RUN_GAP_MS;
+        let near = |a: &Registration, b: &Registration| b.time.millis_since(a.time) <= Self::MAX_RUN_GAP_MS;
         let runs = self.registrations.chunk_by(near).map(summarize_run);
         let run = runs
             .flatten()
@@ -106,36 +107,31 @@ fn summarize_run(registrations: &[Registration]) -> Option<Flapping> {
 pub(super) struct RegistrationCollector(BTreeMap<(NodeRole, i32), (NodeRegistrations, BTreeMap<Uuid, usize>)>);
 
 impl RegistrationCollector {
-    pub(super) fn wants(&self, api_key: i16) -> bool {
-        [RegisterBrokerRecord::API_KEY, RegisterControllerRecord::API_KEY].contains(&api_key)
-    }
-
-    pub(super) fn add(
-        &mut self,
-        (role, id): (NodeRole, i32),
-        record: &Record<'_>,
-        incarnation: Uuid,
-        host: Option<Text<'_>>,
-    ) {
-        let empty = || NodeRegistrations { role, id, registrations: Vec::new(), processes: Vec::new() };
-        let node = self.0.entry((role, id));
-        let (node, process_indexes) = node.or_insert_with(|| (empty(), BTreeMap::new()));
-        let process = *process_indexes.entry(incarnation).or_insert_with(|| {
-            node.processes.push(NodeProcess {
-                incarnation,
-                host: host.map(|host| host.to_str().into_owned()),
-                registration_count: 0,
-            });
-            node.processes.len().saturating_sub(1)
-        });
-        if let Some(process) = node.processes.get_mut(process) {
-            process.registration_count = process.registration_count.saturating_add(1);
+    /// Adds a metadata record if it is a registration. No other record is decoded.
+    pub(super) fn add(&mut self, batch: &Batch<'_>, record: &Record<'_>) {
+        const API_KEYS: [i16; 2] = [RegisterBrokerRecord::API_KEY, RegisterControllerRecord::API_KEY];
+        if !Frame::parse(record.value().unwrap_or_default()).is_ok_and(|frame| API_KEYS.contains(&frame.api_key)) {
+            return;
         }
-        node.registrations.push(Registration {
-            offset: record.offset(),
-            time: record.timestamp(),
-            process_index: process,
+        let decoded = DecodedRecord::decode(batch.log(), record);
+        let (role, id, incarnation, host) = match decoded.record() {
+            Some(MetadataRecord::RegisterBroker(r)) => {
+                (NodeRole::Broker, r.broker_id, r.incarnation_id, r.end_points.iter().next().map(|e| e.host))
+            }
+            Some(MetadataRecord::RegisterController(r)) => {
+                (NodeRole::Controller, r.controller_id, r.incarnation_id, r.end_points.iter().next().map(|e| e.host))
+            }
+            _ => return,
+        };
+        let empty = || NodeRegistrations { role, id, registrations: Vec::new(), processes: Vec::new() };
+        let (node, process_indexes) = self.0.entry((role, id)).or_insert_with(|| (empty(), BTreeMap::new()));
+        let process_index = *process_indexes.entry(incarnation).or_insert_with(|| {
+            let host = host.map(|host| host.to_str().into_owned());
+            node.processes.push(NodeProcess { incarnation, host, registration_count: 0 });
+            node.processes.len() - 1
         });
+        node.processes[process_index].registration_count += 1;
+        node.registrations.push(Registration { offset: record.offset(), time: record.timestamp(), process_index });
     }
 
     pub(super) fn finish(self) -> Vec<NodeRegistrations> {

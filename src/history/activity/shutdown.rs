@@ -9,8 +9,20 @@ use crate::record::{
     BrokerRegistrationChangeRecord, FenceBrokerRecord, Frame, MetadataRecord, NoOpRecord, PartitionChangeRecord,
     RegisterBrokerRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
 };
+use BrokerEvent as E;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The maximum gap between brokers leaving in one shutdown: 5 minutes.
+const MAX_DEPARTURE_GAP_MS: i64 = 300_000;
+/// Brokers that are killed together are fenced within a minute.
+const MAX_KILL_GAP_MS: i64 = 60_000;
+/// A controller elects leaders at once when it fences a broker.
+const MAX_FAILOVER_MS: i64 = 10_000;
+/// A minute without a record means that no controller was active.
+const MIN_SILENCE_MS: i64 = 60_000;
+/// How many batches to search backwards: about half a day of an idle cluster.
+const MAX_SCANNED_BATCHES: usize = 100_000;
 
 /// A run of brokers leaving at the end of a log, with none coming back up afterwards.
 ///
@@ -36,7 +48,7 @@ pub struct Shutdown {
     pub has_later_elections: bool,
     /// The election with which the controllers came back after the last broker had left.
     pub restart: Option<(Offset, Timestamp)>,
-    /// Like `after`, but including the records past the requested moment.
+    /// Like `trailing_ms`, but including the records past the requested moment.
     total_trailing_ms: i64,
 }
 
@@ -66,18 +78,14 @@ pub struct BrokerDeparture {
 #[derive(Clone, Copy)]
 enum BrokerEvent {
     ShutdownStarted(i32),
-    Fenced {
-        id: i32,
-        /// Whether it had entered controlled shutdown.
-        is_controlled: bool,
-    },
+    /// Fenced without a controlled shutdown.
+    Fenced(i32),
+    /// Fenced at the end of a controlled shutdown.
+    Stopped(i32),
     Registered(i32),
-    Unregistered {
-        id: i32,
-        /// Whether it had left shortly before.
-        had_left: bool,
-    },
-    /// A broker was unfenced.
+    Unregistered(i32),
+    /// Unregistered shortly after it had left.
+    Retired,
     Unfenced,
     /// A partition got a leader.
     LeaderElected,
@@ -95,54 +103,28 @@ struct PositionedEvent {
 }
 
 impl Shutdown {
-    /// The maximum gap between brokers leaving in one shutdown: 5 minutes.
-    const MAX_DEPARTURE_GAP_MS: i64 = 300_000;
-    /// Brokers that are killed together are fenced within a minute.
-    const MAX_KILL_GAP_MS: i64 = 60_000;
-    /// A controller elects leaders at once when it fences a broker.
-    const MAX_FAILOVER_MS: i64 = 10_000;
-    /// A minute without a record means that no controller was active.
-    const MIN_SILENCE_MS: i64 = 60_000;
     /// The controller of a combined node stops within a minute of its broker.
     pub(crate) const MAX_NODE_STOP_MS: i64 = 60_000;
-    /// How many batches to search backwards: about half a day of an idle cluster.
-    const MAX_SCANNED_BATCHES: usize = 100_000;
-
     /// Detects a shutdown at the end of a log.
     pub(crate) fn detect(log: &Log) -> Option<Self> {
         let LogTail { recent_events, elected, restart } = read_tail(log);
         let mut run: Option<Self> = None;
         // The last controlled shutdown, the last killed broker, and the first registration after them.
-        let (mut last_controlled, mut last_killed, mut first_registered) =
-            (None::<&PositionedEvent>, None::<&PositionedEvent>, None::<&PositionedEvent>);
+        let [mut last_controlled, mut last_killed, mut first_registered] = [None::<&PositionedEvent>; 3];
         for entry in &recent_events {
-            let is_later =
-                |other: Option<&PositionedEvent>| other.is_some_and(|other| other.batch_index > entry.batch_index);
+            let precedes = |other: Option<&PositionedEvent>| other.is_some_and(|it| it.batch_index > entry.batch_index);
+            let until_kill = last_killed.map(|last| entry.trailing_ms - last.trailing_ms);
             let id = match entry.event {
-                BrokerEvent::Fenced { is_controlled: false, .. }
-                    if is_later(last_controlled)
-                        || last_killed.is_some_and(|last| {
-                            entry.trailing_ms.saturating_sub(last.trailing_ms) > Self::MAX_KILL_GAP_MS
-                        }) =>
-                {
-                    break;
-                }
+                E::Fenced(_) if precedes(last_controlled) || until_kill > Some(MAX_KILL_GAP_MS) => break,
                 // After a cold start, the first broker may register just before the old sessions of the others expire.
-                BrokerEvent::Registered(id)
-                    if last_controlled.is_none()
-                        && last_killed.is_some_and(|last| {
-                            entry.trailing_ms.saturating_sub(last.trailing_ms) <= Self::MAX_FAILOVER_MS
-                        }) =>
+                E::Registered(id)
+                    if last_controlled.is_none() && until_kill.is_some_and(|ms| ms <= MAX_FAILOVER_MS) =>
                 {
                     id
                 }
-                BrokerEvent::Registered(_) | BrokerEvent::Unregistered { had_left: true, .. }
-                    if is_later(last_controlled) || is_later(last_killed) =>
-                {
-                    break;
-                }
-                BrokerEvent::ShutdownStarted(id) | BrokerEvent::Fenced { id, .. } | BrokerEvent::Registered(id) => id,
-                BrokerEvent::Unregistered { .. } | BrokerEvent::Unfenced | BrokerEvent::LeaderElected => continue,
+                E::Registered(_) | E::Retired if precedes(last_controlled) || precedes(last_killed) => break,
+                E::ShutdownStarted(id) | E::Fenced(id) | E::Stopped(id) | E::Registered(id) => id,
+                E::Unregistered(_) | E::Retired | E::Unfenced | E::LeaderElected => continue,
             };
             let run = run.get_or_insert_with(|| Self {
                 first_batch: entry.batch_index,
@@ -151,33 +133,27 @@ impl Shutdown {
                 time: entry.time,
                 brokers: BTreeMap::new(),
                 trailing_ms: entry.trailing_ms,
-                has_later_elections: elected
-                    .is_some_and(|elected| elected.0.saturating_sub(entry.time.0) > Self::MAX_FAILOVER_MS),
+                has_later_elections: elected.is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
                 restart,
                 total_trailing_ms: entry.trailing_ms.saturating_add(millis_after_cutoff(log)),
             });
             run.first_batch = match entry.event {
-                BrokerEvent::Fenced { is_controlled: false, .. } => first_fencing_batch(log, entry.batch_index),
+                E::Fenced(_) => first_fencing_batch(log, entry.batch_index),
                 _ => entry.batch_index,
             };
             run.start_offset = log.batch(run.first_batch).map_or(entry.offset, |batch| batch.header().base_offset);
             let departure = run.brokers.entry(id).or_default();
             match entry.event {
-                BrokerEvent::ShutdownStarted(_) => {
+                E::ShutdownStarted(_) => {
                     departure.is_controlled = true;
                     last_controlled.get_or_insert(entry);
                 }
-                BrokerEvent::Fenced { is_controlled: false, .. } => {
-                    last_killed.get_or_insert(entry);
-                }
-                BrokerEvent::Registered(_) => {
+                E::Fenced(_) => last_killed = last_killed.or(Some(entry)),
+                E::Registered(_) => {
                     departure.is_restarting = true;
                     first_registered = Some(entry);
                 }
-                BrokerEvent::Fenced { .. }
-                | BrokerEvent::Unregistered { .. }
-                | BrokerEvent::Unfenced
-                | BrokerEvent::LeaderElected => {}
+                _ => {}
             }
         }
         let mut run = run?;
@@ -211,11 +187,8 @@ impl Shutdown {
             return self.is_orderly_end(before);
         }
         // A registration or election implies an active controller.
-        if self.has_later_elections
-            || self.has_restarted()
-            || self.total_trailing_ms > Self::MAX_NODE_STOP_MS
-            || self.has_crash(before)
-        {
+        let has_run_on = self.has_later_elections || self.has_restarted();
+        if has_run_on || self.total_trailing_ms > Self::MAX_NODE_STOP_MS || self.has_crash(before) {
             return false;
         }
         // The last nodes cannot record their own stop, so only their files show whether they ran on.
@@ -232,7 +205,7 @@ impl Shutdown {
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
     /// before it or, if that is unknown, after it.
     pub(crate) fn is_orderly_end(&self, image: &Image) -> bool {
-        self.is_controlled() || self.total_trailing_ms <= Self::MAX_DEPARTURE_GAP_MS && !self.has_crash(image)
+        self.is_controlled() || self.total_trailing_ms <= MAX_DEPARTURE_GAP_MS && !self.has_crash(image)
     }
 
     /// Whether a broker was fenced while it led partitions. After a cold start that is how the old sessions end.
@@ -272,7 +245,7 @@ impl Shutdown {
 
     /// Whether the controllers kept running long after the last broker left.
     pub(crate) fn controllers_kept_running(&self) -> bool {
-        self.trailing_ms > Self::MAX_DEPARTURE_GAP_MS
+        self.trailing_ms > MAX_DEPARTURE_GAP_MS
     }
 
     /// Whether it began before the end of the snapshot, so that replay never passes through the state before it.
@@ -306,60 +279,46 @@ fn read_tail(log: &Log) -> LogTail {
     // The following batch, the time to the end of the log, and that time for the most recently visited event.
     let mut next_batch: Option<Batch<'_>> = None;
     let (mut elapsed_ms, mut last, mut no_ops) = (0i64, None::<i64>, false);
-    'log: for batch_index in (0..log.batch_count()).rev().take(Shutdown::MAX_SCANNED_BATCHES) {
-        let Some(batch) = log
-            .batch(batch_index)
-            .filter(|batch| batch.is_applicable() && log.includes_offset(batch.header().base_offset))
-        else {
-            continue;
-        };
-        if batch.in_snapshot() {
-            break;
-        }
+    let batches = (0..log.batch_count()).rev().take(MAX_SCANNED_BATCHES).filter_map(|index| log.batch(index));
+    let batches = batches.filter(|batch| batch.is_applicable() && log.includes_offset(batch.header().base_offset));
+    'log: for batch in batches.take_while(|batch| !batch.in_snapshot()) {
+        let (batch_index, time) = (batch.index(), batch.header().max_timestamp);
         if let Some(later) = next_batch {
-            let gap = later.header().max_timestamp.0.saturating_sub(batch.header().max_timestamp.0).max(0);
-            let silent = gap >= Shutdown::MIN_SILENCE_MS && (no_ops || later.header().epoch > batch.header().epoch);
+            let gap = later.header().max_timestamp.millis_since(time).max(0);
+            let silent = gap >= MIN_SILENCE_MS && (no_ops || later.header().epoch > batch.header().epoch);
             elapsed_ms = elapsed_ms.saturating_add(if silent { 0 } else { gap });
             if last.is_none() && is_restart(&batch, &later) {
                 restart.get_or_insert((later.header().base_offset, later.header().max_timestamp));
             }
         }
         next_batch = Some(batch);
-        let is_far = last.is_some_and(|last| elapsed_ms.saturating_sub(last) > Shutdown::MAX_DEPARTURE_GAP_MS);
-        if is_far || recent_events.len() > Shutdown::MAX_SCANNED_BATCHES {
+        let is_far = last.is_some_and(|last| elapsed_ms - last > MAX_DEPARTURE_GAP_MS);
+        if is_far || recent_events.len() > MAX_SCANNED_BATCHES {
             break;
         }
-        let time = batch.header().max_timestamp;
-        for (offset, event) in broker_events(&batch, &mut no_ops, last.is_none() && elected.is_none()).into_iter().rev()
-        {
+        let needs_election = last.is_none() && elected.is_none();
+        for (offset, event) in broker_events(&batch, &mut no_ops, needs_election).into_iter().rev() {
             match event {
-                BrokerEvent::Unfenced => break 'log,
-                BrokerEvent::LeaderElected => {
+                E::Unfenced => break 'log,
+                E::LeaderElected => {
                     elected.get_or_insert(time);
                     continue;
                 }
-                BrokerEvent::ShutdownStarted(_) | BrokerEvent::Fenced { .. } | BrokerEvent::Registered(_) => {
-                    last = Some(elapsed_ms)
-                }
-                BrokerEvent::Unregistered { .. } => {}
+                E::Unregistered(_) => {}
+                _ => last = Some(elapsed_ms),
             }
             recent_events.push(PositionedEvent { event, batch_index, offset, time, trailing_ms: elapsed_ms });
         }
     }
-    // `announced` and `had_left` depend on earlier events, so fill them in oldest first.
-    let (mut shutting_down, mut leaving) = (BTreeSet::new(), BTreeSet::new());
+    // What a fencing or an unregistration means depends on earlier events.
+    let (mut shutting_down, mut fenced) = (BTreeSet::new(), BTreeSet::new());
     for entry in recent_events.iter_mut().rev() {
-        match &mut entry.event {
-            BrokerEvent::ShutdownStarted(id) => {
-                shutting_down.insert(*id);
-                leaving.insert(*id);
-            }
-            BrokerEvent::Fenced { id, is_controlled } => {
-                *is_controlled = shutting_down.contains(id);
-                leaving.insert(*id);
-            }
-            BrokerEvent::Unregistered { id, had_left } => *had_left = leaving.contains(id),
-            BrokerEvent::Registered(_) | BrokerEvent::Unfenced | BrokerEvent::LeaderElected => {}
+        match entry.event {
+            E::ShutdownStarted(id) => _ = shutting_down.insert(id),
+            E::Fenced(id) if shutting_down.contains(&id) => entry.event = E::Stopped(id),
+            E::Fenced(id) => _ = fenced.insert(id),
+            E::Unregistered(id) if shutting_down.contains(&id) || fenced.contains(&id) => entry.event = E::Retired,
+            _ => {}
         }
     }
     LogTail { recent_events, elected, restart }
@@ -368,11 +327,10 @@ fn read_tail(log: &Log) -> LogTail {
 /// Whether the controllers were off between two adjacent batches. A failover takes only a few seconds.
 fn is_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
     let (earlier, later) = (earlier.header(), later.header());
-    later.epoch > earlier.epoch
-        && later.max_timestamp.0.saturating_sub(earlier.max_timestamp.0) > Shutdown::MAX_FAILOVER_MS
+    later.epoch > earlier.epoch && later.max_timestamp.millis_since(earlier.max_timestamp) > MAX_FAILOVER_MS
 }
 
-/// Milliseconds that the controllers ran on after the requested moment, counted until it is more than `MAX_DEPARTURE_GAP_MS`.
+/// Milliseconds that the controllers ran on after the requested moment, up to just over `MAX_DEPARTURE_GAP_MS`.
 fn millis_after_cutoff(log: &Log) -> i64 {
     let Some(until) = log.until().filter(|_| log.has_later_records()) else { return 0 };
     let from = log.split_batches_at(until).0.saturating_sub(1);
@@ -381,7 +339,7 @@ fn millis_after_cutoff(log: &Log) -> i64 {
     let Some(mut last) = batches.next() else { return 0 };
     let (start, mut ahead) = (last.header().max_timestamp.0, 0);
     for batch in batches {
-        if ahead > Shutdown::MAX_DEPARTURE_GAP_MS || is_restart(&last, &batch) {
+        if ahead > MAX_DEPARTURE_GAP_MS || is_restart(&last, &batch) {
             break;
         }
         ahead = batch.header().max_timestamp.0.saturating_sub(start).max(0);
@@ -411,12 +369,10 @@ fn first_fencing_batch(log: &Log, last: usize) -> usize {
     let is_part = |batch: &Batch<'_>| {
         let mut values = batch.records().map_while(Result::ok).filter_map(|record| record.value());
         let is_change = |value| Frame::parse(value).is_ok_and(|frame| frame.api_key == PartitionChangeRecord::API_KEY);
-        !batch.in_snapshot()
-            && batch.is_applicable()
-            && fenced_at.saturating_sub(time(batch)) <= 1000
-            && values.all(is_change)
+        let is_recent = fenced_at.saturating_sub(time(batch)) <= 1000;
+        !batch.in_snapshot() && batch.is_applicable() && is_recent && values.all(is_change)
     };
-    let before = (0..last).rev().take(Shutdown::MAX_SCANNED_BATCHES);
+    let before = (0..last).rev().take(MAX_SCANNED_BATCHES);
     before.take_while(|batch_index| log.batch(*batch_index).is_some_and(|batch| is_part(&batch))).last().unwrap_or(last)
 }
 
@@ -430,40 +386,37 @@ fn broker_events(batch: &Batch<'_>, no_ops: &mut bool, elections: bool) -> Vec<(
         UnfenceBrokerRecord::API_KEY,
         BrokerRegistrationChangeRecord::API_KEY,
     ];
-    let mut broker_events = Vec::new();
+    let mut events = Vec::new();
     if batch.header().is_control() {
-        return broker_events;
+        return events;
     }
-    for record in
-        batch.records().map_while(Result::ok).take_while(|record| batch.log().includes_offset(record.offset()))
-    {
+    let records = batch.records().map_while(Result::ok);
+    for record in records.take_while(|record| batch.log().includes_offset(record.offset())) {
         let Ok(frame) = Frame::parse(record.value().unwrap_or_default()) else { continue };
         *no_ops |= frame.api_key == NoOpRecord::API_KEY;
         let is_wanted = elections && frame.api_key == PartitionChangeRecord::API_KEY;
         if !is_wanted && !BROKER_RECORD_KEYS.contains(&frame.api_key) {
             continue;
         }
-        let mut add = |event| broker_events.push((record.offset(), event));
+        let mut add = |event| events.push((record.offset(), event));
         match DecodedRecord::decode(batch.log(), &record).record() {
-            Some(MetadataRecord::RegisterBroker(r)) if r.fenced => add(BrokerEvent::Registered(r.broker_id)),
-            Some(MetadataRecord::RegisterBroker(_) | MetadataRecord::UnfenceBroker(_)) => add(BrokerEvent::Unfenced),
-            Some(MetadataRecord::UnregisterBroker(r)) => {
-                add(BrokerEvent::Unregistered { id: r.broker_id, had_left: false });
-            }
-            Some(MetadataRecord::FenceBroker(r)) => add(BrokerEvent::Fenced { id: r.id, is_controlled: false }),
+            Some(MetadataRecord::RegisterBroker(r)) if r.fenced => add(E::Registered(r.broker_id)),
+            Some(MetadataRecord::RegisterBroker(_) | MetadataRecord::UnfenceBroker(_)) => add(E::Unfenced),
+            Some(MetadataRecord::UnregisterBroker(r)) => add(E::Unregistered(r.broker_id)),
+            Some(MetadataRecord::FenceBroker(r)) => add(E::Fenced(r.id)),
             Some(MetadataRecord::BrokerRegistrationChange(r)) => {
                 if r.in_controlled_shutdown.value() == 1 {
-                    add(BrokerEvent::ShutdownStarted(r.broker_id));
+                    add(E::ShutdownStarted(r.broker_id));
                 }
                 match r.fenced.value() {
-                    1 => add(BrokerEvent::Fenced { id: r.broker_id, is_controlled: false }),
-                    -1 => add(BrokerEvent::Unfenced),
+                    1 => add(E::Fenced(r.broker_id)),
+                    -1 => add(E::Unfenced),
                     _ => {}
                 }
             }
-            Some(MetadataRecord::PartitionChange(r)) if r.leader.value() >= 0 => add(BrokerEvent::LeaderElected),
+            Some(MetadataRecord::PartitionChange(r)) if r.leader.value() >= 0 => add(E::LeaderElected),
             _ => {}
         }
     }
-    broker_events
+    events
 }

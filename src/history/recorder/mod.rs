@@ -8,13 +8,11 @@ use super::cluster_event::{ClusterEvent, ClusterEventKind, Elapsed, LogPoint, Ob
 use super::fold::fold;
 use super::log_events::missing_offsets;
 use crate::base::ids::{Offset, Timestamp, Uuid};
-use crate::diff::{Action, describe_change, diff_change_in_image};
-use crate::image::{Change, EventFilter, Image, Observer, Partition};
+use crate::diff::{Action, Difference, describe_change, describe_setting, diff_change};
+use crate::image::{Change, EventFilter, Image, Observer, Partition, Pass, Progress};
 use crate::kafka::codes::ConfigResourceType;
-use crate::log::{Batch, Log};
-use crate::model::{
-    FieldChange, Id, Kind, Object, ObjectChange, Subject, TopicNames, Value, diff_fields, for_each_change,
-};
+use crate::log::{BaseSnapshot, Batch, Log};
+use crate::model::{Id, Kind, Subject, TopicNames, Value};
 use crate::record::{Frame, NoOpRecord};
 use crate::source::RecordRef;
 use nodes::NodeTracker;
@@ -22,14 +20,28 @@ use partitions::PartitionTracker;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// An [`Observer`] that records the history of a cluster. [`ClusterHistory::read`] is the short way to use it.
+impl ClusterHistory {
+    /// Replays `log`. Open it with [`BaseSnapshot::History`] for the longest history. Returns `None` if canceled.
+    pub fn replay(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
+        let mut pass = Pass::new(log, HistoryRecorder::new(log, options.clone()));
+        pass.read_with_progress(0..log.batch_count(), progress).then(|| pass.finish_with_observer().1.finish())
+    }
+}
+
+/// Reads the longest history of the directory of `log` and returns [`ClusterHistory::last_healthy_offset`]. Also `None` if it
+/// is canceled, or the files can no longer be read.
+pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
+    let log = Arc::new(log.reopen(log.until(), BaseSnapshot::History).ok()?);
+    ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
+}
+
+/// An [`Observer`] that records the history of a cluster. [`ClusterHistory::replay`] is the short way to use it.
 #[derive(Debug)]
 pub(crate) struct HistoryRecorder {
     /// An empty image, through which records are read.
     image: Image,
     options: HistoryOptions,
-    /// Each event, and whether its object is selected.
-    events: Vec<(ClusterEvent, bool)>,
+    events: Vec<ClusterEvent>,
     /// How many events [`Self::take_new_events`] has returned.
     taken_count: usize,
     intervals: Vec<Interval>,
@@ -78,7 +90,7 @@ impl HistoryRecorder {
     /// Returns the events since the last call. What has not ended yet has no duration.
     pub(crate) fn take_new_events(&mut self) -> Vec<ClusterEvent> {
         self.attribute_transitions();
-        let new = self.events.iter().skip(self.taken_count).cloned().collect();
+        let new = self.events[self.taken_count..].to_vec();
         self.taken_count = self.events.len();
         self.select(new)
     }
@@ -92,29 +104,26 @@ impl HistoryRecorder {
             interval.end = end;
         }
         self.finish_nodes(end);
-        let offline = self.finish_partitions(end);
+        let offline_counts = self.finish_partitions(end);
         let (events, mut intervals) = (std::mem::take(&mut self.events), std::mem::take(&mut self.intervals));
         // Leaders that the snapshot has outlived are not part of this history.
-        intervals.retain(|interval| {
-            (interval.ongoing || interval.end != self.origin || !is_leader(interval)) && self.includes(interval)
-        });
+        let is_outlived =
+            |one: &Interval| matches!(one.kind, IntervalKind::Leader { .. }) && !one.ongoing && one.end == self.origin;
+        intervals.retain(|interval| !is_outlived(interval) && self.includes(interval));
         intervals.sort_by_key(|interval| (interval.start.offset, !interval.began_earlier));
-        ClusterHistory {
-            events: self.select(events),
-            intervals,
-            offline_counts: offline,
-            range: self.now.map(|end| (self.origin, end)),
-        }
+        let range = self.now.map(|end| (self.origin, end));
+        ClusterHistory { events: self.select(events), intervals, offline_counts, range }
     }
 
     /// Applies the bounds and the selection, and folds what remains.
-    fn select(&self, events: Vec<(ClusterEvent, bool)>) -> Vec<ClusterEvent> {
+    fn select(&self, mut events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         let selects_partitions = self.options.selection.can_select(Kind::Partition);
-        let is_wanted = |(event, is_selected): &(ClusterEvent, bool)| {
+        events.retain(|event| {
             self.options.bounds.overlaps(event.start, event.end)
-                && (*is_selected || !event.children.is_empty() || (selects_partitions && !event.effects.is_empty()))
-        };
-        let mut events: Vec<_> = events.into_iter().filter(is_wanted).map(|(event, _)| event).collect();
+                && (event.is_selected
+                    || !event.children.is_empty()
+                    || (selects_partitions && !event.effects.is_empty()))
+        });
         events.sort_by_key(|event| event.start.offset);
         fold(events)
     }
@@ -122,7 +131,7 @@ impl HistoryRecorder {
     fn includes(&self, interval: &Interval) -> bool {
         let selection = &self.options.selection;
         let is_selected = match interval.kind {
-            IntervalKind::Leader { id, epoch } => selection.selects(&nodes::about_leader(id, epoch)),
+            IntervalKind::Leader { id, epoch } => selection.selects(&nodes::leader_subject(id, epoch)),
             IntervalKind::NoLeader => selection.can_select(Kind::EpochLeader),
             IntervalKind::Broker { id, .. } => self.selects(Id::Broker(id)),
             IntervalKind::Offline { .. } | IntervalKind::OutOfSync { .. } => selection.can_select(Kind::Partition),
@@ -147,23 +156,23 @@ impl HistoryRecorder {
 
     /// Adds an event and returns its index.
     fn push_event(&mut self, kind: ClusterEventKind, record_ref: RecordRef, is_selected: bool) -> usize {
-        self.events.push((ClusterEvent::new(kind, self.point(record_ref)), is_selected));
+        self.events.push(ClusterEvent { is_selected, ..ClusterEvent::new(kind, self.point(record_ref)) });
         self.events.len() - 1
     }
 
-    fn event_mut(&mut self, index: usize) -> Option<&mut ClusterEvent> {
-        self.events.get_mut(index).map(|(event, _)| event)
+    /// Adds an event about a node, which is selected if the node is.
+    fn push_node_event(&mut self, node: Id, kind: ClusterEventKind, record_ref: RecordRef) -> usize {
+        self.push_event(kind, record_ref, self.selects(node))
     }
 
-    fn set_children(&mut self, index: usize, children: Vec<ClusterEvent>) {
-        if let Some(event) = self.event_mut(index) {
-            event.children = children;
-        }
+    /// Where an event begins, or the history if there is none.
+    fn start_of(&self, event: Option<usize>) -> LogPoint {
+        event.map_or(self.origin, |index| self.events[index].start)
     }
 
     /// The latest event, unless it has been returned already.
     fn last_event(&mut self) -> Option<&mut ClusterEvent> {
-        self.events.get_mut(self.taken_count..)?.last_mut().map(|(event, _)| event)
+        self.events[self.taken_count..].last_mut()
     }
 
     /// Begins an interval and returns its index.
@@ -173,14 +182,12 @@ impl HistoryRecorder {
     }
 
     fn close_interval(&mut self, index: usize, end: LogPoint) {
-        if let Some(interval) = self.intervals.get_mut(index) {
-            (interval.end, interval.ongoing) = (end, false);
-        }
+        (self.intervals[index].end, self.intervals[index].ongoing) = (end, false);
     }
 
     /// Sets how long the state lasted that an event led to.
     fn set_duration(&mut self, index: Option<usize>, end: LogPoint, ongoing: bool) {
-        if let Some(event) = index.and_then(|index| self.event_mut(index)) {
+        if let Some(event) = index.map(|index| &mut self.events[index]) {
             event.duration = Some(Elapsed { ms: end.millis_since(event.start), ongoing });
         }
     }
@@ -194,7 +201,7 @@ impl HistoryRecorder {
             let mut event = ClusterEvent::new(ClusterEventKind::Missing { first, last }, start);
             event.extend_to(start, end);
             event.duration = Some(Elapsed { ms: end.millis_since(start), ongoing: false });
-            self.events.push((event, true));
+            self.events.push(event);
             let unknown = self.open_interval(IntervalKind::Unknown, start);
             self.close_interval(unknown, end);
         }
@@ -206,80 +213,61 @@ impl HistoryRecorder {
             return;
         }
         self.attribute_transitions();
-        let mut differences = Vec::new();
-        diff_change_in_image(change, &self.image, &mut |difference| differences.push(difference));
-        for difference in differences {
-            // Voters that come and go are controller events.
-            if difference.kind() == Kind::Voter && difference.action != Action::Changed {
-                continue;
-            }
-            // The record that defines an ACL or a token names its principal.
-            let record = difference
-                .after_record
-                .or(difference.before_record)
-                .and_then(|record_ref| self.image.records().read(record_ref));
-            let about = record.map(|record| TopicNames::default().record_subject(&record)).unwrap_or_default();
-            let about = Subject { kind: Some(difference.kind()), id: Some(difference.id.clone()), ..about };
-            if !self.options.selection.selects(&about) {
-                continue;
-            }
-            let description = describe_change(&difference, &self.image, self.options.reveal);
-            let (before, after) = self.values(&difference.fields);
-            let update = ObjectUpdate { id: difference.id, action: difference.action, description, before, after };
-            self.add_update(update, self.point(record_ref));
-        }
-    }
-
-    /// Adds an update as an event, or to the topic that is being created with this config.
-    fn add_update(&mut self, update: ObjectUpdate, record_ref: LogPoint) {
-        let topic = match &update.id {
-            Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => Some(resource.name.clone()),
-            _ => None,
-        };
-        let event = ClusterEvent::new(ClusterEventKind::Object(Box::new(update)), record_ref);
-        let is_creation = |last: &&mut ClusterEvent| {
-            matches!(&last.kind, ClusterEventKind::TopicCreated { name, .. } if Some(name) == topic.as_ref())
-                && last.end.time == record_ref.time
-        };
-        match self.last_event().filter(is_creation) {
-            Some(creation) => creation.add_child(event),
-            None => self.events.push((event, true)),
-        }
-    }
-
-    /// The old and the new value of a config, quota or feature.
-    fn values(&self, fields: &[FieldChange]) -> (Option<Value>, Option<Value>) {
-        let field = fields.iter().find(|field| field.name == "value" || field.name == "level");
-        let show = |value: &Option<Value>| value.clone().map(|v| if self.options.reveal { v.revealed() } else { v });
-        field.map_or((None, None), |field| (show(&field.before), show(&field.after)))
-    }
-
-    /// The selected configs that changed along with a broker or a topic, as events.
-    fn config_side_effects(&self, record_ref: RecordRef, change: &Change) -> Vec<ClusterEvent> {
-        let (mut events, record_ref) = (Vec::new(), self.point(record_ref));
-        for_each_change(change, self.image.records(), &mut |ObjectChange { id, before, after, .. }| {
-            let (Id::Config(_, key) | Id::StaticConfig(_, key)) = &id else { return };
-            let [old, new] = [before, after].map(|part| Some(Object::new(self.log(), id.clone(), part?)));
-            let fields = diff_fields(id.kind(), old.as_ref(), new.as_ref());
-            if fields.is_empty() || !self.selects(id.clone()) {
-                return;
-            }
-            let action = match (before, after) {
-                (None, _) => Action::Added,
-                (_, None) => Action::Removed,
-                _ => Action::Changed,
+        for event in self.object_events(record_ref, change, false) {
+            let topic = event.update().and_then(|update| match &update.id {
+                Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => Some(&resource.name),
+                _ => None,
+            });
+            // The initial configs of a topic are part of its creation.
+            let is_creation = |last: &&mut ClusterEvent| {
+                matches!(&last.kind, ClusterEventKind::TopicCreated { name, .. } if Some(name) == topic)
+                    && last.end.time == event.start.time
             };
-            let (before, after) = self.values(&fields);
-            let description = super::describe::describe_setting(key, before.as_ref(), after.as_ref());
-            let update = ObjectUpdate { id, action, description, before, after };
-            events.push(ClusterEvent::new(ClusterEventKind::Object(Box::new(update)), record_ref));
+            match self.last_event().filter(is_creation) {
+                Some(creation) => creation.add_child(event),
+                None => self.events.push(event),
+            }
+        }
+    }
+
+    /// The selected objects that a record changed, as events: either its own, or the configs that changed along with
+    /// a broker or a topic.
+    fn object_events(&self, record_ref: RecordRef, change: &Change, side_effects: bool) -> Vec<ClusterEvent> {
+        let mut events = Vec::new();
+        diff_change(change, &self.image, &mut |difference, is_side_effect| {
+            // Voters that come and go are controller events.
+            let has_own_kind = difference.kind() == Kind::Voter && difference.action != Action::Changed;
+            if is_side_effect == side_effects && !has_own_kind && self.selects_difference(&difference) {
+                let update = Box::new(self.object_update(difference, is_side_effect));
+                events.push(ClusterEvent::new(ClusterEventKind::Object(update), self.point(record_ref)));
+            }
         });
         events
     }
-}
 
-fn is_leader(interval: &Interval) -> bool {
-    matches!(interval.kind, IntervalKind::Leader { .. })
+    fn selects_difference(&self, difference: &Difference) -> bool {
+        // The record that defines an ACL or a token names its principal.
+        let record = difference.after_record.or(difference.before_record);
+        let record = record.and_then(|record| self.image.records().read(record));
+        let subject = record.map(|record| TopicNames::default().record_subject(&record)).unwrap_or_default();
+        let (kind, id) = (Some(difference.kind()), Some(difference.id.clone()));
+        self.options.selection.selects(&Subject { kind, id, ..subject })
+    }
+
+    fn object_update(&self, difference: Difference, is_side_effect: bool) -> ObjectUpdate {
+        let reveal = self.options.reveal;
+        let values = difference.values(if difference.kind() == Kind::Feature { "level" } else { "value" });
+        let [before, after] =
+            values.map(|value| if reveal { value.cloned().map(Value::revealed) } else { value.cloned() });
+        let description = match &difference.id {
+            // The parent event names the broker or the topic.
+            Id::Config(_, key) | Id::StaticConfig(_, key) if is_side_effect => {
+                describe_setting(key, before.as_ref(), after.as_ref())
+            }
+            _ => describe_change(&difference, &self.image, reveal),
+        };
+        ObjectUpdate { id: difference.id, action: difference.action, description, before, after }
+    }
 }
 
 /// Whether a batch has records that are applied on top of the snapshot.

@@ -4,8 +4,7 @@ use super::HistoryRecorder;
 use crate::base::ids::{Epoch, NodeId};
 use crate::history::activity::has_clean_shutdown_file;
 use crate::history::{
-    BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, DecommissionForm, IntervalKind, LogPoint,
-    ReleaseChange,
+    BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, LogPoint, ReleaseChange,
 };
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
@@ -44,21 +43,21 @@ struct Leadership {
     election: Option<usize>,
 }
 
-pub(super) fn about_leader(id: Option<NodeId>, epoch: Epoch) -> Subject<'static> {
+pub(super) fn leader_subject(id: Option<NodeId>, epoch: Epoch) -> Subject<'static> {
     Subject { owner: id.map(|id| id.to_string().into()), ..TopicNames::default().subject(Id::EpochLeader(epoch)) }
 }
 
 impl HistoryRecorder {
     pub(super) fn broker_changed(
         &mut self,
-        position: RecordRef,
+        record: RecordRef,
         id: i32,
         before: Option<&Broker>,
         after: Option<&Broker>,
     ) {
         let tracked = self.nodes.brokers.get(&id);
-        let (old_state, has_been_up) =
-            (tracked.map(|tracked| tracked.state), tracked.is_some_and(|tracked| tracked.has_been_up));
+        let old_state = tracked.map(|tracked| tracked.state);
+        let has_been_up = tracked.is_some_and(|tracked| tracked.has_been_up);
         let has_registered = before.map(|broker| broker.registration) != after.map(|broker| broker.registration);
         // Kafka: ClusterControlManager.registerBroker. After an upgrade a running broker amends its registration.
         let process = |broker: Option<&Broker>| broker.map(|broker| (broker.incarnation, broker.epoch));
@@ -76,11 +75,8 @@ impl HistoryRecorder {
             (None, None, _) => Some(BrokerChange::UnregisteredUnknown),
             (None, ..) => Some(BrokerChange::Registered),
             (_, None, _) | (.., None) => Some(BrokerChange::Unregistered),
-            _ if has_started => Some(if old_state == Some(BrokerPhase::Up) {
-                BrokerChange::StartedUncleanly
-            } else {
-                BrokerChange::Started
-            }),
+            _ if has_started && old_state == Some(BrokerPhase::Up) => Some(BrokerChange::StartedUncleanly),
+            _ if has_started => Some(BrokerChange::Started),
             (Some(before), Some(after), _) if state == old_state => {
                 let directories = |broker| self.image.records().broker_view(broker).map(|view| view.log_dirs.len());
                 (!has_registered && directories(after) < directories(before)).then_some(BrokerChange::DirectoryFailed)
@@ -94,11 +90,7 @@ impl HistoryRecorder {
             let sides = before.zip(after).filter(|_| has_registered);
             let release =
                 sides.and_then(|(old, new)| self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker)));
-            let index = self.push_event(
-                ClusterEventKind::Broker { id, change, release },
-                position,
-                self.selects(Id::Broker(id)),
-            );
+            let index = self.push_node_event(Id::Broker(id), ClusterEventKind::Broker { id, change, release }, record);
             self.attribute_transitions();
             index
         });
@@ -109,8 +101,7 @@ impl HistoryRecorder {
 
     /// Ends the broker's interval, and begins the next one with `event`.
     fn enter_state(&mut self, id: i32, state: Option<BrokerPhase>, event: Option<usize>) {
-        let origin = self.origin;
-        let start = event.and_then(|index| self.event_mut(index)).map_or(origin, |event| event.start);
+        let start = self.start_of(event);
         let (mut absence_event, mut has_been_up) = (None, self.is_initial_state || state == Some(BrokerPhase::Up));
         if let Some(tracked) = self.nodes.brokers.remove(&id) {
             self.close_interval(tracked.interval, start);
@@ -134,16 +125,14 @@ impl HistoryRecorder {
         let records = self.image.records();
         let reports = |broker: &Broker| records.broker(broker.registration)?.static_configs.present();
         // When a broker begins or stops to report its configs, they have not changed.
-        if self.is_initial_state
-            || before.registration == after.registration
-            || reports(before).and(reports(after)).is_none()
-        {
-            return;
-        }
-        let keys = self.config_side_effects(after.registration, change);
-        if !keys.is_empty() {
-            let index = self.push_event(ClusterEventKind::StaticConfigs { broker: after.id }, after.registration, true);
-            self.set_children(index, keys);
+        let has_both = reports(before).and(reports(after)).is_some();
+        if !self.is_initial_state && before.registration != after.registration && has_both {
+            let keys = self.object_events(after.registration, change, true);
+            if !keys.is_empty() {
+                let index =
+                    self.push_event(ClusterEventKind::StaticConfigs { broker: after.id }, after.registration, true);
+                self.events[index].children = keys;
+            }
         }
     }
 
@@ -155,20 +144,16 @@ impl HistoryRecorder {
         Some(ReleaseChange { before: before?, after: after? }).filter(|change| change.before != change.after)
     }
 
-    fn decommission_form(&self, controller: &Controller) -> Option<DecommissionForm> {
-        let record = self.image.records().controller(controller.registration)?;
-        match (controller.decommission.is_some(), RangeForm::from_registration(&record)) {
-            (true, RangeForm::Permissive) => Some(DecommissionForm::MarkedAndPermissive),
-            (true, RangeForm::Kept) => Some(DecommissionForm::Marked),
-            (true, RangeForm::Missing) => Some(DecommissionForm::MarkedWithoutRanges),
-            (false, RangeForm::Permissive) => Some(DecommissionForm::PermissiveRanges),
-            (false, _) => None,
-        }
+    /// How a registration shows that the controller is decommissioned, if it does.
+    fn decommission_form(&self, controller: &Controller) -> Option<ControllerChange> {
+        let ranges = RangeForm::from_registration(&self.image.records().controller(controller.registration)?);
+        let unmarked = (ranges == RangeForm::Permissive).then_some(ControllerChange::MadePermissive);
+        if controller.decommission.is_some() { Some(ControllerChange::Decommissioned(ranges)) } else { unmarked }
     }
 
     pub(super) fn controller_changed(
         &mut self,
-        position: RecordRef,
+        record: RecordRef,
         id: i32,
         before: Option<&Controller>,
         after: Option<&Controller>,
@@ -184,21 +169,17 @@ impl HistoryRecorder {
             (None, None, _) => ControllerChange::UnregisteredUnknown,
             (_, None, _) => ControllerChange::Unregistered,
             (.., Some(_)) if form == old_form => return,
-            (.., Some(form)) => ControllerChange::Decommissioned(form),
+            (.., Some(form)) => form,
             (None, ..) => ControllerChange::Registered,
             _ if old_form.is_some() => ControllerChange::Returned,
             (Some(old), Some(new), _) if old.incarnation == new.incarnation && release.is_none() => return,
             _ => ControllerChange::Restarted,
         };
         self.attribute_transitions();
-        self.push_event(
-            ClusterEventKind::Controller { id, change, release },
-            position,
-            self.selects(Id::Controller(id)),
-        );
+        self.push_node_event(Id::Controller(id), ClusterEventKind::Controller { id, change, release }, record);
     }
 
-    pub(super) fn voters_changed(&mut self, position: RecordRef, voters: BTreeSet<NodeId>) {
+    pub(super) fn voters_changed(&mut self, record: RecordRef, voters: BTreeSet<NodeId>) {
         let before = self.nodes.voters.replace(voters.clone());
         // The first voters are news only to a cluster that begins here.
         let before = before.or_else(|| (self.origin.offset.0 == 0).then(BTreeSet::new));
@@ -206,11 +187,7 @@ impl HistoryRecorder {
         for &NodeId(id) in before.symmetric_difference(&voters) {
             let is_added = voters.contains(&NodeId(id));
             let change = if is_added { ControllerChange::VoterAdded } else { ControllerChange::VoterRemoved };
-            self.push_event(
-                ClusterEventKind::Controller { id, change, release: None },
-                position,
-                self.selects(Id::Voter(id)),
-            );
+            self.push_node_event(Id::Voter(id), ClusterEventKind::Controller { id, change, release: None }, record);
         }
     }
 
@@ -228,28 +205,28 @@ impl HistoryRecorder {
 
     pub(super) fn leader_changed(&mut self, new: &EpochLeader) {
         self.attribute_transitions();
-        let (leader, epoch, position) = (new.leader, new.epoch, self.point(new.record));
+        let (leader, epoch, start) = (new.leader, new.epoch, self.point(new.record));
         let silent_since =
-            self.previous.filter(|last| self.has_heartbeat && position.millis_since(*last) >= MIN_NO_LEADER_MS);
+            self.previous.filter(|last| self.has_heartbeat && start.millis_since(*last) >= MIN_NO_LEADER_MS);
         let old = self.nodes.leader.take();
         if let Some(old) = &old {
-            self.close_interval(old.interval, silent_since.unwrap_or(position));
-            self.set_duration(old.election, silent_since.unwrap_or(position), false);
+            self.close_interval(old.interval, silent_since.unwrap_or(start));
+            self.set_duration(old.election, silent_since.unwrap_or(start), false);
         }
         let previous = old.and_then(|old| old.id);
         if let Some(last) = silent_since {
-            let is_long = position.millis_since(last) >= MIN_UNKNOWN_MS;
+            let is_long = start.millis_since(last) >= MIN_UNKNOWN_MS;
             for kind in [IntervalKind::NoLeader].into_iter().chain(is_long.then_some(IntervalKind::Unknown)) {
                 let interval = self.open_interval(kind, last);
-                self.close_interval(interval, position);
+                self.close_interval(interval, start);
             }
         }
         let election = (!self.is_initial_state).then(|| {
-            let silence_ms = silent_since.map(|last| position.millis_since(last));
-            let is_selected = self.options.selection.selects(&about_leader(Some(leader), epoch));
+            let silence_ms = silent_since.map(|last| start.millis_since(last));
+            let is_selected = self.options.selection.selects(&leader_subject(Some(leader), epoch));
             self.push_event(ClusterEventKind::Election { leader, epoch, previous, silence_ms }, new.record, is_selected)
         });
-        let interval = self.open_interval(IntervalKind::Leader { id: Some(leader), epoch }, position);
+        let interval = self.open_interval(IntervalKind::Leader { id: Some(leader), epoch }, start);
         self.nodes.leader = Some(Leadership { id: Some(leader), interval, election });
         // The log of a static quorum names its voters only here.
         if !self.nodes.has_dynamic_quorum {
@@ -260,17 +237,15 @@ impl HistoryRecorder {
     pub(super) fn finish_nodes(&mut self, end: LogPoint) {
         let NodeTracker { brokers, leader, .. } = std::mem::take(&mut self.nodes);
         // Kafka: BrokerHeartbeatManager.calculateNextBrokerState fences a stopping broker at once if it leads nothing.
-        // Only its own files tell that from a crash.
+        // Only its own files distinguish that from a crash.
         let local = self.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
         let local = local.filter(|_| has_clean_shutdown_file(self.log())).and_then(|id| brokers.get_key_value(&id.0));
         if let Some((&id, tracked)) = local.filter(|(_, tracked)| tracked.state == BrokerPhase::Down)
-            && let Some(fencing) = tracked.absence_event.and_then(|index| self.event_mut(index))
+            && let Some(fencing) = tracked.absence_event.map(|index| &mut self.events[index])
             && fencing.effects.is_empty()
         {
             fencing.kind = ClusterEventKind::Broker { id, change: BrokerChange::Stopped, release: None };
-            if let Some(interval) = self.intervals.get_mut(tracked.interval) {
-                interval.kind = IntervalKind::Broker { id, state: BrokerPhase::Stopped };
-            }
+            self.intervals[tracked.interval].kind = IntervalKind::Broker { id, state: BrokerPhase::Stopped };
         }
         let events =
             brokers.into_values().map(|tracked| tracked.absence_event).chain(leader.map(|leader| leader.election));

@@ -7,7 +7,7 @@
 use super::HistoryRecorder;
 use crate::base::ids::{NodeId, Uuid};
 use crate::history::cluster_event::MAX_NAMES;
-use crate::history::{BrokerChange, ClusterEvent, ClusterEventKind, Elapsed, IntervalKind, LogPoint};
+use crate::history::{BrokerChange, ClusterEventKind, Elapsed, IntervalKind, LogPoint};
 use crate::image::{Change, Partition, Topic};
 use crate::model::{FieldChange, Id, Kind, Subject};
 use crate::record::Text;
@@ -24,7 +24,7 @@ const MAX_CAUSES: usize = 16;
 pub(super) struct PartitionTracker {
     topics: HashMap<Uuid, Arc<str>>,
     /// The changes whose cause is not known yet, in log order.
-    transitions: Vec<PartitionTransition>,
+    transitions: Vec<Transition>,
     /// The batch of the first of them.
     pending_since: Option<LogPoint>,
     /// The offline partitions, each with its index in `outages`.
@@ -35,14 +35,14 @@ pub(super) struct PartitionTracker {
     out_of_sync: u64,
     /// The lowest such count so far: these have been out of sync since before the log begins.
     preexisting: u64,
-    /// The open intervals for the standing ones, and for those beyond them.
+    /// The open intervals for the preexisting ones, and for those beyond them.
     preexisting_interval: Option<usize>,
     out_of_sync_interval: Option<usize>,
 }
 
 /// A notable change of one partition.
 #[derive(Clone, Copy, Debug)]
-struct PartitionTransition {
+struct Transition {
     record: RecordRef,
     topic: Uuid,
     partition: i32,
@@ -70,7 +70,7 @@ struct Outage {
     remaining: u64,
 }
 
-/// A recent broker event that may explain moves.
+/// A recent broker event that may explain transitions.
 struct Cause {
     event: usize,
     broker: NodeId,
@@ -78,7 +78,7 @@ struct Cause {
 }
 
 impl Cause {
-    fn explains(&self, change: &PartitionTransition) -> bool {
+    fn explains(&self, change: &Transition) -> bool {
         use BrokerChange as B;
         let has_new_leader = change.old_leader != change.new_leader;
         match self.change {
@@ -91,7 +91,7 @@ impl Cause {
 }
 
 impl PartitionTracker {
-    /// Whether moves have waited for so long that no later record can be their cause.
+    /// Whether transitions have waited for so long that no later record can be their cause.
     pub(super) fn has_expired_transitions(&self, now: LogPoint) -> bool {
         self.pending_since.is_some_and(|first| now.millis_since(first) > MAX_CAUSE_DELAY_MS)
     }
@@ -102,14 +102,14 @@ impl PartitionTracker {
 }
 
 impl HistoryRecorder {
-    fn about(&self, id: Id) -> Subject<'_> {
+    fn subject(&self, id: Id) -> Subject<'_> {
         let name = id.topic().and_then(|topic| self.partitions.topics.get(&topic));
         let topic = name.map(|name| Text::new(name.as_bytes()));
         Subject { kind: Some(id.kind()), id: Some(id), topic, ..Subject::default() }
     }
 
     fn selects_in_topic(&self, id: Id) -> bool {
-        self.options.selection.selects(&self.about(id))
+        self.options.selection.selects(&self.subject(id))
     }
 
     /// Which changes of a partition are counted. A selection without partitions still shows what its brokers did to all
@@ -119,39 +119,39 @@ impl HistoryRecorder {
         if selection.is_everything() || !selection.can_select(Kind::Partition) {
             return CountedFields { leader: true, isr: true, replicas: true };
         }
-        let about = self.about(Id::Partition(topic, partition));
+        let subject = self.subject(Id::Partition(topic, partition));
         let [leader, isr, replicas] = ["leader", "isr", "replicas"].map(|name| {
             let field = FieldChange { name: name.into(), before: None, after: None, is_volatile: false };
-            selection.selects_field(&about, &field)
+            selection.selects_field(&subject, &field)
         });
         CountedFields { leader, isr, replicas }
     }
 
-    pub(super) fn topic_created(&mut self, position: RecordRef, topic: &Topic) {
+    pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
         self.partitions.topics.insert(topic.id(), topic.name().clone());
         if !self.is_initial_state {
             self.attribute_transitions();
             let kind = ClusterEventKind::TopicCreated { id: topic.id(), name: topic.name().clone(), partitions: 0 };
-            self.push_event(kind, position, self.selects_in_topic(Id::Topic(topic.id())));
+            self.push_event(kind, record, self.selects_in_topic(Id::Topic(topic.id())));
         }
     }
 
-    pub(super) fn topic_deleted(&mut self, position: RecordRef, topic: &Topic, change: &Change) {
+    pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
         self.attribute_transitions();
-        let (id, point) = (topic.id(), self.point(position));
+        let (id, point) = (topic.id(), self.point(record));
         let mut is_selected = self.selects_in_topic(Id::Topic(id));
         for partition in topic.partitions() {
             is_selected = is_selected || self.selects_in_topic(Id::Partition(id, partition.id()));
             self.end_offline(id, partition.id(), point);
             if partition.is_under_replicated() && self.counted_fields(id, partition.id()).isr {
-                self.count_out_of_sync(true, false, position);
+                self.count_out_of_sync(true, false, record);
             }
         }
         self.record_offline_count(point);
         if !self.is_initial_state {
             let (name, partitions) = (topic.name().clone(), topic.partitions().len() as u64);
-            let index = self.push_event(ClusterEventKind::TopicDeleted { id, name, partitions }, position, is_selected);
-            self.set_children(index, self.config_side_effects(position, change));
+            let index = self.push_event(ClusterEventKind::TopicDeleted { id, name, partitions }, record, is_selected);
+            self.events[index].children = self.object_events(record, change, true);
         }
     }
 
@@ -181,12 +181,12 @@ impl HistoryRecorder {
             self.push_event(PartitionsAdded { id, name, partitions: 0 }, first, self.selects_in_topic(Id::Topic(id)));
         }
         let has_selected = partitions.iter().any(|new| self.selects_in_topic(Id::Partition(id, new.id())));
-        let (event, is_selected) = self.events.last_mut()?;
+        let event = self.events.last_mut()?;
         if let TopicCreated { partitions: count, .. } | PartitionsAdded { partitions: count, .. } = &mut event.kind {
             *count += partitions.len() as u64;
         }
         event.extend_to(last, last);
-        *is_selected |= has_selected;
+        event.is_selected |= has_selected;
         Some(self.events.len() - 1)
     }
 
@@ -194,7 +194,7 @@ impl HistoryRecorder {
         let counted = self.counted_fields(topic, after.id());
         let keeps_replicas =
             before.is_reassigning() == after.is_reassigning() && before.replica_count() == after.replica_count();
-        let change = PartitionTransition {
+        let change = Transition {
             record: after.last(),
             topic,
             partition: after.id(),
@@ -213,12 +213,12 @@ impl HistoryRecorder {
         }
     }
 
-    /// Adds each waiting move to the recent broker event that explains it, or else to an event without a cause.
+    /// Adds each waiting transition to the recent broker event that explains it, or else to an event without a cause.
     pub(super) fn attribute_transitions(&mut self) {
         let since = self.partitions.pending_since.take().unwrap_or(self.origin);
         let Some(first) = self.partitions.transitions.first().map(|first| self.point(first.record)) else { return };
         let recent = self.events.iter().enumerate().skip(self.taken_count).rev().take(MAX_CAUSES);
-        let causes = recent.filter_map(|(event, (recent, _))| match recent.kind {
+        let causes = recent.filter_map(|(event, recent)| match recent.kind {
             _ if since.millis_since(recent.end) > MAX_CAUSE_DELAY_MS => None,
             ClusterEventKind::Broker { change: BrokerChange::ShuttingDown, .. } if recent.start > first => None,
             ClusterEventKind::Broker { id, change, .. } => Some(Cause { event, broker: NodeId(id), change }),
@@ -228,28 +228,23 @@ impl HistoryRecorder {
         // The fencing that ends a controlled shutdown finds the work done.
         causes.sort_by_key(|cause| cause.change != BrokerChange::ShuttingDown);
         let cause_of =
-            |change: &PartitionTransition| causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event);
+            |change: &Transition| causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event);
         let mut transitions = std::mem::take(&mut self.partitions.transitions);
         let mut without_cause = None;
         for run in transitions.chunk_by(|a, b| cause_of(a) == cause_of(b)) {
-            let Some((first, last)) = run.first().zip(run.last()) else { continue };
+            let first = &run[0];
             let event = cause_of(first).unwrap_or_else(|| {
                 *without_cause.get_or_insert_with(|| self.push_event(ClusterEventKind::Partitions, first.record, false))
             });
-            self.apply_transitions(event, run, self.point(first.record), self.point(last.record));
+            self.apply_transitions(event, run);
         }
         transitions.clear();
         self.partitions.transitions = transitions;
     }
 
-    fn apply_transitions(
-        &mut self,
-        index: usize,
-        transitions: &[PartitionTransition],
-        first: LogPoint,
-        last: LogPoint,
-    ) {
-        let Some(event) = self.event_mut(index) else { return };
+    fn apply_transitions(&mut self, index: usize, transitions: &[Transition]) {
+        let [first, last] = [0, transitions.len() - 1].map(|index| self.point(transitions[index].record));
+        let event = &mut self.events[index];
         event.extend_to(first, last);
         let (has_cause, effects) = (event.kind != ClusterEventKind::Partitions, &mut event.effects);
         for change in transitions {
@@ -276,52 +271,50 @@ impl HistoryRecorder {
     fn begin_offline(&mut self, topic: Uuid, partition: i32, event: Option<usize>) {
         let outages = &self.partitions.outages;
         if !outages.last().is_some_and(|last| last.event == event && last.remaining > 0) {
-            let origin = self.origin;
-            let start = event.and_then(|index| self.event_mut(index)).map_or(origin, |event| event.start);
+            let start = self.start_of(event);
             let interval = self.open_interval(IntervalKind::Offline { partitions: 0, names: Vec::new() }, start);
             self.partitions.outages.push(Outage { event, interval, remaining: 0 });
         }
         let state = &mut self.partitions;
-        state.offline.insert((topic, partition), state.outages.len() - 1);
-        let add = |state: &PartitionTracker, count: &mut u64, names: &mut Vec<String>| {
+        let outage = state.outages.len() - 1;
+        state.offline.insert((topic, partition), outage);
+        state.outages[outage].remaining += 1;
+        let add = |count: &mut u64, names: &mut Vec<String>| {
             *count += 1;
             if names.len() < MAX_NAMES {
                 names.push(format!("{}-{partition}", state.topic_name(topic)));
             }
         };
-        let Some(outage) = state.outages.last_mut() else { return };
-        outage.remaining += 1;
-        let interval = self.intervals.get_mut(outage.interval).map(|interval| &mut interval.kind);
-        if let Some(IntervalKind::Offline { partitions, names }) = interval {
-            add(state, partitions, names);
+        if let IntervalKind::Offline { partitions, names } = &mut self.intervals[state.outages[outage].interval].kind {
+            add(partitions, names);
         }
-        if let Some((ClusterEvent { effects, .. }, _)) = event.and_then(|index| self.events.get_mut(index)) {
-            add(state, &mut effects.offline, &mut effects.offline_names);
+        if let Some(effects) = event.map(|index| &mut self.events[index].effects) {
+            add(&mut effects.offline, &mut effects.offline_names);
         }
     }
 
-    fn end_offline(&mut self, topic: Uuid, partition: i32, position: LogPoint) {
-        let index = self.partitions.offline.remove(&(topic, partition));
-        let Some(outage) = index.and_then(|index| self.partitions.outages.get_mut(index)) else { return };
+    fn end_offline(&mut self, topic: Uuid, partition: i32, point: LogPoint) {
+        let Some(index) = self.partitions.offline.remove(&(topic, partition)) else { return };
+        let outage = &mut self.partitions.outages[index];
         outage.remaining -= 1;
         if let Outage { event, interval, remaining: 0 } = *outage {
-            self.close_interval(interval, position);
-            self.set_offline_duration(event, position, false);
+            self.close_interval(interval, point);
+            self.set_offline_duration(event, point, false);
         }
     }
 
     fn set_offline_duration(&mut self, event: Option<usize>, end: LogPoint, ongoing: bool) {
-        if let Some(event) = event.and_then(|index| self.event_mut(index)) {
+        if let Some(event) = event.map(|index| &mut self.events[index]) {
             let duration = Elapsed { ms: end.millis_since(event.start), ongoing };
             event.effects.offline_duration = event.effects.offline_duration.max(Some(duration));
         }
     }
 
-    fn record_offline_count(&mut self, position: LogPoint) {
+    fn record_offline_count(&mut self, point: LogPoint) {
         let (counts, count) = (&mut self.partitions.offline_counts, self.partitions.offline.len() as u64);
-        counts.pop_if(|(last, _)| *last == position);
+        counts.pop_if(|(last, _)| *last == point);
         if counts.last().map_or(0, |(_, last)| *last) != count {
-            counts.push((position, count));
+            counts.push((point, count));
         }
     }
 
@@ -333,7 +326,7 @@ impl HistoryRecorder {
             (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.origin));
     }
 
-    fn count_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, position: RecordRef) {
+    fn count_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
         let count = (self.partitions.out_of_sync + u64::from(is_out_of_sync)).saturating_sub(was_out_of_sync.into());
         self.partitions.out_of_sync = count;
         if was_out_of_sync == is_out_of_sync || self.is_initial_state {
@@ -342,9 +335,9 @@ impl HistoryRecorder {
         if count > self.partitions.preexisting {
             let open = self.partitions.out_of_sync_interval;
             let index =
-                open.unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.point(position)));
+                open.unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.point(record)));
             self.partitions.out_of_sync_interval = Some(index);
-            if let Some(IntervalKind::OutOfSync { peak }) = self.intervals.get_mut(index).map(|open| &mut open.kind) {
+            if let IntervalKind::OutOfSync { peak } = &mut self.intervals[index].kind {
                 *peak = count.max(*peak);
             }
             return;
@@ -352,7 +345,7 @@ impl HistoryRecorder {
         let state = &mut self.partitions;
         state.preexisting = count;
         for index in [state.out_of_sync_interval.take(), state.preexisting_interval.take_if(|_| count == 0)] {
-            index.into_iter().for_each(|index| self.close_interval(index, self.point(position)));
+            index.into_iter().for_each(|index| self.close_interval(index, self.point(record)));
         }
     }
 

@@ -438,6 +438,12 @@ pub struct PartitionView<'a> {
 }
 
 impl<'a> PartitionView<'a> {
+    /// The replicas that remain when a reassignment has completed.
+    pub(crate) fn target_replicas(&self) -> Vec<i32> {
+        let removing: std::collections::BTreeSet<i32> = self.removing.iter().collect();
+        self.replicas.iter().filter(|id| !removing.contains(id)).collect()
+    }
+
     /// One of its lists of brokers.
     pub fn list(&self, list: BrokerList) -> Array<'a, i32> {
         match list {

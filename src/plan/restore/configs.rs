@@ -1,5 +1,6 @@
 //! Dynamic configs and quotas.
 
+use super::RestorePhase::{Configs, Quotas};
 use super::{Difference, FILE_PLACEHOLDER, RestoreCommand, RestorePhase, RestorePlanner, RestoreStep};
 use crate::base::text::JavaDouble;
 use crate::image::{Entity, Resource};
@@ -31,37 +32,37 @@ impl RestorePlanner<'_> {
             return;
         }
         let Some(target) = config_target(resource) else {
-            return self.add_note(RestorePhase::Configs, difference, "Kafka's tools do not support this resource type");
+            return self.add_note(Configs, difference, "Kafka's tools do not support this resource type");
         };
         // Kafka: ConfigCommand.validatePropsKey, and commas separate the keys to delete.
         let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'$' | b'.' | b'_' | b'-');
         if key.is_empty() || !key.bytes().all(plain) {
-            return self.add_note(RestorePhase::Configs, difference, "Kafka's tools do not accept this key");
+            return self.add_note(Configs, difference, "Kafka's tools do not accept this key");
         }
         let known = match Scope::from_resource_type(kind) {
             Some(Scope::Broker) | None => true,
             Some(scope) => defined(scope, key).is_some_and(|config| config.is_current()),
         };
         let reason = match difference.field("value").map(|field| &field.before) {
-            Some(None) => return self.add_edit(RestorePhase::Configs, target, key, None),
+            Some(None) => return self.add_edit(Configs, target, key, None),
             Some(Some(Value::Secret(_))) if !self.reveal => "the value is a secret; add --reveal to restore it",
             Some(Some(_)) if !known => "Kafka 4.4 rejects this config as unknown",
             Some(Some(Value::Text(value) | Value::Secret(value))) => {
                 let has_data =
                     kind != ConfigResourceType::TOPIC || self.after.topics().by_name(&resource.name).is_some();
                 if has_data && (key.contains("retention.") || key.ends_with("cleanup.policy")) {
-                    self.settings.entry((RestorePhase::Configs, target.clone())).or_default().expires_data = true;
+                    self.settings.entry((Configs, target.clone())).or_default().expires_data = true;
                 }
-                return self.add_edit(RestorePhase::Configs, target, key, Some(value.clone()));
+                return self.add_edit(Configs, target, key, Some(value.clone()));
             }
             _ => return,
         };
-        self.add_note(RestorePhase::Configs, difference, reason);
+        self.add_note(Configs, difference, reason);
     }
 
     pub(super) fn restore_quota(&mut self, difference: &Difference, entity: &Entity, key: &Arc<str>) {
         let Some(target) = quota_target(entity) else {
-            return self.add_note(RestorePhase::Quotas, difference, "Kafka's tools do not support this entity type");
+            return self.add_note(Quotas, difference, "Kafka's tools do not support this entity type");
         };
         // Kafka: QuotaConfig of 4.4.0.
         let known: &[&str] = if target.iter().any(|(kind, _)| *kind == "ips") {
@@ -70,16 +71,14 @@ impl RestorePlanner<'_> {
             &["consumer_byte_rate", "controller_mutation_rate", "producer_byte_rate", "request_percentage"]
         };
         if !known.contains(&&**key) {
-            return self.add_note(RestorePhase::Quotas, difference, "Kafka 4.4 has no such quota");
+            return self.add_note(Quotas, difference, "Kafka 4.4 has no such quota");
         }
         match difference.field("value").map(|field| &field.before) {
-            Some(None) => self.add_edit(RestorePhase::Quotas, target, key, None),
+            Some(None) => self.add_edit(Quotas, target, key, None),
             Some(Some(Value::Real(value))) if value.is_finite() => {
-                self.add_edit(RestorePhase::Quotas, target, key, Some(JavaDouble(*value).to_string()));
+                self.add_edit(Quotas, target, key, Some(JavaDouble(*value).to_string()));
             }
-            Some(Some(_)) => {
-                self.add_note(RestorePhase::Quotas, difference, "Kafka's tools accept only finite numbers")
-            }
+            Some(Some(_)) => self.add_note(Quotas, difference, "Kafka's tools accept only finite numbers"),
             None => {}
         }
     }

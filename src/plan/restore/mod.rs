@@ -14,6 +14,7 @@ use crate::diff::{Action, Difference};
 use crate::image::{Image, State};
 use crate::kafka::tools::{AdminCommand, Endpoints};
 use crate::model::{Id, Value};
+use RestorePhase::Unrestorable;
 use configs::{ConfigEdits, ConfigTarget};
 use std::collections::BTreeMap;
 use topics::TopicChanges;
@@ -39,11 +40,9 @@ impl RestoreCommand {
         let connection = argv.iter().position(|word| word == CONNECTION);
         let file = self.file.as_ref().and_then(|_| argv.iter().rposition(|word| word == FILE_PLACEHOLDER));
         let is_placeholder = |index| [connection, file].contains(&Some(index));
-        let quoted = argv
-            .iter()
-            .enumerate()
-            .map(|(index, word)| if is_placeholder(index) { word.into() } else { shell_quote(word) });
-        quoted.collect::<Vec<_>>().join(" ")
+        let quote =
+            |(index, word): (_, &String)| if is_placeholder(index) { word.clone() } else { shell_quote(word).into() };
+        argv.iter().enumerate().map(quote).collect::<Vec<_>>().join(" ")
     }
 }
 
@@ -61,10 +60,6 @@ impl RestoreStep {
 
     fn run_with_file(admin: AdminCommand, content: String) -> Self {
         Self::Run(RestoreCommand { admin, file: Some(content), is_destructive: false })
-    }
-
-    fn destructive(admin: AdminCommand) -> Self {
-        Self::Run(RestoreCommand { admin, file: None, is_destructive: true })
     }
 }
 
@@ -121,6 +116,10 @@ impl<'a> RestorePlanner<'a> {
         self.steps.entry(phase).or_default().push(step);
     }
 
+    fn add_destructive(&mut self, phase: RestorePhase, admin: AdminCommand) {
+        self.add_step(phase, RestoreStep::Run(RestoreCommand { admin, file: None, is_destructive: true }));
+    }
+
     fn add_note(&mut self, phase: RestorePhase, difference: &Difference, message: impl Into<String>) {
         self.add_step(phase, RestoreStep::Note(difference.path(), message.into()));
     }
@@ -129,11 +128,7 @@ impl<'a> RestorePlanner<'a> {
         match &difference.id {
             Id::Topic(id) => {
                 if difference.action == Action::Changed && difference.field("mirrorName").is_some() {
-                    self.add_note(
-                        RestorePhase::Unrestorable,
-                        difference,
-                        "its cluster mirror, which no tool of Kafka 4.4 sets",
-                    );
+                    self.add_note(Unrestorable, difference, "its cluster mirror, which no tool of Kafka 4.4 sets");
                 }
                 self.topics.add_topic(difference, *id);
             }
@@ -148,23 +143,19 @@ impl<'a> RestorePlanner<'a> {
             Id::Controller(id) => self.restore_controller(difference, *id),
             Id::Voter(id) => self.restore_voter(difference, *id),
             Id::StaticConfig(id, key) => self.restore_static_config(difference, *id, key),
-            Id::ProducerIds => self.add_note(RestorePhase::Unrestorable, difference, "producer ids are never reused"),
-            Id::ZkMigration => {
-                self.add_note(RestorePhase::Unrestorable, difference, "a migration from ZooKeeper cannot be reversed")
-            }
+            Id::ProducerIds => self.add_note(Unrestorable, difference, "producer ids are never reused"),
+            Id::ZkMigration => self.add_note(Unrestorable, difference, "a migration from ZooKeeper cannot be reversed"),
             Id::Provenance | Id::EpochLeader(_) => {}
-            _ => self.add_note(RestorePhase::Unrestorable, difference, "there is no known command to restore it"),
+            _ => self.add_note(Unrestorable, difference, "there is no known command to restore it"),
         }
     }
 
     pub(crate) fn finish(mut self) -> RestoreSteps {
-        std::mem::take(&mut self.topics).add_steps(&mut self);
+        self.restore_topics();
         for ((phase, target), keys) in std::mem::take(&mut self.settings) {
             self.add_step(phase, configs::alter_step(&target, &keys));
         }
-        for step in self.steps.values_mut().flatten() {
-            replace_if_nul(step);
-        }
+        self.steps.values_mut().flatten().for_each(replace_if_nul);
         self.steps
     }
 }

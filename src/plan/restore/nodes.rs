@@ -1,6 +1,7 @@
 //! Restore steps for feature levels, brokers, controllers, voters and static configs.
 
-use super::{Difference, RestorePhase, RestorePlanner, RestoreStep, describe_former_values, manual_command};
+use super::RestorePhase::{LowerFeatures, ManualNodes, RaiseFeatures, UnregisterNodes, Unrestorable, Voters};
+use super::{Difference, RestorePlanner, RestoreStep, describe_former_values, manual_command};
 use crate::base::ids::NodeId;
 use crate::diff::Action;
 use crate::image::{KRAFT_VERSION, Voter};
@@ -8,66 +9,42 @@ use crate::kafka::levels::{CONTROLLERS_UNREGISTER, LevelText, METADATA_VERSION, 
 use crate::kafka::tools::{AdminCommand, FeatureUpdate};
 use crate::model::Value;
 
-fn level(value: &Option<Value>) -> i16 {
-    let level = value.as_ref().and_then(Value::as_i64).unwrap_or(0);
-    i16::try_from(level).unwrap_or(i16::MAX)
-}
-
 impl RestorePlanner<'_> {
     pub(super) fn restore_feature(&mut self, difference: &Difference, name: &str) {
-        let Some(field) = difference.field("level") else {
+        if difference.field("level").is_none() {
             return;
-        };
-        let (old_level, new_level) = (level(&field.before), level(&field.after));
+        }
+        let [old, new] = difference.numbers("level").map(|level| i16::try_from(level.unwrap_or(0)).unwrap_or(i16::MAX));
         let update =
-            |direction| RestoreStep::run(AdminCommand::UpdateFeatures(direction, vec![(name.to_owned(), old_level)]));
+            |direction| RestoreStep::run(AdminCommand::UpdateFeatures(direction, vec![(name.to_owned(), old)]));
         // Kafka: FeatureCommand splits at the equals sign.
         if name.contains('=') || name.is_empty() {
-            self.add_note(RestorePhase::Unrestorable, difference, "Kafka's tools do not accept this name");
-        } else if old_level > new_level {
-            self.add_step(RestorePhase::RaiseFeatures, update(FeatureUpdate::Upgrade));
+            self.add_note(Unrestorable, difference, "Kafka's tools do not accept this name");
+        } else if old > new {
+            self.add_step(RaiseFeatures, update(FeatureUpdate::Upgrade));
         } else if name == KRAFT_VERSION {
-            self.add_note(
-                RestorePhase::Unrestorable,
-                difference,
-                format!("level {old_level}: kraft.version cannot be downgraded"),
-            );
+            self.add_note(Unrestorable, difference, format!("level {old}: kraft.version cannot be downgraded"));
         } else if name == METADATA_VERSION
-            && let Some(blocker) = downgrade_blocker(new_level, old_level)
+            && let Some(blocker) = downgrade_blocker(new, old)
         {
-            self.add_note(
-                RestorePhase::Unrestorable,
-                difference,
-                format!(
-                    "{}: Kafka refuses to downgrade below {}, which changed metadata",
-                    LevelText(old_level),
-                    blocker.name
-                ),
-            );
+            let reason = format!("Kafka refuses to downgrade below {}, which changed metadata", blocker.name);
+            self.add_note(Unrestorable, difference, format!("{}: {reason}", LevelText(old)));
         } else {
-            self.add_step(RestorePhase::LowerFeatures, update(FeatureUpdate::SafeDowngrade));
+            self.add_step(LowerFeatures, update(FeatureUpdate::SafeDowngrade));
         }
     }
 
     pub(super) fn restore_broker(&mut self, difference: &Difference, id: i32) {
         match difference.action {
             Action::Added => {
-                self.add_note(
-                    RestorePhase::UnregisterNodes,
-                    difference,
-                    "it is new: move its replicas away and stop it before you unregister it",
-                );
-                self.add_step(
-                    RestorePhase::UnregisterNodes,
-                    RestoreStep::destructive(AdminCommand::UnregisterBroker(NodeId(id))),
-                );
+                let message = "it is new: move its replicas away and stop it before you unregister it";
+                self.add_note(UnregisterNodes, difference, message);
+                self.add_destructive(UnregisterNodes, AdminCommand::UnregisterBroker(NodeId(id)));
             }
-            Action::Removed => {
-                self.add_note(RestorePhase::ManualNodes, difference, "start it, and it registers itself")
-            }
+            Action::Removed => self.add_note(ManualNodes, difference, "start it, and it registers itself"),
             _ => {
                 if difference.became_true("fenced") {
-                    self.add_note(RestorePhase::ManualNodes, difference, "it is fenced: start it");
+                    self.add_note(ManualNodes, difference, "it is fenced: start it");
                 }
                 self.note_registration(difference);
             }
@@ -79,7 +56,7 @@ impl RestorePlanner<'_> {
         let has_note = |name: &str| name == "decommissioned" || (name == "fenced" && difference.became_true(name));
         let former = describe_former_values(difference, |name| !has_note(name));
         if !former.is_empty() {
-            self.add_note(RestorePhase::ManualNodes, difference, format!("reported by the node itself: {former}"));
+            self.add_note(ManualNodes, difference, format!("reported by the node itself: {former}"));
         }
     }
 
@@ -95,38 +72,23 @@ impl RestorePlanner<'_> {
     pub(super) fn restore_controller(&mut self, difference: &Difference, id: i32) {
         match difference.action {
             Action::Added => {
-                self.add_note(
-                    RestorePhase::UnregisterNodes,
-                    difference,
-                    "it is new: stop it before you unregister it, which needs 4.4-IV2 (33)",
-                );
+                let message = "it is new: stop it before you unregister it, which needs 4.4-IV2 (33)";
+                self.add_note(UnregisterNodes, difference, message);
                 // Levels are raised before this step, and lowered after it.
                 let levels = [self.before, self.after].map(|image| image.features().metadata_version());
                 let stays_voter = self.after.quorum().voter_ids().contains(&NodeId(id)) && !self.has_former_voters();
                 if !stays_voter && levels.into_iter().flatten().any(|(level, _)| level >= CONTROLLERS_UNREGISTER) {
-                    self.add_step(
-                        RestorePhase::UnregisterNodes,
-                        RestoreStep::destructive(AdminCommand::UnregisterController(NodeId(id))),
-                    );
+                    self.add_destructive(UnregisterNodes, AdminCommand::UnregisterController(NodeId(id)));
                 }
             }
-            Action::Removed => {
-                self.add_note(RestorePhase::ManualNodes, difference, "start it, and it registers itself")
-            }
+            Action::Removed => self.add_note(ManualNodes, difference, "start it, and it registers itself"),
             _ => {
                 if difference.became_true("decommissioned") {
-                    self.add_note(
-                        RestorePhase::ManualNodes,
-                        difference,
-                        "it was decommissioned: start it, and it registers itself",
-                    );
+                    self.add_note(ManualNodes, difference, "it was decommissioned: start it, and it registers itself");
                 } else if difference.field("decommissioned").is_some() {
                     let command = manual_command(&AdminCommand::DecommissionController(NodeId(id)));
-                    self.add_note(
-                        RestorePhase::ManualNodes,
-                        difference,
-                        format!("it was decommissioned before; on patched Kafka run {command}"),
-                    );
+                    let message = format!("it was decommissioned before; on patched Kafka run {command}");
+                    self.add_note(ManualNodes, difference, message);
                 }
                 self.note_registration(difference);
             }
@@ -134,40 +96,35 @@ impl RestorePlanner<'_> {
     }
 
     pub(super) fn restore_voter(&mut self, difference: &Difference, id: i32) {
-        match (difference.action, difference.field("directoryId").and_then(|field| field.after.as_ref())) {
+        match (difference.action, difference.values("directoryId")[1]) {
             (Action::Added, Some(Value::Uuid(directory))) => {
                 let remove = AdminCommand::RemoveController(NodeId(id), *directory);
                 if self.has_former_voters() {
-                    self.add_step(RestorePhase::Voters, RestoreStep::destructive(remove));
+                    self.add_destructive(Voters, remove);
                 } else {
                     let command = manual_command(&remove);
-                    self.add_note(
-                        RestorePhase::Voters,
-                        difference,
-                        format!("it is new; once the former voters are back, run {command}"),
-                    );
+                    let message = format!("it is new; once the former voters are back, run {command}");
+                    self.add_note(Voters, difference, message);
                 }
             }
             (Action::Removed, _) => {
                 let command = manual_command(&AdminCommand::AddController);
-                self.add_note(RestorePhase::Voters, difference, format!("it was a voter; on that node run {command}"));
+                self.add_note(Voters, difference, format!("it was a voter; on that node run {command}"));
             }
             _ => {
                 let former = describe_former_values(difference, |_| true);
-                self.add_note(RestorePhase::Voters, difference, format!("set by its configuration and disk: {former}"));
+                self.add_note(Voters, difference, format!("set by its configuration and disk: {former}"));
             }
         }
     }
 
     pub(super) fn restore_static_config(&mut self, difference: &Difference, id: i32, key: &str) {
-        let Some(field) = difference.field("value") else {
-            return;
-        };
+        let Some(field) = difference.field("value") else { return };
         let message = match &field.before {
             None => format!("broker {id} did not report it"),
             Some(Value::Null) => format!("not set in the file of broker {id}: {key}"),
             Some(value) => format!("in the file of broker {id}: {key}={}", value.inline()),
         };
-        self.add_note(RestorePhase::ManualNodes, difference, message);
+        self.add_note(ManualNodes, difference, message);
     }
 }

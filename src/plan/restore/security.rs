@@ -1,6 +1,7 @@
 //! ACLs, SCRAM credentials, delegation tokens.
 
-use super::{Difference, RestorePhase, RestorePlanner, RestoreStep};
+use super::RestorePhase::{AddAcls, Credentials, RemoveAcls, Unrestorable};
+use super::{Difference, RestorePlanner, RestoreStep};
 use crate::diff::Action;
 use crate::image::Image;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism};
@@ -13,51 +14,30 @@ impl RestorePlanner<'_> {
         if difference.action == Action::Renumbered {
             return;
         }
-        let old_record = difference.before_record.filter(|_| difference.action != Action::Added);
-        let new_record = difference.after_record.filter(|_| difference.action != Action::Removed);
-        if let Some(record) = old_record {
-            self.add_acl_step(
-                RestorePhase::AddAcls,
-                difference,
-                acl_binding(self.before, record).map(|acl| RestoreStep::run(AdminCommand::AddAcl(acl))),
-            );
+        match difference.before_record.map(|record| acl_binding(self.before, record)) {
+            Some(Ok(acl)) => self.add_step(AddAcls, RestoreStep::run(AdminCommand::AddAcl(acl))),
+            Some(Err(reason)) => self.add_note(AddAcls, difference, reason),
+            None => {}
         }
-        if let Some(record) = new_record {
-            self.add_acl_step(
-                RestorePhase::RemoveAcls,
-                difference,
-                acl_binding(self.after, record).map(|acl| RestoreStep::destructive(AdminCommand::RemoveAcl(acl))),
-            );
-        }
-    }
-
-    fn add_acl_step(
-        &mut self,
-        phase: RestorePhase,
-        difference: &Difference,
-        command: Result<RestoreStep, &'static str>,
-    ) {
-        match command {
-            Ok(step) => self.add_step(phase, step),
-            Err(reason) => self.add_note(phase, difference, reason),
+        match difference.after_record.map(|record| acl_binding(self.after, record)) {
+            Some(Ok(acl)) => self.add_destructive(RemoveAcls, AdminCommand::RemoveAcl(acl)),
+            Some(Err(reason)) => self.add_note(RemoveAcls, difference, reason),
+            None => {}
         }
     }
 
     pub(super) fn restore_credential(&mut self, difference: &Difference, mechanism: i8, user: &str) {
         let Some(name) = ScramMechanism(mechanism).name() else {
-            self.add_note(RestorePhase::Unrestorable, difference, "Kafka has no such mechanism");
-            return;
+            return self.add_note(Unrestorable, difference, "Kafka has no such mechanism");
         };
-        let (is_added, is_unnamed) = (difference.action == Action::Added, user.is_empty());
-        if is_added && !is_unnamed {
-            let delete = ConfigChange::delete("users", Some(user), name);
-            self.add_step(RestorePhase::Credentials, RestoreStep::destructive(AdminCommand::AlterConfigs(delete)));
-        } else {
-            self.add_note(
-                RestorePhase::Unrestorable,
-                difference,
-                "the password, of which the log has only a hash; set it again with kafka-configs.sh",
+        if difference.action == Action::Added && !user.is_empty() {
+            self.add_destructive(
+                Credentials,
+                AdminCommand::AlterConfigs(ConfigChange::delete("users", Some(user), name)),
             );
+        } else {
+            let message = "the password, of which the log has only a hash; set it again with kafka-configs.sh";
+            self.add_note(Unrestorable, difference, message);
         }
     }
 
@@ -66,15 +46,14 @@ impl RestorePlanner<'_> {
             Action::Added => "a new token: expiring it needs its HMAC, which the log does not have",
             _ => "the token: create a new one with kafka-delegation-tokens.sh",
         };
-        self.add_note(RestorePhase::Unrestorable, difference, message);
+        self.add_note(Unrestorable, difference, message);
     }
 }
 
 /// An ACL as the tool takes it, or why it does not.
 fn acl_binding(image: &Image, record: RecordRef) -> Result<AclBinding, &'static str> {
-    const UNREADABLE: &str = "an ACL that cannot be read";
     let Some(MetadataRecord::AccessControlEntry(rule)) = image.records().read(record) else {
-        return Err(UNREADABLE);
+        return Err("an ACL that cannot be read");
     };
     let [resource, principal, host] =
         [rule.resource_name, rule.principal, rule.host].map(|text| text.to_str().into_owned());

@@ -1,14 +1,14 @@
 //! Restore steps for topics, partitions, replica assignments and leaders.
 
-use super::{Difference, FILE_PLACEHOLDER, RestorePhase, RestorePlanner, RestoreStep};
+use super::RestorePhase::{CreateTopics, DeleteTopics, ElectLeaders, MoveReplicas, Unrestorable};
+use super::{Difference, FILE_PLACEHOLDER, RestorePlanner, RestoreStep};
 use crate::base::ids::Uuid;
 use crate::base::text::counted;
-use crate::diff::Action;
-use crate::image::{Image, Partition, Topic};
+use crate::diff::{Action, id_list};
+use crate::image::{Image, Topic};
 use crate::kafka::tools::{AdminCommand, TopicLayout};
 use crate::model::Id;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 
 /// Internal topics, which brokers create on demand.
 // Kafka: org.apache.kafka.common.internals.Topic.INTERNAL_TOPICS.
@@ -31,8 +31,7 @@ struct TopicChange {
     topic_differs: bool,
     /// Whether any partitions were removed.
     has_removed_partitions: bool,
-    /// Partitions that were added.
-    added_partitions: BTreeSet<i32>,
+    added_partitions: usize,
     moved: BTreeSet<i32>,
     leader_changed: BTreeSet<i32>,
 }
@@ -58,103 +57,143 @@ impl TopicChanges {
     pub(super) fn add_partition(&mut self, difference: &Difference, topic: Uuid, number: i32) {
         let differs = |names: &[&str]| names.iter().any(|name| difference.field(name).is_some());
         self.has_partitions = true;
-        let Some(change) = self.entry(difference, topic) else {
-            return;
-        };
+        let Some(change) = self.entry(difference, topic) else { return };
         match difference.action {
             Action::Removed => change.has_removed_partitions = true,
-            Action::Added => _ = change.added_partitions.insert(number),
+            Action::Added => change.added_partitions += 1,
             _ => {
                 change.moved.extend(differs(&["replicas", "addingReplicas", "removingReplicas"]).then_some(number));
                 change.leader_changed.extend(differs(&["leader"]).then_some(number));
             }
         }
     }
+}
 
-    pub(super) fn add_steps(self, restore: &mut RestorePlanner<'_>) {
-        let (before, after) = (restore.before, restore.after);
-        let mut step = |phase, step| restore.add_step(phase, step);
-        let (mut moved, mut leader_changed) = (Vec::new(), Vec::new());
-        for path in self.ambiguous {
-            let message = "two topics share this name, and Kafka's tools can address only one";
-            step(RestorePhase::Unrestorable, RestoreStep::Note(path, message.to_owned()));
+/// The JSON file that a tool reads its partitions from. It is built as one text, because there can be millions.
+struct PartitionsFile {
+    text: String,
+    is_empty: bool,
+}
+
+impl PartitionsFile {
+    fn new(first_fields: &str) -> Self {
+        Self { text: format!("{{{first_fields}\"partitions\":[\n"), is_empty: true }
+    }
+
+    /// The name must be a legal one, which needs no escaping.
+    fn add(&mut self, topic: &str, partition: i32, more_fields: &str) {
+        let separator = if std::mem::take(&mut self.is_empty) { "" } else { ",\n" };
+        self.text += &format!("{separator}{{\"topic\":\"{topic}\",\"partition\":{partition}{more_fields}}}");
+    }
+
+    fn into_step(self, command: fn(String) -> AdminCommand) -> Option<RestoreStep> {
+        let command = command(FILE_PLACEHOLDER.to_owned());
+        (!self.is_empty).then(|| RestoreStep::run_with_file(command, self.text + "\n]}\n"))
+    }
+}
+
+impl RestorePlanner<'_> {
+    pub(super) fn restore_topics(&mut self) {
+        let TopicChanges { by_name, ambiguous, has_partitions } = std::mem::take(&mut self.topics);
+        for path in ambiguous {
+            self.add_loss(&path, "two topics share this name, and Kafka's tools can address only one");
         }
-        for (name, change) in self.by_name {
-            let (old, current) = (before.topics().by_name(&name), after.topics().by_name(&name));
-            let Some(topic) = current.or(old) else { continue };
-            let path = Id::Topic(topic.id()).path(Some(&name));
-            let note = |message: String| RestoreStep::Note(path.clone(), message);
-            if !is_legal_topic_name(&name) {
-                step(RestorePhase::Unrestorable, note("Kafka's tools reject this topic name".to_owned()));
-                continue;
-            }
-            let Some(old) = old else {
-                if change.topic_differs && INTERNAL_TOPICS.contains(&&*name) {
-                    let message = "the brokers have created this internal topic since: it stays with its configs, as clients need it";
-                    step(RestorePhase::Unrestorable, note(message.to_owned()));
-                } else if change.topic_differs {
-                    step(RestorePhase::DeleteTopics, RestoreStep::destructive(AdminCommand::DeleteTopic(name.clone())));
-                }
-                continue;
-            };
-            let mut to_reassign = BTreeSet::new();
-            if current.is_none_or(|current| change.topic_differs && current.id() != old.id()) {
-                step(RestorePhase::Unrestorable, note(format!("its id {} and its data", old.id())));
-            }
-            if current.is_none() || change.has_removed_partitions {
-                let message = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
-                let command = create_step(before, old, current.is_none(), &mut to_reassign);
-                step(RestorePhase::CreateTopics, command.unwrap_or_else(|| note(message.to_owned())));
-            }
-            if !change.added_partitions.is_empty() {
-                let more = counted(change.added_partitions.len(), "partition", "partitions");
-                step(
-                    RestorePhase::Unrestorable,
-                    note(format!("it has gained {more}, and Kafka cannot remove partitions")),
-                );
-            }
-            to_reassign.extend(&change.moved);
-            for partition in old.partitions() {
-                if to_reassign.contains(&partition.id()) {
-                    // A legal name needs no escaping in JSON.
-                    let (number, replicas) =
-                        (partition.id(), serde_json::Value::from(target_replicas(before, partition)));
-                    moved.push(format!("{{\"topic\":\"{name}\",\"partition\":{number},\"replicas\":{replicas}}}"));
-                }
-                if change.leader_changed.contains(&partition.id()) {
-                    let current = current.and_then(|topic| topic.partition(partition.id()));
-                    match check_preferred_election(before, partition, after, current) {
-                        Ok(()) => leader_changed.push((name.clone(), partition.id())),
-                        Err(Some(reason)) => {
-                            let path = Id::Partition(old.id(), partition.id()).path(Some(&name));
-                            step(RestorePhase::Unrestorable, RestoreStep::Note(path, reason));
-                        }
-                        Err(None) => {}
+        let (mut moves, mut elections) = (PartitionsFile::new("\"version\":1,"), PartitionsFile::new(""));
+        for (name, change) in by_name {
+            let (old, current) = (self.before.topics().by_name(&name), self.after.topics().by_name(&name));
+            let Some(path) = current.or(old).map(|topic| Id::Topic(topic.id()).path(Some(&name))) else { continue };
+            match old {
+                _ if !is_legal_topic_name(&name) => self.add_loss(&path, "Kafka's tools reject this topic name"),
+                Some(old) => {
+                    let current = current.map(|topic| &**topic);
+                    self.restore_partitions(&path, old, current, &change, &mut moves);
+                    if let Some(current) = current {
+                        self.restore_leaders(&path, old, current, &change, &mut elections);
                     }
                 }
+                None if !change.topic_differs => {}
+                None if INTERNAL_TOPICS.contains(&&*name) => self.add_loss(
+                    &path,
+                    "the brokers have created this internal topic since: it stays with its configs, as clients need it",
+                ),
+                None => self.add_destructive(DeleteTopics, AdminCommand::DeleteTopic(name)),
             }
         }
-        if !moved.is_empty() {
-            let file = format!("{{\"version\":1,\"partitions\":[\n{}\n]}}\n", moved.join(",\n"));
-            step(
-                RestorePhase::MoveReplicas,
-                RestoreStep::run_with_file(AdminCommand::Reassign(FILE_PLACEHOLDER.to_owned()), file),
-            );
+        if let Some(step) = moves.into_step(AdminCommand::Reassign) {
+            self.add_step(MoveReplicas, step);
         }
-        if !leader_changed.is_empty() {
-            let partitions = leader_changed
-                .iter()
-                .map(|(topic, number)| format!("{{\"topic\":\"{topic}\",\"partition\":{number}}}"));
-            let file = format!("{{\"partitions\":[\n{}\n]}}\n", partitions.collect::<Vec<_>>().join(",\n"));
-            step(
-                RestorePhase::ElectLeaders,
-                RestoreStep::run_with_file(AdminCommand::ElectPreferred(FILE_PLACEHOLDER.to_owned()), file),
-            );
+        if let Some(step) = elections.into_step(AdminCommand::ElectPreferred) {
+            self.add_step(ElectLeaders, step);
         }
-        if self.has_partitions {
-            let message = "the ISR, ELR, recovery state and log directories of partitions, and the leaders of those that are \
-                         created, moved or were offline: the controller and the brokers decide these";
-            step(RestorePhase::Unrestorable, RestoreStep::Note("/image/topics".to_owned(), message.to_owned()));
+        if has_partitions {
+            let message = "the ISR, ELR, recovery state and log directories of partitions, and the leaders of those \
+                           that are created, moved or were offline: the controller and the brokers decide these";
+            self.add_loss("/image/topics", message);
+        }
+    }
+
+    fn add_loss(&mut self, path: &str, message: &str) {
+        self.add_step(Unrestorable, RestoreStep::Note(path.to_owned(), message.to_owned()));
+    }
+
+    /// Creates what is gone of a topic of the first state, and moves its replicas back.
+    fn restore_partitions(
+        &mut self,
+        path: &str,
+        old: &Topic,
+        current: Option<&Topic>,
+        change: &TopicChange,
+        moves: &mut PartitionsFile,
+    ) {
+        let mut to_reassign = change.moved.clone();
+        if current.is_none_or(|current| change.topic_differs && current.id() != old.id()) {
+            self.add_loss(path, &format!("its id {} and its data", old.id()));
+        }
+        if current.is_none() || change.has_removed_partitions {
+            let message = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
+            let step = create_step(self.before, old, current.is_none(), &mut to_reassign);
+            self.add_step(CreateTopics, step.unwrap_or_else(|| RestoreStep::Note(path.into(), message.into())));
+        }
+        if change.added_partitions > 0 {
+            let more = counted(change.added_partitions, "partition", "partitions");
+            self.add_loss(path, &format!("it has gained {more}, and Kafka cannot remove partitions"));
+        }
+        for partition in to_reassign.into_iter().filter_map(|number| old.partition(number)) {
+            let replicas = serde_json::Value::from(self.before.partition(partition).target_replicas());
+            moves.add(old.name(), partition.id(), &format!(",\"replicas\":{replicas}"));
+        }
+    }
+
+    /// Elects the former leaders where a preferred leader election does that. The others get one note per topic.
+    fn restore_leaders(
+        &mut self,
+        path: &str,
+        old: &Topic,
+        current: &Topic,
+        change: &TopicChange,
+        elections: &mut PartitionsFile,
+    ) {
+        let name = old.name();
+        let (mut not_preferred, mut out_of_sync) = (Vec::new(), Vec::new());
+        for &number in &change.leader_changed {
+            let Some((old, current)) = old.partition(number).zip(current.partition(number)) else { continue };
+            if old.is_offline() {
+                continue;
+            } else if self.before.partition(old).target_replicas().first() != Some(&old.leader().0) {
+                not_preferred.push(number.into());
+            } else if self.after.partition(current).isr.iter().any(|id| id == old.leader().0) {
+                elections.add(name, number, "");
+            } else {
+                out_of_sync.push(number.into());
+            }
+        }
+        for (numbers, reason) in [
+            (not_preferred, "Kafka can only elect the preferred replica on request"),
+            (out_of_sync, "it is out of sync"),
+        ] {
+            if !numbers.is_empty() {
+                self.add_loss(path, &format!("the former leader of {}: {reason}", id_list("partition", &numbers)));
+            }
         }
     }
 }
@@ -166,81 +205,22 @@ fn is_legal_topic_name(name: &str) -> bool {
         && name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-'))
 }
 
-/// The replicas of a partition, excluding those that a reassignment is removing.
-fn target_replicas(image: &Image, partition: &Partition) -> Vec<i32> {
-    let view = image.partition(partition);
-    let removing: Vec<i32> = view.removing.iter().collect();
-    let all = view.replicas.iter();
-    all.filter(|id| !removing.contains(id)).collect()
-}
-
-/// The replicas of all partitions, when these are numbered from 0 without a gap.
-fn assignment(image: &Image, topic: &Topic) -> Option<Vec<Vec<i32>>> {
-    let numbered = (0..).zip(topic.partitions()).all(|(n, partition)| partition.id() == n);
-    let all: Vec<Vec<i32>> = topic.partitions().iter().map(|partition| target_replicas(image, partition)).collect();
-    (numbered && !all.is_empty() && all.iter().all(|replicas| !replicas.is_empty())).then_some(all)
-}
-
-/// Builds the `--replica-assignment` value, truncating each replica list to the length of the shortest. Returns `None`
-/// if it would be too long. Partitions that still need a reassignment are added to `assigned`.
-// Kafka: TopicCommand.parseReplicaAssignment rejects unequal replica counts.
-fn assignment_argument(all: &[Vec<i32>], to_reassign: &mut BTreeSet<i32>) -> Option<String> {
-    let min_replicas = all.iter().map(Vec::len).min()?;
-    let mut text = String::new();
-    for (id, replicas) in (0..).zip(all) {
-        if !text.is_empty() {
-            text.push(',');
-        }
-        for (n, replica) in replicas.iter().take(min_replicas).enumerate() {
-            let colon = if n > 0 { ":" } else { "" };
-            // Writing into a String cannot fail.
-            let _ = write!(text, "{colon}{replica}");
-        }
-        if replicas.len() > min_replicas {
-            to_reassign.insert(id);
-        }
-    }
-    if text.len() > MAX_ARGUMENT_LEN {
-        to_reassign.extend((0..).zip(all).map(|(id, _): (i32, _)| id));
-        return None;
-    }
-    Some(text)
-}
-
-/// The command that creates a topic or its missing partitions, or `None` if no tool can.
+/// The command that creates a topic or its missing partitions, or `None` if no tool can. Partitions that still need a
+/// reassignment afterwards are added to `to_reassign`.
 fn create_step(image: &Image, topic: &Topic, is_deleted: bool, to_reassign: &mut BTreeSet<i32>) -> Option<RestoreStep> {
-    let all = assignment(image, topic)?;
-    let (topic, partitions, assignment) = (topic.name().to_string(), all.len(), assignment_argument(&all, to_reassign));
+    let all: Vec<_> = topic.partitions().iter().map(|partition| image.partition(partition).target_replicas()).collect();
+    let is_numbered = (0..).zip(topic.partitions()).all(|(number, partition)| partition.id() == number);
+    // Kafka: TopicCommand.parseReplicaAssignment rejects unequal replica counts.
+    let replicas = all.iter().map(Vec::len).min().filter(|replicas| *replicas > 0 && is_numbered)?;
+    let lists = all.iter().map(|ids| ids[..replicas].iter().map(i32::to_string).collect::<Vec<_>>().join(":"));
+    let assignment = Some(lists.collect::<Vec<_>>().join(",")).filter(|text| text.len() <= MAX_ARGUMENT_LEN);
+    let unassigned = (0..).zip(&all).filter(|(_, ids)| assignment.is_none() || ids.len() > replicas);
+    to_reassign.extend(unassigned.map(|(number, _): (i32, _)| number));
+    let (topic, partitions) = (topic.name().to_string(), all.len());
     Some(RestoreStep::run(if is_deleted {
-        let replicas = all.iter().map(Vec::len).min().unwrap_or(1);
-        AdminCommand::CreateTopic(
-            topic,
-            assignment.map_or(TopicLayout::Counts { partitions, replicas }, TopicLayout::Assignment),
-        )
+        let layout = assignment.map_or(TopicLayout::Counts { partitions, replicas }, TopicLayout::Assignment);
+        AdminCommand::CreateTopic(topic, layout)
     } else {
         AdminCommand::AddPartitions { topic, partitions, assignment }
     }))
-}
-
-/// Checks whether a preferred leader election restores the old leader. The error is the reason it does not, or `None`
-/// if there is nothing to restore.
-fn check_preferred_election(
-    before: &Image,
-    old: &Partition,
-    after: &Image,
-    current: Option<&Partition>,
-) -> Result<(), Option<String>> {
-    let (leader, current) = (old.leader(), current.ok_or(None)?);
-    if old.is_offline() {
-        return Err(None);
-    }
-    let first = target_replicas(before, old).first().copied();
-    if first != Some(leader.0) {
-        return Err(Some(format!("its leader {leader}: Kafka can only elect the preferred replica on request")));
-    }
-    if after.partition(current).isr.iter().any(|id| id == leader.0) {
-        Ok(())
-    } else {
-        Err(Some(format!("its leader {leader}, which is out of sync")))
-    }
 }

@@ -59,15 +59,10 @@ pub(crate) fn field_rows<'a>(
 /// The color of an event in the history of an object.
 pub(crate) fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
     let is_offline = event.fields.iter().any(|field| field.name == "leader" && field.after == Some(Value::Null));
+    use ObjectEventKind as K;
     match event.kind {
-        ObjectEventKind::Removed
-        | ObjectEventKind::Refused
-        | ObjectEventKind::Untrusted
-        | ObjectEventKind::Undecoded => Some(Tone::Error),
-        ObjectEventKind::Missing | ObjectEventKind::Truncated => Some(Tone::Error),
-        ObjectEventKind::Aborted | ObjectEventKind::Pending | ObjectEventKind::AppliedWithWarning => {
-            Some(Tone::Warning)
-        }
+        K::Removed | K::Refused | K::Untrusted | K::Undecoded | K::Missing | K::Truncated => Some(Tone::Error),
+        K::Aborted | K::Pending | K::AppliedWithWarning => Some(Tone::Warning),
         _ => is_offline.then_some(Tone::Error),
     }
 }
@@ -86,18 +81,19 @@ pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
     let phrase =
         |row: &Row| if row.label == "value" { row.text.clone() } else { format!("{} {}", row.label, row.text) };
     let mut parts: Vec<String> = rows.iter().take(MAX_FIELDS).map(phrase).collect();
-    parts.extend(rows.len().checked_sub(MAX_FIELDS + 1).map(|more| format!("{} more", more + 1)));
-    parts.extend(
-        (event.fields.is_empty() && event.kind == ObjectEventKind::Changed).then(|| "same value as before".into()),
-    );
+    if rows.len() > MAX_FIELDS {
+        parts.push(format!("{} more", rows.len() - MAX_FIELDS));
+    } else if event.fields.is_empty() && event.kind == ObjectEventKind::Changed {
+        parts.push("same value as before".to_owned());
+    }
     parts.extend(event.note.clone());
     let separator = if parts.is_empty() { "" } else { ": " };
     format!("{} {}{separator}{}", event.about.describe(), event.kind.label(), parts.join("; "))
 }
 
 impl Page {
-    /// Adds one event in the history of an object, optionally with the position of its record.
-    pub(crate) fn event(&mut self, event: &ObjectEvent<'_>, reveal: bool, with_record: bool) {
+    /// Adds one event in the history of an object, with the position of its record.
+    pub(crate) fn event(&mut self, event: &ObjectEvent<'_>, reveal: bool) {
         let note = event.note.as_deref();
         if !event.kind.is_object_event() {
             return self.line(format!("-- {} (offset {})", note.unwrap_or_default(), event.offset), Tone::Dim);
@@ -113,7 +109,7 @@ impl Page {
             rows.push(Row::new("note", "same value as before"));
         }
         rows.extend(note.map(|note| Row::new("note", note)));
-        if let Some(origin) = event.origin.as_ref().filter(|_| with_record) {
+        if let Some(origin) = &event.origin {
             let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
             let leader = event.leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
             let (record, byte) = (event.record.unwrap_or("record"), origin.position);

@@ -11,7 +11,9 @@ use crate::render::{action_mark, describe_action, field_rows};
 pub(crate) fn first_difference(stop: &TimelinePoint) -> Option<Difference> {
     stop.changes.first.iter().find_map(|(_, change)| {
         let mut first = None;
-        diff_change(change, &stop.state, &mut |difference| first = first.take().or(Some(difference)));
+        diff_change(change, stop.state.image(), &mut |difference, is_side_effect| {
+            first = first.take().or((!is_side_effect).then_some(difference));
+        });
         first
     })
 }

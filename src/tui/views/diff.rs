@@ -111,7 +111,7 @@ fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {
             change
                 .risks
                 .iter()
-                .map(|risk| render::Row::new(format!("{} risk", risk.code.danger().name()), &risk.reason)),
+                .map(|risk| render::Row::new(format!("{} risk", risk.code.level().name()), &risk.reason)),
         );
         rows.extend(field_rows(Some(&difference.id), &difference.fields, reveal));
         details.blank_line();

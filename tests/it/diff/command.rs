@@ -80,9 +80,6 @@ fn verbose_text_marks_each_line() {
     ]);
     let text = ran.out.replace(&*project().to_string_lossy(), "");
     insta::assert_snapshot!("diff", text);
-    let total = run_json(&["diff", &path, "--from", "100"])["total"].as_u64().unwrap();
-    let few = kraftlens(["diff", &path, "--from", "100", "--limit", "2", "-v"]).out;
-    assert!(has_facts(&few, &[&(total - 2).to_string(), "more"]), "{few}");
     let all = kraftlens(["diff", &path, "--from", "100", "--only", "/image/cluster/brokers/1", "-vv"]);
     assert!(has_facts(&all.out, &["before", "offset 79", "epoch 1"]), "{}", all.out);
 }
@@ -114,12 +111,12 @@ fn risks_are_sorted_by_level_with_reasons() {
         kraftlens(&args)
     };
     let text = diff(&[]).out;
-    let danger =
+    let level =
         |line: &str| ["  high  ", "  medium  ", "  low  ", ""].iter().position(|expected| line.contains(expected));
     let rows = text.lines().filter(|line| line.starts_with(['+', '-', '~', '!']));
-    let mut dangers: Vec<usize> = rows.filter_map(danger).collect();
-    dangers.dedup();
-    assert_eq!(dangers, [0, 1, 2, 3], "{text}");
+    let mut levels: Vec<usize> = rows.filter_map(level).collect();
+    levels.dedup();
+    assert_eq!(levels, [0, 1, 2, 3], "{text}");
     let answer = run_json(&["diff", &path, "--from", "100"]);
     for (object, codes) in [
         ("topic:doomed", &["topic-recreated"][..]),
@@ -133,10 +130,8 @@ fn risks_are_sorted_by_level_with_reasons() {
         assert_eq!(change["risks"].as_array().unwrap().iter().map(|risk| &risk["code"]).collect::<Vec<_>>(), codes);
         assert!(text.contains(codes[0]), "{text}");
     }
-    // The worst that fit. Every layout has the same count.
-    let few = diff(&["--limit", "1"]).out;
-    assert!(few.contains("topic-recreated") && !few.contains("voter-removed"), "{few}");
-    for layout in [&[][..], &["--limit", "1"], &["-v"], &["--stat"]] {
+    // Every layout has the same count.
+    for layout in [&[][..], &["-v"], &["--stat"]] {
         assert!(diff(layout).out.contains(&format!("\n{} changes ", answer["total"])), "{layout:?}");
     }
     let summary = diff(&["--stat"]).out;
@@ -145,11 +140,11 @@ fn risks_are_sorted_by_level_with_reasons() {
     let row = "medium broker-fenced 3".to_owned();
     assert!(rows.contains(&row), "{summary}");
     let lines = diff(&["--format", "jsonl"]).out;
-    let danger = |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["risks"][0]["danger"].clone();
-    let mut dangers: Vec<_> = lines.lines().map(danger).collect();
-    assert_eq!(answer["total"], dangers.len());
-    dangers.dedup();
-    assert_eq!(serde_json::json!(dangers), serde_json::json!(["high", "medium", "low", null]));
+    let level = |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["risks"][0]["level"].clone();
+    let mut levels: Vec<_> = lines.lines().map(level).collect();
+    assert_eq!(answer["total"], levels.len());
+    levels.dedup();
+    assert_eq!(serde_json::json!(levels), serde_json::json!(["high", "medium", "low", null]));
 }
 
 #[test]
@@ -207,6 +202,48 @@ fn fail_on_sets_minimum_risk() {
         assert_eq!(["high", "medium", "low"].map(status), statuses, "{only}");
         assert_eq!(["any", "never"].map(status), [1, 0], "{only}");
     }
+}
+
+/// `doomed` is deleted at 104 and created again at 140. The log ends at 06:05:09.
+#[test]
+fn gate_does_not_pass_by_mistake() {
+    let (path, fixed) = (sample(), samples().join("kafka-3.9.2-static/controller-3001"));
+    let (snapshot, other) =
+        (format!("{path}/{:020}-0000000001.checkpoint", 158), samples().join("demo/controller-3001"));
+    let paths = [("LOG", &*path), ("STATIC", arg(&fixed)), ("SNAPSHOT", &snapshot), ("OTHER", arg(&other))];
+    for (line, status) in [
+        ("LOG --from 103 --to 104 --only replicas --fail-on high", 1),
+        ("LOG --from 103 --to 104 --only partitions --fail-on high", 1),
+        ("LOG --from 103 --to 157 --only partition:doomed-0 --fail-on high", 1),
+        ("LOG --from 104 --to 107 --only replicas --fail-on high", 0),
+        ("LOG --from 2027-01-01", 2),
+        ("LOG --from 2026-11-30T06:05:10Z", 2),
+        ("LOG --from 2026-11-30T06:05:09Z --only acls", 0),
+        ("LOG --from 100 --to 2027-01-01 --only tokens", 2),
+        ("LOG --from 100 --to 2027-01-01", 1),
+        ("LOG --from 100 --to 2026-11-30T06:05:15Z --only tokens", 0),
+        ("SNAPSHOT --from 500", 2),
+        ("SNAPSHOT LOG --from 157 --to 157", 0),
+        // In this order the deletion looks like a creation.
+        ("LOG --from 104 --to 103 --fail-on high", 2),
+        ("LOG --from 104 --to 103", 1),
+        ("LOG --from 79 --only topic:orders --ignore topics", 2),
+        ("LOG --from 79 --only topics --ignore partitions", 1),
+        ("LOG --from 79 --only features.metadata.versoin", 2),
+        ("LOG --from 79 --only features.metadata.version", 1),
+        ("LOG --from 79 --only static-configs", 2),
+        ("OTHER --from end --only static-configs", 0),
+        ("STATIC --from 5 --only voters", 2),
+        ("LOG --from 230 --only voters", 0),
+        ("LOG STATIC --by-name --only isr", 2),
+        ("LOG STATIC --by-name --only replicas", 1),
+    ] {
+        let args = line.split(' ').map(|arg| paths.iter().find(|(name, _)| *name == arg).map_or(arg, |(_, path)| path));
+        let ran = kraftlens(["diff", "-q"].into_iter().chain(args));
+        assert_eq!((ran.status, ran.err.is_empty() || status == 1), (status, status < 2), "{line}: {}", ran.err);
+    }
+    let answer = run_json(&["diff", &path, "--from", "2027-01-01"]);
+    assert!(answer["differs"].is_null() && answer["gaps"][0].is_string(), "{answer}");
 }
 
 #[test]
@@ -303,7 +340,9 @@ fn two_clusters_are_compared_by_name() {
         let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
         (ran.status, answer["byName"] == true, answer["total"].as_u64().unwrap())
     };
-    assert_eq!(diff(&one, &other, &[]), (0, true, 0));
+    assert_eq!(diff(&one, &other, &["--by-name"]), (0, true, 0));
+    // Without the option this may be one cluster that was wiped and set up again.
+    assert_eq!(diff(&one, &other, &[]), (2, true, 0));
     assert_eq!(diff(&one, &longer, &[]), (1, true, 1));
     let (status, by_name, total) = diff(&one, &other, &["--exact"]);
     assert!(status == 1 && !by_name && total > 0);

@@ -107,7 +107,7 @@ fn recreated_topic_is_reported_as_recreated() {
     let doomed = all.iter().filter(|d| d.kind() == Kind::Partition && d.topic.as_deref() == Some("doomed"));
     let doomed: Vec<_> = doomed.map(|d| (d.path(), d.action)).collect();
     let path = |n: i32| format!("/image/topics/byName/doomed/{n}");
-    assert_eq!(doomed, [(path(0), Action::Changed), (path(1), Action::Removed)]);
+    assert_eq!(doomed, [(path(0), Action::Recreated), (path(1), Action::Removed)]);
 }
 
 #[test]

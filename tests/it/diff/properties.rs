@@ -67,8 +67,9 @@ fn only_and_ignore_partition_changes_and_set_status() {
             for (term, covers) in terms.iter().cycle().skip(turn).take(4) {
                 for (flag, is_covered) in [("--only", true), ("--ignore", false)] {
                     let wanted = all.iter().flat_map(|change| {
-                        // A partition that came or went has an ISR.
-                        let is_named = is_covered && term.ends_with("isr") && change["kind"] == "partition";
+                        // A partition that came or went is selected by its ISR, if that differs.
+                        let has_isr = change["fields"].as_array().unwrap().iter().any(|field| field["name"] == "isr");
+                        let is_named = is_covered && term.ends_with("isr") && has_isr;
                         let keeps = move |(_, field): &Fact| {
                             covers(change, field) == is_covered || (is_named && field.is_empty())
                         };
@@ -161,7 +162,12 @@ fn summary_has_every_high_risk() {
                     let is_it = |other: &kraftlens::internal::model::Id| {
                         other == id || (id.topic().is_some() && other.topic() == id.topic())
                     };
-                    assert!(named.any(|other| is_it(&other.difference.id)), "{path:?}: {change:?}");
+                    // The old partitions of a recreated topic share only its name.
+                    let has_name = |name: &Option<String>| name.is_some() && *name == change.difference.topic;
+                    let is_shown = named.any(|other| {
+                        is_it(&other.difference.id) || (id.topic().is_some() && has_name(&other.difference.topic))
+                    });
+                    assert!(is_shown, "{path:?}: {change:?}");
                     seen.insert(risk);
                 }
                 Ok::<_, Infallible>(())
@@ -170,4 +176,23 @@ fn summary_has_every_high_risk() {
         }
     });
     assert!(seen.len() > 8, "{seen:?}");
+}
+
+/// Narrowing a selection to the partitions of a topic does not make the loss of the topic harmless.
+#[test]
+fn partitions_share_risk_of_their_topic() {
+    let mut lost = 0;
+    for_each_history(|path, ends| {
+        let (before, after) = (open(path, Some(ends[ends.len() / 2])), open(path, None));
+        let topics = before.image().topics().iter().filter(|topic| !topic.partitions().is_empty());
+        for topic in topics.filter(|topic| after.image().topics().by_id(topic.id()).is_none()) {
+            let term = format!("partition:{}-{}", topic.id(), topic.partitions()[0].id());
+            let selection = Selection { only: vec![term.parse().unwrap()], ..Selection::default() };
+            let (rows, totals) = Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
+            assert_eq!(totals.by_risk_level.get(&RiskLevel::High), Some(&1), "{path:?} {term}");
+            assert!(rows.iter().any(|row| row.risk.is_some_and(|risk| risk.level() == RiskLevel::High)), "{rows:?}");
+            lost += 1;
+        }
+    });
+    assert!(lost > 5, "{lost}");
 }

@@ -1,5 +1,6 @@
 //! The recipes of `docs/scripts.md`, run by bash as they are printed there.
 
+use crate::cli::{arg, kraftlens};
 use crate::support::builder::{T, U, acl, cluster, config, partition, partition_change, producer_ids, topic, write};
 use crate::support::{project, samples};
 use kraftlens::internal::record::RecordBuilder;
@@ -95,7 +96,15 @@ fn production_is_compared_with_its_standby_by_name() {
     ] {
         write("standby", U, partitions, more);
         let (found, text) = run("Production", 0, temp.path());
-        assert!(found == status && text.contains("orders") == (status == 1), "{text}");
+        assert!(
+            found == status && text.contains("orders") == (status == 1) && text.is_empty() == (status == 0),
+            "{text}"
+        );
+        // Fewer partitions or replicas are a high risk.
+        let [prod, standby] = ["prod", "standby"].map(|name| temp.path().join(name));
+        let gate =
+            kraftlens(["diff", arg(&prod), arg(&standby), "--by-name", "--only", "topic:orders", "--fail-on", "high"]);
+        assert_eq!(gate.status, i32::from(partitions.concat().len() < 4), "{}", gate.out);
     }
 }
 

@@ -1,11 +1,20 @@
 //! Every kind of risk, by a change of a small cluster that brings it.
 
 use crate::support::builder::*;
-use crate::support::tree_diff::differences;
 use kraftlens::internal::base::ids::Uuid;
-use kraftlens::internal::diff::{RiskAssessor, RiskCode as R, Selection};
+use kraftlens::internal::diff::{Change, Comparison, RiskCode as R, Selection};
+use kraftlens::internal::image::State;
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::collections::BTreeSet;
+
+fn compare(before: &State, after: &State, selection: &Selection) -> Vec<Change> {
+    let mut all = Vec::new();
+    let Ok(_) = Comparison::new(before, after, selection).run(&mut |change| {
+        all.push(change);
+        Ok::<_, std::convert::Infallible>(())
+    });
+    all
+}
 
 /// What changes, and the risks of all that differs by it, the worst of each difference first.
 fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
@@ -20,7 +29,8 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
     };
     let unset = |key: &str| config(2, "t", key, None);
     vec![
-        (vec![remove_topic()], &[R::TopicRemoved]),
+        // The topic, and each of its two partitions.
+        (vec![remove_topic()], &[R::TopicRemoved; 3]),
         (
             vec![
                 remove_topic(),
@@ -31,12 +41,20 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
                 set("remote.storage.enable", "true"),
                 set("retention.ms", "86400000"),
             ],
-            &[R::TopicRecreated],
+            &[R::TopicRecreated; 3],
         ),
         // The configs of the former are gone with it, and the latter has fewer replicas.
         (
             vec![remove_topic(), topic("t", U), partition(U, 0, &[3, 1])],
-            &[R::TopicRecreated, R::ReplicasLost, R::CleanupChanged, R::MinIsrLowered, R::RemoteStorageDisabled],
+            &[
+                R::TopicRecreated,
+                R::TopicRecreated,
+                R::ReplicasLost,
+                R::TopicRecreated,
+                R::CleanupChanged,
+                R::MinIsrLowered,
+                R::RemoteStorageDisabled,
+            ],
         ),
         (vec![topic("t", T), partition(T, 0, &[1, 2, 3])], &[R::PartitionRemoved]),
         (vec![partition_change(0).set("Leader", -1).set("Isr", vec![1])], &[R::PartitionOffline, R::IsrShrunk]),
@@ -165,12 +183,12 @@ fn each_change_has_exactly_its_risks() {
         let mut records = cluster();
         records.extend(change.clone());
         let after = state(&records);
-        let all = differences(&before, &after, &Selection::default());
+        let all = compare(&before, &after, &Selection::default());
         assert!(!all.is_empty(), "{change:?}");
-        let risks = RiskAssessor::new(&before, &after);
+
         let found: Vec<R> = all
             .iter()
-            .flat_map(|difference| risks.assess(difference))
+            .flat_map(|change| &change.risks)
             .map(|risk| {
                 assert!(!risk.reason.is_empty());
                 risk.code
@@ -197,13 +215,13 @@ fn docs_list_every_risk_code() {
     let page = std::fs::read_to_string(crate::support::project().join("docs/diff.md")).unwrap();
     let rows: Vec<String> = page
         .lines()
-        .skip_while(|line| !line.starts_with("| danger |"))
+        .skip_while(|line| !line.starts_with("| level |"))
         .skip(2)
         .take_while(|line| line.starts_with("| "))
         .map(str::to_owned)
         .collect();
     let expected =
-        R::ALL.iter().map(|code| format!("| {} | `{}` | {} |", code.danger().name(), code.name(), code.reason()));
+        R::ALL.iter().map(|code| format!("| {} | `{}` | {} |", code.level().name(), code.name(), code.reason()));
     assert_eq!(rows, expected.collect::<Vec<_>>());
 }
 
@@ -214,9 +232,9 @@ fn renumbered_acl_has_no_risk() {
     records.extend([remove_acl(ALLOW), acl(U, ("t", 3), ("User:alice", "*"), 3, 3)]);
     let after = state(&records);
     let selection = Selection { include_volatile: true, ..crate::support::tree_diff::only(&["acl"]) };
-    let all = differences(&before, &after, &selection);
+    let all = compare(&before, &after, &selection);
     assert_eq!(all.len(), 1);
-    assert_eq!(RiskAssessor::new(&before, &after).assess(&all[0]), []);
+    assert_eq!(all[0].risks, []);
 }
 
 #[test]
@@ -228,9 +246,9 @@ fn ignored_fields_raise_no_risk() {
     let codes = |ignore: &[&str]| -> Vec<R> {
         let selection =
             Selection { ignore: ignore.iter().map(|word| word.parse().unwrap()).collect(), ..Selection::default() };
-        let risks = RiskAssessor::new(&before, &after);
-        let all = differences(&before, &after, &selection);
-        let all = all.iter().flat_map(|difference| risks.assess(difference));
+
+        let all = compare(&before, &after, &selection);
+        let all = all.iter().flat_map(|change| &change.risks);
         all.map(|risk| risk.code).collect()
     };
     assert_eq!(codes(&[]), [R::UncleanElection, R::UnderMinIsr, R::IsrShrunk]);

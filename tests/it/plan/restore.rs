@@ -480,3 +480,16 @@ fn equal_states_give_no_script() {
     let ran = kraftlens(["diff", arg(path), arg(path), "--format", "commands", "--risk"]);
     assert_eq!(ran.status, 2, "{}", ran.err);
 }
+
+/// A comment for each of millions of partitions would neither be read nor fit in memory.
+#[test]
+fn unrestorable_leaders_get_one_comment_per_topic() {
+    let mut before = cluster();
+    before.push(topic("u", U));
+    before.extend((0..50).map(|id| partition(U, id, &[1, 2]).set("Leader", 2)));
+    let mut after = before.clone();
+    after.extend((0..50).map(|id| partition_change(id).set("TopicId", U).set("Leader", 1)));
+    let script = script(&before, &after, &[]);
+    let comments: Vec<_> = script.lines().filter(|line| line.starts_with("# /image/topics/byName/u")).collect();
+    assert!(comments.len() == 1 && has_facts(comments[0], &["0", "49", "preferred"]), "{script}");
+}

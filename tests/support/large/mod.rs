@@ -49,11 +49,23 @@ pub(crate) fn write_snapshot(dir: &Path, topics: u32, partitions: u32) -> PathBu
 
 /// The same, but so many partitions, spread over all topics, lost a replica of their ISR.
 pub(crate) fn write_snapshot_with_shrunk_isr(dir: &Path, topics: u32, partitions: u32, shrunk: u32) -> PathBuf {
+    write_snapshot_with_changes(dir, topics, partitions, shrunk, 0)
+}
+
+/// The same, but these partitions are also `shift` brokers further on, with other replicas and another leader.
+pub(crate) fn write_snapshot_with_changes(
+    dir: &Path,
+    topics: u32,
+    partitions: u32,
+    shrunk: u32,
+    shift: i32,
+) -> PathBuf {
     let interval = (topics * partitions).checked_div(shrunk);
     let mut writer = SnapshotWriter::new(Epoch(3), TIME, TIME, &[]);
     let feature = record("FeatureLevelRecord", 0).set("Name", "metadata.version");
     writer.push(&feature.set("FeatureLevel", 22).to_bytes().unwrap());
-    let mut values: Vec<_> = (0..100).map(|leader| [3, 2].map(|in_sync| partition_led_by(leader, in_sync))).collect();
+    let mut values: Vec<_> =
+        (0..100).map(|leader| [partition_led_by(leader, 3), partition_led_by((leader + shift) % 100, 2)]).collect();
     for topic in 0..topics {
         let id = topic_id(topic);
         let name = format!("team-{:02}.topic-{topic:06}", topic % 50);

@@ -12,6 +12,9 @@ use crate::log::Moment;
 use std::fmt;
 use std::path::Path;
 
+/// How far the log of a running node may be behind a `--to` that means now.
+const MAX_LAG_MS: i64 = 60_000;
+
 pub(super) struct DiffInput<'a> {
     pub(super) path: &'a Path,
     pub(super) state: State,
@@ -20,6 +23,21 @@ pub(super) struct DiffInput<'a> {
 impl DiffInput<'_> {
     pub(super) fn is_damaged(&self) -> bool {
         damage_problems(&self.state).next().is_some()
+    }
+
+    /// Says so if the files end before the moment that `flag` asked for, so that the state there is unknown.
+    fn gap_until(&self, flag: &str, moment: Option<Moment>, max_lag_ms: i64) -> Option<String> {
+        let log = self.state.image().log();
+        let end = match moment.filter(|_| !log.has_later_records())? {
+            Moment::Time(time) => {
+                let end = log.batches().rev().find(|batch| batch.is_applicable())?.header().max_timestamp;
+                (time.0.saturating_sub(end.0) > max_lag_ms).then(|| Utc(end).to_string())
+            }
+            Moment::Offset(offset) => {
+                log.end().filter(|end| offset >= *end).map(|end| format!("offset {}", end.plus(-1)))
+            }
+        };
+        Some(format!("{flag} is past the end of {} ({}): later changes are unknown", self.path.display(), end?))
     }
 }
 
@@ -42,8 +60,8 @@ pub(super) struct DiffInputs<'a> {
     pub(super) after: DiffInput<'a>,
     /// Whether they are of different clusters, and compared by name.
     pub(super) by_name: bool,
-    /// Whether `--from` is a time that the log no longer reaches back to, so that earlier changes are unknown.
-    starts_late: bool,
+    /// The parts of the time from `--from` to `--to` that the logs do not cover.
+    pub(super) gaps: Vec<String>,
 }
 
 impl<'a> DiffInputs<'a> {
@@ -53,9 +71,7 @@ impl<'a> DiffInputs<'a> {
             [one] if args.from.is_none() => {
                 return Err(usage(format!("nothing to compare {} with: add a second PATH or --from", one.display())));
             }
-            [one] => (one, one),
-            [first, second] => (first, second),
-            _ => return Err(usage("diff takes one PATH or two")),
+            paths => (&paths[0], &paths[paths.len() - 1]),
         };
         let resolve = |when: Option<When>, path| {
             Ok::<_, Failure>(common.with_moment(when.map(|when| when.resolve(path, common)).transpose()?))
@@ -66,27 +82,26 @@ impl<'a> DiffInputs<'a> {
             // The thread has already printed its panic.
             (from.read(first), after.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
         });
-        let mut starts_late = false;
+        let mut gaps = Vec::new();
         let before = match (before, from.at) {
             (Err(error), Some(Moment::Time(time))) if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) => {
                 let start = common.open(first)?.available_offsets().first().ok_or(error)?.first;
-                starts_late = start.0 > 0;
-                if starts_late {
-                    common
-                        .note(format!("the log begins after {}: changes up to offset {start} are unknown", Utc(time)));
+                if start.0 > 0 {
+                    gaps.push(format!("the log begins after {}: changes up to offset {start} are unknown", Utc(time)));
                 }
                 common.with_moment(Some(Moment::Offset(start))).read(first)?
             }
             (before, _) => before?,
         };
-        let after = after?;
-        let by_name = args.paths.len() == 2 && !is_exact && are_different_clusters(before.image(), after.image());
-        Ok(Self {
-            before: DiffInput { path: first, state: before },
-            after: DiffInput { path: second, state: after },
-            by_name,
-            starts_late,
-        })
+        let (before, after) = (DiffInput { path: first, state: before }, DiffInput { path: second, state: after? });
+        gaps.extend(before.gap_until("--from", from.at, 0));
+        gaps.extend(after.gap_until("--to", to.at, MAX_LAG_MS));
+        gaps.iter().for_each(|gap| common.note(gap.clone()));
+        let by_name = args.by_name
+            || (args.paths.len() == 2
+                && !is_exact
+                && are_different_clusters(before.state.image(), after.state.image()));
+        Ok(Self { before, after, by_name, gaps })
     }
 
     pub(super) fn is_damaged(&self) -> bool {
@@ -95,24 +110,27 @@ impl<'a> DiffInputs<'a> {
 
     /// Whether finding no change proves that there is none.
     pub(super) fn is_complete(&self) -> bool {
-        !self.starts_late && !self.is_damaged()
+        self.gaps.is_empty() && !self.is_damaged()
     }
 
     /// A warning if the states are from different clusters, or in reverse order.
     pub(super) fn caveat(&self) -> Option<String> {
-        let [before, after] = [&self.before, &self.after].map(|input| input.state.image());
         if self.by_name {
-            let ids = match [before, after].map(|image| image.log().side_files().cluster_id()) {
+            let ids = match [&self.before, &self.after].map(|input| input.state.image().log().side_files().cluster_id())
+            {
                 [Some(one), Some(other)] if one != other => format!(" ({one} and {other})"),
                 _ => String::new(),
             };
             return Some(format!("Two different clusters{ids}, compared by name: without ids, epochs and addresses."));
         }
-        let (from, to) = (before.provenance(), after.provenance());
+        self.is_reversed().then(|| "The first state is the later one. Swap them to see what happened.".to_owned())
+    }
+
+    pub(super) fn is_reversed(&self) -> bool {
+        let [from, to] = [&self.before, &self.after].map(|input| input.state.image().provenance());
         // A renamed snapshot has no offset, and after a recovery a later state can have a lower one.
         let orders = [(from.offset.0, to.offset.0), (from.time.0, to.time.0)];
         let mut known = orders.iter().filter(|(from, to)| *from.min(to) >= 0);
-        let is_backwards = known.clone().any(|(from, to)| from > to) && known.all(|(from, to)| from >= to);
-        is_backwards.then(|| "The first state is the later one. Swap them to see what happened.".to_owned())
+        known.clone().any(|(from, to)| from > to) && known.all(|(from, to)| from >= to)
     }
 }

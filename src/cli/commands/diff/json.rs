@@ -21,6 +21,8 @@ pub(super) struct Head<'a> {
     by_name: bool,
     /// Why the comparison is incomplete. If there is anything here, the exit status is 2.
     damage: Vec<Damage<'a>>,
+    /// What the logs do not cover of `--from` and `--to`. With any, the exit status is not 0.
+    gaps: &'a [String],
 }
 
 /// Damaged data, or records that are missing or not understood.
@@ -38,19 +40,19 @@ struct Damage<'a> {
 }
 
 impl<'a> Head<'a> {
-    pub(super) fn new(DiffInputs { before, after, by_name, .. }: &'a DiffInputs<'_>) -> Self {
+    pub(super) fn new(DiffInputs { before, after, by_name, gaps }: &'a DiffInputs<'_>) -> Self {
         let damage = [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
-            damage_problems(&input.state).map(move |problem| Damage {
+            damage_problems(&input.state).map(move |defect| Damage {
                 state,
-                code: problem.code.as_str(),
-                summary: &problem.summary,
-                file: problem.location.file.as_ref().map(|file| file.to_string_lossy().into_owned()),
-                position: problem.location.position,
-                offset: problem.location.offset,
+                code: defect.code.as_str(),
+                summary: &defect.summary,
+                file: defect.location.file.as_ref().map(|file| file.to_string_lossy().into_owned()),
+                position: defect.location.position,
+                offset: defect.location.offset,
             })
         });
         let [before, after] = [before, after].map(|input| Subject::new(&input.state, input.path));
-        Self { before, after, by_name: *by_name, damage: damage.collect() }
+        Self { before, after, by_name: *by_name, damage: damage.collect(), gaps }
     }
 }
 
@@ -81,33 +83,26 @@ pub(super) struct Change<'a> {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct ChangeRisk<'a> {
     #[cfg_attr(test, schemars(extend("enum" = diff::RiskLevel::ALL.map(diff::RiskLevel::name))))]
-    danger: &'static str,
+    level: &'static str,
     /// Listed in docs/diff.md.
     code: &'static str,
     reason: &'a str,
 }
 
 impl<'a> Change<'a> {
-    pub(super) fn new(
-        inputs: &DiffInputs<'_>,
-        diff::Change { difference, risks }: &'a diff::Change,
-        reveal: bool,
-    ) -> Self {
+    pub(super) fn new(inputs: &DiffInputs<'_>, change: &'a diff::Change, reveal: bool) -> Self {
+        let (difference, before, after) = (&change.difference, inputs.before.state.image(), inputs.after.state.image());
         let risk =
-            |Risk { code, reason }: &'a Risk| ChangeRisk { danger: code.danger().name(), code: code.name(), reason };
+            |Risk { code, reason }: &'a Risk| ChangeRisk { level: code.level().name(), code: code.name(), reason };
         Self {
             key: ObjectKey::new(&difference.id, difference.topic.as_deref()),
             path: difference.path(),
             action: difference.action.name(),
             former_path: difference.former_id.as_ref().map(|former| former.path(None)),
             fields: changed_fields(&difference.fields, reveal),
-            risks: risks.iter().map(risk).collect(),
-            before: difference
-                .before_record
-                .and_then(|record| OriginJson::from_record(inputs.before.state.image(), record)),
-            after: difference
-                .after_record
-                .and_then(|record| OriginJson::from_record(inputs.after.state.image(), record)),
+            risks: change.risks.iter().map(risk).collect(),
+            before: difference.before_record.and_then(|record| OriginJson::from_record(before, record)),
+            after: difference.after_record.and_then(|record| OriginJson::from_record(after, record)),
         }
     }
 }
@@ -144,13 +139,13 @@ struct CsvRow<'a> {
 
 /// Writes a row for each field that has a value, or a single row if none has.
 pub(super) fn write_csv(change: &diff::Change, reveal: bool, csv: &CsvWriter, out: &mut dyn Write) -> io::Result<()> {
-    let (difference, risk) = (&change.difference, change.risks.first().map(|risk| risk.code));
+    let (difference, risk) = (&change.difference, change.worst_risk());
     let key = ObjectKey::new(&difference.id, difference.topic.as_deref());
     let value = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });
     let row = |field: Option<&FieldChange>, out: &mut dyn Write| {
         let row = CsvRow {
             action: difference.action.name(),
-            risk: risk.map(|risk| risk.danger().name()),
+            risk: risk.map(|risk| risk.level().name()),
             risk_code: risk.map(|risk| risk.name()),
             key: &key,
             field: field.map(|field| &*field.name),
@@ -170,8 +165,7 @@ pub(super) struct Totals {
     /// Null if no change was found, but the comparison is incomplete.
     differs: Option<bool>,
     total: u64,
-    /// How many of them are in `changes`.
-    shown: u64,
+
     /// Changes outside `--only` and `--ignore`. They are not in `total`.
     unselected: u64,
     /// Differences that `damage` may have caused. They are not in `total`, unless `--untrusted` is given.
@@ -192,25 +186,25 @@ struct Count {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct RiskCount {
-    danger: &'static str,
+    level: &'static str,
     code: &'static str,
     count: u64,
 }
 
 impl Totals {
-    pub(super) fn new(inputs: &DiffInputs<'_>, totals: &diff::Totals, limit: u64) -> Self {
+    pub(super) fn new(inputs: &DiffInputs<'_>, totals: &diff::Totals) -> Self {
         let (total, counts, risks) = (totals.changes, totals.by_kind.iter(), totals.by_risk_code.iter());
         Self {
             differs: (total > 0 || inputs.is_complete()).then_some(total > 0),
             total,
-            shown: total.min(limit),
+
             unselected: totals.unselected,
             withheld: totals.withheld,
             counts: counts
                 .map(|((kind, action), &count)| Count { kind: kind.name(), action: action.name(), count })
                 .collect(),
             risks: risks
-                .map(|(code, &count)| RiskCount { danger: code.danger().name(), code: code.name(), count })
+                .map(|(code, &count)| RiskCount { level: code.level().name(), code: code.name(), count })
                 .collect(),
         }
     }

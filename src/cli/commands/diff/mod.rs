@@ -6,15 +6,15 @@ mod script;
 mod text;
 
 use crate::base::problem::{Code, Severity};
-use crate::base::text::{Escaped, Thousands, counted};
+use crate::base::text::{Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::args::when::{When, parse_when};
-use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;
 use crate::diff::{Change, Comparison, RiskLevel, Selection, SelectionTerm, Totals};
 use crate::render::formats::csv::CsvWriter;
-use crate::render::formats::json::{JsonStream, write_line};
+use crate::render::formats::rows::{RowFormat, RowWriter};
 use clap::{ArgAction, Args, ValueEnum};
 use inputs::DiffInputs;
 use std::io;
@@ -23,22 +23,30 @@ use std::sync::atomic::Ordering;
 
 /// Show what changed between two states
 ///
-/// Compares two PATHs, or one PATH at two points in time. Different clusters are compared by name. Exits with 0 if
-/// nothing selected differs, 1 if something does, and 2 if an input is damaged or an --only name is in neither state.
+/// Compares two PATHs, the older first, or one PATH at two points in time. Exits with 0 if nothing selected differs
+/// (and prints nothing in a script), 1 if something does, and 2 if it cannot be sure: an input is damaged, the log does
+/// not cover --from or --to, or --only names something that neither state has.
 ///
 /// `settings` is what an administrator sets: topics, partitions and replicas, configs, quotas, ACLs, SCRAM users and
-/// feature levels. It does not change when brokers restart or leaders move.
+/// feature levels. It does not change when brokers restart or leaders move, but brokers create the topics `__*`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens diff monday.checkpoint tuesday.checkpoint
   kraftlens diff /var/lib/kafka --from last-healthy
-  kraftlens diff baseline.checkpoint /var/lib/kafka --only settings -q  # drift
-  kraftlens diff A B --only settings --fail-on high      # a gate in CI
-  kraftlens diff prod standby --only topics,acls --ignore 'topic:__*'
   kraftlens diff A B -o commands > back.sh               # from B back to A
+
+  # Drift on a live node, for cron. The baseline contains secrets.
+  cp -R /var/lib/kafka/__cluster_metadata-0 baseline
+  kraftlens diff baseline /var/lib/kafka --only settings --ignore 'topic:__*'
+  # A gate in CI: show all changes, fail on risky ones.
+  kraftlens diff before after --only settings --fail-on high
+  # Production against its standby.
+  kraftlens diff prod standby --by-name --only topics,acls --ignore 'topic:__*'
+  # The state as text without secrets, and snapshots as text in git.
+  kraftlens tree /var/lib/kafka -o lines --only settings > cluster.txt
   git config diff.kraft.textconv 'kraftlens tree -o lines --only settings'
-  echo '*.checkpoint diff=kraft' >> .gitattributes       # to go with it")]
+  echo '*.checkpoint diff=kraft' >> .gitattributes")]
 pub(crate) struct DiffArgs {
     /// One or two directories, files or archives
     #[arg(required = true, num_args = 1..=2, value_name = "PATH")]
@@ -71,13 +79,13 @@ pub(crate) struct DiffArgs {
     #[arg(long)]
     exact: bool,
 
+    /// The PATHs are two clusters: ignore ids, addresses and placement
+    #[arg(long, conflicts_with = "exact")]
+    by_name: bool,
+
     /// Sort by risk, and explain each risk
     #[arg(long)]
     risk: bool,
-
-    /// Print at most this many rows
-    #[arg(short = 'n', long, value_name = "N")]
-    limit: Option<u64>,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = DiffFormat::Text)]
@@ -109,60 +117,70 @@ enum FailOn {
 }
 
 impl FailOn {
-    fn is_met(self, totals: &Totals) -> bool {
-        let has_risk = |min_level| totals.by_risk_level.keys().any(|level| *level <= min_level);
+    fn min_level(self) -> Option<RiskLevel> {
         match self {
-            Self::High => has_risk(RiskLevel::High),
-            Self::Medium => has_risk(RiskLevel::Medium),
-            Self::Low => has_risk(RiskLevel::Low),
-            Self::Any => totals.changes > 0,
-            Self::Never => false,
+            Self::High => Some(RiskLevel::High),
+            Self::Medium => Some(RiskLevel::Medium),
+            Self::Low => Some(RiskLevel::Low),
+            Self::Any | Self::Never => None,
+        }
+    }
+
+    fn is_met(self, totals: &Totals) -> bool {
+        match self.min_level() {
+            Some(min_level) => totals.by_risk_level.keys().any(|level| *level <= min_level),
+            None => self == Self::Any && totals.changes > 0,
         }
     }
 }
 
 pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let selection = args.selection.parse()?;
-    if args.format == DiffFormat::Commands && (args.risk || args.limit.is_some()) {
-        return Err(usage("-o commands takes neither --risk nor --limit; use --only to restore less"));
+    if args.format == DiffFormat::Commands && args.risk {
+        return Err(usage("-o commands has an order of its own, and does not take --risk"));
     }
-    let inputs = common.leak_on_exit(DiffInputs::load(
-        args,
-        args.exact || selection.only.contains(&SelectionTerm::Image),
-        common,
-    )?);
+    let is_exact = args.exact || selection.only.contains(&SelectionTerm::Image);
+    let inputs = common.leak_on_exit(DiffInputs::load(args, is_exact, common)?);
     let (before, after) = (&inputs.before.state, &inputs.after.state);
+    let selection = Selection { include_volatile: args.exact, by_name: inputs.by_name, ..selection };
     common.print_notes(console.err);
     // Damage may be why an object is absent, and is the more important thing to report.
     if !inputs.is_damaged() {
-        args.selection.check_names(&[before.image(), after.image()])?;
+        args.selection.check_comparable(&selection, [before.image(), after.image()])?;
     }
-    let selection = Selection { include_volatile: args.exact, by_name: inputs.by_name, ..selection };
     let comparison = Comparison::new(before, after, &selection);
     let comparison = if common.untrusted { comparison.include_doubtful() } else { comparison };
     let totals = print(args, &inputs, &comparison, common, console)?;
     console.out.flush()?;
 
-    let is_listed = args.format == DiffFormat::Text && !args.stat && totals.changes > 0;
-    if let Some(caveat) = inputs.caveat().filter(|_| !is_listed && !common.quiet) {
-        let _ = writeln!(console.err, "kraftlens: {}", Escaped(&caveat));
-    }
-    if inputs.is_damaged() {
-        let _ =
-            writeln!(console.err, "kraftlens: the comparison is incomplete: an input is damaged, or partly unreadable");
-    }
-    if totals.withheld > 0 {
-        let count = counted(Thousands(totals.withheld), "difference", "differences");
-        let _ = writeln!(console.err, "kraftlens: left out {count} that may be due to this; --untrusted shows all");
-    }
     let mut outcome = Outcome::new(before.defects());
     outcome.defects.extend(after.defects().clone().without(before.defects()));
     // A running node is often in the middle of a batch. Mentioning that would make cron send mail.
-    outcome.defects.retain(|problem| {
-        common.strict || (problem.code, problem.severity) != (Code::TruncatedBatch, Severity::Warning)
-    });
+    outcome.defects.retain(|d| common.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning));
     outcome.negative = args.fail_on.is_met(&totals);
-    outcome.failed = inputs.is_damaged() || (!inputs.is_complete() && !outcome.negative);
+    // A gate must not pass if the cluster was replaced, or if swapped states make a deletion look like a creation.
+    let is_doubtful = !outcome.negative
+        && if inputs.by_name {
+            !args.by_name && args.fail_on != FailOn::Never
+        } else {
+            inputs.is_reversed() && totals.changes > 0 && args.fail_on.min_level().is_some()
+        };
+    outcome.failed = inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.negative);
+
+    let is_listed = args.format == DiffFormat::Text && !args.stat && totals.changes > 0;
+    if let Some(caveat) = inputs.caveat().filter(|_| is_doubtful || !(is_listed || common.quiet || args.by_name)) {
+        common.note(caveat);
+    }
+    if is_doubtful && inputs.by_name {
+        common.note("add --by-name if these are meant to be two clusters; if not, the cluster was replaced".to_owned());
+    }
+    if inputs.is_damaged() {
+        common.note("the comparison is incomplete: an input is damaged, or partly unreadable".to_owned());
+    }
+    if totals.withheld > 0 {
+        let count = counted(Thousands(totals.withheld), "difference", "differences");
+        common.note(format!("left out {count} that may be due to this; --untrusted shows all"));
+    }
     Ok(outcome)
 }
 
@@ -172,68 +190,51 @@ fn print(
     comparison: &Comparison<'_>,
     common: &GlobalArgs,
     console: &mut Console<'_>,
-) -> Result<Totals, Failure> {
-    let (reveal, limit) = (common.reveal, args.limit.unwrap_or(u64::MAX));
+) -> io::Result<Totals> {
+    let reveal = common.reveal;
     let for_each_change = |show: &mut dyn FnMut(Change) -> io::Result<()>| {
-        let mut shown = 0..limit;
-        let mut show = |change| {
-            if common.is_output_discarded.load(Ordering::Relaxed) || shown.next().is_none() {
-                Ok(())
-            } else {
-                show(change)
-            }
-        };
+        // The exit status needs the totals, even if nobody reads on.
+        let mut show = |change| if common.is_output_discarded.load(Ordering::Relaxed) { Ok(()) } else { show(change) };
         if args.risk { run_by_risk_level(comparison, &mut show) } else { comparison.run(&mut show) }
     };
-    let totals = match args.format {
-        _ if common.quiet => return Ok(comparison.run::<io::Error>(&mut |_| Ok(()))?),
+    match args.format {
+        _ if common.quiet => comparison.run(&mut |_| Ok(())),
         DiffFormat::Text => {
             let mut table = text::ChangeTable::new(inputs, args, reveal, console.width());
-            let (totals, omitted) = if args.stat {
+            let totals = if args.stat {
                 let totals = comparison.run::<io::Error>(&mut |_| Ok(()))?;
                 console.show(&text::statistics(&totals))?;
-                (totals, 0)
+                totals
             } else if args.verbose > 0 {
-                let totals = for_each_change(&mut |change| table.print_row(&comparison.row(change, reveal), console))?;
-                let omitted = totals.changes.saturating_sub(limit);
-                (totals, omitted)
+                for_each_change(&mut |change| table.print_row(&comparison.row(change, reveal), console))?
             } else {
                 let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
-                (totals, table.print_summary(rows, console)?)
+                table.print_summary(rows, console)?;
+                totals
             };
             // Like diff(1), it prints nothing for a script if there is no difference.
             if totals.changes > 0 || console.is_terminal {
-                console.show(&text::footer(inputs, args, &totals, omitted))?;
+                console.show(&text::footer(inputs, args, &totals))?;
             }
-            return Ok(totals);
+            Ok(totals)
         }
-        DiffFormat::Json => {
-            let mut stream = JsonStream::begin(&json::Head::new(inputs), "changes", console.out)?;
+        DiffFormat::Json | DiffFormat::Jsonl => {
+            let format = if args.format == DiffFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
+            let mut rows = RowWriter::begin(format, (&json::Head::new(inputs), "changes"), &[], console.out)?;
             let totals =
-                for_each_change(&mut |change| stream.item(&json::Change::new(inputs, &change, reveal), console.out))?;
-            stream.end(&json::Totals::new(inputs, &totals, limit), console.out)?;
-            return Ok(totals);
-        }
-        DiffFormat::Jsonl => {
-            for_each_change(&mut |change| write_line(&json::Change::new(inputs, &change, reveal), console.out))?
+                for_each_change(&mut |change| rows.write(&json::Change::new(inputs, &change, reveal), console.out))?;
+            rows.end(&json::Totals::new(inputs, &totals), console.out)?;
+            Ok(totals)
         }
         DiffFormat::Csv => {
             let csv = CsvWriter::new(json::CSV_COLUMNS, console.out)?;
-            for_each_change(&mut |change| json::write_csv(&change, reveal, &csv, console.out))?
+            for_each_change(&mut |change| json::write_csv(&change, reveal, &csv, console.out))
         }
-        DiffFormat::Commands => script::write_script(inputs, comparison, common, console.out)?,
-    };
-    if totals.changes > limit {
-        let _ = writeln!(
-            console.err,
-            "kraftlens: --limit leaves out {} more changes",
-            totals.changes.saturating_sub(limit)
-        );
+        DiffFormat::Commands => script::write_script(inputs, comparison, common, console.out),
     }
-    Ok(totals)
 }
 
-/// Reports the worst changes first. It compares once per danger, because millions of changes do not fit in memory.
+/// Reports the worst changes first. It compares once per level, because millions of changes do not fit in memory.
 fn run_by_risk_level(
     comparison: &Comparison<'_>,
     show: &mut dyn FnMut(Change) -> io::Result<()>,

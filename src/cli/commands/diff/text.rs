@@ -24,41 +24,32 @@ pub(super) struct ChangeTable<'a> {
     subject_width: usize,
     risk_width: usize,
     screen_width: Option<usize>,
-    has_printed_header: bool,
+    has_header: bool,
 }
 
 impl<'a> ChangeTable<'a> {
-    pub(super) fn new(
-        inputs: &'a DiffInputs<'a>,
-        args: &'a DiffArgs,
-        reveal: bool,
-        screen_width: Option<usize>,
-    ) -> Self {
-        let subject_width = screen_width.map_or(MAX_SUBJECT, |width| MAX_SUBJECT.min(width / 3));
-        Self { inputs, args, reveal, subject_width, risk_width: RISK_WIDTH, screen_width, has_printed_header: false }
+    pub(super) fn new(inputs: &'a DiffInputs<'a>, args: &'a DiffArgs, reveal: bool, width: Option<usize>) -> Self {
+        let subject_width = width.map_or(MAX_SUBJECT, |width| MAX_SUBJECT.min(width / 3));
+        Self { inputs, args, reveal, subject_width, risk_width: RISK_WIDTH, screen_width: width, has_header: false }
     }
 
-    /// Prints a summary. Returns the number of rows that `--limit` left out, which are those of the lowest risk.
-    pub(super) fn print_summary(mut self, mut rows: Vec<SummaryRow>, console: &mut Console<'_>) -> io::Result<u64> {
-        let (all, limit) = (rows.len(), usize::try_from(self.args.limit.unwrap_or(u64::MAX)).unwrap_or(usize::MAX));
-        if self.args.risk || all > limit {
+    pub(super) fn print_summary(mut self, mut rows: Vec<SummaryRow>, console: &mut Console<'_>) -> io::Result<()> {
+        if self.args.risk {
             rows.sort_by_key(|row| (row.risk.is_none(), row.risk));
         }
-        rows.truncate(limit);
         let widths = rows.iter().map(|row| display_width(&escape(&row.subject)));
         self.subject_width = widths.filter(|width| *width <= self.subject_width).max().unwrap_or(0);
         self.risk_width = if rows.iter().any(|row| row.risk.is_some()) { RISK_WIDTH } else { 0 };
-        rows.iter().try_for_each(|row| self.print_row(row, console))?;
-        Ok(all.saturating_sub(limit) as u64)
+        rows.iter().try_for_each(|row| self.print_row(row, console))
     }
 
     pub(super) fn print_row(&mut self, row: &SummaryRow, console: &mut Console<'_>) -> io::Result<()> {
-        if !std::mem::replace(&mut self.has_printed_header, true) {
+        if !std::mem::replace(&mut self.has_header, true) {
             console.show(&self.introduction())?;
         }
         let (paint, (mark, tone)) = (console.paint, action_mark(row.action));
         let subject = format!("{mark} {}  ", PadRight(&escape(&row.subject), self.subject_width));
-        let indent = self.subject_width.saturating_add(4);
+        let indent = self.subject_width + 4;
         let mut start = tone.map_or_else(|| subject.clone(), |tone| paint.text(tone, &subject));
         if self.screen_width.is_some() && display_width(&subject) > indent {
             start.push_str(&format!("\n{:indent$}", ""));
@@ -66,11 +57,11 @@ impl<'a> ChangeTable<'a> {
         let level = PadRight(row.risk_level().map_or("", RiskLevel::name), self.risk_width);
         start.push_str(&paint.text(row.risk_level().map_or(Tone::Dim, risk_tone), level));
 
-        let indent = indent.saturating_add(self.risk_width);
+        let indent = indent + self.risk_width;
         let room = self.screen_width.map_or(usize::MAX, |width| width.saturating_sub(indent));
         let message = wrap_text(&escape_sentence(&row.message), room).join(&format!("\n{:indent$}", ""));
         writeln!(console.out, "{start}{message}")?;
-        let Some(change) = row.changes.first() else { return Ok(()) };
+        let change = &row.changes[0];
         let is_verbose = self.args.verbose > 0;
         let risks = change.risks.iter().filter(|risk| is_verbose || (self.args.risk && Some(risk.code) == row.risk));
         for risk in risks {
@@ -134,21 +125,17 @@ fn risk_tone(level: RiskLevel) -> Tone {
     }
 }
 
-/// The last lines. `omitted` is the number of rows beyond `--limit`.
-pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals, omitted: u64) -> Page {
+/// The last lines: the totals.
+pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) -> Page {
     let mut page = Page::default();
     let changes = |count| counted(Thousands(count), "change", "changes");
     if totals.changes > 0 {
         page.line("", None);
-        if omitted > 0 {
-            page.line(format!("--limit leaves out {}.", counted(Thousands(omitted), "more row", "more rows")), None);
-        }
-        let levels =
-            totals.by_risk_level.iter().map(|(level, count)| format!("{} {}", Thousands(*count), level.name()));
+        let levels = totals.by_risk_level.iter().map(|(level, count)| format!("{} {level}", Thousands(*count)));
         let levels = levels.collect::<Vec<_>>().join(", ");
         let risks = if levels.is_empty() { levels } else { format!(" Risk: {levels}.") };
         let more = if args.verbose > 0 { "" } else { " -v lists each change." };
-        page.line(format!("{}{}.{risks}{more}", changes(totals.changes), span(inputs)), Tone::Dim);
+        page.line(format!("{}{}.{risks}{more}", changes(totals.changes), describe_span(inputs)), Tone::Dim);
     } else {
         page.line(if inputs.is_complete() { "No differences." } else { "No differences in what could be read." }, None);
     }
@@ -159,25 +146,27 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals, 
 }
 
 /// ` in 58 offsets, 2026-11-30 06:04:50 to 06:04:57`, or as much of that as is known.
-fn span(inputs: &DiffInputs<'_>) -> String {
+fn describe_span(inputs: &DiffInputs<'_>) -> String {
     const DAY_MS: i64 = 86_400_000;
     let (from, to) = (inputs.before.state.image().provenance(), inputs.after.state.image().provenance());
     let offsets = to.offset.0.abs_diff(from.offset.0);
-    let mut describe_span = String::new();
     if inputs.by_name {
-        return describe_span;
+        return String::new();
     }
+    let mut span = String::new();
     if offsets > 0 && from.offset.0.min(to.offset.0) >= 0 {
-        describe_span = format!(" in {}", counted(Thousands(offsets), "offset", "offsets"));
+        span = format!(" in {}", counted(Thousands(offsets), "offset", "offsets"));
     }
     let (from, to) = (from.time, to.time);
-    describe_span
-        + &match (from.0.min(to.0) >= 0, from.0 / 1000 == to.0 / 1000, from.0 / DAY_MS == to.0 / DAY_MS) {
-            (false, ..) => String::new(),
-            (_, true, _) => format!(", at {}", Clock(to)),
-            (.., true) => format!(", {} to {:#}", Clock(from), Clock(to)),
-            _ => format!(", {} to {}", Clock(from), Clock(to)),
-        }
+    if from.0.min(to.0) < 0 {
+        span
+    } else if from.0 / 1000 == to.0 / 1000 {
+        format!("{span}, at {}", Clock(to))
+    } else if from.0 / DAY_MS == to.0 / DAY_MS {
+        format!("{span}, {} to {:#}", Clock(from), Clock(to))
+    } else {
+        format!("{span}, {} to {}", Clock(from), Clock(to))
+    }
 }
 
 /// The tables of `--stat`: changes by kind and action, and by risk.
@@ -197,7 +186,7 @@ pub(super) fn statistics(totals: &Totals) -> Page {
     if !totals.by_risk_code.is_empty() {
         let risks = totals.by_risk_code.iter();
         let rows = risks
-            .map(|(code, count)| vec![code.danger().name().into(), code.name().into(), Thousands(*count).to_string()]);
+            .map(|(code, count)| vec![code.level().name().into(), code.name().into(), Thousands(*count).to_string()]);
         page.blank_line();
         page.table(once(["risk", "code", "changes"].map(str::to_owned).to_vec()).chain(rows).collect());
     }

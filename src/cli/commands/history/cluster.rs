@@ -1,7 +1,7 @@
 //! The history of the whole cluster.
 
-use super::rows::{EventRow, IntervalRow, RowWriter, event_rows};
-use super::{DayHeadings, Format, HistoryArgs, last_offset};
+use super::rows::{EventRow, IntervalRow, Tail, begin_rows, event_rows};
+use super::{DayHeadings, HistoryArgs, last_offset};
 use crate::base::text::{Clock, shell_quote};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::follow::FollowSession;
@@ -15,6 +15,7 @@ use crate::image::{LiveUpdate, Pass};
 use crate::log::{BaseSnapshot, Batch, Log, Moment};
 use crate::model::Selector;
 use crate::render::formats::records::formatter::describe_divergence;
+use crate::render::formats::rows::RowFormat;
 use crate::render::{Page, Tone};
 use std::sync::Arc;
 
@@ -29,19 +30,19 @@ pub(super) fn run(
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
     common.warnings.add(&state);
-    args.selection.check_names_or(&[state.image()], |query| is_mentioned(query, &log))?;
+    args.selection.check_names_or(&[state.image()], |selector| is_mentioned(selector, &log))?;
     let history = recorder.finish();
     let intervals = || history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
     match args.format {
-        Format::Text => console.show(&build_page(args, &log, &history))?,
-        Format::Csv | Format::Jsonl if args.intervals => {
-            let mut writer = RowWriter::begin(args.format, &log, IntervalRow::COLUMNS, console.out)?;
+        RowFormat::Text => console.show(&build_page(args, &log, &history))?,
+        RowFormat::Csv | RowFormat::Jsonl if args.intervals => {
+            let mut writer = begin_rows(args.format, &log, IntervalRow::COLUMNS, console.out)?;
             intervals().try_for_each(|row| writer.write(&row, console.out))?;
         }
-        Format::Csv | Format::Json | Format::Jsonl => {
-            let mut writer = RowWriter::begin(args.format, &log, EventRow::COLUMNS, console.out)?;
+        RowFormat::Csv | RowFormat::Json | RowFormat::Jsonl => {
+            let mut writer = begin_rows(args.format, &log, EventRow::COLUMNS, console.out)?;
             event_rows(&history.events, &mut 0).iter().try_for_each(|row| writer.write(row, console.out))?;
-            writer.end(intervals(), console.out)?;
+            writer.end(&Tail { intervals: intervals().collect() }, console.out)?;
         }
     }
     if history.range.is_none() {
@@ -56,8 +57,9 @@ pub(super) fn run(
 }
 
 /// Whether any record is about the object, which may have been deleted since.
-fn is_mentioned(query: &Selector, log: &Arc<Log>) -> bool {
-    let history = ObjectHistory::new(log, query.clone(), HistoryBounds::default(), |_| {}).skip_unselected_partitions();
+fn is_mentioned(selector: &Selector, log: &Arc<Log>) -> bool {
+    let history =
+        ObjectHistory::new(log, selector.clone(), HistoryBounds::default(), |_| {}).skip_unselected_partitions();
     history.read(log, &()).is_some_and(|(_, history)| history.event_count() > 0)
 }
 
@@ -69,13 +71,13 @@ pub(super) fn follow(
     console: &mut Console<'_>,
 ) -> CommandResult {
     let mut following = FollowSession::open(&args.path, common, BaseSnapshot::History)?;
-    let mut writer = RowWriter::begin(args.format, following.followed.log(), EventRow::COLUMNS, console.out)?;
+    let mut writer = begin_rows(args.format, following.followed.log(), EventRow::COLUMNS, console.out)?;
     let mut recorder = HistoryRecorder::new(following.followed.log(), options.clone());
     let (mut days, mut next_id) = (DayHeadings::default(), 0);
     loop {
         recorder = following.followed.read(recorder);
         let events = recorder.take_new_events();
-        if args.format == Format::Text {
+        if args.format == RowFormat::Text {
             let mut page = Page::default();
             events.iter().for_each(|event| add_event(event, 0, args.verbose, &mut days, &mut page));
             console.show(&page)?;

@@ -1,7 +1,5 @@
 //! `history`: what happened to the cluster, or every change of one object.
 
-#![allow(clippy::arithmetic_side_effects, reason = "counters of our own")]
-
 mod cluster;
 mod object;
 mod rows;
@@ -16,8 +14,9 @@ use crate::cli::output::console::Console;
 use crate::history::{HistoryBounds, HistoryOptions};
 use crate::log::Moment;
 use crate::model::Selector;
+use crate::render::formats::rows::RowFormat;
 use crate::render::{Page, Row, Tone};
-use clap::{Args, ValueEnum};
+use clap::Args;
 use std::path::PathBuf;
 
 /// Show what happened to the cluster, or to one object
@@ -63,20 +62,8 @@ pub(crate) struct HistoryArgs {
     follow: bool,
 
     /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = Format::Text)]
-    format: Format,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Format {
-    /// Readable text; the layout may change
-    Text,
-    /// Comma-separated, for spreadsheets
-    Csv,
-    /// One JSON document: {"version": 2, "events": [...], "intervals": [...]}
-    Json,
-    /// One JSON object per event or interval
-    Jsonl,
+    #[arg(short = 'o', long, value_enum, default_value_t = RowFormat::Text)]
+    format: RowFormat,
 }
 
 impl HistoryArgs {
@@ -94,7 +81,7 @@ impl HistoryArgs {
 }
 
 pub(crate) fn run(args: &HistoryArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    if args.follow && args.format == Format::Json {
+    if args.follow && args.format == RowFormat::Json {
         return Err(usage("--follow needs a streaming format: use -o jsonl"));
     }
     let options = args.options(common)?;

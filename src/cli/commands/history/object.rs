@@ -1,7 +1,7 @@
 //! The history of an object, record by record.
 
-use super::rows::{ChangeRow, RowWriter};
-use super::{DayHeadings, Format, HistoryArgs, last_offset};
+use super::rows::{ChangeRow, Tail, begin_rows};
+use super::{DayHeadings, HistoryArgs, last_offset};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Clock, Escaped, Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
@@ -13,6 +13,7 @@ use crate::image::LiveUpdate;
 use crate::log::{BaseSnapshot, FileKind, Log, LogFile};
 use crate::model::{Id, Kind, Selector, Value, suggestions};
 use crate::render::formats::records::formatter::describe_divergence;
+use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::{DELETED_BY_UNKNOWN, Page, Tone, event_summary, event_tone};
 use std::collections::HashSet;
 use std::io::{self, Write};
@@ -27,8 +28,9 @@ pub(super) fn run(
 ) -> CommandResult {
     let log = common.open_from(&args.path, BaseSnapshot::History)?;
     let mut printer = EventPrinter::new(args, object, options, console);
-    let mut out =
-        BufferedOutput { out: &mut *console.out, buffer: Vec::new(), is_released: args.format != Format::Text };
+    // Text is held back until the log has been read, so that warnings about it come first. Very long text is not.
+    let is_text = args.format == RowFormat::Text;
+    let mut out = io::BufWriter::with_capacity(if is_text { 16 << 20 } else { 0 }, &mut *console.out);
     printer.begin(&log, &mut out)?;
     let failed = std::cell::OnceCell::new();
     let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
@@ -51,20 +53,22 @@ pub(super) fn run(
         (Selector::Named(Kind::Topic, name), Some((kind, intended))) => kind != "topic" && intended == &**name,
         _ => false,
     };
-    if let ([hint], false) = (hints.as_slice(), out.is_released)
+    if let [hint] = hints.as_slice()
+        && is_text
         && is_name(hint)
         && let Ok(intended) = hint.parse::<Selector>()
     {
+        drop(out.into_parts());
         writeln!(console.err, "kraftlens: no topic has this name; showing {}", Escaped(hint))?;
         return run(args, &intended, options, common, console);
     }
     let is_empty = printer.count == 0;
     printer.end(&mut out)?;
-    out.release()?;
+    out.flush()?;
+    drop(out);
     let mut outcome = Outcome::new(state.defects());
     outcome.defects.extend(common.newest_snapshot_damage(&log)?.without(state.defects()));
     if is_unknown {
-        console.out.flush()?;
         writeln!(console.err, "kraftlens: no record mentions this object")?;
         for hint in hints {
             writeln!(console.err, "hint: did you mean {}", Escaped(&hint))?;
@@ -101,10 +105,8 @@ pub(super) fn follow(
         if let Some(LiveUpdate::Diverged(diverged)) = &update {
             from = diverged.offset;
             if diverged.is_loss() {
-                printer.print(
-                    &ObjectEvent::log_event(ObjectEventKind::Truncated, from, describe_divergence(diverged)),
-                    console.out,
-                )?;
+                let event = ObjectEvent::log_event(ObjectEventKind::Truncated, from, describe_divergence(diverged));
+                printer.print(&event, console.out)?;
             }
         }
         let (log, before) = (Arc::clone(following.followed.log()), following.followed.image().clone());
@@ -206,8 +208,8 @@ impl<'a> EventPrinter<'a> {
     }
 
     fn begin(&mut self, log: &Log, out: &mut dyn Write) -> io::Result<()> {
-        if self.args.format != Format::Text {
-            self.rows = Some(RowWriter::begin(self.args.format, log, ChangeRow::COLUMNS, out)?);
+        if self.args.format != RowFormat::Text {
+            self.rows = Some(begin_rows(self.args.format, log, ChangeRow::COLUMNS, out)?);
             return Ok(());
         }
         let start = match log.snapshot().map(LogFile::kind) {
@@ -239,7 +241,7 @@ impl<'a> EventPrinter<'a> {
             return rows.write(&ChangeRow::new(event, reveal), out);
         }
         if self.args.verbose {
-            page.event(event, reveal, true);
+            page.event(event, reveal);
             return self.paint.write_page(&page, self.width, out);
         }
         if event.kind == ObjectEventKind::Snapshot {
@@ -294,44 +296,11 @@ impl<'a> EventPrinter<'a> {
     fn end(mut self, out: &mut dyn Write) -> io::Result<()> {
         self.end_run(out)?;
         match self.rows {
-            Some(rows) => rows.end(std::iter::empty(), out),
+            Some(rows) => rows.end(&Tail::default(), out),
             None if self.has_deleted_topic && !self.args.verbose => {
                 writeln!(out, "\n{}", self.paint.text(Tone::Dim, format!("Who deleted it? {DELETED_BY_UNKNOWN}")))
             }
             None => Ok(()),
         }
-    }
-}
-
-/// Holds text until the whole log is read, so that warnings can come first. Very long output is streamed.
-struct BufferedOutput<'a> {
-    out: &'a mut dyn Write,
-    buffer: Vec<u8>,
-    is_released: bool,
-}
-
-impl BufferedOutput<'_> {
-    const MAX_BYTES: usize = 16 << 20;
-
-    fn release(&mut self) -> io::Result<()> {
-        self.is_released = true;
-        self.out.write_all(&std::mem::take(&mut self.buffer))
-    }
-}
-
-impl Write for BufferedOutput<'_> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.is_released {
-            return self.out.write(bytes);
-        }
-        self.buffer.extend_from_slice(bytes);
-        if self.buffer.len() > Self::MAX_BYTES {
-            self.release()?;
-        }
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.out.flush()
     }
 }

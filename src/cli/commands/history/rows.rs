@@ -1,13 +1,12 @@
 //! Events and intervals as rows of JSON and CSV.
 
-use super::Format;
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::Severity;
 use crate::history::{ClusterEvent, ClusterEventKind, Interval, IntervalKind, ObjectEvent, ObjectEventKind};
 use crate::log::Log;
 use crate::model::{ObjectKey, Value};
-use crate::render::formats::csv::CsvWriter;
-use crate::render::formats::json::{ChangedField, JsonStream, OriginJson, changed_fields, write_line};
+use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
+use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
 use std::io::{self, Write};
 
@@ -31,11 +30,11 @@ struct Snapshot {
     time: Option<Timestamp>,
 }
 
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-struct Tail {
+pub(super) struct Tail {
     /// Empty in the history of an OBJECT.
-    intervals: Vec<IntervalRow>,
+    pub(super) intervals: Vec<IntervalRow>,
 }
 
 /// An event in the history of the cluster. The counts are of partitions.
@@ -253,50 +252,21 @@ impl<'a> ChangeRow<'a> {
     }
 }
 
-/// Writes rows in any format but text.
-pub(super) enum RowWriter {
-    Document(JsonStream),
-    Lines,
-    Csv(CsvWriter),
-}
-
-impl RowWriter {
-    pub(super) fn begin(
-        format: Format,
-        log: &Log,
-        columns: &'static [&'static str],
-        out: &mut dyn Write,
-    ) -> io::Result<Self> {
-        match format {
-            Format::Csv => return CsvWriter::new(columns, out).map(Self::Csv),
-            Format::Text | Format::Jsonl => return Ok(Self::Lines),
-            Format::Json => {}
-        }
-        let snapshot = log.snapshot().map(|file| Snapshot {
-            path: file.path().to_string_lossy().into_owned(),
-            offset: file.kind().end().map(|end| end.plus(-1)),
-            epoch: file.kind().epoch(),
-            time: file.header_time(),
-        });
-        let path = log.path().to_string_lossy().into_owned();
-        JsonStream::begin(&Head { path, snapshot, from: log.apply_from() }, "events", out).map(Self::Document)
-    }
-
-    pub(super) fn write(&mut self, row: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
-        match self {
-            Self::Document(stream) => stream.item(row, out),
-            Self::Lines => write_line(row, out),
-            Self::Csv(csv) => csv.row(row, out),
-        }
-    }
-
-    /// Ends a document with its intervals.
-    pub(super) fn end(self, intervals: impl Iterator<Item = IntervalRow>, out: &mut dyn Write) -> io::Result<()> {
-        match self {
-            Self::Document(stream) => stream.end(&Tail { intervals: intervals.collect() }, out),
-            Self::Lines | Self::Csv(_) => Ok(()),
-        }
-    }
+/// Writes the head of a JSON document, or the header of a CSV file.
+pub(super) fn begin_rows(
+    format: RowFormat,
+    log: &Log,
+    columns: &'static [&'static str],
+    out: &mut dyn Write,
+) -> io::Result<RowWriter> {
+    let snapshot = log.snapshot().map(|file| Snapshot {
+        path: file.path().to_string_lossy().into_owned(),
+        offset: file.kind().end().map(|end| end.plus(-1)),
+        epoch: file.kind().epoch(),
+        time: file.header_time(),
+    });
+    let head = Head { path: log.path().to_string_lossy().into_owned(), snapshot, from: log.apply_from() };
+    RowWriter::begin(format, (&head, "events"), columns, out)
 }
 
 #[cfg(test)]
