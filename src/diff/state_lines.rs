@@ -24,7 +24,6 @@ pub fn write_state_lines<E>(
     reveal: bool,
     write: &mut dyn FnMut(&str) -> Result<(), E>,
 ) -> Result<(), E> {
-    /// Objects per round.
     const OBJECTS_PER_ROUND: usize = 1 << 12;
     let mut kinds: Vec<Kind> =
         Kind::ALL.iter().copied().filter(|kind| kind.is_compared() && selection.can_select(*kind)).collect();
@@ -83,18 +82,14 @@ fn object_lines(image: &Image, label: &str, id: &Id, selection: &Selection, reve
         value.put(&mut ValueWriter::new(&mut fact, ValueFormat::Plain, reveal));
         Some(fact)
     };
-    let facts: Vec<String> = match id {
-        Id::Acl(_) => {
-            vec![fields().iter().filter(|field| !field.name.starts_with("resource")).filter_map(fact).collect()]
-        }
-        Id::Topic(_) if id.topic_name(image).is_some() => {
-            selected.iter().filter(|field| field.name != "name").filter_map(fact).collect()
-        }
-        _ => selected.iter().filter_map(fact).collect(),
-    };
-    Some(if facts.is_empty() {
-        vec![label.to_owned()]
+    let mut facts: Vec<String> = if id.kind() == Kind::Acl {
+        vec![fields().iter().filter(|field| !field.name.starts_with("resource")).filter_map(fact).collect()]
     } else {
-        facts.iter().map(|fact| format!("{label}{fact}")).collect()
-    })
+        let is_name_in_label = id.kind() == Kind::Topic && id.topic_name(image).is_some();
+        selected.iter().filter(|field| !is_name_in_label || field.name != "name").filter_map(fact).collect()
+    };
+    if facts.is_empty() {
+        facts.push(String::new());
+    }
+    Some(facts.iter().map(|fact| format!("{label}{fact}")).collect())
 }

@@ -45,6 +45,8 @@ pub struct ClusterEvent {
     pub duration: Option<Elapsed>,
     /// What it unfolds to, in log order: the steps of a restart, the members of a group, the configs of a topic.
     pub children: Vec<Self>,
+    /// Set if a node registered with another release than before.
+    pub(super) release: Option<ReleaseChange>,
     /// Whether its own object is selected. It may be reported anyway, for its effects or its children.
     pub(super) is_selected: bool,
 }
@@ -60,50 +62,22 @@ pub(crate) enum ClusterEventKind {
         /// Milliseconds since the previous leader's last record, if the log was silent for that long.
         silence_ms: Option<i64>,
     },
-    Broker {
-        id: i32,
-        change: BrokerChange,
-        release: Option<ReleaseChange>,
-    },
-    Controller {
-        id: i32,
-        change: ControllerChange,
-        release: Option<ReleaseChange>,
-    },
+    /// A step in the life of the broker with this id.
+    Broker(i32, BrokerChange),
+    /// A step in the life of the controller with this id.
+    Controller(i32, ControllerChange),
     /// A broker registered with other static configs than before (KIP-1326). Each key is a child.
-    StaticConfigs {
-        broker: i32,
-    },
-    /// The children are its initial configs.
-    TopicCreated {
-        id: Uuid,
-        name: Arc<str>,
-        partitions: u64,
-    },
-    /// The children are the configs that were deleted with it.
-    TopicDeleted {
-        id: Uuid,
-        name: Arc<str>,
-        partitions: u64,
-    },
-    PartitionsAdded {
-        id: Uuid,
-        name: Arc<str>,
-        partitions: u64,
-    },
+    StaticConfigs { broker: i32 },
+    /// The children are the configs that were created or deleted with the topic.
+    Topic { change: TopicChange, id: Uuid, name: Arc<str>, partitions: u64 },
     /// Partitions changed, and no broker event explains it: an election on request, a reassignment, a slow follower.
     Partitions,
     /// Any other object changed: a config, feature, ACL, quota, credential or token.
     Object(Box<ObjectUpdate>),
     /// These offsets, both inclusive, are not in the files or are damaged.
-    Missing {
-        first: Offset,
-        last: Offset,
-    },
+    Missing { first: Offset, last: Offset },
     /// A controlled shutdown, a registration and the broker's return.
-    Restart {
-        broker: i32,
-    },
+    Restart { broker: i32 },
     /// Restarts of several brokers, and the leader elections that restore the balance.
     RollingRestart,
     /// Similar events, folded to save lines.
@@ -134,6 +108,16 @@ named! {
         Unregistered = "broker-unregistered",
         /// The record names an id that had no registration.
         UnregisteredUnknown = "broker-unregistered-unknown",
+    }
+}
+
+named! {
+    /// What happened to a topic.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(crate) enum TopicChange {
+        Created = "topic-created",
+        Deleted = "topic-deleted",
+        PartitionsAdded = "partitions-added",
     }
 }
 
@@ -227,7 +211,7 @@ impl PartitionEffects {
 impl ClusterEvent {
     pub(super) fn new(kind: ClusterEventKind, point: LogPoint) -> Self {
         let (effects, children) = Default::default();
-        Self { kind, start: point, end: point, effects, duration: None, children, is_selected: true }
+        Self { kind, start: point, end: point, effects, duration: None, children, release: None, is_selected: true }
     }
 
     /// Adds a child, with its records and its effects.
@@ -251,8 +235,8 @@ impl ClusterEvent {
     pub fn name(&self) -> String {
         let name = match &self.kind {
             K::Election { .. } => "election",
-            K::Broker { change, .. } => change.name(),
-            K::Controller { change, .. } => match change {
+            K::Broker(_, change) => change.name(),
+            K::Controller(_, change) => match change {
                 ControllerChange::Registered => "controller-registered",
                 ControllerChange::Restarted => "controller-restarted",
                 ControllerChange::VoterAdded => "voter-added",
@@ -263,9 +247,7 @@ impl ClusterEvent {
                 ControllerChange::UnregisteredUnknown => "controller-unregistered-unknown",
             },
             K::StaticConfigs { .. } => "broker-reconfigured",
-            K::TopicCreated { .. } => "topic-created",
-            K::TopicDeleted { .. } => "topic-deleted",
-            K::PartitionsAdded { .. } => "partitions-added",
+            K::Topic { change, .. } => change.name(),
             K::Partitions => "partitions-changed",
             K::Object(update) => return format!("{}-{}", update.id.kind(), update.action),
             K::Missing { .. } => "missing",
@@ -281,14 +263,10 @@ impl ClusterEvent {
         use ControllerChange::{VoterAdded, VoterRemoved};
         let id = match &self.kind {
             K::Election { leader, .. } => Id::Controller(leader.0),
-            K::Broker { id, .. } | K::StaticConfigs { broker: id } | K::Restart { broker: id } => Id::Broker(*id),
-            K::Controller { id, change: VoterAdded | VoterRemoved, .. } => Id::Voter(*id),
-            K::Controller { id, .. } => Id::Controller(*id),
-            K::TopicCreated { id, name, .. }
-            | K::TopicDeleted { id, name, .. }
-            | K::PartitionsAdded { id, name, .. } => {
-                return Some(ObjectKey::new(&Id::Topic(*id), Some(name)));
-            }
+            K::Broker(id, _) | K::StaticConfigs { broker: id } | K::Restart { broker: id } => Id::Broker(*id),
+            K::Controller(id, VoterAdded | VoterRemoved) => Id::Voter(*id),
+            K::Controller(id, _) => Id::Controller(*id),
+            K::Topic { id, name, .. } => return Some(ObjectKey::new(&Id::Topic(*id), Some(name))),
             K::Object(update) => update.id.clone(),
             K::Partitions | K::Missing { .. } | K::RollingRestart | K::Group => return None,
         };
@@ -312,10 +290,10 @@ impl ClusterEvent {
     pub(crate) fn severity(&self) -> Option<Severity> {
         use BrokerChange as B;
         let is_failure = match self.kind {
-            K::Broker { change, .. } => {
+            K::Broker(_, change) => {
                 matches!(change, B::Down | B::StartedUncleanly | B::DirectoryFailed | B::UnregisteredUnknown)
             }
-            K::Controller { change, .. } => change == ControllerChange::UnregisteredUnknown,
+            K::Controller(_, change) => change == ControllerChange::UnregisteredUnknown,
             _ => false,
         };
         let own = if self.effects.offline > 0 || self.effects.unclean > 0 || matches!(self.kind, K::Missing { .. }) {

@@ -1,10 +1,10 @@
-//! Events and intervals in words. All texts are unescaped.
+//! Describes events and intervals. All texts are unescaped.
 
 use super::cluster_event::MAX_NAMES;
 use super::fold::node_id;
 use super::{
     BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, Elapsed, Interval, IntervalKind,
-    PartitionEffects, ReleaseChange,
+    PartitionEffects, ReleaseChange, TopicChange,
 };
 use crate::base::text::{Clock, HumanDuration, Thousands, counted, join_and};
 use crate::diff::{describe_setting, id_list};
@@ -93,7 +93,7 @@ impl ClusterEvent {
     /// What happened, in a few words: `broker 2 down for 17m`.
     pub(crate) fn title(&self) -> String {
         // A controlled shutdown normally takes seconds.
-        let is_shutdown = matches!(self.kind, Kind::Broker { change: BrokerChange::ShuttingDown, .. });
+        let is_shutdown = matches!(self.kind, Kind::Broker(_, BrokerChange::ShuttingDown));
         let shortest = if is_shutdown { 30_000 } else { 1_000 };
         self.title_with(self.duration.filter(|elapsed| elapsed.ms >= shortest || elapsed.ongoing))
     }
@@ -111,18 +111,14 @@ impl ClusterEvent {
                 let again = if *previous == Some(*leader) { " again" } else { "" };
                 format!("controller {leader} becomes leader{again} (epoch {epoch}){elapsed}")
             }
-            Kind::Broker { .. } | Kind::Controller { .. } | Kind::StaticConfigs { .. } => {
+            Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigs { .. } => {
                 self.node_title(std::slice::from_ref(self)) + &elapsed
             }
-            Kind::TopicCreated { name, partitions: count, .. } => {
-                format!("topic {name} created ({})", partition_count(*count))
-            }
-            Kind::TopicDeleted { name, partitions: count, .. } => {
-                format!("topic {name} deleted ({})", partition_count(*count))
-            }
-            Kind::PartitionsAdded { name, partitions: count, .. } => {
-                format!("{} added to topic {name}", partition_count(*count))
-            }
+            Kind::Topic { change, name, partitions, .. } => match (change, partition_count(*partitions)) {
+                (TopicChange::Created, count) => format!("topic {name} created ({count})"),
+                (TopicChange::Deleted, count) => format!("topic {name} deleted ({count})"),
+                (TopicChange::PartitionsAdded, count) => format!("{count} added to topic {name}"),
+            },
             Kind::Partitions => self.effects.describe(None).join("; "),
             Kind::Object(update) => update.description.clone(),
             Kind::Missing { first, last } => format!("offsets {first} to {last} are missing or damaged"),
@@ -140,8 +136,8 @@ impl ClusterEvent {
     /// Describes this event's step as that of all `members`.
     fn node_title(&self, members: &[Self]) -> String {
         let (role, phrase) = match self.kind {
-            Kind::Broker { change, .. } => ("broker", change.phrase()),
-            Kind::Controller { change, .. } => ("controller", change.phrase()),
+            Kind::Broker(_, change) => ("broker", change.phrase()),
+            Kind::Controller(_, change) => ("controller", change.phrase()),
             _ => ("broker", "restarted with different static configs"),
         };
         format!("{} {phrase}", describe_nodes(role, members))
@@ -151,15 +147,14 @@ impl ClusterEvent {
     fn group_title(&self, group: &Self) -> String {
         let (count, until) = (Thousands(group.children.len() as u64), Clock(group.end.time));
         match &self.kind {
-            Kind::Broker { .. } | Kind::Controller { .. } | Kind::StaticConfigs { .. } => {
+            Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigs { .. } => {
                 let title = self.node_title(&group.children);
                 let is_repeated = group.children.iter().all(|other| node_id(other) == node_id(self));
-                let same_duration = group.children.iter().map(|other| other.duration).max().flatten();
-                match same_duration.filter(|longest| longest.ms >= 1000 || longest.ongoing) {
+                let are_ongoing = group.children.iter().all(|other| other.duration.is_some_and(|its| its.ongoing));
+                let longest = group.children.iter().map(|other| other.duration).max().flatten();
+                match longest.filter(|longest| longest.ms >= 1000 || longest.ongoing) {
                     _ if is_repeated => format!("{title} {count} times, until {until}"),
-                    Some(longest) if longest.ongoing && group.children.iter().all(Self::is_ongoing) => {
-                        format!("{title} {longest}")
-                    }
+                    Some(longest) if are_ongoing => format!("{title} {longest}"),
                     Some(longest) if !longest.ongoing => format!("{title} for up to {longest:#}"),
                     _ => title,
                 }
@@ -167,9 +162,9 @@ impl ClusterEvent {
             Kind::Election { .. } => {
                 format!("{count} elections among {}, until {until}", describe_nodes("controller", &group.children))
             }
-            Kind::TopicCreated { .. } => format!("{count} topics created"),
-            Kind::TopicDeleted { .. } => format!("{count} topics deleted"),
-            Kind::PartitionsAdded { .. } => format!("partitions added to {count} topics"),
+            Kind::Topic { change: TopicChange::Created, .. } => format!("{count} topics created"),
+            Kind::Topic { change: TopicChange::Deleted, .. } => format!("{count} topics deleted"),
+            Kind::Topic { .. } => format!("partitions added to {count} topics"),
             Kind::Object(update) => match update.id.kind() {
                 model::Kind::Acl => format!("{count} ACLs changed"),
                 model::Kind::Scram => format!("{count} credentials changed"),
@@ -179,16 +174,9 @@ impl ClusterEvent {
         }
     }
 
-    fn is_ongoing(&self) -> bool {
-        self.duration.is_some_and(|elapsed| elapsed.ongoing)
-    }
-
     /// The releases that its nodes changed between, if any did.
     fn release(&self) -> Option<&ReleaseChange> {
-        match &self.kind {
-            Kind::Broker { release, .. } | Kind::Controller { release, .. } => release.as_ref(),
-            _ => self.children.iter().find_map(Self::release),
-        }
+        self.release.as_ref().or_else(|| self.children.iter().find_map(Self::release))
     }
 
     /// The first few children, as `describe` names them.
@@ -214,10 +202,8 @@ impl ClusterEvent {
                 details.extend(silence_ms.map(|ms| format!("there was none for up to {}", rounded_span(ms))));
             }
             // Internal topics have the same configs everywhere.
-            Kind::TopicCreated { name, .. } if name.starts_with("__") => {}
-            Kind::TopicCreated { .. } | Kind::TopicDeleted { .. } | Kind::StaticConfigs { .. } => {
-                details.extend(self.describe_settings());
-            }
+            Kind::Topic { change: TopicChange::Created, name, .. } if name.starts_with("__") => {}
+            Kind::Topic { .. } | Kind::StaticConfigs { .. } => details.extend(self.describe_settings()),
             Kind::Missing { .. } => details.push("what happened there is unknown".to_owned()),
             Kind::Restart { .. } | Kind::RollingRestart => {
                 details.push(self.describe_restart_outage());
@@ -228,9 +214,7 @@ impl ClusterEvent {
             Kind::Group => details.extend(match self.children.first() {
                 Some(first) if matches!(first.kind, Kind::StaticConfigs { .. }) => first.describe_settings(),
                 _ => self.first_children(|child| match &child.kind {
-                    Kind::TopicCreated { name, .. }
-                    | Kind::TopicDeleted { name, .. }
-                    | Kind::PartitionsAdded { name, .. } => Some(name.to_string()),
+                    Kind::Topic { name, .. } => Some(name.to_string()),
                     Kind::Object(update) if update.id.kind() != model::Kind::Acl => Some(update.id.name(None)),
                     _ => None,
                 }),
@@ -242,7 +226,7 @@ impl ClusterEvent {
     }
 
     fn describe_restart_outage(&self) -> String {
-        let PartitionEffects { offline, offline_names, offline_duration: offline_for, .. } = &self.effects;
+        let PartitionEffects { offline, offline_names, offline_duration, .. } = &self.effects;
         // A partition may have gone offline with several brokers, and for different times.
         let is_sum = self.children.iter().filter(|child| child.effects.offline > 0).count() > 1;
         let subject = match offline_names.len() {
@@ -251,7 +235,7 @@ impl ClusterEvent {
             _ => named_partitions(offline_names, *offline),
         };
         let verb = if offline_names.len() == 1 { "was" } else { "were" };
-        match offline_for {
+        match offline_duration {
             _ if *offline == 0 => "it took no partition offline".to_owned(),
             Some(elapsed) if is_sum && !elapsed.ongoing => {
                 format!("{subject} {verb} offline, at most {elapsed} at a time")
@@ -271,7 +255,7 @@ impl ClusterEvent {
 }
 
 impl PartitionEffects {
-    /// One phrase for each effect. If the cause `lasted` until the log ends, that is not repeated.
+    /// One phrase for each effect. If the cause lasted until the log ends, that is not repeated.
     fn describe(&self, elapsed: Option<Elapsed>) -> Vec<String> {
         let phrase = |subject: String, count: u64, one: &str, many: &str| {
             (count > 0).then(|| format!("{subject} {}", if count == 1 { one } else { many }))

@@ -39,7 +39,7 @@ fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     let mut in_progress: HashMap<i32, (&ClusterEvent, Vec<usize>)> = HashMap::new();
     let mut restarts = Vec::new();
     for (index, event) in events.iter().enumerate() {
-        let Kind::Broker { id, change, .. } = event.kind else { continue };
+        let Kind::Broker(id, change) = event.kind else { continue };
         match (change, in_progress.remove(&id)) {
             (B::ShuttingDown, _) => drop(in_progress.insert(id, (event, vec![index]))),
             (B::Stopped | B::Started, Some((first, mut steps))) => {
@@ -77,7 +77,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
                 continue;
             }
             // What follows a failure is not shown before it.
-            (Kind::Broker { .. }, _) => {
+            (Kind::Broker(..), _) => {
                 latest = None;
                 continue;
             }
@@ -92,7 +92,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
 /// The node that an event is about. A combined node has one id for both of its roles.
 pub(super) fn node_id(event: &ClusterEvent) -> Option<i32> {
     match event.kind {
-        Kind::Broker { id, .. } | Kind::Controller { id, .. } => Some(id),
+        Kind::Broker(id, _) | Kind::Controller(id, _) => Some(id),
         Kind::StaticConfigs { broker } | Kind::Restart { broker } => Some(broker),
         Kind::Election { leader, .. } => Some(leader.0),
         _ => None,
@@ -106,14 +106,12 @@ fn members(event: &ClusterEvent) -> &[ClusterEvent] {
 
 /// Whether the same thing happened to the nodes of both events, close enough in time to share a line.
 fn is_same_step(a: &ClusterEvent, b: &ClusterEvent) -> bool {
-    let is_close = |ms| b.start.millis_since(a.start) <= ms && a.effects.is_empty() && b.effects.is_empty();
+    let is_close = |ms| {
+        b.start.millis_since(a.start) <= ms && a.release == b.release && a.effects.is_empty() && b.effects.is_empty()
+    };
     match (&a.kind, &b.kind) {
-        (Kind::Broker { change, release, .. }, Kind::Broker { change: other, release: other_release, .. }) => {
-            (change, release) == (other, other_release) && is_close(SECOND)
-        }
-        (Kind::Controller { change, release, .. }, Kind::Controller { change: other, release: other_release, .. }) => {
-            (change, release) == (other, other_release) && is_close(SECOND)
-        }
+        (Kind::Broker(_, change), Kind::Broker(_, other)) => change == other && is_close(SECOND),
+        (Kind::Controller(_, change), Kind::Controller(_, other)) => change == other && is_close(SECOND),
         (Kind::StaticConfigs { .. }, Kind::StaticConfigs { .. }) => {
             fn setting(key: &ClusterEvent) -> Option<impl PartialEq> {
                 let Kind::Object(update) = &key.kind else { return None };
@@ -161,13 +159,11 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
         (Kind::Object(a), Kind::Object(b)) => {
             a.id.kind() == b.id.kind() && !is_level(&a.id) && !is_level(&b.id) && is_within(SECOND)
         }
-        (Kind::TopicCreated { .. }, Kind::TopicCreated { .. })
-        | (Kind::TopicDeleted { .. }, Kind::TopicDeleted { .. })
-        | (Kind::PartitionsAdded { .. }, Kind::PartitionsAdded { .. }) => is_within(SECOND),
+        (Kind::Topic { change, .. }, Kind::Topic { change: other, .. }) => change == other && is_within(SECOND),
         (Kind::Election { .. }, Kind::Election { .. }) => is_within(MINUTE),
         (Kind::Partitions, Kind::Partitions) => a.severity() == b.severity() && is_within(REBALANCE_MS),
         // A node that keeps restarting.
-        (Kind::Broker { .. } | Kind::Controller { .. }, _) => a.kind == b.kind,
+        (Kind::Broker(..) | Kind::Controller(..), _) => (&a.kind, &a.release) == (&b.kind, &b.release),
         _ => false,
     }
 }
@@ -181,7 +177,7 @@ fn fold_bursts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         let max_lines = match &first.kind {
             // The first leader of a cluster sets all features at once.
             Kind::Object(update) if update.id.kind() == model::Kind::Feature => 2,
-            Kind::Broker { .. } | Kind::Controller { .. } => 1,
+            Kind::Broker(..) | Kind::Controller(..) => 1,
             _ => 5,
         };
         if length > max_lines {

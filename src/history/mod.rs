@@ -19,6 +19,7 @@ pub(crate) use cluster::{BrokerPhase, Interval, ProblemOnset};
 pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind};
 pub(crate) use cluster_event::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, LogPoint, PartitionEffects, ReleaseChange,
+    TopicChange,
 };
 pub use object::ObjectHistory;
 pub(crate) use object::schema_name;

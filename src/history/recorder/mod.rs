@@ -4,7 +4,7 @@ mod nodes;
 mod partitions;
 
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
-use super::cluster_event::{ClusterEvent, ClusterEventKind, Elapsed, LogPoint, ObjectUpdate};
+use super::cluster_event::{ClusterEvent, ClusterEventKind, Elapsed, LogPoint, ObjectUpdate, TopicChange};
 use super::fold::fold;
 use super::log_events::missing_offsets;
 use crate::base::ids::{Offset, Timestamp, Uuid};
@@ -160,11 +160,6 @@ impl HistoryRecorder {
         self.events.len() - 1
     }
 
-    /// Adds an event about a node, which is selected if the node is.
-    fn push_node_event(&mut self, node: Id, kind: ClusterEventKind, record_ref: RecordRef) -> usize {
-        self.push_event(kind, record_ref, self.selects(node))
-    }
-
     /// Where an event begins, or the history if there is none.
     fn start_of(&self, event: Option<usize>) -> LogPoint {
         event.map_or(self.origin, |index| self.events[index].start)
@@ -220,7 +215,7 @@ impl HistoryRecorder {
             });
             // The initial configs of a topic are part of its creation.
             let is_creation = |last: &&mut ClusterEvent| {
-                matches!(&last.kind, ClusterEventKind::TopicCreated { name, .. } if Some(name) == topic)
+                matches!(&last.kind, ClusterEventKind::Topic { change: TopicChange::Created, name, .. } if Some(name) == topic)
                     && last.end.time == event.start.time
             };
             match self.last_event().filter(is_creation) {

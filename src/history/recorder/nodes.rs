@@ -90,7 +90,8 @@ impl HistoryRecorder {
             let sides = before.zip(after).filter(|_| has_registered);
             let release =
                 sides.and_then(|(old, new)| self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker)));
-            let index = self.push_node_event(Id::Broker(id), ClusterEventKind::Broker { id, change, release }, record);
+            let index = self.push_event(ClusterEventKind::Broker(id, change), record, self.selects(Id::Broker(id)));
+            self.events[index].release = release;
             self.attribute_transitions();
             index
         });
@@ -176,7 +177,8 @@ impl HistoryRecorder {
             _ => ControllerChange::Restarted,
         };
         self.attribute_transitions();
-        self.push_node_event(Id::Controller(id), ClusterEventKind::Controller { id, change, release }, record);
+        let index = self.push_event(ClusterEventKind::Controller(id, change), record, self.selects(Id::Controller(id)));
+        self.events[index].release = release;
     }
 
     pub(super) fn voters_changed(&mut self, record: RecordRef, voters: BTreeSet<NodeId>) {
@@ -187,7 +189,7 @@ impl HistoryRecorder {
         for &NodeId(id) in before.symmetric_difference(&voters) {
             let is_added = voters.contains(&NodeId(id));
             let change = if is_added { ControllerChange::VoterAdded } else { ControllerChange::VoterRemoved };
-            self.push_node_event(Id::Voter(id), ClusterEventKind::Controller { id, change, release: None }, record);
+            self.push_event(ClusterEventKind::Controller(id, change), record, self.selects(Id::Voter(id)));
         }
     }
 
@@ -244,7 +246,7 @@ impl HistoryRecorder {
             && let Some(fencing) = tracked.absence_event.map(|index| &mut self.events[index])
             && fencing.effects.is_empty()
         {
-            fencing.kind = ClusterEventKind::Broker { id, change: BrokerChange::Stopped, release: None };
+            fencing.kind = ClusterEventKind::Broker(id, BrokerChange::Stopped);
             self.intervals[tracked.interval].kind = IntervalKind::Broker { id, state: BrokerPhase::Stopped };
         }
         let events =

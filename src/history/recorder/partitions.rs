@@ -7,7 +7,7 @@
 use super::HistoryRecorder;
 use crate::base::ids::{NodeId, Uuid};
 use crate::history::cluster_event::MAX_NAMES;
-use crate::history::{BrokerChange, ClusterEventKind, Elapsed, IntervalKind, LogPoint};
+use crate::history::{BrokerChange, ClusterEventKind, Elapsed, IntervalKind, LogPoint, TopicChange};
 use crate::image::{Change, Partition, Topic};
 use crate::model::{FieldChange, Id, Kind, Subject};
 use crate::record::Text;
@@ -127,11 +127,15 @@ impl HistoryRecorder {
         CountedFields { leader, isr, replicas }
     }
 
+    fn topic_event(&self, change: TopicChange, id: Uuid, partitions: u64) -> ClusterEventKind {
+        ClusterEventKind::Topic { change, id, name: self.partitions.topic_name(id), partitions }
+    }
+
     pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
         self.partitions.topics.insert(topic.id(), topic.name().clone());
         if !self.is_initial_state {
             self.attribute_transitions();
-            let kind = ClusterEventKind::TopicCreated { id: topic.id(), name: topic.name().clone(), partitions: 0 };
+            let kind = self.topic_event(TopicChange::Created, topic.id(), 0);
             self.push_event(kind, record, self.selects_in_topic(Id::Topic(topic.id())));
         }
     }
@@ -149,8 +153,8 @@ impl HistoryRecorder {
         }
         self.record_offline_count(point);
         if !self.is_initial_state {
-            let (name, partitions) = (topic.name().clone(), topic.partitions().len() as u64);
-            let index = self.push_event(ClusterEventKind::TopicDeleted { id, name, partitions }, record, is_selected);
+            let kind = self.topic_event(TopicChange::Deleted, id, topic.partitions().len() as u64);
+            let index = self.push_event(kind, record, is_selected);
             self.events[index].children = self.object_events(record, change, true);
         }
     }
@@ -169,20 +173,19 @@ impl HistoryRecorder {
 
     /// Counts new partitions under the creation of their topic, or as an event of their own. Returns the event.
     fn add_partitions(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
-        use ClusterEventKind::{PartitionsAdded, TopicCreated};
         self.attribute_transitions();
         let (first, last) = (partitions.first()?.created(), self.point(partitions.last()?.created()));
         let continues = self.last_event().is_some_and(|event| {
-            matches!(&event.kind, TopicCreated { id: topic, .. } | PartitionsAdded { id: topic, .. } if *topic == id)
-                && (event.end.time == last.time || matches!(event.kind, TopicCreated { partitions: 0, .. }))
+            matches!(event.kind, ClusterEventKind::Topic { change, id: topic, partitions, .. }
+                if topic == id && change != TopicChange::Deleted && (event.end.time == last.time || partitions == 0))
         });
         if !continues {
-            let name = self.partitions.topic_name(id);
-            self.push_event(PartitionsAdded { id, name, partitions: 0 }, first, self.selects_in_topic(Id::Topic(id)));
+            let kind = self.topic_event(TopicChange::PartitionsAdded, id, 0);
+            self.push_event(kind, first, self.selects_in_topic(Id::Topic(id)));
         }
         let has_selected = partitions.iter().any(|new| self.selects_in_topic(Id::Partition(id, new.id())));
         let event = self.events.last_mut()?;
-        if let TopicCreated { partitions: count, .. } | PartitionsAdded { partitions: count, .. } = &mut event.kind {
+        if let ClusterEventKind::Topic { partitions: count, .. } = &mut event.kind {
             *count += partitions.len() as u64;
         }
         event.extend_to(last, last);
@@ -220,8 +223,8 @@ impl HistoryRecorder {
         let recent = self.events.iter().enumerate().skip(self.taken_count).rev().take(MAX_CAUSES);
         let causes = recent.filter_map(|(event, recent)| match recent.kind {
             _ if since.millis_since(recent.end) > MAX_CAUSE_DELAY_MS => None,
-            ClusterEventKind::Broker { change: BrokerChange::ShuttingDown, .. } if recent.start > first => None,
-            ClusterEventKind::Broker { id, change, .. } => Some(Cause { event, broker: NodeId(id), change }),
+            ClusterEventKind::Broker(_, BrokerChange::ShuttingDown) if recent.start > first => None,
+            ClusterEventKind::Broker(id, change) => Some(Cause { event, broker: NodeId(id), change }),
             _ => None,
         });
         let mut causes: Vec<Cause> = causes.collect();

@@ -9,7 +9,7 @@ use crate::kafka::configs::{Scope, config as defined};
 use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Value;
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
+
 use std::sync::Arc;
 
 /// An entity as Kafka's tools address it: (type, name) pairs, with `None` for the default.
@@ -139,21 +139,16 @@ fn fits_add_config(value: &str) -> bool {
 
 /// Builds a properties file. `Properties.load` reads Latin-1, so everything but printable ASCII is escaped.
 fn properties(set: &BTreeMap<Arc<str>, String>) -> String {
-    let mut text = String::new();
-    for (key, value) in set {
-        let _ = write!(text, "{key}=");
-        for (index, unit) in value.encode_utf16().enumerate() {
-            // Writing into a String cannot fail.
-            let _ = match unit {
-                0x5c => write!(text, "\\\\"),
-                0x20 if index == 0 => write!(text, "\\ "),
-                0x20..=0x7e => write!(text, "{}", char::from_u32(unit.into()).unwrap_or(' ')),
-                unit => write!(text, "\\u{unit:04x}"),
-            };
-        }
-        text.push('\n');
-    }
-    text
+    let escape = |(index, unit): (usize, u16)| match unit {
+        0x5c => "\\\\".to_owned(),
+        0x20 if index == 0 => "\\ ".to_owned(),
+        0x20..=0x7e => char::from(unit as u8).to_string(),
+        _ => format!("\\u{unit:04x}"),
+    };
+    let line = |(key, value): (_, &String)| {
+        format!("{key}={}\n", value.encode_utf16().enumerate().map(escape).collect::<String>())
+    };
+    set.iter().map(line).collect()
 }
 
 // Kafka: ClientQuotaControlManager.validateEntity.

@@ -1,11 +1,47 @@
 //! A bash script that restores the first state.
 
-use super::inputs::{DiffInput, DiffInputs};
+use super::inputs::DiffInputs;
 use crate::base::text::shell_comment;
 use crate::cli::args::global::GlobalArgs;
 use crate::diff::{Action, Change, Comparison, Totals};
 use crate::plan::restore::{FILE_PLACEHOLDER, RestoreCommand, RestorePlanner, RestoreStep, RestoreSteps};
 use std::io::{self, Write};
+
+const FIRST_IS_DAMAGED: &str = "\
+#
+# WARNING: the files of the first state are damaged, so this script only creates what is gone.
+# It deletes and resets nothing. `kraftlens verify` shows what is lost.";
+
+const SECOND_IS_DAMAGED: &str = "\
+#
+# WARNING: the files of the second state are damaged. The cluster may still have what this script
+# creates, and newer values than it sets back. `kraftlens verify` shows what is lost.";
+
+const SETUP: &str = r#"# Read it first. It needs the tools of Kafka 4.4 on the PATH, and
+#   BOOTSTRAP=host:port [COMMAND_CONFIG=client.properties]
+set -u
+set -- --bootstrap-server "${BOOTSTRAP:?host:port of a broker}" \
+  ${COMMAND_CONFIG:+--command-config "$COMMAND_CONFIG"}
+failed=0
+trap 'failed=1; echo "line $LINENO failed" >&2' ERR"#;
+
+const OTHER_CLUSTER_GUARD: &str = r#"if [ "${OTHER_CLUSTER:-}" != yes ]; then
+  echo 'these are states of two clusters: not run without OTHER_CLUSTER=yes' >&2
+  exit 2
+fi"#;
+
+const TEMPORARY_FILE: &str = "file=$(mktemp)\ntrap 'rm \"$file\"' EXIT";
+
+const DESTROY: &str = r#"# Without DELETE=yes commands that delete something or change retention are only printed.
+destroy() {
+  if [ "${DELETE:-}" = yes ]; then
+    "$@"
+  else
+    printf 'not run without DELETE=yes:' >&2
+    printf ' %q' "$@" >&2
+    echo >&2
+  fi
+}"#;
 
 /// Writes nothing if the states are equal.
 pub(super) fn write_script(
@@ -35,8 +71,8 @@ pub(super) fn write_script(
     Ok(totals)
 }
 
-fn write_steps(write_steps: &RestoreSteps, out: &mut dyn Write) -> io::Result<()> {
-    for (phase, steps) in write_steps {
+fn write_steps(all: &RestoreSteps, out: &mut dyn Write) -> io::Result<()> {
+    for (phase, steps) in all {
         writeln!(out, "\n# == {}", phase.name())?;
         for step in steps {
             match step {
@@ -60,87 +96,20 @@ fn commands(steps: &RestoreSteps) -> impl Iterator<Item = &RestoreCommand> {
 }
 
 fn write_header(inputs: &DiffInputs<'_>, commands: &[&RestoreCommand], out: &mut dyn Write) -> io::Result<()> {
-    let state = |input: &DiffInput<'_>| shell_comment(&format!("  {input}"));
-    writeln!(out, "#!/usr/bin/env bash")?;
-    writeln!(out, "# Restores a cluster to the state of")?;
-    writeln!(out, "{}", state(&inputs.before))?;
-    writeln!(out, "# from the state of")?;
-    writeln!(out, "{}", state(&inputs.after))?;
-    write_damage_warnings(inputs, out)?;
-    if commands.is_empty() {
-        return writeln!(out, "# There is no command to run.");
-    }
-    let has_destructive = commands.iter().any(|command| command.is_destructive);
-    let has_files = commands.iter().any(|command| command.file.is_some());
-    out.write_all(
-        b"# Read it first. It needs the tools of Kafka 4.4 on the PATH, and
-#   BOOTSTRAP=host:port [COMMAND_CONFIG=client.properties]",
-    )?;
-    if has_destructive {
-        writeln!(out, " [DELETE=yes]")?;
-        writeln!(out, "# Without DELETE=yes commands that delete something or change retention are only printed.")?;
-    } else {
-        writeln!(out)?;
-    }
-    out.write_all(
-        b"set -u
-set -- --bootstrap-server \"${BOOTSTRAP:?host:port of a broker}\" \\
-  ${COMMAND_CONFIG:+--command-config \"$COMMAND_CONFIG\"}
-failed=0
-trap 'failed=1; echo \"line $LINENO failed\" >&2' ERR
-",
-    )?;
-    if inputs.by_name {
-        out.write_all(
-            b"if [ \"${OTHER_CLUSTER:-}\" != yes ]; then
-  echo 'these are states of two clusters: not run without OTHER_CLUSTER=yes' >&2
-  exit 2
-fi
-",
-        )?;
-    }
-    if has_files {
-        out.write_all(b"file=$(mktemp)\ntrap 'rm \"$file\"' EXIT\n")?;
-    }
-    if has_destructive {
-        out.write_all(
-            b"destroy() {
-  if [ \"${DELETE:-}\" = yes ]; then
-    \"$@\"
-  else
-    printf 'not run without DELETE=yes:' >&2
-    printf ' %q' \"$@\" >&2
-    echo >&2
-  fi
-}
-",
-        )?;
-    }
-    Ok(())
-}
-
-/// Warnings to read before running the script.
-fn write_damage_warnings(inputs: &DiffInputs<'_>, out: &mut dyn Write) -> io::Result<()> {
-    if inputs.before.is_damaged() {
-        out.write_all(
-            b"#
-# WARNING: the files of the first state are damaged, so this script only creates what is gone.
-# It deletes and resets nothing. `kraftlens verify` shows what is lost.
-",
-        )?;
-    }
-    if inputs.after.is_damaged() {
-        out.write_all(
-            b"#
-# WARNING: the files of the second state are damaged. The cluster may still have what this script
-# creates, and newer values than it sets back. `kraftlens verify` shows what is lost.
-",
-        )?;
-    }
-    if inputs.is_damaged() {
-        writeln!(out, "#")?;
-    }
-    Ok(())
+    let [before, after] = [&inputs.before, &inputs.after].map(|input| shell_comment(&format!("  {input}")));
+    writeln!(out, "#!/usr/bin/env bash\n# Restores a cluster to the state of\n{before}\n# from the state of\n{after}")?;
+    let has_commands = !commands.is_empty();
+    let parts = [
+        (inputs.before.is_damaged(), FIRST_IS_DAMAGED),
+        (inputs.after.is_damaged(), SECOND_IS_DAMAGED),
+        (inputs.is_damaged(), "#"),
+        (!has_commands, "# There is no command to run."),
+        (has_commands, SETUP),
+        (has_commands && inputs.by_name, OTHER_CLUSTER_GUARD),
+        (commands.iter().any(|command| command.file.is_some()), TEMPORARY_FILE),
+        (commands.iter().any(|command| command.is_destructive), DESTROY),
+    ];
+    parts.iter().filter(|(applies, _)| *applies).try_for_each(|(_, text)| writeln!(out, "{text}"))
 }
 
 fn write_command(command: &RestoreCommand, out: &mut dyn Write) -> io::Result<()> {
