@@ -7,6 +7,7 @@ pub(crate) mod doc_examples;
 pub(crate) mod fuzz;
 pub(crate) mod layers;
 pub(crate) mod module_list;
-pub(crate) mod samples;
+pub(crate) mod runbook;
+mod samples;
 #[cfg(feature = "cli")]
 pub(crate) mod wording;
