@@ -31,10 +31,10 @@ pub(crate) enum AdminCommand {
     /// Raises metadata.version to that of a release, such as `3.9`.
     UpgradeMetadata(String),
     /// Sets features to these levels.
-    UpdateFeatures(FeatureUpdate, Vec<(String, i16)>),
+    UpdateFeatures(UpgradeType, Vec<(String, i16)>),
     /// Sets all features to those of a release, such as `4.4`. Tools before 4.0 can set only metadata.version that way.
     UpdateRelease {
-        update: FeatureUpdate,
+        update: UpgradeType,
         version: String,
         metadata_only: bool,
     },
@@ -59,12 +59,17 @@ pub(crate) enum AdminCommand {
     RemoveAcl(AclBinding),
 }
 
-/// The direction of a feature update.
+/// The permitted direction of a feature update.
 // Kafka: FeatureUpdate.UpgradeType.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum FeatureUpdate {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum UpgradeType {
+    /// Up only.
     Upgrade,
+    /// Down, when no metadata is lost.
     SafeDowngrade,
+    /// Down, even if metadata is lost. No release supports this for metadata.version.
     UnsafeDowngrade,
 }
 
@@ -147,9 +152,9 @@ impl AdminCommand {
         let cluster = |action| Argv::default().args(&["kafka-cluster.sh", action]).args(connection);
         let features = |update| {
             tool("kafka-features.sh").args(match update {
-                FeatureUpdate::Upgrade => &["upgrade"],
-                FeatureUpdate::SafeDowngrade => &["downgrade"],
-                FeatureUpdate::UnsafeDowngrade => &["downgrade", "--unsafe"],
+                UpgradeType::Upgrade => &["upgrade"],
+                UpgradeType::SafeDowngrade => &["downgrade"],
+                UpgradeType::UnsafeDowngrade => &["downgrade", "--unsafe"],
             })
         };
         let quorum = || tool("kafka-metadata-quorum.sh");
@@ -167,7 +172,7 @@ impl AdminCommand {
                 .option("--controller-id", id)
                 .option("--controller-directory-id", directory),
             Self::DescribeQuorum => quorum().args(&["describe", "--replication"]),
-            Self::UpgradeMetadata(release) => features(FeatureUpdate::Upgrade).option("--metadata", release),
+            Self::UpgradeMetadata(release) => features(UpgradeType::Upgrade).option("--metadata", release),
             Self::UpdateFeatures(update, levels) => {
                 let argv = features(*update);
                 levels.iter().fold(argv, |argv, (name, level)| argv.option("--feature", format!("{name}={level}")))

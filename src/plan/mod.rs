@@ -9,6 +9,7 @@ mod planner;
 mod repair;
 pub mod restore;
 mod simulation;
+pub(crate) mod upgrade;
 
 pub(crate) use planner::plan;
 pub(crate) use simulation::Simulation;

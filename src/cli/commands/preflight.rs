@@ -11,11 +11,11 @@ use crate::image::Image;
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::log::{STATIC_VOTERS, ServerProperties};
-use crate::predict::upgrade::{
-    KafkaVariant, Overrides, Preflight, Request, RetireKind, UpgradeType, VoterSource, preflight,
-};
+use crate::plan::upgrade::{Preflight, preflight};
+use crate::predict::upgrade::{KafkaVariant, Overrides, Request, RetireKind, UpgradeType, VoterSource};
 use crate::render;
 use crate::render::formats::json;
+use crate::render::formats::rows::{RowFormat, RowWriter};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use std::path::PathBuf;
@@ -56,8 +56,8 @@ pub(crate) struct PreflightArgs {
     unsafe_downgrade: bool,
 
     /// Answer only for stock or only for patched Kafka
-    #[arg(long, value_enum, value_name = "KAFKA")]
-    reading: Option<VariantArg>,
+    #[arg(long, value_enum, value_name = "VARIANT")]
+    kafka: Option<VariantArg>,
 
     /// Show each feature, who decides, and every node that blocks
     #[arg(short, long)]
@@ -78,9 +78,9 @@ pub(crate) struct PreflightArgs {
     #[command(flatten)]
     pub(crate) at: AtArg,
 
-    /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = PreflightFormat::Text)]
-    format: PreflightFormat,
+    /// Output format; jsonl and csv have a row for each node that blocks
+    #[arg(short = 'o', long, value_enum, default_value_t = RowFormat::Text)]
+    format: RowFormat,
 }
 
 #[derive(Serialize)]
@@ -99,25 +99,13 @@ enum VariantArg {
     Patched,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum PreflightFormat {
-    /// Readable text; the layout may change
-    Text,
-    /// One JSON document
-    Json,
-}
+const CSV_COLUMNS: &[&str] = &["variant", "role", "id", "cause", "feature", "range", "release", "status", "endpoints"];
 
 /// Reads a release whose ranges are known.
 pub(crate) fn parse_release(text: &str) -> std::result::Result<Release, String> {
     let release: Release = text.parse().map_err(|e| format!("{e}"))?;
-    match levels::latest_production(release) {
-        Some(_) => Ok(release),
-        None => {
-            let newest = levels::releases_with_next().last().map(|(r, _)| r.to_string());
-            let newest = newest.unwrap_or_default();
-            Err(format!("expected a release from 3.0 to {newest}"))
-        }
-    }
+    let newest = levels::NEXT_RELEASE.0;
+    levels::latest_production(release).map(|_| release).ok_or(format!("expected a release from 3.0 to {newest}"))
 }
 
 pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
@@ -129,7 +117,7 @@ pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Conso
     let mut request = Request::parse(&args.wanted, kind).map_err(|e| usage(e.to_string()))?;
     request.retire.extend(args.decommission.iter().map(|id| (RetireKind::Decommission, *id)));
     request.retire.extend(args.unregister.iter().map(|id| (RetireKind::Unregister, *id)));
-    let variants: &[KafkaVariant] = match args.reading {
+    let variants: &[KafkaVariant] = match args.kafka {
         Some(VariantArg::Stock) => &[KafkaVariant::Stock],
         None if args.decommission.is_empty() => &[KafkaVariant::Stock, KafkaVariant::Patched],
         Some(VariantArg::Patched) | None => &[KafkaVariant::Patched],
@@ -143,10 +131,15 @@ pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Conso
     let overrides = Overrides { release: args.release, voters, is_past_state: common.at.is_some() };
     let preflight = preflight(&state, &request, &overrides, variants, &files);
     match args.format {
-        PreflightFormat::Json => {
+        RowFormat::Json => {
             json::print(&Document { copy: Subject::new(&state, &args.path), preflight: &preflight }, console.out)?;
         }
-        PreflightFormat::Text => console.show(&render::preflight(&preflight, args.verbose))?,
+        RowFormat::Text => console.show(&render::preflight(&preflight, args.verbose))?,
+        RowFormat::Jsonl | RowFormat::Csv => {
+            let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_COLUMNS, console.out)?;
+            let mut blockers = preflight.variants.iter().flat_map(|answer| &answer.blockers);
+blockers.try_for_each(|row| writer.write(row, console.out))?;
+        }
     }
     let mut outcome = Outcome::verdict(state.defects(), preflight.accepted.is_some() && !preflight.is_yes());
     outcome.failed |= preflight.accepted.is_none();

@@ -6,7 +6,7 @@ use crate::base::ids::NodeId;
 use crate::diff::Action;
 use crate::image::{KRAFT_VERSION, Voter};
 use crate::kafka::levels::{CONTROLLERS_UNREGISTER, LevelText, METADATA_VERSION, downgrade_blocker};
-use crate::kafka::tools::{AdminCommand, FeatureUpdate};
+use crate::kafka::tools::{AdminCommand, UpgradeType};
 use crate::model::Value;
 
 impl RestorePlanner<'_> {
@@ -21,7 +21,7 @@ impl RestorePlanner<'_> {
         if name.contains('=') || name.is_empty() {
             self.add_note(Unrestorable, difference, "Kafka's tools do not accept this name");
         } else if old > new {
-            self.add_step(RaiseFeatures, update(FeatureUpdate::Upgrade));
+            self.add_step(RaiseFeatures, update(UpgradeType::Upgrade));
         } else if name == KRAFT_VERSION {
             self.add_note(Unrestorable, difference, format!("level {old}: kraft.version cannot be downgraded"));
         } else if name == METADATA_VERSION
@@ -30,7 +30,7 @@ impl RestorePlanner<'_> {
             let reason = format!("Kafka refuses to downgrade below {}, which changed metadata", blocker.name);
             self.add_note(Unrestorable, difference, format!("{}: {reason}", LevelText(old)));
         } else {
-            self.add_step(LowerFeatures, update(FeatureUpdate::SafeDowngrade));
+            self.add_step(LowerFeatures, update(UpgradeType::SafeDowngrade));
         }
     }
 

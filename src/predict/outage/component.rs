@@ -2,6 +2,7 @@
 
 use crate::base::ids::Uuid;
 use crate::image::Image;
+use serde::Serialize;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -12,7 +13,9 @@ use std::str::FromStr;
 pub enum Component {
     /// A node with all its roles.
     Node(i32),
+    /// The broker role of a node.
     Broker(i32),
+    /// The controller role of a node.
     Controller(i32),
     /// All brokers of a rack.
     Rack(String),
@@ -21,16 +24,9 @@ pub enum Component {
 }
 
 /// The error for an invalid or unknown part.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct InvalidComponent(String);
-
-impl fmt::Display for InvalidComponent {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for InvalidComponent {}
 
 impl FromStr for Component {
     type Err = InvalidComponent;
@@ -44,12 +40,9 @@ impl FromStr for Component {
             None => id(text).map(Self::Node),
             Some(("broker", text)) => id(text).map(Self::Broker),
             Some(("controller", text)) => id(text).map(Self::Controller),
-            Some(("rack", name)) => match unquoted(name) {
-                Some(name) => Ok(Self::Rack(name)),
-                None => Err(InvalidComponent(
-                    "a quoted name needs a closing quote, and quotes inside it must be doubled".to_owned(),
-                )),
-            },
+            Some(("rack", name)) => unquoted(name).map(Self::Rack).ok_or_else(|| {
+                InvalidComponent("a quoted name needs a closing quote, and quotes inside it must be doubled".to_owned())
+            }),
             Some(("directory", text)) => text.parse().map(Self::Directory).map_err(|_| invalid()),
             Some(_) => Err(invalid()),
         }
@@ -79,15 +72,12 @@ fn unquoted(text: &str) -> Option<String> {
     let inner = rest.strip_suffix('"')?;
     let name = inner.replace("\"\"", "\"");
     let quotes = |text: &str| text.matches('"').count();
-    (quotes(inner) == quotes(&name).saturating_mul(2)).then_some(name)
+    (quotes(inner) == quotes(&name) * 2).then_some(name)
 }
 
 /// Quotes a rack name if [`Component::parse_list`] requires it.
 fn quoted(name: &str) -> Cow<'_, str> {
-    match name.contains(['"', ',']) {
-        true => format!("\"{}\"", name.replace('"', "\"\"")).into(),
-        false => name.into(),
-    }
+    if name.contains(['"', ',']) { format!("\"{}\"", name.replace('"', "\"\"")).into() } else { name.into() }
 }
 
 impl fmt::Display for Component {
@@ -103,8 +93,13 @@ impl fmt::Display for Component {
 }
 
 /// The nodes and directories that are assumed to fail.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct FailedNodes {
+    /// What was asked for, such as `rack a`.
+    pub components: Vec<String>,
+    /// Brokers that stop.
     pub brokers: BTreeSet<i32>,
     /// Log directories that fail individually.
     pub directories: BTreeSet<Uuid>,
@@ -120,7 +115,7 @@ impl FailedNodes {
     /// # Errors
     /// If a part does not exist. The message lists those that do.
     pub fn resolve(image: &Image, components: &[Component]) -> Result<Self, InvalidComponent> {
-        let mut failed = Self::default();
+        let mut failed = Self { components: components.iter().map(ToString::to_string).collect(), ..Self::default() };
         let voters: BTreeSet<i32> = voters(image).into_iter().collect();
         let cluster = image.cluster();
         let is_broker = |id: &i32| cluster.brokers().contains_key(id);

@@ -4,8 +4,6 @@
 //! Follows what the controller does when brokers are fenced or directories fail (`ReplicationControlManager`,
 //! `PartitionChangeBuilder`), in one pass over the partitions and without copying the image.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
-
 mod component;
 
 pub(crate) use component::InvalidComponent;
@@ -14,12 +12,15 @@ pub use component::{Component, FailedNodes};
 use crate::image::{Image, Partition, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::model::analysis::{ConfigSource, EffectiveConfigs, LeaderCandidates, MinIsr, ReplicaSet, UncleanElections};
+use serde::Serialize;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// How a partition is affected.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
 pub enum Impact {
     /// unclean.leader.election.enable lets an out-of-sync replica lead. Records that only the others had are lost.
     Loss,
@@ -34,6 +35,7 @@ pub enum Impact {
 /// An affected partition.
 #[derive(Clone, Copy, Debug)]
 pub struct AffectedPartition<'a> {
+    /// Its topic.
     pub topic: &'a Arc<Topic>,
     /// Its state before the failure.
     pub partition: &'a Partition,
@@ -59,54 +61,57 @@ pub struct ElectionOutcome {
 }
 
 /// The quorum of controllers.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct QuorumOutcome {
     /// All voters; empty if unknown.
     pub all: Vec<i32>,
     /// The voters not known to be gone.
     pub remaining: Vec<i32>,
-    /// The voters in `left` that may be gone as well: see [`FailedNodes::unknown_rack`].
+    /// Remaining voters that may be in a failed rack: the metadata has no racks for controllers.
     pub unknown_rack: Vec<i32>,
     /// The size of a majority.
     pub majority: usize,
     /// Whether the leader is gone; `None` if unknown.
     pub leader_gone: Option<bool>,
-}
-
-impl QuorumOutcome {
     /// Whether a majority remains; `None` if unknown.
-    pub fn has_majority(&self) -> Option<bool> {
-        let certain = self.remaining.len().saturating_sub(self.unknown_rack.len());
-        match self.all.len() {
-            0 => None,
-            _ if self.remaining.len() < self.majority => Some(false),
-            _ => (certain >= self.majority).then_some(true),
-        }
-    }
+    pub has_majority: Option<bool>,
 }
 
 /// A cluster without some of its parts.
-#[derive(Debug)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct Outage<'a> {
+    #[serde(skip)]
     image: &'a Image,
+    #[serde(skip)]
     min_isr: MinIsr<'a>,
     /// Which topics allow unclean leader election.
+    #[serde(skip)]
     pub unclean_elections: UncleanElections<'a>,
-    pub failed: FailedNodes,
+    #[serde(skip)]
     elr_enabled: bool,
+    /// What fails.
+    pub failed: FailedNodes,
     /// How many partitions lose a replica.
     pub touched: u64,
     /// How many of these were already offline.
     pub already_offline: u64,
+    /// How many partitions are affected in each way. An impact without partitions is left out.
+    pub impacts: BTreeMap<Impact, u64>,
     /// How many partitions each broker takes over.
     pub new_leaders_by_broker: BTreeMap<i32, u64>,
     /// Affected partitions, worst first, then by topic and number. A leader change alone does not count.
+    #[serde(skip)]
     pub affected_partitions: Vec<AffectedPartition<'a>>,
+    /// What becomes of the quorum.
     pub voters: QuorumOutcome,
 }
 
 impl<'a> Outage<'a> {
-    /// Simulates the loss of `gone`.
+    /// Simulates the loss of `failed`.
     pub fn simulate(configs: EffectiveConfigs<'a>, failed: FailedNodes) -> Self {
         let mut outage = Self::new(configs, failed);
         if outage.failed.brokers.is_empty() && outage.failed.directories.is_empty() {
@@ -147,14 +152,14 @@ impl<'a> Outage<'a> {
     /// The initial value, before any partition is checked.
     fn new(configs: EffectiveConfigs<'a>, failed: FailedNodes) -> Self {
         let image = configs.image();
-        let mut others = image.features().others();
         Self {
             image,
             min_isr: MinIsr::from_configs(configs),
             unclean_elections: UncleanElections::new(configs),
-            elr_enabled: others.any(|(name, level, _)| **name == *ELR_VERSION && level > 0),
+            elr_enabled: image.features().level(ELR_VERSION) > 0,
             touched: 0,
             already_offline: 0,
+            impacts: BTreeMap::new(),
             new_leaders_by_broker: BTreeMap::new(),
             affected_partitions: Vec::new(),
             voters: predict_quorum(image, &failed),
@@ -167,25 +172,20 @@ impl<'a> Outage<'a> {
         if !self.replica_failures(view).any(|(_, lost)| lost) {
             return;
         }
-        self.touched = self.touched.saturating_add(1);
+        self.touched += 1;
         let outcome = self.elect(topic, view);
         let min_isr = self.min_isr.value(topic, partition);
         let is_under_min_isr = |count: usize| i32::try_from(count).unwrap_or(i32::MAX) < min_isr.0;
         let leader = outcome.leader;
         let impact = if partition.is_offline() {
-            self.already_offline = self.already_offline.saturating_add(1);
+            self.already_offline += 1;
             if !self.takes_last_copy(view, &outcome.candidates) {
                 return;
             }
-            match outcome.unclean {
-                true => Impact::Loss,
-                false => Impact::LastCopy,
-            }
+            if outcome.unclean { Impact::Loss } else { Impact::LastCopy }
         } else {
-            let keeps_leader = leader == Some(partition.leader().0);
-            if let (false, Some(next)) = (keeps_leader, leader) {
-                let count = self.new_leaders_by_broker.entry(next).or_default();
-                *count = count.saturating_add(1);
+            if let Some(next) = leader.filter(|next| *next != partition.leader().0) {
+                *self.new_leaders_by_broker.entry(next).or_default() += 1;
             }
             match leader {
                 None => Impact::NoLeader,
@@ -197,6 +197,7 @@ impl<'a> Outage<'a> {
                 Some(_) => return,
             }
         };
+        *self.impacts.entry(impact).or_default() += 1;
         self.affected_partitions.push(AffectedPartition { topic, partition, impact, leader, min_isr });
     }
 
@@ -208,10 +209,8 @@ impl<'a> Outage<'a> {
         // The last running member of the ELR is the only one that can be elected now.
         let eligible = ReplicaSet::new(view.elr);
         let is_up = |id: &i32| self.image.cluster().brokers().get(id).is_some_and(|broker| !broker.fenced);
-        let mut running = self
-            .replica_failures(view)
-            .filter(|(id, _)| self.elr_enabled && eligible.contains(*id) && is_up(id))
-            .peekable();
+        let is_running = |(id, _): &(i32, bool)| self.elr_enabled && eligible.contains(*id) && is_up(id);
+        let mut running = self.replica_failures(view).filter(is_running).peekable();
         !complete.is_empty() && replicas.all(|(_, lost)| lost)
             || candidates.ready.is_empty() && running.peek().is_some() && running.all(|(_, lost)| lost)
     }
@@ -244,10 +243,7 @@ impl<'a> Outage<'a> {
         let active = |id| is_left(id) && brokers.get(&id).is_some_and(|b| !b.fenced && !b.in_controlled_shutdown);
         let candidates = LeaderCandidates::without(view, self.elr_enabled, active, |id| !is_left(id));
         let before = view.partition.leader().0;
-        let clean = match is_left(before) {
-            true => Some(before),
-            false => candidates.ready.first().copied(),
-        };
+        let clean = if is_left(before) { Some(before) } else { candidates.ready.first().copied() };
         let unclean = candidates.unclean.first().copied();
         let unclean = unclean.filter(|_| clean.is_none() && self.unclean_elections.is_enabled(topic));
         let in_sync = ReplicaSet::new(view.isr);
@@ -263,25 +259,22 @@ impl<'a> Outage<'a> {
     /// one at a time, and one that leaves while enough others are in sync no longer counts as complete.
     pub(crate) fn electable_count(&self, affected: &AffectedPartition<'_>, awaited: usize) -> usize {
         let wanted = usize::try_from(affected.min_isr.0).unwrap_or(1).max(1);
-        match self.elr_enabled {
-            true => wanted.min(awaited),
-            false => awaited.min(1),
-        }
+        awaited.min(if self.elr_enabled { wanted } else { 1 })
     }
 
     /// Whether partitions are harmed, or the quorum is lost.
     pub fn is_harmful(&self) -> bool {
-        !self.affected_partitions.is_empty() || self.voters.has_majority() == Some(false)
+        !self.affected_partitions.is_empty() || self.voters.has_majority == Some(false)
     }
 
-    /// How many partitions change leader.
-    pub(crate) fn new_leader_count(&self) -> u64 {
-        self.new_leaders_by_broker.values().sum()
+    /// Whether a failed broker is fenced already.
+    pub(crate) fn is_already_down(&self) -> bool {
+        self.failed.brokers.iter().any(|id| self.image.cluster().brokers().get(id).is_some_and(|broker| broker.fenced))
     }
 
-    /// How many partitions are affected in this way.
-    pub(crate) fn count(&self, impact: Impact) -> u64 {
-        self.affected_partitions.iter().filter(|affected| affected.impact == impact).count() as u64
+    /// Whether the failed brokers run, and can be switched off without harm.
+    pub(crate) fn is_safe_to_stop(&self) -> bool {
+        !self.is_harmful() && !self.is_already_down()
     }
 }
 
@@ -294,18 +287,17 @@ fn worst_first(a: &AffectedPartition<'_>, b: &AffectedPartition<'_>) -> Ordering
 // Kafka: VoterSet and LeaderState.updateHighWatermark require more than half of the voters.
 fn predict_quorum(image: &Image, failed: &FailedNodes) -> QuorumOutcome {
     let all = component::voters(image);
-    let left = all.iter().filter(|id| !failed.controllers.contains(id));
-    let left: Vec<i32> = left.copied().collect();
-    let unknown_rack = left.iter().filter(|id| failed.unknown_rack.contains(id));
-    let leader = image.quorum().leaders().last().map(|last| last.leader.0);
-    QuorumOutcome {
-        majority: if all.is_empty() { 0 } else { (all.len() / 2).saturating_add(1) },
-        leader_gone: match leader {
-            Some(id) if failed.unknown_rack.contains(&id) => None,
-            leader => Some(leader.is_some_and(|id| failed.controllers.contains(&id))),
-        },
-        unknown_rack: unknown_rack.copied().collect(),
-        remaining: left,
-        all,
-    }
+    let remaining: Vec<i32> = all.iter().copied().filter(|id| !failed.controllers.contains(id)).collect();
+    let unknown_rack: Vec<i32> = remaining.iter().copied().filter(|id| failed.unknown_rack.contains(id)).collect();
+    let majority = if all.is_empty() { 0 } else { all.len() / 2 + 1 };
+    let has_majority = match remaining.len() {
+        _ if all.is_empty() => None,
+        count if count < majority => Some(false),
+        count => (count - unknown_rack.len() >= majority).then_some(true),
+    };
+    let leader_gone = match image.quorum().leaders().last().map(|last| last.leader.0) {
+        Some(id) if failed.unknown_rack.contains(&id) => None,
+        leader => Some(leader.is_some_and(|id| failed.controllers.contains(&id))),
+    };
+    QuorumOutcome { all, remaining, unknown_rack, majority, leader_gone, has_majority }
 }

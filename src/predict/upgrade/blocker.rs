@@ -1,7 +1,8 @@
 //! The nodes that block a request, with what identifies them to an operator.
 
 use super::cluster::{FeatureState, RangeSource};
-use super::decide::{BlockingNode, FeatureVerdict, Refusal};
+use super::decide::{FeatureVerdict, KafkaVariant, Refusal};
+use super::node::BlockingNode;
 use crate::image::Image;
 use crate::kafka::releases::Release;
 use crate::model::analysis::EventTime;
@@ -13,7 +14,10 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Blocker {
+    /// The build of Kafka on which it blocks.
+    pub variant: KafkaVariant,
     /// The active controller is named by its id where that is known.
+    #[serde(flatten)]
     pub node: BlockingNode,
     pub cause: BlockerCause,
     /// The first feature that it blocks.
@@ -57,9 +61,13 @@ pub(crate) enum NodeStatus {
 }
 
 /// The blocking nodes of all verdicts, each once, in the order in which Kafka checks them.
-pub(super) fn find_blockers(image: &Image, cluster: &FeatureState, verdicts: &[FeatureVerdict]) -> Vec<Blocker> {
-    let is_stopped = cluster.brokers.values().all(|broker| broker.fenced);
-    let voters = cluster.voters();
+pub(crate) fn find_blockers(
+    image: &Image,
+    cluster: &FeatureState,
+    variant: KafkaVariant,
+    verdicts: &[FeatureVerdict],
+) -> Vec<Blocker> {
+    let (voters, down) = (cluster.voters(), cluster.down_brokers());
     let mut seen = BTreeSet::new();
     let mut blockers = Vec::new();
     for (verdict, refusal) in verdicts.iter().flat_map(|v| v.refusals.iter().map(move |refusal| (v, refusal))) {
@@ -94,7 +102,7 @@ pub(super) fn find_blockers(image: &Image, cluster: &FeatureState, verdicts: &[F
             (_, member) => (member.map(|member| &member.ranges), member.and_then(|member| member.release())),
         };
         let status = match (node, member) {
-            (BlockingNode::Broker(_), Some(broker)) if broker.fenced && !is_stopped => Some(NodeStatus::Down),
+            (BlockingNode::Broker(id), _) if down.contains(&id) => Some(NodeStatus::Down),
             (BlockingNode::Controller(_), Some(controller)) if controller.decommissioned => {
                 Some(NodeStatus::Decommissioned)
             }
@@ -105,6 +113,7 @@ pub(super) fn find_blockers(image: &Image, cluster: &FeatureState, verdicts: &[F
         };
         let registration = member.and_then(|member| member.registration);
         blockers.push(Blocker {
+            variant,
             node,
             cause,
             feature: verdict.change.feature.clone(),

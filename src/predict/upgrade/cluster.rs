@@ -1,23 +1,22 @@
 //! The input of a feature update: finalized levels, each registration's supported ranges, the active controller, and
 //! the static voters that must be registered.
 
-use super::decide::BlockingNode;
+use super::node::{BlockingNode, RegisteredNode, SupportedRanges, parse_registration, release_ranges};
 use crate::base::ids::{Epoch, NodeId};
 use crate::image::Image;
 use crate::kafka::codes::ZkMigrationState;
-use crate::kafka::decommission::DECOMMISSIONED;
-use crate::kafka::features::{self, KRAFT_VERSION};
+
+use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
-use crate::record::Text;
-use crate::source::RecordRef;
+
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Inclusive supported ranges by feature. An unlisted feature counts as 0 to 0.
-pub(crate) type SupportedRanges = BTreeMap<Arc<str>, (i16, i16)>;
+/// The first release that can upgrade kraft.version on a running cluster.
+pub(crate) const FIRST_KRAFT_UPGRADE_RELEASE: Release = Release::new(4, 1);
 
 /// User-supplied facts that the log does not contain.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,45 +29,11 @@ pub struct Overrides {
     pub is_past_state: bool,
 }
 
-/// A registered broker or controller.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RegisteredNode {
-    pub id: i32,
-    pub ranges: Arc<SupportedRanges>,
-    /// Controllers only.
-    pub decommissioned: bool,
-    /// Brokers only.
-    pub fenced: bool,
-    /// Features listed more than once; the last entry wins.
-    pub repeated: Vec<Arc<str>>,
-    /// `None` for a simulated node.
-    pub registration: Option<RecordRef>,
-}
-
-impl RegisteredNode {
-    /// Whether any range extends to 32767, which no release registers on its own.
-    pub(crate) fn has_open_ranges(&self) -> bool {
-        self.ranges.values().any(|(_, max)| *max == i16::MAX)
-    }
-
-    /// The range of a feature.
-    pub(crate) fn range(&self, feature: &str) -> (i16, i16) {
-        range(&self.ranges, feature)
-    }
-
-    /// The oldest release that registers these levels of metadata.version.
-    pub(crate) fn release(&self) -> Option<Release> {
-        let (_, max) = self.range(METADATA_VERSION);
-        // The upcoming release shares its first levels with the previous one, where they are unstable.
-        levels::first_release(max)
-            .filter(|&release| release != levels::NEXT_RELEASE.0 || levels::first_release_knowing(max) == Some(release))
-    }
-}
-
 /// The quorum leader, which decides on feature updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Leader {
+    /// Its `node.id`.
     pub id: i32,
     /// The epoch that it leads.
     pub epoch: Epoch,
@@ -99,6 +64,7 @@ pub struct ActiveController {
     pub leader: Option<Leader>,
     /// The given release, or the oldest one with these ranges.
     pub release: Option<Release>,
+    /// What its software supports.
     #[serde(skip)]
     pub ranges: Arc<SupportedRanges>,
     /// How the release was determined.
@@ -106,6 +72,7 @@ pub struct ActiveController {
 }
 
 impl ActiveController {
+    /// Its `node.id`, if known.
     pub fn id(&self) -> Option<i32> {
         self.leader.map(|l| l.id)
     }
@@ -139,14 +106,14 @@ impl Serialize for VoterSource {
 }
 
 impl VoterSource {
-    /// Describes the source.
+    /// A few words that follow the ids in brackets.
     pub(crate) fn describe(&self) -> String {
         match self {
             Self::Named => "--voters".to_owned(),
             Self::Config(path) => path.display().to_string(),
             Self::LeaderChange => "according to the last leader".to_owned(),
             Self::QuorumState => "quorum-state".to_owned(),
-            Self::Nowhere => "not known".to_owned(),
+            Self::Nowhere => "unknown".to_owned(),
         }
     }
 }
@@ -155,7 +122,9 @@ impl VoterSource {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct StaticVoters {
+    /// Empty if unknown or not set.
     pub ids: Vec<i32>,
+    /// Where the ids come from.
     #[cfg_attr(test, schemars(with = "String"))]
     pub source: VoterSource,
 }
@@ -179,7 +148,6 @@ pub struct FeatureState {
     #[serde(skip)]
     pub controllers: BTreeMap<i32, RegisteredNode>,
     /// The active controller.
-    #[serde(rename = "activeController")]
     pub active_controller: ActiveController,
     /// The voters that must be registered.
     pub static_voters: StaticVoters,
@@ -192,25 +160,25 @@ pub struct FeatureState {
 }
 
 impl FeatureState {
+    /// Collects the finalized levels and the registrations.
     pub fn from_image(image: &Image, overrides: &Overrides) -> Self {
         let records = image.records();
         let metadata_version = image.features().metadata_version().map(|(level, _)| level);
-        let broker = |id: i32, fenced, registration| {
-            let record = records.broker(registration);
-            let features = record.iter().flat_map(|r| r.features.iter());
+        let (mut brokers, mut controllers, mut zk_brokers) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+        for (&id, broker) in image.cluster().brokers() {
+            let record = records.broker(broker.registration);
+            zk_brokers.extend(record.filter(|record| record.is_migrating_zk_broker.value()).map(|_| id));
+            let features = record.iter().flat_map(|record| record.features.iter());
             let listed = features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
-            parse_registration(id, registration, fenced, listed)
-        };
-        let brokers = image.cluster().brokers().values();
-        let brokers: BTreeMap<_, _> = brokers.map(|b| (b.id, broker(b.id, b.fenced, b.registration))).collect();
-        let controller = |id: i32, registration| {
-            let record = records.controller(registration);
-            let features = record.iter().flat_map(|r| r.features.iter());
+            brokers.insert(id, parse_registration(id, broker.registration, broker.fenced, listed));
+        }
+        for (&id, controller) in image.cluster().controllers() {
+            let features = records.controller(controller.registration).into_iter().flat_map(|r| r.features.iter());
             let listed = features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
-            parse_registration(id, registration, false, listed)
-        };
-        let controllers = image.cluster().controllers().values();
-        let controllers: BTreeMap<_, _> = controllers.map(|c| (c.id, controller(c.id, c.registration))).collect();
+            controllers.insert(id, parse_registration(id, controller.registration, false, listed));
+        }
+        let migration = image.migration().map(|(state, _)| ZkMigrationState(state));
+        let is_migrating = matches!(migration, Some(ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION));
         let quorum = image.quorum();
         let kraft_version = quorum.kraft_version().map_or(0, |(level, _)| level);
         Self {
@@ -222,8 +190,8 @@ impl FeatureState {
             controllers,
             static_voters: find_static_voters(image, kraft_version, overrides),
             live_voters: quorum.voters().map(|set| set.voters.iter().map(|v| v.id.0).collect()),
-            migrates: is_migrating(image) || !find_left_behind(image).is_empty(),
-            left_behind: find_left_behind(image),
+            migrates: is_migrating || !zk_brokers.is_empty(),
+            left_behind: if is_migrating { Vec::new() } else { zk_brokers },
         }
     }
 
@@ -234,6 +202,12 @@ impl FeatureState {
             KRAFT_VERSION => self.kraft_version,
             _ => self.features.get(feature).copied().unwrap_or(0),
         }
+    }
+
+    /// The finalized levels that registrations are checked against, metadata.version first.
+    pub(crate) fn finalized(&self) -> impl Iterator<Item = (&str, i16)> {
+        let others = self.features.iter().map(|(name, level)| (&**name, *level));
+        self.metadata_version.map(|level| (METADATA_VERSION, level)).into_iter().chain(others)
     }
 
     /// Whether controller registrations are checked. This depends on the level before the change.
@@ -255,6 +229,12 @@ impl FeatureState {
         self.live_voters.is_some() && self.active_controller.release >= Some(levels::LIVE_VOTERS_REGISTER)
     }
 
+    /// Whether the active controller accepts kraft.version 1 and then ignores it.
+    // Kafka: KAFKA-18979, and later releases skip the record.
+    pub(crate) fn ignores_kraft_upgrade(&self) -> bool {
+        self.active_controller.release.is_some_and(|release| release < FIRST_KRAFT_UPGRADE_RELEASE)
+    }
+
     /// The union of live and static voters.
     pub(crate) fn voters(&self) -> BTreeSet<i32> {
         let live = self.live_voters.iter().flatten();
@@ -273,10 +253,8 @@ impl FeatureState {
 
     /// Names the active controller by its id, where that is known.
     pub(crate) fn resolve(&self, node: BlockingNode) -> BlockingNode {
-        self.active_controller
-            .id()
-            .filter(|_| node == BlockingNode::ActiveController)
-            .map_or(node, BlockingNode::Controller)
+        let leader = self.active_controller.id();
+        leader.filter(|_| node == BlockingNode::ActiveController).map_or(node, BlockingNode::Controller)
     }
 
     /// The registration of a broker or controller.
@@ -288,54 +266,17 @@ impl FeatureState {
         }
     }
 
+    /// The brokers that are fenced while others are not. In a stopped cluster all are fenced, and will come back.
+    pub(crate) fn down_brokers(&self) -> BTreeSet<i32> {
+        let is_stopped = self.brokers.values().all(|broker| broker.fenced);
+        self.brokers.values().filter(|broker| broker.fenced && !is_stopped).map(|broker| broker.id).collect()
+    }
+
     /// Whether a node is a live or static voter.
     pub(crate) fn is_voter(&self, id: i32) -> bool {
         let live = self.live_voters.as_ref();
         self.static_voters.ids.contains(&id) || live.is_some_and(|ids| ids.contains(&id))
     }
-}
-
-/// The range of a feature; 0 to 0 if it is not listed.
-pub(super) fn range(ranges: &SupportedRanges, feature: &str) -> (i16, i16) {
-    // Kafka: QuorumFeatures.DISABLED.
-    ranges.get(feature).copied().unwrap_or((0, 0))
-}
-
-/// The maximum number of features kept per registration. Releases have up to ten; only a malicious log has more than a
-/// few dozen.
-const MAX_FEATURES: usize = 256;
-
-// Kafka: BrokerRegistration and ControllerRegistration turn the list into a map, so the last entry wins.
-fn parse_registration<'a>(
-    id: i32,
-    registration: RecordRef,
-    fenced: bool,
-    listed: impl Iterator<Item = (Text<'a>, i16, i16)>,
-) -> RegisteredNode {
-    let (mut ranges, mut repeated, mut decommissioned) = (SupportedRanges::new(), Vec::new(), false);
-    for (name, min, max) in listed {
-        if name.bytes() == DECOMMISSIONED.as_bytes() {
-            if decommissioned {
-                repeated.push(DECOMMISSIONED.into());
-            }
-            decommissioned = true;
-            continue;
-        }
-        let name: Arc<str> = name.to_str().into();
-        if ranges.len() >= MAX_FEATURES && !ranges.contains_key(&name) {
-            continue;
-        }
-        if ranges.insert(name.clone(), (min, max)).is_some() && repeated.len() < MAX_FEATURES {
-            repeated.push(name);
-        }
-    }
-    RegisteredNode { id, ranges: Arc::new(ranges), decommissioned, fenced, repeated, registration: Some(registration) }
-}
-
-/// The ranges that a release registers.
-pub(super) fn release_ranges(release: Release) -> Arc<SupportedRanges> {
-    let ranges = features::supported_ranges(release);
-    Arc::new(ranges.map(|(name, min, max)| (name.into(), (min, max))).collect())
 }
 
 /// The leader according to the log, or to `quorum-state` if that has a later epoch.
@@ -383,39 +324,17 @@ fn newest_release(brokers: &BTreeMap<i32, RegisteredNode>) -> Option<Release> {
     up.or_else(|| brokers.values().filter_map(release).max())
 }
 
-fn is_migrating(image: &Image) -> bool {
-    let state = image.migration().map(|(state, _)| ZkMigrationState(state));
-    matches!(state, Some(ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION))
-}
-
-fn find_left_behind(image: &Image) -> Vec<i32> {
-    let records = image.records();
-    let brokers = image.cluster().brokers().values().filter_map(|broker| records.broker(broker.registration));
-    brokers
-        .filter(|broker| broker.is_migrating_zk_broker.value() && !is_migrating(image))
-        .map(|broker| broker.broker_id)
-        .collect()
-}
-
 fn find_static_voters(image: &Image, kraft_version: i16, overrides: &Overrides) -> StaticVoters {
     if let Some((ids, source)) = &overrides.voters {
         return StaticVoters { ids: ids.clone(), source: source.clone() };
     }
     // Kafka: LeaderState writes the voters that the leader knows, which in a static quorum come from its config.
-    let last = image.quorum().leaders().last();
-    let known = (kraft_version == 0 && image.quorum().voters().is_none())
-        .then(|| {
-            let quorum_state = image.log().side_files().quorum_state.as_ref();
-            let quorum_state = quorum_state.filter(|_| !overrides.is_past_state);
-            match (last, quorum_state.and_then(|s| s.current_voters.as_ref())) {
-                (Some(l), _) => Some((&l.voters, VoterSource::LeaderChange)),
-                (None, Some(ids)) => Some((ids, VoterSource::QuorumState)),
-                (None, None) => None,
-            }
-        })
-        .flatten();
-    match known {
-        Some((ids, source)) => StaticVoters { ids: ids.iter().map(|id| id.0).collect(), source },
-        None => StaticVoters { ids: Vec::new(), source: VoterSource::Nowhere },
-    }
+    let is_static = kraft_version == 0 && image.quorum().voters().is_none();
+    let quorum_state = image.log().side_files().quorum_state.as_ref().filter(|_| !overrides.is_past_state);
+    let (ids, source) = match (image.quorum().leaders().last(), quorum_state.and_then(|s| s.current_voters.as_ref())) {
+        (Some(last), _) if is_static => (&last.voters[..], VoterSource::LeaderChange),
+        (None, Some(ids)) if is_static => (&ids[..], VoterSource::QuorumState),
+        _ => (&[][..], VoterSource::Nowhere),
+    };
+    StaticVoters { ids: ids.iter().map(|id| id.0).collect(), source }
 }

@@ -1,13 +1,14 @@
 //! Checks each node's static configs against the release that it is going to run.
 
-use super::cluster::{FeatureState, RegisteredNode};
-use super::decide::BlockingNode;
-use super::request::{FeatureChange, Request, UpgradeType};
+use super::cluster::FeatureState;
+use super::node::{BlockingNode, RegisteredNode};
+use super::request::{FeatureChange, Request};
 use crate::image::Image;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
+use crate::kafka::tools::UpgradeType;
 use crate::log::ServerProperties;
 use crate::model::analysis::BrokerConfigs;
 use serde::Serialize;
@@ -45,7 +46,7 @@ pub(crate) struct ConfigProblem {
 }
 
 impl ConfigCheck {
-    pub(super) fn new(image: &Image, cluster: &FeatureState, request: &Request, files: &[ServerProperties]) -> Self {
+    pub(crate) fn new(image: &Image, cluster: &FeatureState, request: &Request, files: &[ServerProperties]) -> Self {
         let mut check = Self::default();
         let is_upgrade = request.changes.iter().all(|change| change.kind == UpgradeType::Upgrade);
         let target = match request.release {

@@ -1,11 +1,13 @@
 //! Decides whether Kafka accepts a feature update.
 
-use super::cluster::{FeatureState, range};
-use super::request::{FeatureChange, UpgradeType};
+use super::cluster::{FIRST_KRAFT_UPGRADE_RELEASE, FeatureState};
+use super::node::{BlockingNode, range};
+use super::request::FeatureChange;
 use crate::base::text::named;
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION, MINIMUM_4X};
-use crate::kafka::releases::Release;
+use crate::kafka::tools::UpgradeType;
+
 use serde::Serialize;
 
 named! {
@@ -22,18 +24,14 @@ named! {
     }
 }
 
-/// The node that does not support a level.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(tag = "role", content = "id", rename_all = "kebab-case")]
-pub enum BlockingNode {
-    /// The active controller, judged by its software rather than its registration.
-    #[serde(rename = "active-controller")]
-    ActiveController,
-    /// A registered broker, fenced or not.
-    Broker(i32),
-    /// A registered controller.
-    Controller(i32),
+impl KafkaVariant {
+    /// Its name in a sentence.
+    pub(crate) fn label(self) -> &'static str {
+        match self {
+            Self::Stock => "stock Kafka",
+            Self::Patched => "patched Kafka",
+        }
+    }
 }
 
 /// Why a change is refused.
@@ -47,7 +45,7 @@ pub enum Refusal {
     Negative,
     /// The level is outside a node's supported range.
     Unsupported {
-        #[serde(rename = "node")]
+        /// The node that does not support it.
         node: BlockingNode,
         /// The range; 0 to 0 when the feature is not listed.
         #[cfg_attr(test, schemars(with = "[i16; 2]"))]
@@ -55,12 +53,16 @@ pub enum Refusal {
     },
     /// A voter has no registration that counts.
     NotRegistered {
+        /// Its `node.id`.
         id: i32,
         /// Whether it is registered but decommissioned.
         decommissioned: bool,
     },
-    /// A voter runs a release before 4.1, which does not tell the leader what an upgrade of kraft.version needs.
-    VoterTooOld { id: i32 },
+    /// A voter runs a release before 4.1, which does not send the leader what an upgrade of kraft.version needs.
+    VoterTooOld {
+        /// Its `node.id`.
+        id: i32,
+    },
     /// An upgrade to a level below the finalized one.
     Lowers,
     /// A downgrade to a level above the finalized one.
@@ -78,6 +80,7 @@ pub enum Refusal {
     NotAFeature,
     /// Another feature must reach a minimum level first.
     Requires {
+        /// Its name.
         feature: &'static str,
         /// The level that it must have.
         level: i16,
@@ -86,25 +89,24 @@ pub enum Refusal {
     },
 }
 
-named! {
-    /// A caveat on an accepted change that cannot be checked in the log.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-    #[cfg_attr(test, derive(schemars::JsonSchema))]
-    #[serde(rename_all = "kebab-case")]
-    pub enum Condition {
-        /// In the current epoch, every static voter must have sent the leader its directory id and its support for
-        /// kraft.version 1.
-        EveryVoterUp = "every-voter-up",
-        /// The active controller accepts the level but writes a record that has no effect. Only 4.1 and later can
-        /// upgrade kraft.version.
-        NoEffect = "no-effect",
-    }
+/// A caveat on an accepted change that cannot be checked in the log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Condition {
+    /// In the current epoch, every static voter must have sent the leader its directory id and its support for
+    /// kraft.version 1.
+    EveryVoterUp,
+    /// The active controller accepts the level but writes a record that has no effect. Only 4.1 and later can upgrade
+    /// kraft.version.
+    NoEffect,
 }
 
 /// The outcome of one change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FeatureVerdict {
+    /// What was requested.
     #[serde(flatten)]
     pub change: FeatureChange,
     /// The finalized level.
@@ -115,9 +117,6 @@ pub struct FeatureVerdict {
     /// Caveats, if the change is accepted.
     pub conditions: Vec<Condition>,
 }
-
-/// The first release that can upgrade kraft.version on a running cluster.
-pub(crate) const FIRST_KRAFT_UPGRADE_RELEASE: Release = Release::new(4, 1);
 
 /// Decides each change, treating all as one request.
 // Kafka: FeatureControlManager.updateFeatures and updateFeature.
@@ -151,8 +150,7 @@ pub fn decide(cluster: &FeatureState, changes: &[FeatureChange], variant: KafkaV
 fn check_support(cluster: &FeatureState, change: &FeatureChange, variant: KafkaVariant, refusals: &mut Vec<Refusal>) {
     let FeatureChange { feature, level, .. } = change;
     let mut check_range = |node, range: (i16, i16)| {
-        let is_supported = (range.0..=range.1).contains(level);
-        if !is_supported {
+        if !(range.0..=range.1).contains(level) {
             refusals.push(Refusal::Unsupported { node, range });
         }
     };
@@ -216,8 +214,7 @@ fn check_kraft_version(
     } else if change.level < from && change.level >= 0 {
         refusals.push(Refusal::NoWayBack);
     } else if change.level > from && change.kind == UpgradeType::Upgrade {
-        if cluster.active_controller.release.is_some_and(|r| r < FIRST_KRAFT_UPGRADE_RELEASE) {
-            // Kafka: KAFKA-18979, and later releases skip the record.
+        if cluster.ignores_kraft_upgrade() {
             conditions.push(Condition::NoEffect);
         } else {
             // Kafka: LeaderState needs an UpdateVoter request from every voter, which a static one sends from 4.1 on.
@@ -264,16 +261,6 @@ fn check_other_feature(
     }
 }
 
-impl BlockingNode {
-    /// Its `node.id`; `None` for the active controller.
-    pub(crate) fn id(self) -> Option<i32> {
-        match self {
-            Self::ActiveController => None,
-            Self::Broker(id) | Self::Controller(id) => Some(id),
-        }
-    }
-}
-
 impl Refusal {
     /// Whether a node is the reason, rather than the request itself.
     pub(crate) fn is_about_node(&self) -> bool {
@@ -282,18 +269,13 @@ impl Refusal {
 }
 
 impl FeatureVerdict {
+    /// Whether Kafka accepts the change.
+    pub(crate) fn is_accepted(&self) -> bool {
+        self.refusals.is_empty()
+    }
+
     /// Whether the level stays as it is, even if Kafka accepts the change.
     pub(crate) fn changes_nothing(&self) -> bool {
         self.from == self.change.level || self.conditions.contains(&Condition::NoEffect)
-    }
-}
-
-impl FeatureChange {
-    /// The first known release that supports the level, if any.
-    pub(crate) fn first_release(&self) -> Option<Release> {
-        if self.feature == METADATA_VERSION {
-            return levels::first_release(self.level);
-        }
-        features::feature(&self.feature)?.levels.iter().find(|level| level.level == self.level)?.since
     }
 }

@@ -1,7 +1,7 @@
 //! What a feature upgrade adds and a downgrade removes.
 
 use super::cluster::FeatureState;
-use super::request::Request;
+use super::request::{FeatureChange, Request};
 use crate::image::{Directories, Image};
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
@@ -15,10 +15,10 @@ use serde::Serialize;
 pub(crate) struct DowngradeLoss {
     pub feature: String,
     /// What each level above the target introduced, highest first.
-    pub brought: Vec<&'static str>,
+    pub capabilities: Vec<&'static str>,
     /// Objects in the state that the target level cannot represent. Kafka refuses such a downgrade of metadata.version
     /// rather than lose them.
-    pub held: Vec<LostObjects>,
+    pub objects: Vec<LostObjects>,
 }
 
 /// A kind of object that would be lost, and its count.
@@ -26,8 +26,8 @@ pub(crate) struct DowngradeLoss {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct LostObjects {
     /// A plural noun phrase.
-    pub what: &'static str,
-    pub count: u64,
+    pub description: &'static str,
+    pub count: usize,
 }
 
 /// What each level introduced, for features other than metadata.version.
@@ -43,43 +43,27 @@ const FEATURE_GATES: &[(&str, i16, &str)] = &[
 
 /// Returns the loss for each change that lowers a feature.
 pub(crate) fn find_losses(image: &Image, cluster: &FeatureState, request: &Request) -> Vec<DowngradeLoss> {
-    let lowered = request
-        .changes
-        .iter()
-        .map(|c| (c, cluster.level(&c.feature)))
-        .filter(|(c, from)| c.level >= 0 && c.level < *from);
-    lowered
-        .map(|(change, from)| {
-            let mut loss = DowngradeLoss { feature: change.feature.to_string(), brought: Vec::new(), held: Vec::new() };
-            let is_lost = |level: i16| change.level < level && level <= from;
-            if *change.feature == *METADATA_VERSION {
-                let is_lost = levels::LEVELS.iter().rev().filter(|l| is_lost(l.level));
-                let gates = is_lost.clone().filter(|l| !l.description.starts_with("nothing"));
-                loss.brought = gates.map(|l| l.description).collect();
-                let crossed = is_lost.filter(|l| l.changes_metadata).map(|l| l.level);
-                loss.held = count_lost_objects(image, &crossed.collect::<Vec<_>>());
-            } else {
-                let brought = FEATURE_GATES.iter().rev();
-                let brought = brought.filter(|(name, level, _)| *name == &*change.feature && is_lost(*level));
-                loss.brought = brought.map(|&(.., what)| what).collect();
-                // Kafka: FeaturesImage.isElrEnabled decides whether an image still writes the ELRs.
-                if *change.feature == *ELR_VERSION {
-                    loss.held = count_lost_objects(image, &[23]);
-                }
-            }
-            loss
-        })
-        .collect()
+    let lowered = request.changes.iter().filter(|change| (0..cluster.level(&change.feature)).contains(&change.level));
+    let loss = |FeatureChange { feature, level: target, .. }: &FeatureChange| {
+        let is_lost = |level: i16| *target < level && level <= cluster.level(feature);
+        let (capabilities, crossed): (_, Vec<i16>) = if feature == METADATA_VERSION {
+            let lost = levels::LEVELS.iter().rev().filter(|row| is_lost(row.level));
+            let described = lost.clone().map(|row| row.description).filter(|text| !text.starts_with("nothing"));
+            (described.collect(), lost.filter(|row| row.changes_metadata).map(|row| row.level).collect())
+        } else {
+            let lost = FEATURE_GATES.iter().rev().filter(|(name, level, _)| name == feature && is_lost(*level));
+            // Kafka: FeaturesImage.isElrEnabled decides whether an image still writes the ELRs.
+            (lost.map(|&(.., text)| text).collect(), Vec::from_iter((feature == ELR_VERSION).then_some(levels::ELR)))
+        };
+        DowngradeLoss { feature: feature.clone(), capabilities, objects: count_lost_objects(image, &crossed) }
+    };
+    lowered.map(loss).collect()
 }
 
 /// Counts the objects in the state that need one of the `crossed` levels.
 fn count_lost_objects(image: &Image, crossed: &[i16]) -> Vec<LostObjects> {
     let mut all = Vec::new();
-    let mut add = |what, count: u64| {
-        if count > 0 {
-            all.push(LostObjects { what, count });
-        }
-    };
+    let mut add = |description, count| all.extend((count > 0).then_some(LostObjects { description, count }));
     let crosses = |level| crossed.contains(&level);
     let records = image.records();
     if crosses(32) {
@@ -87,36 +71,21 @@ fn count_lost_objects(image: &Image, crossed: &[i16]) -> Vec<LostObjects> {
             Some(MetadataRecord::AccessControlEntry(acl)) => acl.host.bytes().contains(&b'/'),
             _ => false,
         };
-        add("ACLs with a CIDR range as host", image.acls().iter().filter(|(_, record)| host(*record)).count() as u64);
+        add("ACLs with a CIDR range as host", image.acls().iter().filter(|(_, record)| host(*record)).count());
     }
-    let brokers = || {
-        let brokers = image.cluster().brokers().values();
-        brokers.filter_map(|b| image.broker(b))
-    };
-    if crosses(30) {
-        add("brokers that report cordoned directories", brokers().filter(|b| b.cordoned.is_some()).count() as u64);
+    let brokers = || image.cluster().brokers().values().filter_map(|broker| image.broker(broker));
+    let partitions = || image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition(p));
+    if crosses(levels::CORDONED_DIRECTORIES) {
+        add("brokers that report cordoned directories", brokers().filter(|b| b.cordoned.is_some()).count());
     }
-    if crosses(23) || crosses(17) {
-        let (mut elr, mut with_dirs) = (0u64, 0u64);
-        for partition in image.topics().iter().flat_map(|t| t.partitions()) {
-            let view = image.partition(partition);
-            if !view.elr.is_empty() || !view.last_known_elr.is_empty() {
-                elr = elr.saturating_add(1);
-            }
-            if matches!(view.directories, Directories::Listed(_)) {
-                with_dirs = with_dirs.saturating_add(1);
-            }
-        }
-        if crosses(23) {
-            add("partitions with eligible leader replicas", elr);
-        }
-        if crosses(17) {
-            add("partitions with the directories of their replicas", with_dirs);
-            add(
-                "brokers with the ids of their directories",
-                brokers().filter(|b| !b.log_dirs.is_empty()).count() as u64,
-            );
-        }
+    if crosses(levels::ELR) {
+        let with_elr = partitions().filter(|view| !view.elr.is_empty() || !view.last_known_elr.is_empty());
+        add("partitions with eligible leader replicas", with_elr.count());
+    }
+    if crosses(17) {
+        let with_dirs = partitions().filter(|view| matches!(view.directories, Directories::Listed(_)));
+        add("partitions with the directories of their replicas", with_dirs.count());
+        add("brokers with the ids of their directories", brokers().filter(|b| !b.log_dirs.is_empty()).count());
     }
     // Topic and partition records exist at every level.
     let has_level = |kind: &&Kind| kind.is_in_kafka_tree() && !matches!(kind, Kind::Topic | Kind::Partition);
@@ -125,7 +94,7 @@ fn count_lost_objects(image: &Image, crossed: &[i16]) -> Vec<LostObjects> {
         let record = ids.first().and_then(|id| find_data_in_image(image, id)?.only_record());
         if let Some(first) = record.and_then(|record| records.first_level(record)).filter(|first| crosses(first.level))
         {
-            add(first.description, ids.len() as u64);
+            add(first.description, ids.len());
         }
     }
     all

@@ -1,14 +1,19 @@
 //! Notes for the operator that do not affect the decision.
 
-use super::cluster::{FeatureState, range};
-use super::request::{Request, UpgradeType};
+use super::cluster::FeatureState;
+use super::decide::{FeatureVerdict, KafkaVariant, decide};
+use super::node::range;
+use super::request::Request;
 use crate::base::text::Thousands;
 use crate::image::{Image, Resource};
+use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::{self, ELR_VERSION};
-use crate::kafka::levels::{CONTROLLERS_UNREGISTER, LevelText, METADATA_VERSION};
+use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
+use crate::kafka::tools::UpgradeType;
 use crate::model::analysis::MIN_ISR;
 use serde::Serialize;
 
+/// Something to know about a request. `audit` reports what is wrong with the registrations themselves.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Note {
@@ -24,7 +29,7 @@ impl Note {
         matches!(
             self.name,
             "records-missing"
-                | "finalised-out-of-range"
+                | "finalized-out-of-range"
                 | "controllers-not-checked"
                 | "decommissioned-voter"
                 | "tool-refuses"
@@ -35,13 +40,18 @@ impl Note {
 }
 
 /// The config resource type of brokers.
-const BROKER: i8 = 4;
+const BROKER: i8 = ConfigResourceType::BROKER.0;
 
 /// The first metadata.version of Kafka 4: 4.0-IV0.
 const FIRST_4X_LEVEL: i16 = 22;
 
 /// What an operator should know about the request and this cluster.
-pub(crate) fn collect_notes(image: &Image, cluster: &FeatureState, request: &Request) -> Vec<Note> {
+pub(crate) fn collect_notes(
+    image: &Image,
+    cluster: &FeatureState,
+    request: &Request,
+    variants: &[KafkaVariant],
+) -> Vec<Note> {
     let mut all = Vec::new();
     let mut add = |name, message| all.push(Note { name, message });
     if let Some(missing) = image.log().find_missing_records() {
@@ -50,14 +60,11 @@ pub(crate) fn collect_notes(image: &Image, cluster: &FeatureState, request: &Req
         add("records-missing", message + "; check a complete copy");
     }
     let current_level = LevelText(cluster.metadata_version.unwrap_or(0));
-    if cluster.metadata_version.is_some_and(|level| {
-        let (min, max) = range(&cluster.active_controller.ranges, METADATA_VERSION);
-        !(min..=max).contains(&level)
-    }) {
-        let message = format!(
-            "the release of the active controller does not start at the current metadata.version {current_level}"
-        );
-        add("finalised-out-of-range", message);
+    let (min, max) = range(&cluster.active_controller.ranges, METADATA_VERSION);
+    if cluster.metadata_version.is_some_and(|level| !(min..=max).contains(&level)) {
+        let message =
+            format!("the release of the active controller does not start at metadata.version {current_level}");
+        add("finalized-out-of-range", message);
     }
     if cluster.metadata_version.is_some() && !cluster.checks_controllers() {
         let message = format!(
@@ -85,71 +92,50 @@ pub(crate) fn collect_notes(image: &Image, cluster: &FeatureState, request: &Req
             );
             add("decommissioned-voter", message);
         }
-        if cluster.static_voters.ids.contains(&id) {
-            let message = format!("controller {id} is decommissioned but still in controller.quorum.voters");
-            add("decommissioned-static-voter", message);
-        }
+
         if controller.ranges.is_empty() {
             let message = format!(
                 "controller {id} is decommissioned and lists no levels, so stock Kafka treats every feature as 0 to 0"
             );
             add("decommissioned-without-levels", message);
         }
-        if cluster.metadata_version >= Some(CONTROLLERS_UNREGISTER) {
-            let message = format!("controller {id} is decommissioned, and can be unregistered now");
-            add("decommissioned-remains", message);
-        }
-    }
-    let members = [("broker", &cluster.brokers), ("controller", &cluster.controllers)];
-    for (role, members) in members {
-        for member in members.values() {
-            for name in &member.repeated {
-                add(
-                    "repeated-feature",
-                    format!("{role} {} lists {name} more than once: the last entry wins", member.id),
-                );
-            }
-        }
     }
     for change in &request.changes {
+        let feature = change.feature.as_str();
         if change.level == 0 && change.kind == UpgradeType::Upgrade {
-            add(
-                "tool-refuses",
-                format!("kafka-features.sh refuses {}=0 as an upgrade: use its downgrade", change.feature),
-            );
+            add("tool-refuses", format!("kafka-features.sh refuses {feature}=0 as an upgrade: use its downgrade"));
         }
-        let targets_4x = *change.feature == *METADATA_VERSION && change.level >= FIRST_4X_LEVEL;
-        if targets_4x && change.kind == UpgradeType::Upgrade {
-            let mut refused = image.invalid_topic_configs();
-            if let Some(first) = refused.next() {
-                let others = match refused.count() {
-                    0 => "has a value at which".to_owned(),
-                    1 => "and 1 more have values at which".to_owned(),
-                    more => format!("and {} more have values at which", Thousands(more as u64)),
-                };
-                let (key, topic) = (first.key, &first.resource.name);
-                add(
-                    "refused-topic-config",
-                    format!(
-                        "{key} of topic {topic} {others} brokers of the newest 4.x do not start: `audit --rule \
-                         refused-topic-config` lists them"
-                    ),
-                );
-            }
+        if feature == METADATA_VERSION
+            && change.level >= FIRST_4X_LEVEL
+            && change.kind == UpgradeType::Upgrade
+            && let Some(message) = describe_invalid_topic_configs(image)
+        {
+            add("refused-topic-config", message);
         }
-        let enables = *change.feature == *ELR_VERSION && change.level > 0;
-        if enables && cluster.level(ELR_VERSION) == 0 {
+        if feature == ELR_VERSION && change.level > 0 && cluster.level(feature) == 0 {
             add("writes-min-isr", describe_elr_changes(image));
         }
-        let known = *change.feature == *METADATA_VERSION || features::feature(&change.feature).is_some();
-        if !known && cluster.level(&change.feature) != 0 {
-            add(
-                "unknown-feature",
-                format!("no known release has {}: this build of Kafka may behave differently", change.feature),
-            );
+        if feature != METADATA_VERSION && features::feature(feature).is_none() && cluster.level(feature) != 0 {
+            let message = format!("no known release has {feature}: this build of Kafka may behave differently");
+            add("unknown-feature", message);
         }
     }
+    all.extend(describe_open_levels(cluster, request, variants));
     all
+}
+
+fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
+    let mut invalid = image.invalid_topic_configs();
+    let first = invalid.next()?;
+    let others = match invalid.count() {
+        0 => "has a value".to_owned(),
+        more => format!("and {} more have values", Thousands(more as u64)),
+    };
+    Some(format!(
+        "{} of topic {} {others} at which brokers of the newest 4.x do not start: `audit --rule refused-topic-config` \
+         lists them",
+        first.key, first.resource.name
+    ))
 }
 
 /// Describes the config changes that Kafka makes when eligible leader replicas are enabled.
@@ -169,12 +155,32 @@ fn describe_elr_changes(image: &Image) -> String {
     } else {
         format!("the active controller's {MIN_ISR} becomes the cluster's")
     };
-    if brokers.is_empty() {
-        format!("enabling eligible leader replicas: {default}")
-    } else {
-        format!(
-            "enabling eligible leader replicas: {default}, and the value set on these brokers is removed: {}",
-            brokers.join(", ")
-        )
-    }
+    let removed = match brokers.as_slice() {
+        [] => String::new(),
+        brokers => format!(", and the value set on these brokers is removed: {}", brokers.join(", ")),
+    };
+    format!("enabling eligible leader replicas: {default}{removed}")
+}
+
+/// Reports the outcome for the other levels that an upcoming release may end up with.
+fn describe_open_levels(cluster: &FeatureState, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
+    let requested = request.release?;
+    let kind = request.changes.first()?.kind;
+    let others =
+        request.open_levels.iter().filter_map(|&n| levels::level(n)).filter(|level| level.level != requested.level);
+    let others = others.map(|level| {
+        let changes = Request::for_release(level, kind).for_tools(cluster.active_controller.release).changes;
+        let accepts = |variant| decide(cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted);
+        let refusing: Vec<_> = variants.iter().filter(|variant| !accepts(**variant)).map(|v| v.name()).collect();
+        let level = LevelText(level.level);
+        match refusing.len() {
+            0 => format!("{level} would be accepted"),
+            all if all == variants.len() => format!("{level} would be refused"),
+            _ => format!("{level} would be refused by {} Kafka", refusing.concat()),
+        }
+    });
+    let others: Vec<_> = others.collect();
+    let message =
+        format!("Kafka {} is not released, and its level may change: {}", levels::NEXT_RELEASE.0, others.join(", "));
+    (!others.is_empty()).then_some(Note { name: "level-open", message })
 }

@@ -1,25 +1,22 @@
 //! A feature update request: target levels and upgrade types.
 
-use super::retire::RetireKind;
 use crate::base::text::named;
-use crate::kafka::features::FEATURES;
+use crate::kafka::features::{FEATURES, feature};
 use crate::kafka::levels::{self, Level, METADATA_VERSION};
 use crate::kafka::releases::Release;
+use crate::kafka::tools::UpgradeType;
 use serde::Serialize;
-use std::fmt;
 
 named! {
-    /// The permitted direction of a change (`FeatureUpdate.UpgradeType`).
+    /// How a controller is retired.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
     #[cfg_attr(test, derive(schemars::JsonSchema))]
     #[serde(rename_all = "kebab-case")]
-    pub enum UpgradeType {
-        /// Up only.
-        Upgrade = "upgrade",
-        /// Down, when no metadata is lost.
-        SafeDowngrade = "safe-downgrade",
-        /// Down, even if metadata is lost. No release supports this for metadata.version.
-        UnsafeDowngrade = "unsafe-downgrade",
+    pub enum RetireKind {
+        /// On patched Kafka (KAFKA-20395).
+        Decommission = "decommission",
+        /// On stock Kafka 4.4 and later (KIP-1312).
+        Unregister = "unregister",
     }
 }
 
@@ -27,13 +24,26 @@ named! {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FeatureChange {
+    /// The name, such as `metadata.version`.
     pub feature: String,
+    /// The target level.
     pub level: i16,
+    /// The permitted direction.
     pub kind: UpgradeType,
 }
 
+impl FeatureChange {
+    /// The first known release that supports the level, if any.
+    pub(crate) fn first_release(&self) -> Option<Release> {
+        if self.feature == METADATA_VERSION {
+            return levels::first_release(self.level);
+        }
+        feature(&self.feature)?.levels.iter().find(|level| level.level == self.level)?.since
+    }
+}
+
 /// The first release whose `kafka-features.sh` sets all features from a release version.
-pub(crate) const FIRST_RELEASE_VERSION_TOOLS: Release = Release::new(4, 0);
+const FIRST_RELEASE_VERSION_TOOLS: Release = Release::new(4, 0);
 
 /// Changes that are requested together.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -51,16 +61,9 @@ pub struct Request {
 }
 
 /// The error for an invalid request.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub(crate) struct InvalidRequest(String);
-
-impl fmt::Display for InvalidRequest {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for InvalidRequest {}
 
 impl Request {
     /// Parses one release (`4.4`, `4.3.1`) or level of metadata.version (`4.4-IV2`), or any number of `FEATURE=LEVEL`.
@@ -89,29 +92,27 @@ impl Request {
         for arg in args {
             let change = parse_change(arg, kind)?;
             if changes.iter().any(|c| c.feature == change.feature) {
-                let message = format!("{} is given two levels", change.feature);
-                return Err(InvalidRequest(message));
+                return Err(InvalidRequest(format!("{} is given two levels", change.feature)));
             }
             changes.push(change);
         }
         Ok(Self { changes, ..Self::default() })
     }
 
-    /// The request as the tools of the given release would send it: before 4.0, `upgrade --metadata` sets only
-    /// metadata.version.
-    // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
-    pub(super) fn for_tools(&self, tools: Option<Release>) -> Self {
-        let mut request = self.clone();
-        if request.release.is_some() && tools.is_some_and(|tools| tools < FIRST_RELEASE_VERSION_TOOLS) {
-            request.changes.retain(|c| *c.feature == *METADATA_VERSION);
+    /// The request as `kafka-features.sh` would send it to an active controller of this release.
+    pub(crate) fn for_tools(mut self, running: Option<Release>) -> Self {
+        if self.uses_old_tools(running) {
+            self.changes.retain(|change| change.feature == METADATA_VERSION);
         }
-        request
+        self
     }
 
-    /// The assumed release of the admin tools: the running or the requested one, whichever is newer.
-    pub(crate) fn tools_release(&self, running: Option<Release>) -> Option<Release> {
-        let asked = self.release.and_then(|level| levels::first_release(level.level));
-        running.map(|running| asked.map_or(running, |asked| running.max(asked)))
+    /// Whether a release is requested with tools before 4.0, whose `upgrade --metadata` sets only metadata.version. The
+    /// tools are assumed to be of the running or the requested release, whichever is newer.
+    // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
+    pub(crate) fn uses_old_tools(&self, running: Option<Release>) -> bool {
+        let (Some(level), Some(_)) = (self.release, running) else { return false };
+        running.max(levels::first_release(level.level)) < Some(FIRST_RELEASE_VERSION_TOOLS)
     }
 
     /// The request that `kafka-features.sh` sends for a release.
@@ -145,10 +146,7 @@ fn parse_change(arg: &str, kind: UpgradeType) -> Result<FeatureChange, InvalidRe
     let level = match value.parse() {
         Ok(level) => level,
         Err(_) if feature == METADATA_VERSION => parse_release(value)?.level,
-        Err(_) => {
-            let message = format!("{arg}: a level is a number, as in group.version=1");
-            return Err(InvalidRequest(message));
-        }
+        Err(_) => return Err(InvalidRequest(format!("{arg}: a level is a number, as in group.version=1"))),
     };
     if feature.is_empty() {
         return Err(InvalidRequest(format!("{arg}: no feature is named")));

@@ -1,26 +1,9 @@
 //! Requests to decommission or unregister a controller.
 
 use super::cluster::{FeatureState, VoterSource};
-use crate::base::ids::NodeId;
-use crate::base::problem::{Command, Fix};
-use crate::base::text::named;
-use crate::image::Image;
+use super::request::RetireKind;
 use crate::kafka::levels::{CONTROLLERS_REGISTER, CONTROLLERS_UNREGISTER, LevelText};
-use crate::kafka::tools::{AdminCommand, Endpoints};
 use serde::Serialize;
-
-named! {
-    /// How a controller is retired.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-    #[cfg_attr(test, derive(schemars::JsonSchema))]
-    #[serde(rename_all = "kebab-case")]
-    pub enum RetireKind {
-        /// On patched Kafka (KAFKA-20295).
-        Decommission = "decommission",
-        /// On stock Kafka 4.4 and later (KIP-1312).
-        Unregister = "unregister",
-    }
-}
 
 /// What the active controller does with such a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -54,28 +37,15 @@ pub(crate) struct Retirement {
     pub voter: Option<bool>,
     /// Why it is refused or unsafe, or else what is written, as a clause.
     pub message: String,
-    /// What to do first.
-    pub fixes: Vec<Fix>,
-    /// Null if no preparation makes the request work.
-    pub command: Option<Command>,
 }
 
 impl Retirement {
     /// Decides a request, and applies it to `cluster` if Kafka accepts it.
     // Kafka: QuorumController.unregisterController and ClusterControlManager.unregisterController.
-    pub(super) fn decide(
-        kind: RetireKind,
-        id: i32,
-        cluster: &mut FeatureState,
-        image: &Image,
-        endpoints: &Endpoints,
-    ) -> Self {
+    pub(crate) fn decide(kind: RetireKind, id: i32, cluster: &mut FeatureState) -> Self {
         use RetireOutcome as Outcome;
         let level = cluster.metadata_version.unwrap_or(0);
-        let (needed, request) = match kind {
-            RetireKind::Decommission => (CONTROLLERS_REGISTER, AdminCommand::DecommissionController(NodeId(id))),
-            RetireKind::Unregister => (CONTROLLERS_UNREGISTER, AdminCommand::UnregisterController(NodeId(id))),
-        };
+        let needed = if kind == RetireKind::Decommission { CONTROLLERS_REGISTER } else { CONTROLLERS_UNREGISTER };
         let is_static_voter = cluster.static_voters.ids.contains(&id);
         let outcome = match cluster.controllers.get(&id) {
             _ if level < needed => Outcome::LevelTooLow,
@@ -102,21 +72,12 @@ impl Retirement {
             Outcome::Unregisters => "an UnregisterControllerRecord deletes its registration".to_owned(),
             Outcome::Unchanged => "it is decommissioned already, so nothing is written".to_owned(),
         };
-        let is_hopeless = matches!(outcome, Outcome::LevelTooLow | Outcome::NotRegistered);
-        let mut fixes = Vec::new();
-        if outcome == Outcome::LevelTooLow && level >= CONTROLLERS_REGISTER {
-            fixes.push(Fix::new(format!("patched Kafka can decommission it instead: check with --decommission {id}")));
-        } else if !is_hopeless {
-            fixes.extend(leave_quorum(id, cluster, image, endpoints));
-        }
-
         match (outcome, cluster.controllers.get_mut(&id)) {
             (Outcome::Decommissions, Some(controller)) => controller.decommissioned = true,
             (Outcome::Unregisters, _) => drop(cluster.controllers.remove(&id)),
             _ => {}
         }
-        let is_pointless = is_hopeless || outcome == Outcome::Unchanged;
-        Self { kind, id, outcome, voter, message, fixes, command: (!is_pointless).then(|| request.command(endpoints)) }
+        Self { kind, id, outcome, voter, message }
     }
 
     /// Whether Kafka accepts the request.
@@ -124,25 +85,13 @@ impl Retirement {
         matches!(self.outcome, RetireOutcome::Decommissions | RetireOutcome::Unregisters | RetireOutcome::Unchanged)
     }
 
+    /// Whether no preparation makes the request work.
+    pub(crate) fn is_impossible(&self) -> bool {
+        matches!(self.outcome, RetireOutcome::LevelTooLow | RetireOutcome::NotRegistered)
+    }
+
     /// Whether Kafka accepts the request although the controller is a voter.
     pub(crate) fn is_unsafe(&self) -> bool {
         self.is_accepted() && self.voter == Some(true)
     }
-}
-
-/// The steps that take a controller out of the quorum; none if it is not a voter.
-fn leave_quorum(id: i32, cluster: &FeatureState, image: &Image, endpoints: &Endpoints) -> Vec<Fix> {
-    if cluster.voters().into_iter().eq([id]) {
-        return vec![Fix::new("it is the only voter: add another controller to the quorum, and remove this one")];
-    }
-    let voters = image.quorum().voters().into_iter().flat_map(|set| &set.voters);
-    let remove = voters.filter(|voter| voter.id == NodeId(id)).map(|voter| {
-        let command = AdminCommand::RemoveController(voter.id, voter.directory).command(endpoints);
-        Fix::new(format!("remove controller {id} from the voters, and stop it")).command(command)
-    });
-    let edit =
-        cluster.static_voters.ids.contains(&id).then(|| {
-            Fix::new(format!("take controller {id} out of controller.quorum.voters on every node, and stop it"))
-        });
-    remove.chain(edit).collect()
 }

@@ -8,3 +8,4 @@ pub(crate) mod plan;
 pub(crate) mod preflight;
 pub(crate) mod problem;
 pub(crate) mod summary;
+pub(crate) mod whatif;

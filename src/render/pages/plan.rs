@@ -1,5 +1,6 @@
 //! A plan as people read it: what it loses, then its steps.
 
+use crate::base::problem::Command;
 use crate::plan::{Action, Assessment, Safety};
 use crate::render::{Row, Tone};
 
@@ -20,9 +21,13 @@ pub(crate) fn step_rows(Assessment { cluster, plan, .. }: &Assessment, shows: &d
         Action::Fix { cause, .. } => shows(cause),
         _ => true,
     });
-    let rows = steps.enumerate().flat_map(|(index, step)| {
-        let row = Row::new(format!("step {}", index + 1), step.describe(cluster));
-        [row].into_iter().chain(step.action.command().map(|command| Row::command("", command)))
+    numbered_steps(steps.map(|step| (step.describe(cluster), step.action.command())))
+}
+
+/// A row for each instruction, with its command below it.
+pub(super) fn numbered_steps<'a>(steps: impl Iterator<Item = (String, Option<&'a Command>)>) -> Vec<Row> {
+    let rows = steps.enumerate().flat_map(|(index, (text, command))| {
+        [Row::new(format!("step {}", index + 1), text)].into_iter().chain(command.map(|line| Row::command("", line)))
     });
     rows.collect()
 }

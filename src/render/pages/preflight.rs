@@ -1,26 +1,25 @@
 //! The page of `preflight`: yes or no, what blocks it, and what to type.
 
-use crate::base::problem::{Command, Fix};
+use super::plan::numbered_steps;
+use super::whatif::first_rows;
+use crate::base::problem::Fix;
 use crate::base::text::{Rfc3339, Thousands, join_and};
 use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use crate::model::analysis::EventTime;
+use crate::plan::upgrade::{Preflight, RemedyAction, VariantAnswer};
 use crate::predict::upgrade::{
     Blocker, BlockerCause, BlockingNode, Condition, ConfigProblem, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict,
-    KafkaVariant, NodeStatus, Preflight, RangeSource, RemedyAction, RetireKind, Retirement, VariantAnswer, VoterSource,
-    find_gains, name_nodes,
+    KafkaVariant, NodeStatus, RangeSource, RetireKind, Retirement, VoterSource, find_gains, name_nodes,
 };
 use crate::query::tree::level_name;
 use crate::render::{Page, Row, Tone};
 use std::collections::BTreeMap;
 
-/// How many rows of one kind are shown.
-const MAX_ROWS: usize = 12;
-
 /// Lays out an answer. `verbose` adds each feature, who decides, and every node that blocks.
 pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
-    let Some((answer, others)) = preflight.answers.split_first() else { return page };
+    let Some((answer, others)) = preflight.variants.split_first() else { return page };
     let layout = Layout { preflight, answer };
     let (headline, is_about_nodes) = layout.headline();
     page.line(headline, if preflight.is_yes() { Tone::Heading } else { Tone::Error });
@@ -31,11 +30,15 @@ pub(crate) fn preflight(preflight: &Preflight, verbose: bool) -> Page {
         [all] => page.line(format!("{} {}.", if all.len() == 1 { "It" } else { "They" }, describe_blockers(all)), None),
         groups => {
             let row = |group: &Vec<&Blocker>| Row::new(name_blockers(group.iter().copied()), describe_blockers(group));
-            rows.extend(groups.iter().take(MAX_ROWS).map(row));
+            rows.extend(first_rows(groups.iter().map(row)));
         }
     }
     rows.extend(layout.refused_configs());
-    rows.extend(layout.steps(others.first()));
+    rows.extend(others.iter().filter_map(|other| layout.dissent(other)));
+    let describe = |fix: &Fix| fix.when.map_or_else(|| fix.action.clone(), |when| format!("{when}: {}", fix.action));
+    rows.extend(numbered_steps(preflight.steps.iter().map(|fix| (describe(fix), fix.command.as_ref()))));
+    let effects = preflight.retirements.iter().filter(|retirement| retirement.is_accepted() && !retirement.is_unsafe());
+    rows.extend(effects.map(|retirement| Row::new("effect", &retirement.message)));
     if preflight.is_yes() {
         rows.extend(layout.effects());
     }
@@ -95,11 +98,8 @@ impl Layout<'_> {
                 Some("the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it".to_owned())
             }
             RemedyAction::FinishMigration => {
-                let left: Vec<BlockingNode> = cluster.left_behind.iter().map(|id| BlockingNode::Broker(*id)).collect();
-                Some(format!(
-                    "the migration left {} in ZooKeeper mode, which Kafka 4.x does not have",
-                    name_nodes(&left)
-                ))
+                let left = name_nodes(&Vec::from_iter(cluster.left_behind.iter().map(|id| BlockingNode::Broker(*id))));
+                Some(format!("the migration left {left} in ZooKeeper mode, which Kafka 4.x does not have"))
             }
             RemedyAction::RaiseFirst { .. } => {
                 let level = level_name(cluster.level(METADATA_VERSION));
@@ -107,8 +107,7 @@ impl Layout<'_> {
             }
             _ => None,
         });
-        let is_decisive =
-            self.answer.blockers.is_empty() || !remedy.unresolved.is_empty() || remedy.turns_into_downgrade();
+        let is_decisive = self.answer.blockers.is_empty() || remedy.actions.is_empty() || remedy.turns_into_downgrade();
         let mut verdicts = self.answer.verdicts.iter().filter(|_| is_decisive);
         first.or_else(|| verdicts.find_map(FeatureVerdict::describe_refusal))
     }
@@ -153,7 +152,7 @@ impl Layout<'_> {
 
     /// The requested target, or the part of it that is refused.
     fn target(&self) -> String {
-        let is_relevant = |verdict: &&FeatureVerdict| self.answer.accepted || !verdict.refusals.is_empty();
+        let is_relevant = |verdict: &&FeatureVerdict| self.answer.accepted || !verdict.is_accepted();
         let verdicts: Vec<&FeatureVerdict> = self.answer.verdicts.iter().filter(is_relevant).collect();
         // People know a release by its metadata.version.
         match verdicts.iter().find(|verdict| verdict.change.feature == METADATA_VERSION) {
@@ -174,54 +173,22 @@ impl Layout<'_> {
             let message = format!("change {key}={value} in {source}: {}", reason.as_deref().unwrap_or_default());
             Row::new(name_config_owners(&problems), message).with_tone(Tone::Error)
         });
-        limited(rows.collect())
+        first_rows(rows)
     }
 
-    /// What to do first, on stock and on patched Kafka where they differ, and then what to type.
-    fn steps(&self, other: Option<&VariantAnswer>) -> Vec<Row> {
-        let Self { preflight, answer } = self;
-        let mut rows = Vec::new();
-        for retirement in &preflight.retirements {
-            rows.extend(fix_rows(if retirement.command.is_some() { "first" } else { "next" }, &retirement.fixes));
-            let label = if retirement.fixes.is_empty() { "command" } else { "then" };
-            rows.extend(command_rows(label, retirement.command.as_slice()));
-            if retirement.is_accepted() && !retirement.is_unsafe() {
-                rows.push(Row::new("effect", &retirement.message));
+    /// What the other variant of Kafka does, if it decides otherwise.
+    fn dissent(&self, other: &VariantAnswer) -> Option<Row> {
+        if other.accepted == self.answer.accepted {
+            return None;
+        }
+        let text = match group_blockers(&other.blockers).first() {
+            Some(group) => format!("refuses it: {} {}", name_blockers(group.iter().copied()), describe_blockers(group)),
+            None => {
+                let skipped: Vec<_> = other.skipped.iter().map(|id| BlockingNode::Controller(*id)).collect();
+                format!("accepts it: it ignores decommissioned {}", name_nodes(&skipped))
             }
-        }
-        if preflight.retirements.iter().any(|retirement| retirement.command.is_none() && !retirement.is_accepted()) {
-            return rows;
-        }
-        let is_ready = preflight.is_yes() && rows.is_empty();
-        if is_ready {
-            rows.extend(command_rows("command", &answer.commands));
-        }
-        if preflight.has_no_effect() {
-            rows.push(Row::new("first", format!("upgrade every node to Kafka {FIRST_KRAFT_UPGRADE_RELEASE} or later")));
-        }
-        let first = if answer.commands.is_empty() { "next" } else { "first" };
-        match other.filter(|other| other.accepted != answer.accepted || other.fixes != answer.fixes) {
-            None => rows.extend(fix_rows(first, &answer.fixes)),
-            Some(other) => {
-                let (shared, own): (Vec<_>, Vec<_>) =
-                    answer.fixes.iter().cloned().partition(|f| other.fixes.contains(f));
-                let mut theirs: Vec<_> = other.fixes.iter().filter(|fix| !shared.contains(fix)).cloned().collect();
-                if other.accepted {
-                    let skipped: Vec<_> = other.skipped.iter().map(|id| BlockingNode::Controller(*id)).collect();
-                    theirs.push(Fix::new(format!("accepts it: it ignores decommissioned {}", name_nodes(&skipped))));
-                } else if let (true, Some(group)) = (answer.accepted, group_blockers(&other.blockers).first()) {
-                    let (nodes, reason) = (name_blockers(group.iter().copied()), describe_blockers(group));
-                    theirs.insert(0, Fix::new(format!("refuses it: {nodes} {reason}")));
-                }
-                rows.extend(fix_rows(first, &shared));
-                rows.extend(fix_rows(variant_name(answer.reading), &own));
-                rows.extend(fix_rows(variant_name(other.reading), &theirs));
-            }
-        }
-        if !is_ready && preflight.accepted.is_some() {
-            rows.extend(command_rows("then", &answer.commands));
-        }
-        rows
+        };
+        Some(Row::new(other.variant.label(), text))
     }
 
     /// What an accepted request brings and loses, and whether it can be undone.
@@ -232,30 +199,26 @@ impl Layout<'_> {
         let from = cluster.level(METADATA_VERSION);
         let raised = request.changes.iter().find(|change| change.feature == METADATA_VERSION && change.level > from);
         let floor = raised.and_then(|change| downgrade_blocker(change.level, from));
-        rows.extend(
-            floor.map(|level| {
-                Row::new("no way back", format!("Kafka cannot downgrade below {} afterwards", level.name))
-            }),
-        );
-        if self.preflight.raises_kraft_version()
-            && cluster.active_controller.release >= Some(FIRST_KRAFT_UPGRADE_RELEASE)
-        {
+        let floor = floor.map(|level| format!("Kafka cannot downgrade below {} afterwards", level.name));
+        rows.extend(floor.map(|text| Row::new("no way back", text)));
+        if self.preflight.raises_kraft_version() && !cluster.ignores_kraft_upgrade() {
             let edit = "replace controller.quorum.voters with controller.quorum.bootstrap.servers, node by node";
             rows.push(Row::new("afterwards", edit));
             rows.push(Row::new("no way back", "a dynamic quorum cannot become static again"));
         }
-        let lost: Vec<_> = losses.iter().flat_map(|loss| &loss.brought).map(|what| Fix::new(*what)).collect();
-        rows.extend(fix_rows("you lose", &lost));
-        let deleted = losses.iter().flat_map(|loss| &loss.held);
-        rows.extend(deleted.map(|held| {
-            Row::new("deleted", format!("{} {}", Thousands(held.count), held.what)).with_tone(Tone::Warning)
-        }));
+        let mut label = "you lose";
+        let lost = losses.iter().flat_map(|loss| &loss.capabilities);
+        rows.extend(lost.map(|capability| Row::new(std::mem::take(&mut label), *capability)));
+        for lost in losses.iter().flat_map(|loss| &loss.objects) {
+            let text = format!("{} {}", Thousands(lost.count as u64), lost.description);
+            rows.push(Row::new("deleted", text).with_tone(Tone::Warning));
+        }
         rows
     }
 
     /// What else matters for the decision, and what could not be checked.
     fn notes(&self) -> Vec<Row> {
-        let Preflight { cluster, configs, notes: remarks, request, retirements, .. } = self.preflight;
+        let Preflight { cluster, configs, notes, request, retirements, .. } = self.preflight;
         let is_pending = |condition: &&Condition| **condition != Condition::NoEffect || self.preflight.is_yes();
         let conditions = self.answer.verdicts.iter().flat_map(|verdict| &verdict.conditions).filter(is_pending);
         let mut rows: Vec<Row> = conditions.map(|c| Row::new("condition", describe_condition(*c))).collect();
@@ -263,28 +226,20 @@ impl Layout<'_> {
         let mut by_key: BTreeMap<_, Vec<_>> = BTreeMap::new();
         configs.removed.iter().for_each(|p| by_key.entry((&p.key, p.release)).or_default().push(p));
         let removed = by_key.into_iter().map(|((key, release), problems)| {
-            Row::new(
-                "ignored",
-                format!("Kafka {release} no longer has {key}, set on {}", name_config_owners(&problems)),
-            )
+            let owners = name_config_owners(&problems);
+            Row::new("ignored", format!("Kafka {release} no longer has {key}, set on {owners}"))
         });
-        rows.extend(limited(removed.collect()));
+        rows.extend(first_rows(removed));
 
-        let are_all_voters_checked = cluster.checks_controllers()
-            && cluster
-                .live_voters
-                .as_ref()
-                .is_some_and(|ids| ids.iter().all(|id| cluster.controllers.contains_key(id)));
-        let is_assumed = !matches!(cluster.active_controller.source, RangeSource::Given | RangeSource::Registration);
-        if let Some(release) = cluster
-            .active_controller
-            .release
-            .filter(|_| is_assumed && !are_all_voters_checked && !request.changes.is_empty())
-        {
-            rows.push(Row::new(
-                "assumed",
-                format!("the active controller runs Kafka {release}; if not, add --release"),
-            ));
+        let are_registered = |ids: &Vec<i32>| ids.iter().all(|id| cluster.controllers.contains_key(id));
+        let are_all_voters_checked =
+            cluster.checks_controllers() && cluster.live_voters.as_ref().is_some_and(are_registered);
+        let active = &cluster.active_controller;
+        let is_assumed = !matches!(active.source, RangeSource::Given | RangeSource::Registration);
+        let matters = is_assumed && !are_all_voters_checked && !request.changes.is_empty();
+        if let Some(release) = active.release.filter(|_| matters) {
+            let text = format!("the active controller runs Kafka {release}; if not, add --release");
+            rows.push(Row::new("assumed", text));
         }
         let lacks_voters = cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Nowhere;
         if (lacks_voters && cluster.checks_controllers())
@@ -298,20 +253,20 @@ impl Layout<'_> {
                 format!("the static configs of {}; add --server-properties FILE for each", name_nodes(&brokers));
             rows.push(Row::new("not checked", message));
         }
-        let important = remarks.iter().filter(|note| note.is_important());
+        let important = notes.iter().filter(|note| note.is_important());
         rows.extend(important.map(|note| Row::new("note", &note.message).with_tone(Tone::Warning)));
         rows
     }
 
     fn details(&self, page: &mut Page) {
-        let Preflight { answers, cluster, configs, notes: remarks, .. } = self.preflight;
-        let head = ["feature", "now", "asked"].into_iter().chain(answers.iter().map(|a| variant_name(a.reading)));
+        let Preflight { variants, cluster, configs, notes, .. } = self.preflight;
+        let head = ["feature", "now", "asked"].into_iter().chain(variants.iter().map(|a| a.variant.label()));
         let mut table = vec![head.map(str::to_owned).collect::<Vec<_>>()];
         for (index, verdict) in self.answer.verdicts.iter().enumerate() {
             let feature = &verdict.change.feature;
             let levels = [verdict.from, verdict.change.level].map(|level| name_level(feature, level));
-            let verdicts = answers.iter().filter_map(|answer| answer.verdicts.get(index));
-            let accepted = verdicts.map(|verdict| if verdict.refusals.is_empty() { "yes" } else { "no" }.to_owned());
+            let verdicts = variants.iter().filter_map(|answer| answer.verdicts.get(index));
+            let accepted = verdicts.map(|verdict| if verdict.is_accepted() { "yes" } else { "no" }.to_owned());
             table.push([feature.clone()].into_iter().chain(levels).chain(accepted).collect());
         }
         if table.len() > 1 {
@@ -339,50 +294,23 @@ impl Layout<'_> {
             Row::new("decided by", format!("{leader} on {}, {source}", release.unwrap_or("an unknown release"))),
             Row::new("voters", voters),
         ];
-        let blockers: BTreeMap<_, _> = answers.iter().flat_map(|a| &a.blockers).map(|b| (b.node, b)).collect();
+        let blockers: BTreeMap<_, _> = variants.iter().flat_map(|a| &a.blockers).map(|b| (b.node, b)).collect();
         let blockers = blockers.into_values().filter_map(|blocker| {
             let registered = blocker.registered?;
             let message =
                 format!("{}, registered {registered} (offset {})", blocker.endpoints.join(", "), registered.offset);
             Some(Row::new(name_blockers([blocker]), message))
         });
-        rows.extend(limited(blockers.collect()));
+        rows.extend(first_rows(blockers.collect::<Vec<_>>().into_iter()));
         rows.extend((!configs.files.is_empty()).then(|| Row::new("checked", join_and(&configs.files))));
-        rows.extend(remarks.iter().filter(|note| !note.is_important()).map(|note| Row::new("note", &note.message)));
+        rows.extend(notes.iter().filter(|note| !note.is_important()).map(|note| Row::new("note", &note.message)));
         page.blank_line();
         page.rows(rows);
     }
 }
 
-fn limited(mut rows: Vec<Row>) -> Vec<Row> {
-    if rows.len() > MAX_ROWS {
-        let more = rows.split_off(MAX_ROWS).len();
-        rows.push(Row::new("", format!("and {} more; -o json has them all", Thousands(more as u64))));
-    }
-    rows
-}
-
-/// Only the first row has the label.
-fn fix_rows(mut label: &str, fixes: &[Fix]) -> Vec<Row> {
-    let rows = fixes.iter().flat_map(|fix| {
-        [Row::new(std::mem::take(&mut label), &fix.action)].into_iter().chain(command_rows("", fix.command.as_slice()))
-    });
-    rows.collect()
-}
-
-fn command_rows(mut label: &str, commands: &[Command]) -> Vec<Row> {
-    commands.iter().map(|command| Row::command(std::mem::take(&mut label), command)).collect()
-}
-
-fn variant_name(variant: KafkaVariant) -> &'static str {
-    match variant {
-        KafkaVariant::Stock => "stock Kafka",
-        KafkaVariant::Patched => "patched Kafka",
-    }
-}
-
 fn variant_for(kind: RetireKind) -> &'static str {
-    if kind == RetireKind::Decommission { variant_name(KafkaVariant::Patched) } else { "Kafka" }
+    if kind == RetireKind::Decommission { KafkaVariant::Patched.label() } else { "Kafka" }
 }
 
 fn name_level(feature: &str, level: i16) -> String {
@@ -394,19 +322,16 @@ fn name_change(verdict: &FeatureVerdict) -> String {
 }
 
 fn describe_condition(condition: Condition) -> String {
+    let releases = format!("Kafka {FIRST_KRAFT_UPGRADE_RELEASE}");
     match condition {
-        Condition::NoEffect => {
-            format!("{KRAFT_VERSION} stays 0, because only Kafka {FIRST_KRAFT_UPGRADE_RELEASE} and later raise it")
-        }
+        Condition::NoEffect => format!("{KRAFT_VERSION} stays 0, because only {releases} and later raise it"),
         Condition::EveryVoterUp => {
-            format!(
-                "{KRAFT_VERSION} is raised only while every voter is up with Kafka {FIRST_KRAFT_UPGRADE_RELEASE} or later"
-            )
+            format!("{KRAFT_VERSION} is raised only while every voter is up with {releases} or later")
         }
     }
 }
 
-/// The nodes that have these configs; a file stands for a node that is not registered.
+/// The nodes that have these configs; a file represents a node that is not registered.
 fn name_config_owners(problems: &[&ConfigProblem]) -> String {
     let nodes: Vec<BlockingNode> = problems.iter().filter_map(|problem| problem.node).collect();
     let mut files: Vec<_> = problems.iter().filter(|p| p.node.is_none()).filter_map(|p| p.file.as_ref()).collect();

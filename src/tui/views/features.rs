@@ -4,7 +4,8 @@
 use super::listing::{ListRow, ListView, Listing, RowSource};
 use super::{View, split_args};
 use crate::kafka::levels;
-use crate::predict::upgrade::{self, BlockingNode, KafkaVariant, Overrides, Request, UpgradeType, preflight};
+use crate::plan::upgrade::{VariantAnswer, preflight};
+use crate::predict::upgrade::{self, BlockingNode, KafkaVariant, Overrides, Request, UpgradeType};
 use crate::query::tree::{Node, level_name};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
@@ -54,7 +55,7 @@ impl RowSource for Features {
                 &[KafkaVariant::Stock, KafkaVariant::Patched],
                 files,
             );
-            let (status, verdict) = describe(&result.answers);
+            let (status, verdict) = describe(&result.variants);
             let details = render::preflight(&result, false);
             let title = format!("upgrade to {release}");
             entries
@@ -72,7 +73,7 @@ impl RowSource for Features {
 }
 
 /// What stock Kafka answers, and a patched one where that differs.
-fn describe(answers: &[upgrade::VariantAnswer]) -> (Status, String) {
+fn describe(answers: &[VariantAnswer]) -> (Status, String) {
     let Some((stock, others)) = answers.split_first() else {
         return (Status::Plain, String::new());
     };

@@ -163,7 +163,7 @@ fn quorum_survives_with_majority() {
     let state = state(&cluster());
     let left = |parts: &[&str]| {
         let voters = simulate(&state, parts).voters;
-        (voters.remaining.len(), voters.has_majority())
+        (voters.remaining.len(), voters.has_majority)
     };
     assert_eq!(left(&["controller:3000"]), (2, Some(true)));
     assert_eq!(left(&["3000", "3002"]), (1, Some(false)));
@@ -177,7 +177,7 @@ fn rack_failure_includes_combined_controllers() {
     let quorum_after = |records: &[RecordBuilder], parts: &[&str]| {
         let state = state(records);
         let voters = simulate(&state, parts).voters;
-        let survive = voters.has_majority();
+        let survive = voters.has_majority;
         (voters.remaining, voters.unknown_rack, survive)
     };
     let with_voters = |ids: [i32; 3]| {
@@ -289,14 +289,16 @@ fn run_whatif(parts: &str, more: &[&str]) -> (serde_json::Value, i32) {
 #[test]
 fn whatif_lists_candidates_and_sets_exit_status() {
     let (answer, status) = run_whatif("rack:rack-1", &[]);
-    let counts = ["touched", "noLeader", "underMinIsr", "newLeader"].map(|key| answer[key].as_i64());
+    let new_leaders = answer["newLeadersByBroker"].as_object().unwrap().values().map(|count| count.as_i64()).sum();
+    let count = |impact: &str| answer["impacts"][impact].as_i64();
+    let counts = [answer["touched"].as_i64(), count("no-leader"), count("under-min-isr"), new_leaders];
     assert_eq!((counts, status), ([17, 2, 6, 8].map(Some), 1));
     let first = &answer["partitions"][0];
     assert_eq!(
-        (&first["topic"], &first["harm"], &first["complete"]),
+        (&first["topic"], &first["impact"], &first["complete"]),
         (&"__transaction_state".into(), &"no-leader".into(), &serde_json::json!([3]))
     );
     let (answer, status) = run_whatif("controller:3001", &[]);
-    assert_eq!((&answer["voters"]["survive"], status), (&true.into(), 0));
+    assert_eq!((&answer["voters"]["hasMajority"], status), (&true.into(), 0));
     assert_eq!(run_whatif("3001,3002", &[]).1, 1);
 }

@@ -22,16 +22,16 @@ fn answer(path: &Path, request: &[&str]) -> Value {
 /// Whether stock and patched Kafka accept.
 fn accepted_by_variant(answer: &Value) -> (bool, bool) {
     let extract = |n: usize, name: &str| {
-        let reading = &answer["readings"][n];
-        assert_eq!(reading["reading"], name);
-        reading["accepted"].as_bool().unwrap()
+        let variant = &answer["variants"][n];
+        assert_eq!(variant["variant"], name);
+        variant["accepted"].as_bool().unwrap()
     };
     (extract(0, "stock"), extract(1, "patched"))
 }
 
 /// Who is in the way of the first change for one reader: role, id and maximum.
-fn blockers(answer: &Value, reading: usize) -> Vec<(String, i64, i64)> {
-    let refusals = &answer["readings"][reading]["changes"][0]["refusals"];
+fn blockers(answer: &Value, variant: usize) -> Vec<(String, i64, i64)> {
+    let refusals = &answer["variants"][variant]["changes"][0]["refusals"];
     let extract = |refusal: &Value| {
         let node = &refusal["node"];
         // A voter without a registration is named by its id alone.
@@ -44,8 +44,8 @@ fn blockers(answer: &Value, reading: usize) -> Vec<(String, i64, i64)> {
 }
 
 /// The commands that help, without the words that say how the cluster is reached.
-fn commands(answer: &Value, reading: usize) -> Vec<String> {
-    let fixes = answer["readings"][reading]["fixes"].as_array().unwrap();
+fn commands(answer: &Value, variant: usize) -> Vec<String> {
+    let fixes = answer["variants"][variant]["fixes"].as_array().unwrap();
     fixes.iter().filter_map(|fix| without_bootstrap(&fix["command"])).collect()
 }
 
@@ -86,11 +86,11 @@ fn stock_and_patched_match_sample_readme() {
     assert_eq!(blockers(&stale, 1), [blocker]);
     assert_eq!(commands(&stale, 1), ["kafka-cluster.sh decommission-controller --controller-id 3000"]);
     let option_a = answer(&marked.join("option-a"), &["metadata.version=26"]);
-    let skipped = &option_a["readings"][1]["skipped"];
+    let skipped = &option_a["variants"][1]["skipped"];
     assert_eq!(*skipped, json!([3000]));
     let without_bootstrap = answer(&marked.join("bare-mark"), &["metadata.version=26"]);
-    let blocker = &without_bootstrap["readings"][0]["blockers"][0];
-    assert_eq!((&blocker["node"]["id"], &blocker["range"]), (&json!(3000), &Value::Null));
+    let blocker = &without_bootstrap["variants"][0]["blockers"][0];
+    assert_eq!((&blocker["id"], &blocker["range"]), (&json!(3000), &Value::Null));
 }
 
 #[test]
@@ -103,11 +103,11 @@ fn decommissioned_static_voter_blocks_only_patched() {
     assert_eq!(log["cluster"]["staticVoters"]["source"], "leader-change");
     assert_eq!(log["cluster"]["activeController"]["leader"]["id"], 3002);
     assert_eq!(blockers(&log, 1), [("controller".to_owned(), 3003, -1)]);
-    let action = &log["readings"][1]["remedy"]["actions"][0];
+    let action = &log["variants"][1]["remedy"]["actions"][0];
     assert_eq!(action["action"], "leave-static-voters");
     // Before it was marked again, its registration counted: the first mark stood from 7 to 11.
     let clear = answer(&marked.join("static-quorum-log"), &["metadata.version=22", "--at", "11"]);
-    assert_eq!(clear["readings"][1]["skipped"], json!([]));
+    assert_eq!(clear["variants"][1]["skipped"], json!([]));
     // Also for the recommended form, when flags put the id back.
     let both = marked.join("option-a-and-g");
     for flags in [["--voters", "3000,3001"], ["--voters", "3000@a:9093,3001@b:9093"]] {
@@ -135,13 +135,13 @@ fn only_former_controllers_block() {
         let expected: Vec<_> = [3, 4, 5].map(|id| ("controller".to_owned(), id, 19)).into();
         assert_eq!(blockers(&answer, 0), expected);
         assert_eq!(blockers(&answer, 1), expected);
-        let first = &answer["readings"][0]["blockers"][0];
+        let first = &answer["variants"][0]["blockers"][0];
         assert_eq!(first["registered"], json!({"offset": 4, "time": "2024-01-01T00:00:00.500Z", "isExact": true}));
         assert_eq!(first["endpoints"][0], "ctl-3.example:9093");
         assert_eq!(first["status"], "not-a-voter");
         // Below 33 no record removes a registration: only newer software changes it.
         assert!(commands(&answer, 0).is_empty());
-        let actions = &answer["readings"][0]["remedy"]["actions"];
+        let actions = &answer["variants"][0]["remedy"]["actions"];
         assert_eq!(actions.as_array().unwrap().len(), 3);
         assert_eq!(actions[0]["action"], "run-release");
     }
@@ -162,9 +162,33 @@ fn fenced_old_brokers_block() {
         commands(&answer, 0),
         ["kafka-cluster.sh unregister --id 1002", "kafka-cluster.sh unregister --id 1003"]
     );
-    let action = |n: usize| answer["readings"][0]["fixes"][n]["action"].as_str().unwrap();
+    let action = |n: usize| answer["variants"][0]["fixes"][n]["action"].as_str().unwrap();
     assert!(action(0).contains("no replica"), "{}", action(0));
     assert!(action(1).contains("2 replicas"), "{}", action(1));
+}
+
+#[test]
+fn csv_has_one_row_per_blocker_and_variant() {
+    let sample = samples().join("marked-controllers/stale-unmarked");
+    let ran = kraftlens(["preflight", arg(&sample), "metadata.version=26", "-o", "csv"]);
+    let rows: Vec<Vec<&str>> = ran.out.lines().map(|line| line.split(',').take(3).collect()).collect();
+    let expected = [["variant", "role", "id"], ["stock", "controller", "3000"], ["patched", "controller", "3000"]];
+    assert_eq!((rows, ran.status), (expected.map(Vec::from).into(), 1));
+}
+
+#[test]
+fn steps_remove_voter_then_retire_it_then_upgrade() {
+    let sample = samples().join("marked-controllers/stale-unmarked");
+    let verbs = |request: &[&str]| -> Vec<String> {
+        let answer = answer(&sample, request);
+        let commands =
+            answer["steps"].as_array().unwrap().iter().filter_map(|step| without_bootstrap(&step["command"]));
+        commands.map(|command| command.split(' ').nth(1).unwrap().to_owned()).collect()
+    };
+    let both = ["metadata.version=26", "--decommission", "3003", "--decommission", "3000"];
+    assert_eq!(verbs(&both), ["remove-controller", "decommission-controller", "decommission-controller", "upgrade"]);
+    // Nothing follows a request that cannot work.
+    assert_eq!(verbs(&["metadata.version=26", "--decommission", "7"]), [""; 0]);
 }
 
 /// All brokers of a cluster that was stopped are fenced, and are to come back.
@@ -173,7 +197,7 @@ fn stopped_cluster_gets_no_unregister_advice() {
     let sample = samples().join("kafka-4.3.1-dynamic/controller-3001");
     let answer = answer(&sample, &["4.4"]);
     assert_eq!(accepted_by_variant(&answer), (false, false));
-    let actions = answer["readings"][0]["remedy"]["actions"].as_array().unwrap();
+    let actions = answer["variants"][0]["remedy"]["actions"].as_array().unwrap();
     let actions: Vec<_> = actions.iter().map(|a| a["action"].as_str().unwrap()).collect();
     assert_eq!(actions, ["run-release"; 6]);
 }
@@ -185,23 +209,23 @@ fn level_without_metadata_change_can_be_downgraded() {
         let case = case("upgrades/level-raised").join(input);
         let upgrade = answer(&case, &["metadata.version=19"]);
         assert_eq!(accepted_by_variant(&upgrade), (false, false));
-        let refusal = &upgrade["readings"][0]["changes"][0]["refusals"][0];
+        let refusal = &upgrade["variants"][0]["changes"][0]["refusals"][0];
         assert_eq!(refusal["reason"], "lowers");
-        assert_eq!(upgrade["readings"][0]["remedy"]["actions"][0]["action"], "ask-as");
+        assert_eq!(upgrade["variants"][0]["remedy"]["actions"][0]["action"], "ask-as");
         // No downgrade command before the operator has seen the losses.
-        assert_eq!(upgrade["readings"][0]["commands"], json!([]));
-        assert!(upgrade["readings"][0]["fixes"][0]["action"].as_str().unwrap().contains("--downgrade"));
+        assert_eq!(upgrade["variants"][0]["commands"], json!([]));
+        assert!(upgrade["variants"][0]["fixes"][0]["action"].as_str().unwrap().contains("--downgrade"));
         let downgrade = answer(&case, &["metadata.version=19", "--downgrade"]);
         assert_eq!(accepted_by_variant(&downgrade), (true, true));
         // Level 20 brought nothing.
         let loss = &downgrade["losses"][0];
         assert_eq!(loss["feature"], "metadata.version");
-        assert_eq!(loss["brought"], json!([]));
+        assert_eq!(loss["capabilities"], json!([]));
         let far = answer(&case, &["metadata.version=16", "--downgrade", "--unsafe"]);
-        let refusal = &far["readings"][0]["changes"][0]["refusals"][0];
+        let refusal = &far["variants"][0]["changes"][0]["refusals"][0];
         assert_eq!(refusal["reason"], "crosses-change");
         assert_eq!(refusal["level"], 17);
-        assert_eq!(far["readings"][0]["remedy"]["actions"], json!([]));
+        assert_eq!(far["variants"][0]["remedy"]["actions"], json!([]));
     }
 }
 
@@ -221,7 +245,7 @@ fn migration_state_does_not_block_3x_levels() {
 fn migration_must_finish_before_kafka_4() {
     let first = |path: &Path| {
         let answer = answer(path, &["4.0"]);
-        answer["readings"][0]["remedy"]["actions"][0]["action"].clone()
+        answer["variants"][0]["remedy"]["actions"][0]["action"].clone()
     };
     assert_eq!(first(&case("migration/waits-to-begin")), "finish-migration");
     assert_eq!(first(&samples().join("kafka-3.9.2-static/controller-3001")), "run-release");
@@ -232,7 +256,7 @@ fn migration_must_finish_before_kafka_4() {
 fn ineffective_kraft_upgrade_is_not_accepted() {
     let conditions = |sample: &str| {
         let answer = answer(&samples().join(sample), &["kraft.version=1"]);
-        (answer["accepted"].clone(), answer["readings"][0]["changes"][0]["conditions"][0].clone())
+        (answer["accepted"].clone(), answer["variants"][0]["changes"][0]["conditions"][0].clone())
     };
     assert_eq!(conditions("kafka-3.9.2-static/controller-3001"), (false.into(), "no-effect".into()));
     assert_eq!(conditions("kafka-4.3.1-dynamic/controller-3001"), (true.into(), Value::Null));
@@ -246,22 +270,22 @@ fn answer_names_source_of_active_controller_release() {
     assert_eq!(registered["cluster"]["activeController"]["release"], "4.4");
     let given = answer(&four, &["4.4", "--release", "4.3"]);
     assert_eq!(given["cluster"]["activeController"]["source"], "given");
-    let blocker = &given["readings"][0]["changes"][0]["refusals"][0];
+    let blocker = &given["variants"][0]["changes"][0]["refusals"][0];
     assert_eq!(blocker["node"]["role"], "active-controller");
     let lone = samples().join("marked-controllers/option-a");
     let newest = answer(&lone, &["metadata.version=25"]);
     assert_eq!(newest["cluster"]["activeController"]["source"], "controllers");
     assert_eq!(newest["cluster"]["activeController"]["leader"]["id"], Value::Null);
-    let stock = answer(&lone, &["metadata.version=26", "--reading", "patched"]);
+    let stock = answer(&lone, &["metadata.version=26", "--kafka", "patched"]);
     assert_eq!(stock["accepted"], true);
-    assert_eq!(stock["readings"].as_array().unwrap().len(), 1);
+    assert_eq!(stock["variants"].as_array().unwrap().len(), 1);
 }
 
 // 4.0 and later read levels from 7 on. In the second case the only node registered levels 1 to 19, which is 3.7.
 #[test]
 fn old_cluster_upgrades_in_steps() {
     let actions = |answer: &Value| {
-        let actions = answer["readings"][0]["remedy"]["actions"].as_array().unwrap().iter();
+        let actions = answer["variants"][0]["remedy"]["actions"].as_array().unwrap().iter();
         actions.map(|action| action["action"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };
     let old = case("upgrades/level-too-old-for-kafka-4");
@@ -273,7 +297,7 @@ fn old_cluster_upgrades_in_steps() {
     assert_eq!((&scram["accepted"], &scram["cluster"]["activeController"]["release"]), (&true.into(), &"3.7".into()));
     assert_eq!(scram["cluster"]["activeController"]["source"], "brokers");
     assert_eq!(
-        without_bootstrap(&scram["readings"][0]["commands"][0]).unwrap(),
+        without_bootstrap(&scram["variants"][0]["commands"][0]).unwrap(),
         "kafka-features.sh upgrade --metadata 3.7"
     );
 }
@@ -362,7 +386,7 @@ fn unreleased_version_notes_other_levels() {
         let notes = answer["notes"].as_array().unwrap().clone();
         let open = notes.into_iter().find(|remark| remark["name"] == "level-open");
         (
-            answer["readings"][0]["changes"][0]["level"].clone(),
+            answer["variants"][0]["changes"][0]["level"].clone(),
             open.map(|remark| remark["message"].as_str().unwrap().to_owned()),
         )
     };
@@ -400,7 +424,7 @@ fn release_is_accepted_although_kraft_version_stays() {
     let release = answer(dir.path(), &["4.0"]);
     assert_eq!(release["accepted"], true);
     assert_eq!(
-        without_bootstrap(&release["readings"][0]["commands"][0]).unwrap(),
+        without_bootstrap(&release["variants"][0]["commands"][0]).unwrap(),
         "kafka-features.sh upgrade --release-version 4.0"
     );
     assert_eq!(answer(dir.path(), &["kraft.version=1"])["accepted"], false);
@@ -417,7 +441,7 @@ fn unknown_leader_gets_release_of_voters() {
 fn dynamic_quorum_needs_4_1_on_every_voter() {
     let case = case("upgrades/static-to-dynamic-quorum");
     for input in ["one-runs-3.7", "one-runs-3.9"] {
-        let actions = &answer(&case.join(input), &["kraft.version=1"])["readings"][0]["remedy"]["actions"];
+        let actions = &answer(&case.join(input), &["kraft.version=1"])["variants"][0]["remedy"]["actions"];
         let upgrade = json!({"action": "run-release", "node": {"role": "controller", "id": 9}, "release": "4.1"});
         assert_eq!(*actions, json!([upgrade]), "{input}");
     }
@@ -504,9 +528,9 @@ fn retirement_follows_stock_and_patched_rules() {
 #[test]
 fn target_is_checked_after_decommissioning() {
     let stale = samples().join("marked-controllers/stale-unmarked");
-    assert_eq!(answer(&stale, &["4.2", "--reading", "patched"])["accepted"], false);
+    assert_eq!(answer(&stale, &["4.2", "--kafka", "patched"])["accepted"], false);
     let after = answer(&stale, &["4.2", "--decommission", "3000"]);
-    assert_eq!((&after["accepted"], &after["readings"][0]["reading"]), (&json!(true), &json!("patched")));
+    assert_eq!((&after["accepted"], &after["variants"][0]["variant"]), (&json!(true), &json!("patched")));
     // Three controllers block.
     let three = case("upgrades/blocked-by-old-controllers");
     let one_left = answer(&three, &["3.9", "--decommission", "3", "--decommission", "4"]);

@@ -47,6 +47,6 @@ fn demo_audit_finds_only_scripted_problems() {
 #[test]
 fn old_controller_blocks_upgrade_until_decommissioned() {
     let status =
-        |time| kraftlens(["preflight", DEMO, "metadata.version=34", "--reading", "patched", "--at", time]).status;
+        |time| kraftlens(["preflight", DEMO, "metadata.version=34", "--kafka", "patched", "--at", time]).status;
     assert_eq!((status("10:45"), status("11:00")), (1, 0));
 }

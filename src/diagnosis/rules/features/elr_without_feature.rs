@@ -2,7 +2,7 @@ use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels::{ELR, LevelText};
-use crate::kafka::tools::{AdminCommand, FeatureUpdate};
+use crate::kafka::tools::{AdminCommand, UpgradeType};
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "elr-without-feature", severity: Severity::Warning },
@@ -45,7 +45,7 @@ fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
             LevelText(ELR)
         )));
     }
-    let upgrade = AdminCommand::UpdateFeatures(FeatureUpdate::Upgrade, vec![(ELR_VERSION.to_owned(), 1)]);
+    let upgrade = AdminCommand::UpdateFeatures(UpgradeType::Upgrade, vec![(ELR_VERSION.to_owned(), 1)]);
     violations.add_fix(Fix::new("bring the partitions back into their ISR before a controller restarts"));
     violations.add_fix(
         Fix::new("turn the feature on again").when("if that is not possible").command(context.command(upgrade)),

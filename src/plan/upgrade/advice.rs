@@ -1,18 +1,18 @@
 //! Turns refusals and remedies into sentences and commands. Nothing is escaped here.
 
-use super::cluster::FeatureState;
-use super::decide::{BlockingNode, FeatureVerdict, Refusal};
-use super::loss::DowngradeLoss;
 use super::remedy::{Remedy, RemedyAction};
-use super::request::{FIRST_RELEASE_VERSION_TOOLS, FeatureChange, Request, UpgradeType};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Command, Fix};
-use crate::base::text::{Thousands, counted, join_and};
+use crate::base::text::counted;
 use crate::image::{BrokerList, Image};
 use crate::kafka::features::{self, KRAFT_VERSION};
-use crate::kafka::levels::{LevelText, METADATA_VERSION};
-use crate::kafka::tools::{AdminCommand, Endpoints, FeatureUpdate};
-use std::collections::{BTreeMap, BTreeSet};
+use crate::kafka::levels::{CONTROLLERS_REGISTER, LevelText, METADATA_VERSION};
+use crate::kafka::tools::{AdminCommand, Endpoints};
+use crate::predict::upgrade::{
+    BlockingNode, DowngradeLoss, FeatureChange, FeatureState, FeatureVerdict, Refusal, Request, RetireKind,
+    RetireOutcome, Retirement, UpgradeType, name_nodes,
+};
+use std::collections::BTreeMap;
 
 /// Actions that are the same for several nodes, in the order in which they are advised.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,27 +24,6 @@ enum Task {
     RemoveController,
     Decommission,
     LeaveStaticVoters,
-}
-
-/// `broker 1 and controllers 3, 4 and 5`, or `1,000 brokers`.
-pub(crate) fn name_nodes(nodes: &[BlockingNode]) -> String {
-    let (mut brokers, mut controllers) = (Vec::new(), Vec::new());
-    for node in nodes.iter().collect::<BTreeSet<_>>() {
-        match node {
-            BlockingNode::Broker(id) => brokers.push(*id),
-            BlockingNode::Controller(id) => controllers.push(*id),
-            BlockingNode::ActiveController => {}
-        }
-    }
-    let name = |role: &str, ids: Vec<i32>| match ids.len() {
-        0 => None,
-        1 => Some(format!("{role} {}", join_and(&ids))),
-        2..=7 => Some(format!("{role}s {}", join_and(&ids))),
-        many => Some(format!("{} {role}s", Thousands(many as u64))),
-    };
-    let active = nodes.contains(&BlockingNode::ActiveController).then(|| "the active controller".to_owned());
-    let all = [active, name("broker", brokers), name("controller", controllers)];
-    all.into_iter().flatten().collect::<Vec<_>>().join(" and ")
 }
 
 fn level_text(feature: &str, level: i16) -> String {
@@ -100,31 +79,22 @@ impl Adviser<'_> {
             None if verdicts.iter().all(FeatureVerdict::changes_nothing) => return Vec::new(),
             None => self.request.changes.clone(),
             // The operator has not seen yet what a downgrade loses.
-            Some(remedy) if !remedy.unresolved.is_empty() || remedy.turns_into_downgrade() => return Vec::new(),
+            Some(remedy) if remedy.actions.is_empty() || remedy.turns_into_downgrade() => return Vec::new(),
             Some(remedy) => remedy.request(self.request),
         };
-        let command = |kind: UpgradeType| {
-            let levels = changes.iter().filter(|change| change.kind == kind);
+        let metadata_only = self.request.uses_old_tools(self.cluster.active_controller.release);
+        let command = |update: UpgradeType| {
+            let levels = changes.iter().filter(|change| change.kind == update);
             let levels: Vec<_> = levels.map(|FeatureChange { feature, level, .. }| (feature.clone(), *level)).collect();
-            let update = match kind {
-                UpgradeType::Upgrade => FeatureUpdate::Upgrade,
-                UpgradeType::SafeDowngrade => FeatureUpdate::SafeDowngrade,
-                UpgradeType::UnsafeDowngrade => FeatureUpdate::UnsafeDowngrade,
-            };
-            let is_old_tool = self
-                .request
-                .tools_release(self.cluster.active_controller.release)
-                .is_some_and(|r| r < FIRST_RELEASE_VERSION_TOOLS);
-            Some(match self.request.version.clone().filter(|_| changes == self.request.changes) {
+            let command = match self.request.version.clone().filter(|_| changes == self.request.changes) {
                 _ if levels.is_empty() => return None,
-                Some(version) => AdminCommand::UpdateRelease { update, version, metadata_only: is_old_tool },
+                Some(version) => AdminCommand::UpdateRelease { update, version, metadata_only },
                 None => AdminCommand::UpdateFeatures(update, levels),
-            })
+            };
+            Some(command.command(self.endpoints))
         };
-        let commands = [UpgradeType::SafeDowngrade, UpgradeType::UnsafeDowngrade, UpgradeType::Upgrade]
-            .into_iter()
-            .filter_map(command);
-        commands.map(|command| command.command(self.endpoints)).collect()
+        let order = [UpgradeType::SafeDowngrade, UpgradeType::UnsafeDowngrade, UpgradeType::Upgrade];
+        order.into_iter().filter_map(command).collect()
     }
 
     /// The remedy's actions in order, with one fix for those that differ only in the node.
@@ -135,22 +105,20 @@ impl Adviser<'_> {
         let cluster = self.cluster;
         let mut fixes = Vec::new();
         let mut tasks: BTreeMap<Task, Vec<BlockingNode>> = BTreeMap::new();
-        let mut add = |task, node_ref| tasks.entry(task).or_default().push(cluster.resolve(node_ref));
+        let mut add = |task, node| tasks.entry(task).or_default().push(cluster.resolve(node));
         let mut needed = String::new();
         let voters = cluster.voters();
         for action in &remedy.actions {
             match action {
-                RemedyAction::RunRelease { node: node_ref, release } => {
+                RemedyAction::RunRelease { node, release } => {
                     needed = format!("Kafka {release} or later");
-                    match *node_ref {
+                    match *node {
                         BlockingNode::ActiveController if cluster.is_active_controller_listed() => {}
-                        BlockingNode::Controller(_) if cluster.member(*node_ref).is_none() => {
-                            add(Task::Register, *node_ref)
-                        }
+                        BlockingNode::Controller(_) if cluster.member(*node).is_none() => add(Task::Register, *node),
                         BlockingNode::Controller(id) if !voters.is_empty() && !voters.contains(&id) => {
-                            add(Task::RegisterOnce, *node_ref);
+                            add(Task::RegisterOnce, *node);
                         }
-                        _ => add(Task::Upgrade, *node_ref),
+                        _ => add(Task::Upgrade, *node),
                     }
                 }
                 RemedyAction::UnregisterBroker { id } => add(Task::RemoveBroker, BlockingNode::Broker(*id)),
@@ -170,10 +138,8 @@ impl Adviser<'_> {
                     if *is_newer {
                         fixes.push(Fix::new(format!("upgrade all nodes to Kafka {release}, and no further")));
                     }
-                    let command = AdminCommand::UpgradeMetadata(release.to_string()).command(self.endpoints);
-                    fixes.push(
-                        Fix::new(format!("raise {METADATA_VERSION} to that of Kafka {release}")).command(command),
-                    );
+                    let raise = format!("raise {METADATA_VERSION} to that of Kafka {release}");
+                    fixes.push(self.fix(raise, AdminCommand::UpgradeMetadata(release.to_string())));
                 }
                 RemedyAction::AskAs { .. } => {}
                 RemedyAction::AskAlso { feature, level } => {
@@ -207,27 +173,60 @@ impl Adviser<'_> {
     fn removals(&self, task: Task, nodes: &[BlockingNode]) -> Vec<Fix> {
         const MAX_COMMANDS: usize = 3;
         let (first, others) = nodes.split_at(nodes.len().min(MAX_COMMANDS));
-        let fix = |id: i32| match task {
+        let fixes = first.iter().filter_map(|node| node.id()).map(|id| match task {
             Task::RemoveBroker => {
                 let remove = match self.count_replicas(id) {
                     0 => "remove it (no replica is there)".to_owned(),
                     replicas => format!("move {} away and remove it", counted(replicas, "replica", "replicas")),
                 };
                 let action = format!("start broker {id} on the new release; if it is gone, {remove}");
-                (action, AdminCommand::UnregisterBroker(NodeId(id)))
+                self.fix(action, AdminCommand::UnregisterBroker(NodeId(id)))
             }
-            Task::Decommission => {
-                (format!("decommission controller {id}"), AdminCommand::DecommissionController(NodeId(id)))
-            }
-            _ => (format!("unregister controller {id}"), AdminCommand::UnregisterController(NodeId(id))),
-        };
-        let fixes = first.iter().filter_map(|node| node.id()).map(fix);
-        let fixes = fixes.map(|(action, command)| Fix::new(action).command(command.command(self.endpoints)));
+            Task::Decommission => self.retire(RetireKind::Decommission, id),
+            _ => self.retire(RetireKind::Unregister, id),
+        });
         let more = (!others.is_empty()).then(|| {
             let replicas = if task == Task::RemoveBroker { ", after moving any replicas away" } else { "" };
             Fix::new(format!("do the same for {}{replicas}", name_nodes(others)))
         });
         fixes.chain(more).collect()
+    }
+
+    /// The steps that take a controller out of the quorum, if it is a voter, and then retire it.
+    pub(super) fn retirement_steps(&self, retirement: &Retirement) -> Vec<Fix> {
+        let Retirement { kind, id, outcome, .. } = *retirement;
+        let mut steps = Vec::new();
+        if outcome == RetireOutcome::LevelTooLow && self.cluster.metadata_version >= Some(CONTROLLERS_REGISTER) {
+            steps.push(Fix::new(format!("patched Kafka can decommission it instead: check with --decommission {id}")));
+        }
+        if retirement.is_impossible() {
+            return steps;
+        }
+        if self.cluster.voters().into_iter().eq([id]) {
+            steps.push(Fix::new("it is the only voter: add another controller to the quorum, and remove this one"));
+        } else {
+            let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);
+            steps.extend(voters.filter(|voter| voter.id == NodeId(id)).map(|voter| {
+                let action = format!("remove controller {id} from the voters, and stop it");
+                self.fix(action, AdminCommand::RemoveController(voter.id, voter.directory))
+            }));
+            let edit = format!("take controller {id} out of controller.quorum.voters on every node, and stop it");
+            steps.extend(self.cluster.static_voters.ids.contains(&id).then(|| Fix::new(edit)));
+        }
+        steps.extend((outcome != RetireOutcome::Unchanged).then(|| self.retire(kind, id)));
+        steps
+    }
+
+    fn retire(&self, kind: RetireKind, id: i32) -> Fix {
+        let command = match kind {
+            RetireKind::Decommission => AdminCommand::DecommissionController(NodeId(id)),
+            RetireKind::Unregister => AdminCommand::UnregisterController(NodeId(id)),
+        };
+        self.fix(format!("{kind} controller {id}"), command)
+    }
+
+    fn fix(&self, action: String, command: AdminCommand) -> Fix {
+        Fix::new(action).command(command.command(self.endpoints))
     }
 
     fn count_replicas(&self, broker: i32) -> usize {

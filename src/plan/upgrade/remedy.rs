@@ -3,14 +3,15 @@
 //! One action fixes one node, whatever blocks it, and every action is necessary. The tests check this by applying the
 //! actions to a simulated cluster.
 
-use super::cluster::{FeatureState, RegisteredNode, release_ranges};
-use super::decide::{BlockingNode, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict, KafkaVariant, Refusal, decide};
-use super::request::{FeatureChange, Request, UpgradeType};
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
+use crate::predict::upgrade::{
+    BlockingNode, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange, FeatureState, FeatureVerdict, KafkaVariant, Refusal,
+    RegisteredNode, Request, UpgradeType, decide, release_ranges,
+};
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// One step of a remedy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -18,9 +19,7 @@ use std::collections::BTreeSet;
 #[serde(tag = "action", rename_all = "kebab-case", rename_all_fields = "camelCase")]
 pub(crate) enum RemedyAction {
     /// Run a node on this release or later. It registers again, which clears a decommission.
-    #[serde(rename = "run-release")]
     RunRelease {
-        #[serde(rename = "node")]
         node: BlockingNode,
         /// The oldest suitable release.
         release: Release,
@@ -36,21 +35,12 @@ pub(crate) enum RemedyAction {
         is_newer: bool,
     },
     /// Remove the registration of a broker.
-    UnregisterBroker {
-        /// Its `node.id`.
-        id: i32,
-    },
+    UnregisterBroker { id: i32 },
     /// Remove the registration of a controller: from 4.4-IV2 on.
-    UnregisterController {
-        /// Its `node.id`.
-        id: i32,
-    },
+    UnregisterController { id: i32 },
     /// Decommission a controller (patched Kafka only).
     #[serde(rename = "decommission-controller")]
-    Decommission {
-        /// Its `node.id`.
-        id: i32,
-    },
+    Decommission { id: i32 },
     /// Take an id out of `controller.quorum.voters`, on every node.
     LeaveStaticVoters { id: i32 },
     /// Request a change with a different upgrade type.
@@ -71,9 +61,6 @@ pub(crate) enum RemedyAction {
 pub(crate) struct Remedy {
     /// The required actions, in order. Empty if there is no remedy.
     pub actions: Vec<RemedyAction>,
-    /// The features that stay refused regardless, with the reason.
-    #[serde(skip)]
-    pub unresolved: Vec<(String, Refusal)>,
 }
 
 /// Finds the actions that make stock or patched Kafka accept a request.
@@ -81,11 +68,8 @@ pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: Ka
     let start = cluster;
     let (mut cluster, mut changes) = (start.clone(), request.changes.clone());
     let mut actions = Vec::new();
-    let first = changes
-        .iter()
-        .filter(|change| change.kind == UpgradeType::Upgrade)
-        .filter_map(FeatureChange::first_release)
-        .max();
+    let upgrades = changes.iter().filter(|change| change.kind == UpgradeType::Upgrade);
+    let first = upgrades.filter_map(FeatureChange::first_release).max();
     if cluster.migrates && first.is_some_and(|release| release.major >= 4) {
         actions.push(RemedyAction::FinishMigration);
     }
@@ -110,24 +94,13 @@ pub(crate) fn find_remedy(cluster: &FeatureState, request: &Request, variant: Ka
             actions.push(action);
         }
     }
-    let mut unresolved = Vec::new();
-    for verdict in decide(&cluster, &changes, variant) {
-        let feature = &verdict.change.feature;
-        unresolved.extend(verdict.refusals.iter().map(|r| (feature.clone(), r.clone())));
-    }
-    if changes.is_empty() {
-        // Every change was dropped.
-        for verdict in decide(start, &request.changes, variant) {
-            let feature = &verdict.change.feature;
-            unresolved.extend(verdict.refusals.iter().map(|r| (feature.clone(), r.clone())));
-        }
-    }
-    if unresolved.is_empty() {
+    // Dropping every change is no remedy.
+    if !changes.is_empty() && decide(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted) {
         remove_needless_edits(&mut actions, start, &request.changes, variant);
     } else {
         actions.clear();
     }
-    Remedy { actions, unresolved }
+    Remedy { actions }
 }
 
 /// The intermediate upgrade for a cluster that is too old for 4.x to start on.
@@ -151,8 +124,7 @@ fn remove_needless_edits(
         for action in actions {
             action.apply(&mut cluster, &mut changes);
         }
-        let verdicts = decide(&cluster, &changes, variant);
-        verdicts.iter().all(|v| v.refusals.is_empty())
+        decide(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
     };
     let mut index = 0;
     while let Some(action) = actions.get(index) {
@@ -165,59 +137,49 @@ fn remove_needless_edits(
             }
             actions.insert(index, action);
         }
-        index = index.saturating_add(1);
+        index += 1;
     }
 }
 
+/// The edits that a request needs, whatever the nodes run.
 fn request_actions(verdicts: &[FeatureVerdict], request: &Request) -> Vec<RemedyAction> {
-    let mut actions = Vec::new();
+    let (mut actions, mut required) = (Vec::new(), BTreeMap::new());
     for verdict in verdicts {
         let feature = verdict.change.feature.clone();
-        let has = |is: fn(&Refusal) -> bool| verdict.refusals.iter().any(is);
-        let is_hopeless = has(|r| {
+        let is_hopeless = verdict.refusals.iter().any(|refusal| {
             use Refusal as R;
-            matches!(r, R::Negative | R::NotALevel | R::NotAFeature | R::NoWayBack | R::CrossesChange { .. })
+            matches!(refusal, R::Negative | R::NotALevel | R::NotAFeature | R::NoWayBack | R::CrossesChange { .. })
+        });
+        let corrected_kind = verdict.refusals.iter().find_map(|refusal| match refusal {
+            Refusal::Lowers => Some(UpgradeType::SafeDowngrade),
+            Refusal::Raises => Some(UpgradeType::Upgrade),
+            _ => None,
         });
         // A release implies features that the user may not want; only metadata.version is essential.
-        let is_optional = request.changes.len() > 1 && *feature != *METADATA_VERSION;
-        let unwanted = has(|r| matches!(r, Refusal::Lowers | Refusal::Raises));
-        let corrected_kind = match () {
-            () if has(|r| *r == Refusal::Lowers) => Some(UpgradeType::SafeDowngrade),
-            () if has(|r| *r == Refusal::Raises) => Some(UpgradeType::Upgrade),
-            () => None,
-        };
-        if is_hopeless || (unwanted && request.release.is_some()) {
-            if is_optional {
-                actions.push(RemedyAction::LeaveOut { feature });
-                continue;
-            }
-            if is_hopeless {
-                continue;
-            }
+        let is_optional = request.changes.len() > 1 && feature != METADATA_VERSION;
+        if is_optional && (is_hopeless || corrected_kind.is_some() && request.release.is_some()) {
+            actions.push(RemedyAction::LeaveOut { feature });
+            continue;
         }
-        if let Some(kind) = corrected_kind {
-            actions.push(RemedyAction::AskAs { feature, kind });
+        if is_hopeless {
+            continue;
         }
+        actions.extend(corrected_kind.map(|kind| RemedyAction::AskAs { feature, kind }));
         if verdict.change.kind != UpgradeType::Upgrade {
             continue;
         }
         for refusal in &verdict.refusals {
             if let Refusal::Requires { feature, level, .. } = refusal {
-                let feature: String = (*feature).into();
-                // Keep only the highest required level.
-                actions.retain(
-                    |a| !matches!(a, RemedyAction::AskAlso { feature: f, level: l } if *f == feature && l <= level),
-                );
-                let known = |a: &RemedyAction| matches!(a, RemedyAction::AskAlso { feature: f, .. } if *f == feature);
-                if !actions.iter().any(known) {
-                    actions.push(RemedyAction::AskAlso { feature, level: *level });
-                }
+                let highest = required.entry(*feature).or_insert(*level);
+                *highest = (*highest).max(*level);
             }
         }
     }
-    actions
+    let also = required.into_iter().map(|(feature, level)| RemedyAction::AskAlso { feature: feature.into(), level });
+    actions.into_iter().chain(also).collect()
 }
 
+/// One action for each node that blocks.
 fn node_actions(
     cluster: &FeatureState,
     changes: &[FeatureChange],
@@ -244,11 +206,10 @@ fn node_actions(
     let fitting = first_fitting_release(cluster, changes);
     let run = |node| fitting.map(|release| RemedyAction::RunRelease { node, release });
     let removable = cluster.metadata_version >= Some(levels::CONTROLLERS_UNREGISTER);
-    // In a stopped cluster all brokers are fenced, which does not mean that they are gone.
-    let stopped = cluster.brokers.values().all(|broker| broker.fenced);
-    let is_gone = |id| !stopped && cluster.brokers.get(&id).is_some_and(|b| b.fenced);
+
+    let down = cluster.down_brokers();
     let nodes = blocked.into_iter().map(|node| match node {
-        BlockingNode::Broker(id) if is_gone(id) => Some(RemedyAction::UnregisterBroker { id }),
+        BlockingNode::Broker(id) if down.contains(&id) => Some(RemedyAction::UnregisterBroker { id }),
         BlockingNode::Controller(id) if !cluster.is_voter(id) && removable => {
             Some(RemedyAction::UnregisterController { id })
         }
@@ -257,11 +218,8 @@ fn node_actions(
         }
         node => run(node),
     });
-    let live = |id: &i32| match &cluster.live_voters {
-        Some(ids) => ids.contains(id),
-        // In a static quorum, every static voter is live.
-        None => true,
-    };
+    // In a static quorum, every static voter is live.
+    let live = |id: &i32| cluster.live_voters.as_ref().is_none_or(|ids| ids.contains(id));
     let voters = missing.into_iter().map(|(id, decommissioned)| {
         if cluster.checks_live_voters() || (!decommissioned && live(&id)) {
             run(BlockingNode::Controller(id))
@@ -274,12 +232,7 @@ fn node_actions(
 
 /// The first release that supports all requested levels, and all finalized ones, which a node needs in order to start.
 fn first_fitting_release(cluster: &FeatureState, changes: &[FeatureChange]) -> Option<Release> {
-    let finalized = cluster
-        .features
-        .iter()
-        .map(|(name, level)| (&**name, *level))
-        .chain(cluster.metadata_version.map(|level| (METADATA_VERSION, level)))
-        .chain([(KRAFT_VERSION, cluster.kraft_version)]);
+    let finalized = cluster.finalized().chain([(KRAFT_VERSION, cluster.kraft_version)]);
     let wanted = changes.iter().map(|c| (&*c.feature, c.level));
     let all: Vec<(&str, i16)> = finalized.chain(wanted).collect();
     // A leader before 4.1 ignores kraft.version, which is fine if a release merely implies it.
@@ -317,26 +270,15 @@ impl RemedyAction {
     pub(super) fn apply(&self, cluster: &mut FeatureState, changes: &mut Vec<FeatureChange>) {
         match self {
             Self::RunRelease { node, release } => {
-                let member = |id, old: Option<&RegisteredNode>| RegisteredNode {
-                    id,
-                    ranges: release_ranges(*release),
-                    decommissioned: false,
-                    fenced: old.is_some_and(|m| m.fenced),
-                    repeated: Vec::new(),
-                    registration: None,
-                };
-                match node {
+                let ranges = release_ranges(*release);
+                match *node {
                     BlockingNode::ActiveController => {
-                        cluster.active_controller.ranges = release_ranges(*release);
+                        cluster.active_controller.ranges = ranges;
                         cluster.active_controller.release = Some(*release);
                     }
-                    BlockingNode::Broker(id) => {
-                        let member = member(*id, cluster.brokers.get(id));
-                        cluster.brokers.insert(*id, member);
-                    }
+                    BlockingNode::Broker(id) => cluster.brokers.entry(id).or_default().ranges = ranges,
                     BlockingNode::Controller(id) => {
-                        let member = member(*id, None);
-                        cluster.controllers.insert(*id, member);
+                        cluster.controllers.insert(id, RegisteredNode { id, ranges, ..RegisteredNode::default() });
                     }
                 }
             }
@@ -351,17 +293,9 @@ impl RemedyAction {
                 }
             }
             Self::FinishMigration => cluster.migrates = false,
-            Self::UnregisterBroker { id } => {
-                cluster.brokers.remove(id);
-            }
-            Self::UnregisterController { id } => {
-                cluster.controllers.remove(id);
-            }
-            Self::Decommission { id } => {
-                if let Some(controller) = cluster.controllers.get_mut(id) {
-                    controller.decommissioned = true;
-                }
-            }
+            Self::UnregisterBroker { id } => drop(cluster.brokers.remove(id)),
+            Self::UnregisterController { id } => drop(cluster.controllers.remove(id)),
+            Self::Decommission { id } => cluster.controllers.entry(*id).or_default().decommissioned = true,
             Self::LeaveStaticVoters { id } => cluster.static_voters.ids.retain(|i| i != id),
             Self::AskAs { .. } | Self::AskAlso { .. } | Self::LeaveOut { .. } => self.edit_request(changes),
         }
@@ -380,13 +314,7 @@ impl RemedyAction {
                 changes.push(FeatureChange { feature: feature.clone(), level: *level, kind: UpgradeType::Upgrade });
             }
             Self::LeaveOut { feature } => changes.retain(|c| c.feature != *feature),
-            Self::RunRelease { .. }
-            | Self::FinishMigration
-            | Self::RaiseFirst { .. }
-            | Self::UnregisterBroker { .. }
-            | Self::UnregisterController { .. }
-            | Self::Decommission { .. }
-            | Self::LeaveStaticVoters { .. } => {}
+            _ => {}
         }
     }
 }

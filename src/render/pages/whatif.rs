@@ -1,44 +1,36 @@
 //! The page of `whatif`.
 
-use super::json::WhatifAnswer;
 use crate::base::text::{Thousands, Utc, counted, join_and};
-use crate::cli::args::global::GlobalArgs;
-use crate::predict::outage::{AffectedPartition, Component, Impact, Outage, QuorumOutcome};
+use crate::diagnosis::audit::Audit;
+use crate::predict::outage::{AffectedPartition, Impact, Outage, QuorumOutcome};
 use crate::render::{Page, Row, Tone};
+use std::collections::BTreeMap;
 
 /// How many brokers or partitions are shown; JSON has them all.
 const MAX_ROWS: usize = 12;
 
-pub(super) fn page(report: &WhatifAnswer<'_>, common: &GlobalArgs) -> Page {
-    let mut page = Page::default();
-    match report.outages.as_slice() {
-        [(parts, outage)] if !report.is_each_broker => show_outage(parts, outage, &mut page),
-        all => show_each_broker(all, report, common, &mut page),
-    }
-    if let Some((shutdown, before)) = &report.audit.shutdown {
-        let brokers = before.image().cluster().brokers();
-        page.blank_line();
-        page.line(
-            match brokers.values().all(|broker| broker.fenced) {
-                true => "The cluster is shut down, and these files do not have its earlier state.".to_owned(),
-                false => format!("This is based on the state before the shutdown at {}.", Utc(shutdown.time)),
-            },
-            None,
-        );
-    }
-    page
+/// The first rows, and a count of the others, which are not built.
+pub(super) fn first_rows(all: impl ExactSizeIterator<Item = Row>) -> Vec<Row> {
+    let more = all.len().saturating_sub(MAX_ROWS);
+    let rest = (more > 0).then(|| Row::new("", format!("and {} more: -o json has them all", Thousands(more as u64))));
+    all.take(MAX_ROWS).chain(rest).collect()
 }
 
-/// Each broker in turn.
-fn show_each_broker(
-    all: &[(Vec<Component>, Outage<'_>)],
-    report: &WhatifAnswer<'_>,
-    common: &GlobalArgs,
-    page: &mut Page,
-) {
-    let id = |outage: &Outage<'_>| outage.failed.brokers.first().copied();
-    let is_down = |id: i32| report.is_down(id);
-    let safe = report.safe_brokers();
+/// Says which state a page is based on, if the log ends with a shutdown.
+pub(crate) fn add_shutdown_note(page: &mut Page, audit: &Audit) {
+    let Some((shutdown, before)) = &audit.shutdown else { return };
+    page.blank_line();
+    if before.image().cluster().brokers().values().all(|broker| broker.fenced) {
+        page.line("The cluster is shut down, and these files do not have its earlier state.", None);
+    } else {
+        page.line(format!("This is based on the state before the shutdown at {}.", Utc(shutdown.time)), None);
+    }
+}
+
+/// The failure of each broker in turn. `command` makes the command line that shows a single one.
+pub(crate) fn each_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: impl Fn(i32) -> String) -> Page {
+    let mut page = Page::default();
+    let safe: Vec<i32> = all.iter().filter(|(_, outage)| outage.is_safe_to_stop()).map(|(id, _)| *id).collect();
     let (text, tone) = match safe.as_slice() {
         _ if all.is_empty() => ("There are no brokers here.".to_owned(), Tone::Heading),
         [] => ("No broker can be switched off safely.".to_owned(), Tone::Error),
@@ -50,20 +42,13 @@ fn show_each_broker(
     };
     page.line(text, tone);
     page.blank_line();
-    let mut rows: Vec<Row> = all
-        .iter()
-        .take(MAX_ROWS)
-        .map(|(_, outage)| {
-            let id = id(outage).unwrap_or_default();
-            let already = if is_down(id) { "down already; if its disk is lost: " } else { "" };
-            Row::new(format!("broker {id}"), format!("{already}{}", describe_impact(outage)))
-                .with_tone(outage.is_harmful().then_some(Tone::Warning))
-        })
-        .collect();
-    if let more @ 1.. = all.len().saturating_sub(MAX_ROWS) {
-        rows.push(Row::new("", format!("and {more} more: -o json has them all")));
-    }
-    if let Some((_, first)) = all.first() {
+    let rows = all.iter().map(|(id, outage)| {
+        let already = if outage.is_already_down() { "down already; if its disk is lost: " } else { "" };
+        Row::new(format!("broker {id}"), format!("{already}{}", describe_impact(outage)))
+            .with_tone(outage.is_harmful().then_some(Tone::Warning))
+    });
+    let mut rows = first_rows(rows);
+    if let Some(first) = all.values().next() {
         let QuorumOutcome { all: voters, majority: needed, .. } = &first.voters;
         let is_spare = voters.len() > *needed;
         let text = match voters.len() {
@@ -75,34 +60,29 @@ fn show_each_broker(
         rows.push(Row::new("controllers", text));
     }
     page.rows(rows);
-    if let Some(id) = all.iter().find(|(_, it)| !it.affected_partitions.is_empty()).and_then(|(_, it)| id(it)) {
+    if let Some((id, _)) = all.iter().find(|(_, outage)| !outage.affected_partitions.is_empty()) {
         page.blank_line();
-        let command = common.command_line(&["whatif", &report.path.to_string_lossy(), &id.to_string()]);
-        page.line(format!("`{command}` lists the partitions."), Tone::Dim);
+        page.line(format!("`{}` lists the partitions.", command(*id)), Tone::Dim);
     }
+    page
 }
 
 /// The impact in a few words, worst first.
 fn describe_impact(outage: &Outage<'_>) -> String {
-    let partitions = [
-        (Impact::Loss, "loses records", "lose records"),
-        (Impact::NoLeader, "goes offline", "go offline"),
-        (
-            Impact::LastCopy,
-            "that is offline loses the replica that it needs",
-            "that are offline lose the replicas that they need",
-        ),
-        (Impact::UnderMinIsr, "refuses writes with acks=all", "refuse writes with acks=all"),
-    ];
-    let partitions = partitions.into_iter().filter_map(|(impact, one, many)| {
-        let count = outage.count(impact);
-        let text = counted(Thousands(count), &format!("partition {one}"), &format!("partitions {many}"));
-        (count > 0).then_some(text)
+    let partitions = outage.impacts.iter().map(|(impact, count)| {
+        let (one, many) = match impact {
+            Impact::Loss => ("loses records", "lose records"),
+            Impact::NoLeader => ("goes offline", "go offline"),
+            Impact::LastCopy => {
+                ("that is offline loses the replica that it needs", "that are offline lose the replicas that they need")
+            }
+            Impact::UnderMinIsr => ("refuses writes with acks=all", "refuse writes with acks=all"),
+        };
+        counted(Thousands(*count), &format!("partition {one}"), &format!("partitions {many}"))
     });
-    let quorum =
-        (outage.voters.has_majority() == Some(false)).then(|| "the controllers lose their majority".to_owned());
+    let quorum = (outage.voters.has_majority == Some(false)).then(|| "the controllers lose their majority".to_owned());
     let all: Vec<String> = partitions.chain(quorum).collect();
-    match (all.as_slice(), outage.new_leader_count()) {
+    match (all.as_slice(), outage.new_leaders_by_broker.values().sum()) {
         ([], 0) => "nothing stops".to_owned(),
         ([], leaders) => {
             let leaders = counted(Thousands(leaders), "partition gets", "partitions get");
@@ -112,16 +92,13 @@ fn describe_impact(outage: &Outage<'_>) -> String {
     }
 }
 
-/// The parts that were named.
-fn show_outage(parts: &[Component], outage: &Outage<'_>, page: &mut Page) {
+/// The failure of the components that were named.
+pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
+    let mut page = Page::default();
     let tone = if outage.is_harmful() { Tone::Error } else { Tone::Heading };
-    page.line(format!("Without {}: {}.", join_and(parts), describe_impact(outage)), tone);
+    page.line(format!("Without {}: {}.", join_and(&outage.failed.components), describe_impact(outage)), tone);
     page.blank_line();
-    let mut rows: Vec<Row> =
-        outage.affected_partitions.iter().take(MAX_ROWS).map(|affected| partition_row(outage, affected)).collect();
-    if let more @ 1.. = outage.affected_partitions.len().saturating_sub(MAX_ROWS) {
-        rows.push(Row::new("", format!("and {} more: -o json has them all", Thousands(more as u64))));
-    }
+    let mut rows = first_rows(outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)));
     let may_lose = |affected: &AffectedPartition<'_>| {
         let is_open = affected.impact == Impact::NoLeader && !outage.unclean_elections.is_known(affected.topic);
         is_open && !outage.predict_election(affected.topic, affected.partition).candidates.unclean.is_empty()
@@ -141,6 +118,7 @@ fn show_outage(parts: &[Component], outage: &Outage<'_>, page: &mut Page) {
     }
     rows.push(quorum_row(&outage.voters));
     page.rows(rows);
+    page
 }
 
 /// A partition that is harmed.
@@ -186,7 +164,7 @@ fn format_alternatives(all: &[i32]) -> String {
 fn quorum_row(voters: &QuorumOutcome) -> Row {
     let (left, all) = (voters.remaining.len(), counted(voters.all.len(), "voter", "voters"));
     let counts = format!("{left} of {all} left, {} needed", voters.majority);
-    match voters.has_majority() {
+    match voters.has_majority {
         None if voters.all.is_empty() => Row::new("quorum", "unknown: the log names no voters"),
         None => {
             let unplaced = join_and(&voters.unknown_rack);

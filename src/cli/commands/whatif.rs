@@ -1,0 +1,186 @@
+//! `whatif`: what a cluster would be without some of its parts.
+
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::node_config::read_server_properties;
+use crate::cli::args::when::AtArg;
+use crate::cli::outcome::{CommandResult, Outcome, usage};
+use crate::cli::output::console::Console;
+use crate::diagnosis::{PointInTime, audit};
+use crate::evidence::Subject;
+use crate::model::Id;
+use crate::model::analysis::{ConfigSource, EffectiveConfigs};
+use crate::predict::outage::{Component, FailedNodes, Impact, InvalidComponent, Outage};
+use crate::render::formats::json;
+use crate::render::formats::rows::{RowFormat, RowWriter};
+use crate::render::pages::whatif::{add_shutdown_note, each_broker_page, outage_page};
+use clap::Args;
+use serde::{Serialize, Serializer};
+use std::path::PathBuf;
+
+/// Show which brokers can be switched off, and the impact
+///
+/// A PART is a node id, broker:ID, controller:ID, rack:NAME or directory:ID. The metadata has racks only for brokers,
+/// so list a rack's controllers too. For the loss of a metadata.log.dir, give the whole node.
+///
+/// If the cluster was shut down, its state before the shutdown is used. Exits with 1 if partitions would lose records
+/// or their last leader, too few replicas would be in sync, or the quorum would lose its majority.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens whatif /var/lib/kafka
+  kraftlens whatif /var/lib/kafka 3
+  kraftlens whatif /var/lib/kafka rack:eu-1,controller:3001")]
+pub(crate) struct WhatifArgs {
+    /// Directory, file or archive to read, or - for stdin
+    #[arg(default_value = ".", hide_default_value = true)]
+    path: PathBuf,
+
+    /// What is switched off or lost [default: each broker in turn]
+    #[arg(value_name = "PART,...", value_parser = parse_components)]
+    parts: Option<Components>,
+
+    /// A broker's server.properties, for settings that are not in the log
+    #[arg(long, value_name = "FILE")]
+    server_properties: Option<PathBuf>,
+
+    #[command(flatten)]
+    pub(crate) at: AtArg,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = RowFormat::Text)]
+    format: RowFormat,
+}
+
+/// Parts with commas between them.
+#[derive(Clone, Debug)]
+struct Components(Vec<Component>);
+
+fn parse_components(text: &str) -> Result<Components, InvalidComponent> {
+    let mut unique: Vec<Component> = Vec::new();
+    for part in Component::parse_list(text)? {
+        if !unique.contains(&part) {
+            unique.push(part);
+        }
+    }
+    Ok(Components(unique))
+}
+
+/// The document of `-o json`.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Document<'a> {
+    /// The state that is checked. After a shutdown of the cluster, its brokers and partitions are as they were before.
+    copy: Subject,
+    /// When the last broker was shut down; null when the log does not end with that.
+    shutdown: Option<PointInTime>,
+    /// One for each broker, or one for the parts that were named.
+    answers: Vec<Answer<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Answer<'a> {
+    #[serde(flatten)]
+    outage: &'a Outage<'a>,
+    /// The affected partitions, worst first.
+    #[serde(serialize_with = "serialize_rows")]
+    #[cfg_attr(test, schemars(with = "Vec<PartitionRow<'static>>"))]
+    partitions: &'a Outage<'a>,
+}
+
+/// An affected partition, after the failure.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+struct PartitionRow<'a> {
+    /// What fails.
+    without: &'a [String],
+    /// `partition:orders-3`.
+    object: String,
+    topic: &'a str,
+    partition: i32,
+    impact: Impact,
+    leader_before: i32,
+    /// Null when nobody may lead.
+    leader: Option<i32>,
+    isr: Vec<i32>,
+    min_isr: i32,
+    min_isr_from: ConfigSource,
+    may_lead: Vec<i32>,
+    /// Replicas that could lead, but lack records.
+    with_loss: Vec<i32>,
+    /// Complete replicas that are gone.
+    complete: Vec<i32>,
+}
+
+const CSV_COLUMNS: &[&str] =
+    &["without", "object", "topic", "partition", "impact", "leaderBefore", "leader", "isr", "minIsr"];
+
+/// Builds each row when it is written, since a rack may have a million partitions.
+fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
+    outage.affected_partitions.iter().map(|affected| {
+        let (topic, partition) = (affected.topic, affected.partition);
+        let election = outage.predict_election(topic, partition);
+        PartitionRow {
+            without: &outage.failed.components,
+            object: Id::Partition(topic.id(), partition.id()).notation(Some(topic.name())),
+            topic: topic.name(),
+            partition: partition.id(),
+            impact: affected.impact,
+            leader_before: partition.leader().0,
+            leader: affected.leader,
+            isr: election.isr,
+            min_isr: affected.min_isr.0,
+            min_isr_from: affected.min_isr.1,
+            may_lead: election.candidates.ready,
+            with_loss: election.candidates.unclean,
+            complete: election.candidates.inactive,
+        }
+    })
+}
+
+fn serialize_rows<S: Serializer>(outage: &&Outage<'_>, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(rows(outage))
+}
+
+pub(crate) fn run(args: &WhatifArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
+    let audit = audit::read(&common.open(&args.path)?);
+    common.warnings.add(&audit.state);
+    let state = audit.effective_state();
+    let configs = EffectiveConfigs::new(state.image(), properties.as_ref());
+    let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {
+        let failed = FailedNodes::resolve(state.image(), parts).map_err(|error| usage(error.to_string()))?;
+        let outage = Outage::simulate(configs, failed);
+        let (page, is_harmful) = (outage_page(&outage), outage.is_harmful());
+        (vec![outage], page, is_harmful)
+    } else {
+        let all = Outage::simulate_each_broker(configs);
+        let path = args.path.to_string_lossy();
+        let page = each_broker_page(&all, |id| common.command_line(&["whatif", &path, &id.to_string()]).to_string());
+        let is_harmful = !all.is_empty() && !all.values().any(Outage::is_safe_to_stop);
+        (all.into_values().collect(), page, is_harmful)
+    };
+    match args.format {
+        RowFormat::Text => {
+            add_shutdown_note(&mut page, &audit);
+            console.show(&page)?;
+        }
+        RowFormat::Json => {
+            let shutdown = audit.shutdown.as_ref().map(|(end, _)| PointInTime { offset: end.offset, time: end.time });
+            let answers = outages.iter().map(|outage| Answer { outage, partitions: outage }).collect();
+            json::print(&Document { copy: Subject::new(state, &args.path), shutdown, answers }, console.out)?;
+        }
+        RowFormat::Jsonl | RowFormat::Csv => {
+            let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_COLUMNS, console.out)?;
+            outages.iter().flat_map(rows).try_for_each(|row| writer.write(&row, console.out))?;
+        }
+    }
+    Ok(Outcome::verdict(audit.state.defects(), is_harmful))
+}
+
+#[cfg(test)]
+#[test]
+fn schema_matches_types() {
+    crate::cli::json_schemas::check_schema::<Document<'static>>("whatif");
+}

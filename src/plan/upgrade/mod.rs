@@ -1,0 +1,161 @@
+//! The answer of `preflight`: what Kafka would do with a feature update or the retirement of a controller, and the steps
+//! that get it accepted. The decision itself is in [`crate::predict::upgrade`].
+
+mod advice;
+mod remedy;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use remedy::RemedyAction;
+
+use crate::base::problem::{Command, Fix};
+use crate::image::State;
+use crate::kafka::features::KRAFT_VERSION;
+use crate::log::ServerProperties;
+use crate::model::analysis::admin_endpoints;
+use crate::predict::upgrade::{
+    Blocker, ConfigCheck, DowngradeLoss, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange, FeatureState, FeatureVerdict,
+    KafkaVariant, Note, Overrides, Request, Retirement, UpgradeType, collect_notes, decide, find_blockers, find_losses,
+};
+use advice::Adviser;
+use remedy::{Remedy, find_remedy};
+use serde::Serialize;
+
+/// The answer to a request.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct Preflight {
+    /// Whether Kafka carries out the whole request, by the first of `variants`; null if records that could not be
+    /// applied may change a yes.
+    pub accepted: Option<bool>,
+    /// False if a voter would be retired, or a node would not start on the target release.
+    pub safe: bool,
+    #[serde(skip)]
+    pub request: Request,
+    /// The cluster after the retirements.
+    pub cluster: FeatureState,
+    pub retirements: Vec<Retirement>,
+    /// One per requested variant of Kafka.
+    pub variants: Vec<VariantAnswer>,
+    pub configs: ConfigCheck,
+    /// One per downgraded feature.
+    pub losses: Vec<DowngradeLoss>,
+    /// Notes for the operator that do not affect the decision.
+    pub notes: Vec<Note>,
+    /// Everything to do, in order. A step that only stock or only patched Kafka needs says so in `when`.
+    pub steps: Vec<Fix>,
+}
+
+/// What stock or patched Kafka answers to the feature changes.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct VariantAnswer {
+    pub variant: KafkaVariant,
+    /// Whether every change is accepted. One refusal fails the whole request.
+    pub accepted: bool,
+    /// One per requested change, in request order.
+    #[serde(rename = "changes")]
+    pub verdicts: Vec<FeatureVerdict>,
+    pub blockers: Vec<Blocker>,
+    /// The decommissioned controllers that were ignored, by ascending id.
+    pub skipped: Vec<i32>,
+    /// How to get the request accepted; null if it already is.
+    pub remedy: Option<Remedy>,
+    /// The remedy as instructions.
+    pub fixes: Vec<Fix>,
+    /// The commands that send the request afterwards; empty if they would fail or change nothing.
+    pub commands: Vec<Command>,
+}
+
+impl Preflight {
+    /// Whether the operator can go ahead.
+    pub(crate) fn is_yes(&self) -> bool {
+        self.accepted == Some(true) && self.safe
+    }
+
+    /// Whether kraft.version was asked for by name, from a release that accepts it and then ignores it.
+    pub(crate) fn has_no_effect(&self) -> bool {
+        self.request.release.is_none() && self.raises_kraft_version() && self.cluster.ignores_kraft_upgrade()
+    }
+
+    /// Whether the request turns a static quorum into a dynamic one.
+    pub(crate) fn raises_kraft_version(&self) -> bool {
+        let is_raise = |c: &FeatureChange| c.feature == KRAFT_VERSION && c.level == 1 && c.kind == UpgradeType::Upgrade;
+        self.cluster.kraft_version == 0 && self.request.changes.iter().any(is_raise)
+    }
+
+    /// The steps that prepare and send the feature changes.
+    fn update_steps(&self) -> Vec<Fix> {
+        let Some(first) = self.variants.first() else { return Vec::new() };
+        let mut steps = Vec::new();
+        if self.has_no_effect() {
+            steps.push(Fix::new(format!("upgrade every node to Kafka {FIRST_KRAFT_UPGRADE_RELEASE} or later")));
+        }
+        let is_shared = |fix: &&Fix| self.variants.iter().all(|answer| answer.fixes.contains(fix));
+        steps.extend(first.fixes.iter().filter(is_shared).cloned());
+        for answer in &self.variants {
+            let own = answer.fixes.iter().filter(|fix| !is_shared(fix));
+            steps.extend(own.map(|fix| fix.clone().when(answer.variant.label())));
+        }
+        if self.accepted.is_some() {
+            steps.extend(first.commands.iter().map(|command| Fix::new("update the features").command(command.clone())));
+        }
+        steps
+    }
+}
+
+/// Checks whether a request would be accepted in this state.
+///
+/// The first of `variants` determines the result. `files` are the nodes' `server.properties`, which are checked against
+/// the target release in place of the static configs that brokers reported.
+pub(crate) fn preflight(
+    state: &State,
+    request: &Request,
+    overrides: &Overrides,
+    variants: &[KafkaVariant],
+    files: &[ServerProperties],
+) -> Preflight {
+    let image = state.image();
+    let endpoints = &admin_endpoints(image);
+    let mut cluster = FeatureState::from_image(image, overrides);
+    let request = request.clone().for_tools(cluster.active_controller.release);
+    let retirements: Vec<_> =
+        request.retire.iter().map(|&(kind, id)| Retirement::decide(kind, id, &mut cluster)).collect();
+    let adviser = Adviser { image, cluster: &cluster, request: &request, endpoints };
+    let steps = retirements.iter().flat_map(|retirement| adviser.retirement_steps(retirement)).collect();
+    let notes = collect_notes(image, &cluster, &request, variants);
+    let variants: Vec<_> = variants.iter().map(|&variant| answer(&adviser, variant)).collect();
+    let configs = ConfigCheck::new(image, &cluster, &request, files);
+
+    let accepted = retirements.iter().all(Retirement::is_accepted) && variants.first().is_none_or(|a| a.accepted);
+    let safe = configs.refused.is_empty() && !retirements.iter().any(Retirement::is_unsafe);
+    let losses = find_losses(image, &cluster, &request);
+    let mut preflight =
+        Preflight { accepted: None, safe, request, cluster, retirements, variants, configs, losses, notes, steps };
+    let accepted = accepted && !preflight.has_no_effect();
+    preflight.accepted = (!accepted || state.unapplied().records == 0).then_some(accepted);
+    if !preflight.retirements.iter().any(Retirement::is_impossible) {
+        preflight.steps.extend(preflight.update_steps());
+    }
+    preflight
+}
+
+fn answer(adviser: &Adviser<'_>, variant: KafkaVariant) -> VariantAnswer {
+    let Adviser { image, cluster, request, .. } = *adviser;
+    let verdicts = decide(cluster, &request.changes, variant);
+    let accepted = verdicts.iter().all(FeatureVerdict::is_accepted);
+    let skips = variant == KafkaVariant::Patched && cluster.checks_controllers();
+    let leader = cluster.active_controller.id();
+    let skipped = cluster.controllers.values().filter(|c| skips && c.decommissioned && Some(c.id) != leader);
+    let remedy = (!accepted).then(|| find_remedy(cluster, request, variant));
+    VariantAnswer {
+        variant,
+        accepted,
+        blockers: find_blockers(image, cluster, variant, &verdicts),
+        skipped: skipped.map(|controller| controller.id).collect(),
+        fixes: remedy.as_ref().map(|remedy| adviser.fixes(remedy, &verdicts)).unwrap_or_default(),
+        commands: adviser.commands(remedy.as_ref(), &verdicts),
+        verdicts,
+        remedy,
+    }
+}

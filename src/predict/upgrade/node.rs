@@ -1,0 +1,139 @@
+//! Brokers and controllers as a feature update sees them: by the ranges that they registered.
+
+use crate::base::text::{Thousands, join_and};
+use crate::kafka::decommission::DECOMMISSIONED;
+use crate::kafka::features;
+use crate::kafka::levels::{self, METADATA_VERSION};
+use crate::kafka::releases::Release;
+use crate::record::Text;
+use crate::source::RecordRef;
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// Inclusive supported ranges by feature. An unlisted feature counts as 0 to 0.
+pub(crate) type SupportedRanges = BTreeMap<Arc<str>, (i16, i16)>;
+
+/// A registered broker or controller.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RegisteredNode {
+    /// Its `node.id`.
+    pub id: i32,
+    /// Without the decommission entry.
+    pub ranges: Arc<SupportedRanges>,
+    /// Controllers only.
+    pub decommissioned: bool,
+    /// Brokers only.
+    pub fenced: bool,
+    /// Features listed more than once; the last entry wins.
+    pub repeated: Vec<Arc<str>>,
+    /// `None` for a simulated node.
+    pub registration: Option<RecordRef>,
+}
+
+impl RegisteredNode {
+    /// Whether any range extends to 32767, which no release registers on its own.
+    pub(crate) fn has_open_ranges(&self) -> bool {
+        self.ranges.values().any(|(_, max)| *max == i16::MAX)
+    }
+
+    /// The range of a feature.
+    pub(crate) fn range(&self, feature: &str) -> (i16, i16) {
+        range(&self.ranges, feature)
+    }
+
+    /// The oldest release that registers these levels of metadata.version.
+    pub(crate) fn release(&self) -> Option<Release> {
+        let (_, max) = self.range(METADATA_VERSION);
+        // The upcoming release shares its first levels with the previous one, where they are unstable.
+        levels::first_release(max)
+            .filter(|&release| release != levels::NEXT_RELEASE.0 || levels::first_release_knowing(max) == Some(release))
+    }
+}
+
+/// The range of a feature; 0 to 0 if it is not listed.
+pub(super) fn range(ranges: &SupportedRanges, feature: &str) -> (i16, i16) {
+    // Kafka: QuorumFeatures.DISABLED.
+    ranges.get(feature).copied().unwrap_or((0, 0))
+}
+
+/// The maximum number of features kept per registration. Releases have up to ten; only a malicious log has more than a
+/// few dozen.
+const MAX_FEATURES: usize = 256;
+
+// Kafka: BrokerRegistration and ControllerRegistration turn the list into a map, so the last entry wins.
+pub(super) fn parse_registration<'a>(
+    id: i32,
+    registration: RecordRef,
+    fenced: bool,
+    listed: impl Iterator<Item = (Text<'a>, i16, i16)>,
+) -> RegisteredNode {
+    let (mut ranges, mut repeated, mut decommissioned) = (SupportedRanges::new(), Vec::new(), false);
+    for (name, min, max) in listed {
+        if name.bytes() == DECOMMISSIONED.as_bytes() {
+            if decommissioned {
+                repeated.push(DECOMMISSIONED.into());
+            }
+            decommissioned = true;
+            continue;
+        }
+        let name: Arc<str> = name.to_str().into();
+        if ranges.len() >= MAX_FEATURES && !ranges.contains_key(&name) {
+            continue;
+        }
+        if ranges.insert(name.clone(), (min, max)).is_some() && repeated.len() < MAX_FEATURES {
+            repeated.push(name);
+        }
+    }
+    RegisteredNode { id, ranges: Arc::new(ranges), decommissioned, fenced, repeated, registration: Some(registration) }
+}
+
+/// The ranges that a release registers.
+pub(crate) fn release_ranges(release: Release) -> Arc<SupportedRanges> {
+    let ranges = features::supported_ranges(release);
+    Arc::new(ranges.map(|(name, min, max)| (name.into(), (min, max))).collect())
+}
+
+/// The node that does not support a level.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "role", content = "id", rename_all = "kebab-case")]
+pub enum BlockingNode {
+    /// The active controller, judged by its software rather than its registration.
+    ActiveController,
+    /// A registered broker, fenced or not.
+    Broker(i32),
+    /// A registered controller.
+    Controller(i32),
+}
+
+impl BlockingNode {
+    /// Its `node.id`; `None` for the active controller.
+    pub(crate) fn id(self) -> Option<i32> {
+        match self {
+            Self::ActiveController => None,
+            Self::Broker(id) | Self::Controller(id) => Some(id),
+        }
+    }
+}
+
+/// `broker 1 and controllers 3, 4 and 5`, or `1,000 brokers`.
+pub(crate) fn name_nodes(nodes: &[BlockingNode]) -> String {
+    let (mut brokers, mut controllers) = (Vec::new(), Vec::new());
+    for node in nodes.iter().collect::<BTreeSet<_>>() {
+        match node {
+            BlockingNode::Broker(id) => brokers.push(*id),
+            BlockingNode::Controller(id) => controllers.push(*id),
+            BlockingNode::ActiveController => {}
+        }
+    }
+    let name = |role: &str, ids: Vec<i32>| match ids.len() {
+        0 => None,
+        1 => Some(format!("{role} {}", join_and(&ids))),
+        2..=7 => Some(format!("{role}s {}", join_and(&ids))),
+        many => Some(format!("{} {role}s", Thousands(many as u64))),
+    };
+    let active = nodes.contains(&BlockingNode::ActiveController).then(|| "the active controller".to_owned());
+    let all = [active, name("broker", brokers), name("controller", controllers)];
+    all.into_iter().flatten().collect::<Vec<_>>().join(" and ")
+}
