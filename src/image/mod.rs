@@ -25,7 +25,7 @@ pub(crate) use decoded::{DecodedRecord, parse_error_defect, unknown_tags_defect}
 pub use live::{LiveState, LiveUpdate};
 pub use objects::broker_lists::BrokerList;
 pub(crate) use objects::cluster::{Broker, BrokerState, BrokerView, Cluster, Controller, Decommission};
-pub(crate) use objects::configs::{Configs, Resource, ResourceConfigs};
+pub(crate) use objects::configs::{Configs, Resource};
 pub use objects::features::METADATA_VERSION;
 pub(crate) use objects::features::{Features, KRAFT_VERSION};
 pub(crate) use objects::partition::{Directories, Partition, PartitionView};

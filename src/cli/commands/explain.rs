@@ -1,16 +1,15 @@
 //! `explain`: what a problem code or an error message of Kafka means.
 
-use crate::base::problem::{Code, Command, Severity};
+use crate::base::problem::{Code, Command};
 use crate::base::text::{Thousands, edit_distance, shell_quote};
 use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
-use crate::diagnosis::audit::{KnownMessage, Rule, codes, find_known_messages, rule};
+use crate::diagnosis::audit::{Explanation, KnownMessage, codes, find_known_messages, rule};
 use crate::render::formats::json;
 use crate::render::{Page, Row};
 use crate::source::STDIN;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
-use std::borrow::Cow;
 use std::path::Path;
 
 /// Explain a problem code, or an error message of Kafka
@@ -41,40 +40,7 @@ enum ExplainFormat {
     Json,
 }
 
-/// What a problem code means.
-#[derive(Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-struct Explanation {
-    id: &'static str,
-    severity: Severity,
-    title: &'static str,
-    meaning: &'static str,
-    /// How Kafka behaves; null where the meaning says it.
-    behaviour: Option<&'static str>,
-    advice: Cow<'static, str>,
-    /// Where Kafka defines it; null for file problems.
-    kafka: Option<&'static str>,
-}
-
 impl Explanation {
-    fn new(code: Code) -> Option<Self> {
-        let (id, severity) = (code.as_str(), code.severity());
-        if let Some(Rule { title, meaning, advice, kafka, .. }) = rule(code) {
-            return Some(Self {
-                id,
-                severity,
-                title,
-                meaning,
-                behaviour: None,
-                advice: (*advice).into(),
-                kafka: Some(kafka),
-            });
-        }
-        let (help, title) = (code.help()?, code.meaning().trim_end_matches('.'));
-        let advice = help.all_advice().into();
-        Some(Self { id, severity, title, meaning: help.meaning, behaviour: Some(help.kafka), advice, kafka: None })
-    }
-
     fn page(&self) -> Page {
         let mut page = Page::default();
         let tone = Tone::from_severity(self.severity).unwrap_or(Tone::Heading);

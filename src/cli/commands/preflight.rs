@@ -138,7 +138,7 @@ pub(crate) fn run(args: &PreflightArgs, common: &GlobalArgs, console: &mut Conso
         RowFormat::Jsonl | RowFormat::Csv => {
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_COLUMNS, console.out)?;
             let mut blockers = preflight.variants.iter().flat_map(|answer| &answer.blockers);
-blockers.try_for_each(|row| writer.write(row, console.out))?;
+            blockers.try_for_each(|row| writer.write(row, console.out))?;
         }
     }
     let mut outcome = Outcome::verdict(state.defects(), preflight.accepted.is_some() && !preflight.is_yes());

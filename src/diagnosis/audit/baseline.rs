@@ -1,24 +1,13 @@
 //! Problems that were accepted, so that an audit shows only what is new.
 
 use crate::base::problem::{AffectedObjects, Code};
+use crate::diagnosis::rules::framework::AcceptedObjects;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
+use std::collections::BTreeMap;
 
 /// Accepted problems by code.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Baseline(BTreeMap<String, AcceptedObjects>);
-
-/// The accepted problems of one code.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(crate) struct AcceptedObjects {
-    /// Tree paths of the objects, locations for read problems, or summaries for problems between copies.
-    pub(crate) objects: BTreeSet<String>,
-    /// Set if there were too many objects to list: any objects are then accepted, up to this count.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) up_to: Option<u64>,
-}
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -28,16 +17,9 @@ struct BaselineFile {
 }
 
 /// The error for an invalid baseline.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("not an audit baseline: {0}")]
 pub(crate) struct InvalidBaseline(String);
-
-impl fmt::Display for InvalidBaseline {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "not an audit baseline: {}", self.0)
-    }
-}
-
-impl std::error::Error for InvalidBaseline {}
 
 impl Baseline {
     const VERSION: u32 = 1;

@@ -1,7 +1,7 @@
 //! Recognizes Kafka's own error messages, for people who have a server log but not yet the files.
 
-use super::{RULES, means_no_leader};
 use crate::base::problem::Code;
+use crate::diagnosis::rules::{RULES, means_no_leader};
 use regex::bytes::{Regex, RegexBuilder};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -72,11 +72,11 @@ pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessa
             for (index, (regex, codes)) in PATTERNS.each.iter().enumerate() {
                 let Some(rest) = regex.find(&bytes).and_then(|matched| bytes.get(matched.start()..)) else { continue };
                 let text = String::from_utf8_lossy(rest.get(..MAX_QUOTE).unwrap_or(rest).trim_ascii_end()).into_owned();
-                let count = found.get(&index).map_or(1, |earlier| earlier.count.saturating_add(1));
+                let count = found.get(&index).map_or(1, |earlier| earlier.count + 1);
                 found.insert(index, KnownMessage { codes: codes.clone(), count, line, text });
             }
         }
-        line = line.saturating_add(bytes.ends_with(b"\n").into());
+        line += u64::from(bytes.ends_with(b"\n"));
         bytes.clear();
     }
     let mut found: Vec<KnownMessage> = found.into_values().collect();

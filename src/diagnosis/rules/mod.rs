@@ -1,9 +1,11 @@
-//! The rules, one per file. To add a rule, create its file, declare the module below and list it in [`RULES`].
+//! The rules, one per file and grouped by subject. To add one, create its file, declare it in its subject's `mod.rs` and
+//! list it in [`RULES`]. [`framework`] has the types that a rule is written with.
 
 pub(crate) mod brokers;
 pub(crate) mod configs;
 pub(crate) mod controllers;
 pub(crate) mod features;
+pub(crate) mod framework;
 pub(crate) mod log_dirs;
 pub(crate) mod metadata_log;
 pub(crate) mod migration;
@@ -15,10 +17,9 @@ pub(crate) mod topics;
 pub(crate) mod voters;
 
 pub(crate) use brokers::broker_down::is_starting;
-pub(crate) use static_configs::client_push_policy::is_push_config;
 
-use super::audit::Rule;
 use crate::base::problem::Code;
+use framework::Rule;
 
 /// The codes of the rules that other code refers to.
 impl Code {
@@ -32,7 +33,6 @@ impl Code {
     pub(crate) const LOST_MAJORITY: Self = quorum::lost_majority::RULE.code();
     pub(crate) const MIGRATION_DUAL_WRITE: Self = migration::migration_dual_write::RULE.code();
     pub(crate) const OFFLINE_PARTITION: Self = partitions::offline_partition::RULE.code();
-    pub(crate) const REASSIGNED_PARTITION: Self = partitions::reassigned_partition::RULE.code();
     pub(crate) const RECOVERING_PARTITION: Self = partitions::recovering_partition::RULE.code();
     pub(crate) const REMOVED_CONTROLLER: Self = voters::removed_controller::RULE.code();
     pub(crate) const REMOVED_DIRECTORY: Self = log_dirs::removed_directory::RULE.code();
@@ -142,17 +142,11 @@ pub const RULES: &[&Rule] = &[
     &topics::reserved_topic::RULE,
     &topics::unreplicated_offsets::RULE,
     &partitions::at_min_isr::RULE,
-    &partitions::reassigned_partition::RULE,
     &brokers::stopping_broker::RULE,
     &log_dirs::ineffective_cordon::RULE,
-    &log_dirs::unassigned_directory::RULE,
     &features::confluent_server::RULE,
     &metadata_log::aborted_transaction::RULE,
 ];
-
-/// Rules that find a quorum without an active controller.
-pub(crate) const NO_LEADER_RULES: &[&Rule] =
-    &[&quorum::lost_majority::RULE, &quorum::unfollowed_leader::RULE, &quorum::failed_elections::RULE];
 
 /// Rules about a single log directory. The flag limits a rule to the directory with the metadata log.
 pub(crate) const LOG_DIR_RULES: &[(&Rule, bool)] = &[
@@ -180,11 +174,21 @@ pub(crate) const ABSENCE_RULES: &[&Rule] = &[
     &security::dangling_acl::RULE,
 ];
 
+/// Returns the rule for a code, or `None` for a read problem.
+pub(crate) fn rule(code: Code) -> Option<&'static Rule> {
+    RULES.iter().copied().find(|rule| rule.code() == code)
+}
+
+/// Whether a problem with this code means that there is no active controller, so that admin commands time out.
+pub(crate) fn means_no_leader(code: Code) -> bool {
+    [Code::LOST_MAJORITY, Code::UNFOLLOWED_LEADER, Code::FAILED_ELECTIONS].contains(&code)
+}
+
 #[cfg(test)]
 mod tests {
     use super::RULES;
+    use super::framework::Summary;
     use crate::base::problem::Code;
-    use crate::diagnosis::audit::Summary;
     use std::collections::BTreeSet;
     use std::path::Path;
 
@@ -192,12 +196,10 @@ mod tests {
     fn every_rule_file_is_listed() {
         let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/diagnosis/rules");
         let subjects = std::fs::read_dir(dir).unwrap().filter_map(|entry| entry.unwrap().path().read_dir().ok());
-        let files = subjects.flatten();
-        let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());
-        let found: BTreeSet<String> = names
-            .filter_map(|name| Some(name.strip_suffix(".rs")?.replace('_', "-")))
-            .filter(|name| name != "mod")
-            .collect();
+        let files = subjects.flatten().map(|file| file.unwrap().path());
+        let rules = files.filter(|path| std::fs::read_to_string(path).unwrap().contains("const RULE: Rule"));
+        let found: BTreeSet<String> =
+            rules.map(|path| path.file_stem().unwrap().to_string_lossy().replace('_', "-")).collect();
         let listed: BTreeSet<String> = RULES.iter().map(|rule| rule.code.id.to_owned()).collect();
         assert_eq!(found, listed, "a rule's file has the name of its id");
         assert_eq!(listed.len(), RULES.len(), "a rule is listed twice");

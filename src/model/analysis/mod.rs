@@ -16,7 +16,7 @@ mod unclean_election;
 pub(crate) use admin_endpoints::admin_endpoints;
 pub(crate) use availability::MIN_ISR;
 pub use availability::{MinIsr, PartitionCounts};
-pub(crate) use broker_configs::{BrokerConfigs, ConfigAgreement, ConfigLayer, KeyComparison, ValueGroup};
+pub(crate) use broker_configs::{BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigValue, KeyComparison, ValueGroup};
 pub use controllers::{ControllerLifecycle, ControllerState, RangeForm};
 pub use effective_configs::{ConfigSource, EffectiveConfigs, Setting};
 pub(crate) use leader_candidates::LeaderCandidates;

@@ -218,7 +218,6 @@ pub(crate) fn partition_filter_for(code: Code) -> Option<&'static str> {
         Code::UNDER_REPLICATED_PARTITION => "underReplicated",
         Code::UNDER_MIN_ISR => "underMinIsr",
         Code::AT_MIN_ISR => "atMinIsr",
-        Code::REASSIGNED_PARTITION => "reassigning",
         _ => return None,
     })
 }

@@ -6,7 +6,7 @@
 use super::Report;
 use crate::base::error::Location;
 use crate::base::problem::{AffectedObject, Code, Problem, Severity};
-use crate::diagnosis::audit::rule;
+use crate::diagnosis::audit::Explanation;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
@@ -44,8 +44,7 @@ struct RuleDescriptor {
     id: &'static str,
     short_description: Message,
     full_description: Message,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    help: Option<Message>,
+    help: Message,
     default_configuration: Configuration,
 }
 
@@ -130,7 +129,7 @@ impl Run {
                 driver: Driver {
                     name: "kraftlens",
                     version: env!("CARGO_PKG_VERSION"),
-                    rules: codes.into_iter().map(RuleDescriptor::from_code).collect(),
+                    rules: codes.into_iter().filter_map(RuleDescriptor::from_code).collect(),
                 },
             },
             results: problems.into_iter().map(SarifResult::from_problem).collect(),
@@ -139,17 +138,15 @@ impl Run {
 }
 
 impl RuleDescriptor {
-    fn from_code(code: Code) -> Self {
-        let rule = rule(code);
-        let title = rule.map_or(code.meaning(), |rule| rule.title);
-        let meaning = rule.map_or(code.meaning(), |rule| rule.meaning);
-        Self {
-            id: code.as_str(),
+    fn from_code(code: Code) -> Option<Self> {
+        let Explanation { id, title, meaning, advice, severity, .. } = Explanation::new(code)?;
+        Some(Self {
+            id,
             short_description: message(title),
             full_description: message(meaning),
-            help: rule.map(|rule| message(rule.advice)),
-            default_configuration: Configuration { level: level(code.severity()) },
-        }
+            help: message(&*advice),
+            default_configuration: Configuration { level: level(severity) },
+        })
     }
 }
 

@@ -1,13 +1,11 @@
 use super::gone_broker::is_gone;
+use super::stalled_reassignments::find_stalled_reassignments;
 use crate::base::ids::NodeId;
-use crate::base::problem::{ConsequenceKind, Fix, RuleCode, Severity};
 use crate::base::text::{Thousands, counted, join_and};
-use crate::diagnosis::audit::{BrokerState, Check, Context, Placement, Rule, Summary, Violations};
-use crate::diagnosis::rules::partitions::reassigned_partition::find_stalled_reassignments;
+use crate::diagnosis::rules::framework::*;
 use crate::history::activity::stopped_majority;
-use crate::image::{Broker, Topic};
+use crate::image::Broker;
 use crate::kafka::tools::AdminCommand;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "broker-down", severity: Severity::Warning },
@@ -31,13 +29,13 @@ const MIN_OBSERVED_MS: i64 = 300_000;
 const SESSION_TIMEOUT_MS: i64 = 9000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let brokers = context.image().cluster().brokers().values();
+    let brokers = context.registered_brokers();
     // Restarts are routine only as long as they leave a quorum.
     let has_quorum = stopped_majority(context.image()).is_none();
     let mut is_expected = true;
     let mut down = Vec::new();
     for broker in brokers.clone().filter(|broker| broker.fenced) {
-        let placement = context.placements.get(&broker.id).copied().unwrap_or_default();
+        let placement = context.placement(broker.id);
         if is_gone(context, broker, &placement) {
             continue;
         }
@@ -50,16 +48,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (broker, placement, (verb, state)) in &down {
         let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.name));
         violations.set_full_headline(format!("broker {} {verb}{state}{}", broker.id, waits.unwrap_or_default()));
-        violations.add(&Id::Broker(broker.id), broker.fenced_by, format!("{state}; {}", describe_impact(placement)));
+        violations.add(Id::Broker(broker.id), broker.fenced_by, format!("{state}; {}", describe_impact(placement)));
     }
     let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline);
-    let offline = offline.min_by_key(|(topic, id)| (topic.name(), *id));
+    let offline = offline.min_by_key(|PartitionName(topic, id)| (topic.name(), *id));
     let all = context.down_impact;
-    violations.add_consequence(
-        ConsequenceKind::Offline,
-        all.offline,
-        offline.map(|(topic, id)| format!("{}-{id}", topic.name())),
-    );
+    violations.add_consequence(ConsequenceKind::Offline, all.offline, offline.map(|name| name.to_string()));
     violations.add_replica_shortage(all);
     // A snapshot in which all brokers are fenced could show either an outage or a start.
     let is_only_in_snapshot = |broker: &Broker| {
@@ -74,11 +68,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let ids: Vec<i32> = down.iter().map(|(broker, ..)| broker.id).collect();
     add_fixes(context, &ids, offline, violations);
     if let Some(first) = stalled.first() {
-        violations.add_consequence(
-            ConsequenceKind::Group("moves that wait"),
-            stalled.len() as u64,
-            Some(first.name.clone()),
-        );
+        let kind = ConsequenceKind::Group("moves that wait");
+        violations.add_consequence(kind, stalled.len() as u64, Some(first.name.clone()));
         // A cancel covers all partitions of a file, so one that is refused matters most.
         violations.add_fix(stalled.iter().find(|stalled| !stalled.can_cancel).unwrap_or(first).fix());
     }
@@ -98,56 +89,51 @@ fn describe_state(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'
 }
 
 /// Adds the fix steps, including the case of a lost disk.
-fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<(&Topic, i32)>, violations: &mut Violations<'_>) {
+fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'_>>, violations: &mut Violations<'_>) {
     let (brokers, disks) = match ids {
         [_] => ("broker", "its disk"),
         _ => ("brokers", "their disks"),
     };
-    let truncated = ids.iter().filter_map(|id| Some((*id, context.placements.get(id)?)));
-    let (behind, placement): (Vec<i32>, Vec<&Placement<'_>>) =
-        truncated.filter(|(_, placement)| placement.truncated > 0).unzip();
-    if let Some((topic, id)) = placement.first().and_then(|placement| placement.first_truncated) {
-        let is_same = |(other, number): (&Topic, i32)| (other.id(), number) == (topic.id(), id);
-        let is_one = placement
-            .iter()
-            .all(|placement| placement.truncated == 1 && placement.first_truncated.is_some_and(is_same));
-        let which = if is_one { format!("{}-{id}", topic.name()) } else { "the recovering partitions".to_owned() };
+    let behind: Vec<i32> = ids.iter().copied().filter(|id| context.placement(*id).truncated > 0).collect();
+    let name = |id: &i32| {
+        let placement = context.placement(*id);
+        placement.first_truncated.filter(|_| placement.truncated == 1).map(|name| name.to_string())
+    };
+    if let Some(first) = behind.first().map(name) {
+        let only = first.clone().filter(|_| behind.iter().all(|id| name(id) == first));
+        let which = only.unwrap_or_else(|| "the recovering partitions".to_owned());
         let brokers = if behind.len() == 1 { "broker" } else { "brokers" };
-        violations.add_fix(Fix::new(format!("first back up {which} on {brokers} {}", join_and(&behind))));
+        violations.add_fix(format!("first back up {which} on {brokers} {}", join_and(&behind)));
     }
     let start = Fix::new(format!("start {brokers} {} with {disks}; nothing needs to be reassigned", join_and(ids)));
     violations.add_fix(start.starting(ids.iter().map(|id| NodeId(*id))));
-    let Some((topic, id)) = offline else { return };
+    let Some(name @ PartitionName(topic, id)) = offline else { return };
     let Some(partition) = topic.partition(id) else { return };
-    let name = topic.name();
+
     let view = context.image().partition(partition);
     let alive = view.replicas.iter().any(|id| context.brokers.state(id) == BrokerState::Active);
     // With several ELR members, other complete replicas are down as well.
     let is_only_one = view.elr.len() < 2;
     let when = if is_only_one { "if a disk is lost" } else { "if all disks are lost" };
     let fix = if alive {
-        let election = context.command(AdminCommand::ElectUnclean(name.to_string(), id));
+        let election = context.command(AdminCommand::ElectUnclean(topic.name().to_string(), id));
         Fix::new("elect another replica, which loses any records it lacks").command(election)
     } else if partition.replica_count() > 1 {
         Fix::new(format!(
-            "start the other replicas of {name}-{id} first: one of them can lead, without the records that it lacks"
+            "start the other replicas of {name} first: one of them can lead, without the records that it lacks"
         ))
     } else {
-        Fix::new(format!("the records of {name}-{id} are lost: there is no other replica"))
+        Fix::new(format!("the records of {name} are lost: there is no other replica"))
     };
     violations.add_fix(fix.when(when));
 }
 
 /// Whether the broker registered recently and has not been unfenced yet.
 pub(crate) fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
-    let origin = |record| context.log().origin(record);
-    let Some(registered) = origin(broker.registration) else {
-        return false;
-    };
-    !registered.in_snapshot && context.uptime_since(broker.registration) < MAX_STARTUP_MS && {
-        let fenced = origin(broker.fenced_by);
-        fenced.is_none_or(|fenced| fenced.offset <= registered.offset)
-    }
+    let Some(registered) = context.log().origin(broker.registration) else { return false };
+    let is_still_fenced =
+        context.log().origin(broker.fenced_by).is_none_or(|fenced| fenced.offset <= registered.offset);
+    !registered.in_snapshot && context.uptime_since(broker.registration) < MAX_STARTUP_MS && is_still_fenced
 }
 
 /// Whether it was fenced a moment ago as part of a restart, of itself or of the whole cluster.
@@ -162,25 +148,17 @@ fn is_restarting(context: &Context<'_>, broker: &Broker, has_quorum: bool) -> bo
     let mut up = cluster.brokers().values().filter(|other| !other.fenced).peekable();
     // After a cold start its old session may expire when the others are already back.
     let epoch = |broker: &Broker| context.log().origin(broker.registration).map(|origin| origin.epoch);
-    let all_restarted = up.peek().is_some()
-        && up.all(|other| {
-            context.was_unfenced_after(
-                other.id,
-                if epoch(other) > epoch(broker) { broker.registration } else { broker.fenced_by },
-            )
-        });
+    let cause = |other: &Broker| if epoch(other) > epoch(broker) { broker.registration } else { broker.fenced_by };
+    let all_restarted = up.peek().is_some() && up.all(|other| context.was_unfenced_after(other.id, cause(other)));
     context.uptime_since(broker.fenced_by) < MIN_OBSERVED_MS
         && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 
 /// Describes the effect of the broker's absence on partitions.
 fn describe_impact(placement: &Placement<'_>) -> String {
-    let offline = placement.first_offline.map(|(topic, id)| {
-        let name = format!("{}-{id}", topic.name());
-        match placement.offline {
-            1 => format!("{name} is offline"),
-            many => format!("{} partitions are offline, the first is {name}", Thousands(many)),
-        }
+    let offline = placement.first_offline.map(|name| match placement.offline {
+        1 => format!("{name} is offline"),
+        many => format!("{} partitions are offline, the first is {name}", Thousands(many)),
     });
     let out_of_sync = (placement.out_of_sync > 0)
         .then(|| format!("{} out of sync", counted(placement.out_of_sync, "replica", "replicas")));

@@ -1,6 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "early-broker-epoch", severity: Severity::Info },
@@ -19,12 +17,12 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for broker in context.image().cluster().brokers().values() {
+    for broker in context.registered_brokers() {
         let origin = context.log().origin(broker.registration);
         let offset = origin.map(|origin| origin.offset).filter(|offset| offset.0 >= 0);
         if let Some(offset) = offset.filter(|offset| broker.epoch > offset.0) {
             let detail = format!("epoch {}, registered at offset {offset} or before", broker.epoch);
-            violations.add(&Id::Broker(broker.id), broker.registration, detail);
+            violations.add(Id::Broker(broker.id), broker.registration, detail);
         }
     }
 }

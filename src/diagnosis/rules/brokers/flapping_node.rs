@@ -1,8 +1,6 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::{HumanDuration, counted, join_and};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::history::activity::{Flapping, NodeRegistrations, NodeRole};
-use crate::model::Id;
 use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
@@ -24,26 +22,22 @@ pub(crate) const RULE: Rule = Rule {
 const MAX_LISTED: usize = 4;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    if !context.growth().flapping_nodes().any(|(_, flapping)| is_current(context, &flapping)) {
+    if !context.activity().flapping_nodes().any(|(_, flapping)| is_current(context, &flapping)) {
         violations.set_severity(Severity::Info);
     }
-    for (node, flapping) in context.growth().flapping_nodes() {
-        let id = match node.role {
-            NodeRole::Broker => Id::Broker(node.id),
-            NodeRole::Controller => Id::Controller(node.id),
+    let controllers = context.image().cluster().controllers();
+    for (node, flapping) in context.activity().flapping_nodes() {
+        let (id, record) = match node.role {
+            NodeRole::Broker => (Id::Broker(node.id), context.registration(node.id)),
+            NodeRole::Controller => (Id::Controller(node.id), controllers.get(&node.id).map(|c| c.registration)),
         };
-        let cluster = context.image().cluster();
-        let record = match node.role {
-            NodeRole::Broker => cluster.brokers().get(&node.id).map(|b| b.registration),
-            NodeRole::Controller => cluster.controllers().get(&node.id).map(|c| c.registration),
-        };
-        violations.add(&id, record, describe(node, &flapping));
+        violations.add(id.clone(), record, describe(node, &flapping));
         if flapping.reappearances > 0 {
             let hosts: BTreeSet<&str> = node.processes.iter().filter_map(|process| process.host.as_deref()).collect();
             let hosts: Vec<&str> = hosts.into_iter().take(MAX_LISTED).collect();
             let processes = counted(node.processes.len(), "process runs", "processes run");
             violations.set_headline(format!("{processes} as {}, on {}", id.describe(None), join_and(&hosts)));
-            violations.add_fix(Fix::new("stop all but one, and give the others their own node.id"));
+            violations.add_fix("stop all but one, and give the others their own node.id");
         }
     }
 }
@@ -54,23 +48,16 @@ fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
         1 => "once".to_owned(),
         many => format!("{many} times"),
     };
-    let mut description = format!(
-        "restarted {times} within {}, offsets {} to {}",
-        HumanDuration(duration),
-        flapping.first.offset,
-        flapping.last.offset
-    );
+    let (first, last) = (flapping.first.offset, flapping.last.offset);
+    let mut description = format!("restarted {times} within {}, offsets {first} to {last}", HumanDuration(duration));
     if let Some(rate) = flapping.restarts_per_minute().filter(|rate| *rate >= 0.1) {
         description.push_str(&format!(" ({rate:.1} a minute)"));
     }
     if flapping.reappearances > 0 {
         let processes = node.processes.iter().take(MAX_LISTED).map(|process| {
             let host = process.host.as_deref().unwrap_or("no host");
-            format!(
-                "{} at {host} ({})",
-                process.incarnation,
-                counted(process.registration_count, "registration", "registrations")
-            )
+            let count = counted(process.registration_count, "registration", "registrations");
+            format!("{} at {host} ({count})", process.incarnation)
         });
         let processes: Vec<String> = processes.collect();
         description.push_str(&format!("; several processes use this id: {}", processes.join(", ")));
@@ -80,14 +67,14 @@ fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
 
 /// Whether it is still going on, and is more than somebody restarting a development cluster.
 fn is_current(context: &Context<'_>, flapping: &Flapping) -> bool {
-    let growth = context.growth();
-    let quiet_ms = growth.uptime_ms(flapping.last.time, context.now());
+    let activity = context.activity();
+    let quiet_ms = activity.uptime_ms(flapping.last.time, context.now);
     if flapping.reappearances > 0 {
         return quiet_ms < 86_400_000;
     }
     let offsets = flapping.first.offset..flapping.last.offset;
-    let elections = growth.elections.iter().filter(|election| offsets.contains(&election.offset)).count() as u64;
+    let elections = activity.elections.iter().filter(|election| offsets.contains(&election.offset)).count() as u64;
     // A restart of the whole cluster brings an election each time.
     let is_loop = elections < flapping.restarts || flapping.restarts_per_minute().is_some_and(|rate| rate >= 1.0);
-    is_loop && quiet_ms < 600_000 && !growth.silences.iter().any(|silence| silence.after >= flapping.last.offset)
+    is_loop && quiet_ms < 600_000 && !activity.silences.iter().any(|silence| silence.after >= flapping.last.offset)
 }

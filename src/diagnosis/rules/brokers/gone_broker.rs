@@ -1,9 +1,7 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::{Thousands, join_and};
-use crate::diagnosis::audit::fixes::{IF_GONE, unregister_broker};
-use crate::diagnosis::audit::{Check, Context, Placement, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::{IF_GONE, unregister_broker};
+use crate::diagnosis::rules::framework::*;
 use crate::image::Broker;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "gone-broker", severity: Severity::Warning },
@@ -23,12 +21,12 @@ const MIN_DOWNTIME_MS: i64 = 86_400_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (mut with_replicas, mut is_any_down) = (Vec::new(), false);
-    for broker in context.image().cluster().brokers().values() {
-        let placement = context.placements.get(&broker.id).copied().unwrap_or_default();
+    for broker in context.registered_brokers() {
+        let placement = context.placement(broker.id);
         if is_gone(context, broker, &placement) {
             let detail =
                 format!("{}; fenced {}", describe_replicas(&placement), context.format_since(broker.fenced_by));
-            violations.add(&Id::Broker(broker.id), broker.fenced_by, detail);
+            violations.add(Id::Broker(broker.id), broker.fenced_by, detail);
             with_replicas.extend(placement.first.map(|_| broker.id));
         } else {
             is_any_down |= broker.fenced;
@@ -44,13 +42,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if !with_replicas.is_empty() {
         let action =
             format!("move the replicas of {} elsewhere with kafka-reassign-partitions.sh", join_and(&with_replicas));
-        violations.add_fix(Fix::new(action).when(IF_GONE));
+        violations.add_fix_when(IF_GONE, action);
     }
     violations.fix_each(IF_GONE, unregister_broker);
 }
 
 /// Whether a broker has been down for a long time and no partition depends on it.
-pub(crate) fn is_gone(context: &Context<'_>, broker: &Broker, placement: &Placement<'_>) -> bool {
+pub(super) fn is_gone(context: &Context<'_>, broker: &Broker, placement: &Placement<'_>) -> bool {
     broker.fenced && !placement.is_needed() && context.uptime_since(broker.fenced_by) >= MIN_DOWNTIME_MS
 }
 
@@ -58,13 +56,10 @@ pub(crate) fn is_gone(context: &Context<'_>, broker: &Broker, placement: &Placem
 fn describe_replicas(placement: &Placement<'_>) -> String {
     match placement.first {
         None => "safe to unregister: it has no replicas".to_owned(),
-        Some((topic, id)) if placement.replicas == 1 => {
-            format!("still holds a replica of {}-{id}", topic.name())
-        }
-        Some((topic, id)) if placement.replicas > 0 => {
-            let count = Thousands(placement.replicas);
-            format!("still holds {count} replicas, starting with {}-{id}", topic.name())
-        }
-        Some((topic, id)) => format!("a reassignment of {}-{id} still includes it", topic.name()),
+        Some(first) => match placement.replicas {
+            0 => format!("a reassignment of {first} still includes it"),
+            1 => format!("still holds a replica of {first}"),
+            many => format!("still holds {} replicas, starting with {first}", Thousands(many)),
+        },
     }
 }

@@ -1,11 +1,8 @@
 use crate::base::ids::NodeId;
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::join_and;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::tools::AdminCommand;
-use crate::model::Id;
 use crate::source::RecordRef;
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const RULE: Rule = Rule {
@@ -22,29 +19,21 @@ pub(crate) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
+/// A node's id, and the record that has its addresses.
+type Owner = (i32, RecordRef);
+
 /// Maps each address to the first node that claimed it.
 #[derive(Default)]
-struct AddressOwners(BTreeMap<(String, u16), (i32, RecordRef)>);
+struct AddressOwners(BTreeMap<(String, u16), Owner>);
 
 impl AddressOwners {
-    /// Claims a node's addresses. Returns the first one that is already taken, with its owner and the owner's record.
-    fn claim(
-        &mut self,
-        (id, record): (i32, RecordRef),
-        addresses: impl Iterator<Item = (String, u16)>,
-    ) -> Option<(String, i32, RecordRef)> {
+    /// Claims a node's addresses. Returns the first one that is already taken, with its owner.
+    fn claim(&mut self, node: Owner, addresses: impl Iterator<Item = (String, u16)>) -> Option<(String, Owner)> {
         let mut shared = None;
         for (host, port) in addresses.filter(|(host, port)| !host.is_empty() && *port != 0) {
-            match self.0.entry((host.to_lowercase(), port)) {
-                Entry::Vacant(free) => {
-                    free.insert((id, record));
-                }
-                Entry::Occupied(owners) => {
-                    let &(other, since) = owners.get();
-                    if other != id && shared.is_none() {
-                        shared = Some((format!("{host}:{port}"), other, since));
-                    }
-                }
+            let owner = *self.0.entry((host.to_lowercase(), port)).or_insert(node);
+            if owner.0 != node.0 && shared.is_none() {
+                shared = Some((format!("{host}:{port}"), owner));
             }
         }
         shared
@@ -65,13 +54,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let Some(record) = image.records().broker(broker.registration) else {
             continue;
         };
-        let addresses = record.end_points.iter();
-        let addresses = addresses.map(|e| (e.host.to_str().into_owned(), e.port));
+        let addresses = record.end_points.iter().map(|e| (e.host.to_str().into_owned(), e.port));
         let node = (broker.id, broker.registration);
-        if let Some((address, other, since)) = owners.claim(node, addresses) {
+        if let Some((address, (other, since))) = owners.claim(node, addresses) {
             let since = context.format_since(since);
             let detail = format!("at {address}, where broker {other} is registered {since}");
-            violations.add(&Id::Broker(broker.id), broker.registration, detail);
+            violations.add(Id::Broker(broker.id), broker.registration, detail);
             sharing.extend([broker.id, other]);
         }
     }
@@ -80,11 +68,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if let Some(set) = image.quorum().voters() {
         let mut shared = None;
         for voter in &set.voters {
-            let addresses = voter.endpoints.iter();
-            let addresses = addresses.map(|e| (e.host.to_string(), e.port));
-            if let Some((address, other, _)) = owners.claim((voter.id.0, set.record), addresses) {
+            let addresses = voter.endpoints.iter().map(|e| (e.host.to_string(), e.port));
+            if let Some((address, (other, _))) = owners.claim((voter.id.0, set.record), addresses) {
                 let detail = format!("at {address}, as voter {other}");
-                violations.add(&Id::Voter(voter.id.0), set.record, detail);
+                violations.add(Id::Voter(voter.id.0), set.record, detail);
                 shared = Some(address);
             }
         }
@@ -105,17 +92,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let Some(record) = record.filter(|_| voters.iter().any(|id| id.0 == controller.id)) else {
             continue;
         };
-        let addresses = record.end_points.iter();
-        let addresses = addresses.map(|e| (e.host.to_str().into_owned(), e.port));
+        let addresses = record.end_points.iter().map(|e| (e.host.to_str().into_owned(), e.port));
         let node = (controller.id, controller.registration);
-        if let Some((address, other, since)) = owners.claim(node, addresses) {
+        if let Some((address, (other, since))) = owners.claim(node, addresses) {
             let since = context.format_since(since);
             let detail = format!("at {address}, where controller {other} is registered {since}");
-            violations.add(&Id::Controller(controller.id), controller.registration, detail);
-            violations.add_fix(Fix::new(format!(
+            violations.add(Id::Controller(controller.id), controller.registration, detail);
+            violations.add_fix(format!(
                 "if tools must reach controller {}, give it its own address in listeners",
                 controller.id
-            )));
+            ));
         }
     }
 }
@@ -127,7 +113,7 @@ fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violati
         format!("give each of brokers {} its own address in advertised.listeners, and restart them", join_and(ids));
     match down.as_slice() {
         _ if ids.is_empty() => {}
-        [] => violations.add_fix(Fix::new(separate)),
+        [] => violations.add_fix(separate),
         [first, ..] => {
             let gone = format!(
                 "move the replicas of broker {} with kafka-reassign-partitions.sh, then unregister it",
@@ -135,7 +121,7 @@ fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violati
             );
             let unregister = context.command(AdminCommand::UnregisterBroker(NodeId(*first)));
             violations.add_fix(Fix::new(gone).when("if it is gone").command(unregister));
-            violations.add_fix(Fix::new(separate).when("if all are in use"));
+            violations.add_fix_when("if all are in use", separate);
         }
     }
 }
@@ -144,13 +130,13 @@ fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violati
 // Checked with Kafka 4.4.0, with three voters at localhost:9093.
 fn add_voter_fixes(address: &str, violations: &mut Violations<'_>) {
     violations.set_severity(Severity::Error);
-    violations.add_fix(Fix::new(
-        "give each controller its own address in listeners and advertised.listeners, and restart them one at a time",
-    ));
     violations.add_fix(
-        Fix::new(format!(
+        "give each controller its own address in listeners and advertised.listeners, and restart them one at a time",
+    );
+    violations.add_fix_when(
+        Fix::WHEN_NO_LEADER,
+        format!(
             "on each controller, forward {address} to another controller until a leader has written the new addresses"
-        ))
-        .when(Fix::WHEN_NO_LEADER),
+        ),
     );
 }

@@ -1,9 +1,6 @@
-use super::stuck_shutdown::STUCK_AFTER_MS;
-use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
 use crate::base::text::Thousands;
-use crate::diagnosis::audit::{Check, Context, Placement, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::image::Broker;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "stopping-broker", severity: Severity::Info },
@@ -18,13 +15,16 @@ pub(crate) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
+/// After this many milliseconds a shutdown counts as stuck: 10 minutes.
+pub(super) const STUCK_AFTER_MS: i64 = 600_000;
+
 /// Milliseconds that the broker has been in controlled shutdown; `None` if it is not shutting down.
-pub(crate) fn shutdown_ms(context: &Context<'_>, broker: &Broker) -> Option<i64> {
+pub(super) fn shutdown_ms(context: &Context<'_>, broker: &Broker) -> Option<i64> {
     (broker.in_controlled_shutdown && !broker.fenced).then(|| context.uptime_since(broker.shutdown_by))
 }
 
 /// Describes how many partitions the broker still leads.
-pub(crate) fn describe_leaderships(placement: &Placement<'_>) -> String {
+pub(super) fn describe_leaderships(placement: &Placement<'_>) -> String {
     match placement.leads {
         0 => "no longer leads any partition".to_owned(),
         1 => "still leads 1 partition".to_owned(),
@@ -33,11 +33,10 @@ pub(crate) fn describe_leaderships(placement: &Placement<'_>) -> String {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for broker in context.image().cluster().brokers().values() {
+    for broker in context.registered_brokers() {
         if shutdown_ms(context, broker).is_some_and(|shutdown_ms| shutdown_ms < STUCK_AFTER_MS) {
-            let placement = context.placements.get(&broker.id).copied();
-            let detail = describe_leaderships(&placement.unwrap_or_default());
-            violations.add(&Id::Broker(broker.id), broker.shutdown_by, detail);
+            let detail = describe_leaderships(&context.placement(broker.id));
+            violations.add(Id::Broker(broker.id), broker.shutdown_by, detail);
         }
     }
     if !context.has_fenced_broker() {

@@ -1,8 +1,6 @@
-use super::stopping_broker::{describe_leaderships, shutdown_ms};
-use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
+use super::stopping_broker::{STUCK_AFTER_MS, describe_leaderships, shutdown_ms};
 use crate::base::text::{HumanDuration, Thousands};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "stuck-shutdown", severity: Severity::Warning },
@@ -25,28 +23,20 @@ pub(crate) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// The threshold: 10 minutes, in milliseconds.
-pub(crate) const STUCK_AFTER_MS: i64 = 600_000;
-
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for broker in context.image().cluster().brokers().values() {
+    for broker in context.registered_brokers() {
         let Some(duration) = shutdown_ms(context, broker).filter(|duration| *duration >= STUCK_AFTER_MS) else {
             continue;
         };
-        let placement = context.placements.get(&broker.id).copied();
-        let placement = placement.unwrap_or_default();
+        let placement = context.placement(broker.id);
         let in_sync = match placement.in_sync {
             0 => String::new(),
             1 => "; in sync with 1 partition".to_owned(),
             many => format!("; in sync with {} partitions", Thousands(many)),
         };
-        let detail = format!(
-            "{}, for {}; {}{in_sync}",
-            context.format_since(broker.shutdown_by),
-            HumanDuration(duration),
-            describe_leaderships(&placement)
-        );
-        violations.add(&Id::Broker(broker.id), broker.shutdown_by, detail);
+        let (since, leads) = (context.format_since(broker.shutdown_by), describe_leaderships(&placement));
+        let detail = format!("{since}, for {}; {leads}{in_sync}", HumanDuration(duration));
+        violations.add(Id::Broker(broker.id), broker.shutdown_by, detail);
     }
     if !context.has_fenced_broker() {
         violations.add_consequence(ConsequenceKind::Offline, context.down_impact.offline, None);

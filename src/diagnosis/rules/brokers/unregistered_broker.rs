@@ -1,10 +1,8 @@
 use crate::base::ids::NodeId;
-use crate::base::problem::{ConsequenceKind, Fix, RuleCode, Severity};
-use crate::base::text::join_and;
-use crate::diagnosis::audit::{BrokerState, Check, Context, Rule, Summary, Violations, Watcher};
+use crate::base::text::{Thousands, join_and};
+use crate::diagnosis::rules::framework::*;
 use crate::image::{Change, METADATA_VERSION};
 use crate::kafka::levels;
-use crate::model::Id;
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
 
@@ -34,7 +32,7 @@ impl Watcher for UnregistrationWatcher {
 
     fn finish(self: Box<Self>, context: &Context<'_>, violations: &mut Violations<'_>) {
         // Kafka: ClusterControlManager.registerBroker refuses a broker that does not support a finalized level.
-        let level = context.image().features().metadata_version().map_or(0, |(level, _)| level);
+        let level = context.level();
         let is_outdated = |record: RecordRef| {
             let mut features = context.image().records().broker(record).into_iter().flat_map(|r| r.features.iter());
             features.any(|feature| feature.name == *METADATA_VERSION && feature.max_supported_version < level)
@@ -43,11 +41,11 @@ impl Watcher for UnregistrationWatcher {
         let away = needed.filter(|(id, _)| context.brokers.state(**id) == BrokerState::Unregistered);
         let outdated: Vec<i32> = away.filter(|(_, record)| is_outdated(**record)).map(|(id, _)| *id).collect();
         if let Some(release) = levels::first_release(level).filter(|_| !outdated.is_empty()) {
-            violations.add_fix(Fix::new(format!(
+            violations.add_fix(format!(
                 "first install Kafka {release} or later on broker {}: the release that it last ran cannot register at \
                  this metadata.version",
                 join_and(&outdated)
-            )));
+            ));
         }
         check(context, violations);
     }
@@ -57,10 +55,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (mut ids, mut offline, mut first) = (Vec::new(), 0u64, None);
     for (&id, placement) in &context.placements {
         if id >= 0 && context.brokers.state(id) == BrokerState::Unregistered {
-            violations.add(&Id::Broker(id), None, placement.describe());
+            violations.add(Id::Broker(id), None, describe(placement));
             if placement.offline > 0 {
                 ids.push(id);
-                offline = offline.saturating_add(placement.offline);
+                offline += placement.offline;
                 first = first.or(placement.first_offline);
             }
         }
@@ -68,8 +66,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if !context.has_fenced_broker() {
         violations.add_replica_shortage(context.down_impact);
     }
-    let Some((topic, id)) = first else { return violations.add_general_advice() };
-    violations.add_consequence(ConsequenceKind::Offline, offline, Some(format!("{}-{id}", topic.name())));
+    let Some(first) = first else { return violations.add_general_advice() };
+    violations.add_consequence(ConsequenceKind::Offline, offline, Some(first.to_string()));
     let (broker, disks) = match ids.as_slice() {
         [_] => ("broker", "its disk: it registers"),
         _ => ("brokers", "their disks: they register"),
@@ -78,5 +76,20 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         format!("start {broker} {} with {disks} again, and the partitions get their leaders back", join_and(&ids));
     violations.add_fix(Fix::new(start).starting(ids.into_iter().map(NodeId)));
     let action = "the records of these partitions are lost; move other replicas with kafka-reassign-partitions.sh";
-    violations.add_fix(Fix::new(action).when("if a disk is lost"));
+    violations.add_fix_when("if a disk is lost", action);
+}
+
+fn describe(placement: &Placement<'_>) -> String {
+    let counts = [
+        (placement.replicas, if placement.replicas == 1 { "replica" } else { "replicas" }),
+        (placement.in_sync, "in sync"),
+        (placement.leads, "leading"),
+        (placement.eligible, "eligible to lead"),
+        (placement.moving, "being moved"),
+    ];
+    let counts = counts.iter().filter(|(count, _)| *count > 0);
+    let counts: Vec<String> = counts.map(|(count, label)| format!("{} {label}", Thousands(*count))).collect();
+    placement
+        .first
+        .map_or_else(|| "it has no replicas".to_owned(), |first| format!("{}; the first of {first}", counts.join(", ")))
 }

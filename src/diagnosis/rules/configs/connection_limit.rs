@@ -1,8 +1,6 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::delete_config;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::delete_config;
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::Id;
 use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
@@ -41,7 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         for (key, &record) in configs.iter() {
             let needed = match &**key {
                 "max.connections.per.ip" if !configs.contains_key("max.connections.per.ip.overrides") => 2,
-                key if key == "max.connections" || is_controller_listener_limit(key) => nodes.len().saturating_add(1),
+                key if key == "max.connections" || is_controller_listener_limit(key) => nodes.len() + 1,
                 _ => continue,
             };
             let limit = image.config_value(record).and_then(|value| value.trim().parse::<usize>().ok());
@@ -49,12 +47,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 violations
                     .set_headline(format!("{key}={limit} locks the nodes out: after a restart no broker comes up"));
                 let detail = format!("{limit} {}; the nodes alone need {needed} or more", context.format_since(record));
-                violations.add(&Id::Config(resource.clone(), key.clone()), record, detail);
+                violations.add(Id::Config(resource.clone(), key.clone()), record, detail);
             }
         }
     }
     violations.fix_each("if the nodes still run", delete_config);
     // Checked with Kafka 4.4.0: kafka-configs.sh times out, also with --bootstrap-controller.
     let offline = "no tool can connect: the config has to be removed from the metadata files. Do not format";
-    violations.add_fix(Fix::new(offline).when("after a restart"));
+    violations.add_fix_when("after a restart", offline);
 }

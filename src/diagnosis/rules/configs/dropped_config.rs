@@ -1,9 +1,7 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::delete_config;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::delete_config;
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config, survives_replay};
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "dropped-config", severity: Severity::Info },
@@ -37,5 +35,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
     violations.fix_each("Kafka 3.9 or earlier", delete_config);
-    violations.add_fix(Fix::new("upgrade to 4.2 or later").when("Kafka 4.0 or 4.1"));
+    violations.add_fix_when("Kafka 4.0 or 4.1", "upgrade to 4.2 or later");
 }

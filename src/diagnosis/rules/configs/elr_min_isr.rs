@@ -1,13 +1,10 @@
 use crate::base::ids::Offset;
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::delete_config;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::delete_config;
+use crate::diagnosis::rules::framework::*;
 use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::ELR_VERSION;
-use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::kafka::tools::{AdminCommand, ConfigChange};
-use crate::model::Id;
 use crate::model::analysis::MIN_ISR;
 
 pub(crate) const RULE: Rule = Rule {
@@ -34,32 +31,23 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let mut default = None;
-    for (resource, configs) in image.configs().iter() {
-        if resource.kind != ConfigResourceType::BROKER.0 {
-            continue;
-        }
-        let Some(&record) = configs.get(MIN_ISR) else {
-            continue;
-        };
+    for (resource, configs) in image.configs().iter().filter(|(r, _)| r.kind == ConfigResourceType::BROKER.0) {
+        let Some(&record) = configs.get(MIN_ISR) else { continue };
         let value = image.config_value(record).unwrap_or_default();
-        let is_displayable = image.records().has_valid_crc(record) && !is_secret_static_config(MIN_ISR, &value);
-        let value = match is_displayable {
-            true => value.into_owned(),
-            false => REDACTED.to_owned(),
-        };
+        let value = context.redact(ConfigResourceType::BROKER, MIN_ISR, &value, record).to_owned();
         if resource.name.is_empty() {
             default = Some(value);
             continue;
         }
         let default = default.as_deref().unwrap_or("not set");
         let detail = format!("{value}, but the cluster default is {default}");
-        violations.add(&Id::Config(resource.clone(), MIN_ISR.into()), record, detail);
+        violations.add(Id::Config(resource.clone(), MIN_ISR.into()), record, detail);
     }
     if default.is_none() {
         let resource = Resource { kind: ConfigResourceType::BROKER.0, name: "".into() };
         let detail = "not set, so every node uses its own value";
         let record = image.features().record(ELR_VERSION);
-        violations.add(&Id::Config(resource, MIN_ISR.into()), record, detail);
+        violations.add(Id::Config(resource, MIN_ISR.into()), record, detail);
         let set = AdminCommand::AlterConfigs(ConfigChange::set("brokers", None, MIN_ISR, "2"));
         violations.add_fix(Fix::new("set a default for the cluster, such as 2").command(context.command(set)));
     }

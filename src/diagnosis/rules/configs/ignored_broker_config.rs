@@ -1,10 +1,7 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::fixes::delete_config;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::delete_config;
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::ignore_reason;
-use crate::kafka::secrets::{REDACTED, is_secret_config};
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "ignored-broker-config", severity: Severity::Warning },
@@ -21,8 +18,8 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    let of_brokers = image.configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
-    for (resource, configs) in of_brokers {
+    let broker_configs = image.configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
+    for (resource, configs) in broker_configs {
         for (key, &record) in configs.iter() {
             let Some(value) = image.config_value(record) else {
                 continue;
@@ -31,10 +28,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 continue;
             };
             violations.add_lazy(|| {
-                let hidden =
-                    !image.records().has_valid_crc(record) || is_secret_config(ConfigResourceType::BROKER, key, &value);
-                let shown = match &*value {
-                    _ if hidden => REDACTED,
+                let shown = match context.redact(ConfigResourceType::BROKER, key, &value, record) {
                     "" => "an empty value",
                     value => value,
                 };

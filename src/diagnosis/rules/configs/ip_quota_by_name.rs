@@ -1,6 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -30,7 +28,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
         for (key, quota) in quotas.iter() {
             let detail = format!("{name} is not an address");
-            violations.add(&Id::Quota(entity.clone(), Arc::clone(key)), quota.record, detail);
+            violations.add(Id::Quota(entity.clone(), Arc::clone(key)), quota.record, detail);
         }
     }
 }

@@ -1,8 +1,6 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::fixes::delete_config;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::delete_config;
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-broker-config", severity: Severity::Info },
@@ -38,7 +36,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 Some(id) => format!("node {id} is not registered"),
                 None => "that is not a node id".to_owned(),
             };
-            violations.add(&Id::Config(resource.clone(), key.clone()), *record, detail);
+            violations.add(Id::Config(resource.clone(), key.clone()), *record, detail);
         }
     }
     violations.fix_each("if the id is not used again", delete_config);

@@ -1,8 +1,6 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::delete_config;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::delete_config;
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "orphan-topic-config", severity: Severity::Warning },
@@ -36,6 +34,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             });
         }
     }
-    violations.add_fix(Fix::new("create a topic of that name and delete it again"));
+    violations.add_fix("create a topic of that name and delete it again");
     violations.fix_each("if you keep the new topic", delete_config);
 }

@@ -1,9 +1,7 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations, Watcher};
+use crate::diagnosis::rules::framework::*;
 use crate::image::{Change, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels;
-use crate::model::Id;
 use crate::model::analysis::ConfigSource;
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
@@ -68,9 +66,7 @@ impl Watcher for ThreadCountWatcher {
             let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);
             let Some((start, requested)) = start.zip(setting.value.as_deref().and_then(number)) else { continue };
             let id = Id::Config(config.0, config.1);
-            if (start.div_euclid(2)..=start.saturating_mul(2)).contains(&requested)
-                || violations.first_ids().contains(&id)
-            {
+            if (start / 2..=start.saturating_mul(2)).contains(&requested) || violations.first_ids().contains(&id) {
                 continue;
             }
             let (low, high) = (requested.div_ceil(2), requested.saturating_mul(2));
@@ -78,9 +74,8 @@ impl Watcher for ThreadCountWatcher {
             violations.set_headline(format!("broker {broker} refuses {key}={requested} at its next start{unless}"));
             let detail =
                 format!("{requested}, but broker {broker} starts with {start}; it drops the configs beside it, too");
-            violations.add(&id, setting.record, detail);
-            violations
-                .add_fix(Fix::new(format!("put {key}={requested} into server.properties before the next restart")));
+            violations.add(id, setting.record, detail);
+            violations.add_fix(format!("put {key}={requested} into server.properties before the next restart"));
         }
     }
 }
@@ -88,7 +83,7 @@ impl Watcher for ThreadCountWatcher {
 impl ThreadCountWatcher {
     /// The value in the newest snapshot.
     fn in_snapshot(&self, context: &Context<'_>, config: &(Resource, Arc<str>)) -> Option<String> {
-        let end = context.growth().snapshots.last().map(|snapshot| snapshot.end);
+        let end = context.activity().snapshots.last().map(|snapshot| snapshot.end);
         let is_saved = |record_ref: &&RecordRef| {
             context.log().origin(**record_ref).is_some_and(|o| o.in_snapshot || Some(o.offset) < end)
         };

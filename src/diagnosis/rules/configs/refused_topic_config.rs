@@ -1,11 +1,8 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::join_and;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels;
-use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::kafka::tools::{AdminCommand, ConfigChange};
-use crate::model::Id;
 use std::collections::BTreeMap;
 
 pub(crate) const RULE: Rule = Rule {
@@ -34,11 +31,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut topics: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for refused in image.invalid_topic_configs() {
         let is_new = violations.add_lazy(|| {
-            let (key, value) = (refused.key, &*refused.value);
-            let hidden = !image.records().has_valid_crc(refused.record)
-                || is_secret_config(ConfigResourceType::TOPIC, key, value);
-            let shown = if hidden { REDACTED } else { value };
-            let key = Id::Config(refused.resource.clone(), key.clone());
+            let shown = context.redact(ConfigResourceType::TOPIC, refused.key, &refused.value, refused.record);
+            let key = Id::Config(refused.resource.clone(), refused.key.clone());
             (key, Some(refused.record), format!("{shown}: {}", refused.reason))
         });
         if is_new {
@@ -48,16 +42,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if topics.is_empty() {
         return;
     }
-    let level = image.features().metadata_version().map_or(0, |(level, _)| level);
+
     // Kafka: clients find controllers by their registrations.
-    let can_reach_controllers = level >= levels::CONTROLLERS_REGISTER;
+    let can_reach_controllers = context.level() >= levels::CONTROLLERS_REGISTER;
     if !can_reach_controllers {
-        violations.add_fix(Fix::new("start a broker of the release that allowed the value, then change it there"));
+        violations.add_fix("start a broker of the release that allowed the value, then change it there");
     } else if image.quorum().voter_ids().iter().any(|id| image.cluster().brokers().contains_key(&id.0)) {
         // Kafka: a combined node exits when its broker fails.
         let detail = "the controllers are brokers, too: start them first with process.roles=controller, and only the \
                     controller listener in listeners";
-        violations.add_fix(Fix::new(detail));
+        violations.add_fix(detail);
     }
     for (topic, keys) in topics.iter().take(MAX_COMMANDS) {
         let change = ConfigChange {
@@ -70,6 +64,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix(Fix::new(action).command(context.command(AdminCommand::AlterConfigs(change))));
     }
     if let more @ 1.. = topics.len().saturating_sub(MAX_COMMANDS) {
-        violations.add_fix(Fix::new(format!("the same for {more} more topics")));
+        violations.add_fix(format!("the same for {more} more topics"));
     }
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::CONTROLLERS_UNREGISTER;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-controller", severity: Severity::Info },
@@ -18,16 +16,13 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let level = context.members().metadata_version;
-    if level.is_some_and(|level| level >= CONTROLLERS_UNREGISTER) {
-        // Reported by removable-controller.
+    // From this level on, removable-controller reports it.
+    if context.level() >= CONTROLLERS_UNREGISTER {
         return;
     }
-    let voters = context.members().voters();
-    for (id, decommission) in context.decommissions.current() {
-        // A decommissioned voter is a separate error with different advice.
-        if !voters.contains(&id) {
-            violations.add_lazy(|| (Id::Controller(id), Some(decommission.since), decommission.describe(context)));
-        }
+    // A decommissioned voter is a separate error with different advice.
+    let voters = context.features().voters();
+    for (id, decommission) in context.decommissions.current().filter(|(id, _)| !voters.contains(id)) {
+        violations.add(Id::Controller(id), decommission.since, context.describe(decommission));
     }
 }

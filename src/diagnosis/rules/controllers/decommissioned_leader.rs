@@ -1,8 +1,6 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::remove_voters;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::remove_voters;
+use crate::diagnosis::rules::framework::*;
 use crate::image::EpochLeader;
-use crate::model::Id;
 use std::collections::BTreeMap;
 
 pub(crate) const RULE: Rule = Rule {
@@ -43,16 +41,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             1 => " and another epoch".to_owned(),
             more => format!(" and {more} more epochs"),
         };
-        let detail = format!(
-            "{}, and led epoch {} {}{more}",
-            decommission.describe(context),
-            first.epoch,
-            context.format_since(first.record)
-        );
-        violations.add(&Id::Controller(id), first.record, detail);
+        let since = context.format_since(first.record);
+        let detail = format!("{}, and led epoch {} {since}{more}", context.describe(decommission), first.epoch);
+        violations.add(Id::Controller(id), first.record, detail);
     }
-    violations.add_fix(Fix::new(
-        "do not raise any feature before you have restarted the controller: it then registers again",
-    ));
+    violations.add_fix("do not raise any feature before you have restarted the controller: it then registers again");
     remove_voters(context, violations, "to retire it");
 }

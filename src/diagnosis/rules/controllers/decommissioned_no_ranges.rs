@@ -1,7 +1,5 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::retire_controller;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::fixes::retire_controller;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-no-ranges", severity: Severity::Warning },
@@ -21,14 +19,12 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let controllers = &context.members().controllers;
+    let controllers = &context.features().controllers;
     for (id, decommission) in context.decommissions.current() {
-        let member = controllers.get(&id).filter(|m| m.ranges.is_empty());
-        if let Some(member) = member {
-            let record = member.registration;
-            violations.add_lazy(|| (Id::Controller(id), record, decommission.describe(context)));
+        if let Some(node) = controllers.get(&id).filter(|node| node.ranges.is_empty()) {
+            violations.add(Id::Controller(id), node.registration, context.describe(decommission));
         }
     }
-    violations.add_fix(Fix::new("let only patched controllers lead while you upgrade, or start the controller once"));
+    violations.add_fix("let only patched controllers lead while you upgrade, or start the controller once");
     violations.fix_each("once it has registered again", |id| retire_controller(context, id));
 }

@@ -1,6 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
@@ -21,15 +19,10 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let voters = &context.members().static_voters;
+    let voters = &context.features().static_voters;
     let ids: BTreeSet<i32> = voters.ids.iter().copied().collect();
-    for (id, decommission) in context.decommissions.current() {
-        if ids.contains(&id) {
-            violations.add_lazy(|| {
-                let (description, source) = (decommission.describe(context), voters.source.describe());
-                let detail = format!("{description}, and a static voter ({source})");
-                (Id::Controller(id), Some(decommission.since), detail)
-            });
-        }
+    for (id, decommission) in context.decommissions.current().filter(|(id, _)| ids.contains(id)) {
+        let detail = format!("{}, and a static voter ({})", context.describe(decommission), voters.source.describe());
+        violations.add(Id::Controller(id), decommission.since, detail);
     }
 }

@@ -1,6 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "decommissioned-twice", severity: Severity::Warning },
@@ -21,12 +19,9 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for (id, decommission) in context.decommissions.iter() {
-        if decommission.last == decommission.since {
-            continue;
-        }
+    for (id, decommission) in context.decommissions.iter().filter(|(_, period)| period.last != period.since) {
         let again = context.format_time(decommission.last);
-        let detail = format!("{}, and again {again}", decommission.describe(context));
-        violations.add(&Id::Controller(id), decommission.last, detail);
+        let detail = format!("{}, and again {again}", context.describe(decommission));
+        violations.add(Id::Controller(id), decommission.last, detail);
     }
 }

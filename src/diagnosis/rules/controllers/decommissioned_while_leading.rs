@@ -1,6 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 use std::collections::BTreeMap;
 
 pub(crate) const RULE: Rule = Rule {
@@ -25,7 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
         let epoch = context.log().origin(decommission.since).map(|o| o.epoch);
         if epoch.and_then(|epoch| leaders.get(&epoch)) == Some(&id) {
-            violations.add_lazy(|| (Id::Controller(id), Some(decommission.since), decommission.describe(context)));
+            violations.add_lazy(|| (Id::Controller(id), Some(decommission.since), context.describe(decommission)));
         }
     }
 }

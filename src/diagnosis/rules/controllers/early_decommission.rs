@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::{CONTROLLERS_REGISTER, LevelText};
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "early-decommission", severity: Severity::Warning },
@@ -26,8 +24,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
         let early = decommission.level.filter(|level| *level < CONTROLLERS_REGISTER);
         if let Some(level) = early {
-            let detail = format!("{}, at {}", decommission.describe(context), LevelText(level));
-            violations.add(&Id::Controller(id), decommission.since, detail);
+            let detail = format!("{}, at {}", context.describe(decommission), LevelText(level));
+            violations.add(Id::Controller(id), decommission.since, detail);
         }
     }
 }

@@ -1,10 +1,8 @@
 use crate::base::ids::NodeId;
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::join_and;
-use crate::diagnosis::audit::fixes::{IF_GONE, can_unregister_controllers, retire_controller};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::{IF_GONE, can_unregister_controllers, retire_controller};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::METADATA_VERSION;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "gone-controller", severity: Severity::Warning },
@@ -25,21 +23,21 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     // The highest level that all brokers and voters support. A non-voter may block the upgrade to it.
-    let members = context.members();
-    let voter_members = members.controllers.values().filter(|member| voters.contains(&NodeId(member.id)));
-    let newest = members.brokers.values().chain(voter_members).map(|member| member.range(METADATA_VERSION).1).min();
+    let nodes = context.features();
+    let voter_members = nodes.controllers.values().filter(|member| voters.contains(&NodeId(member.id)));
+    let newest = nodes.brokers.values().chain(voter_members).map(|member| member.range(METADATA_VERSION).1).min();
     let (mut blocking, mut gone) = (0, Vec::new());
     for controller in context.image().cluster().controllers().values() {
         // Decommissioned controllers have their own rules.
         if voters.contains(&NodeId(controller.id)) || controller.decommission.is_some() {
             continue;
         }
-        let own = members.controllers.get(&controller.id).map(|member| member.range(METADATA_VERSION).1);
-        blocking = usize::from(own < newest).saturating_add(blocking);
+        let own = nodes.controllers.get(&controller.id).map(|member| member.range(METADATA_VERSION).1);
+        blocking += usize::from(own < newest);
         let since = context.format_since(controller.registration);
         let voters: Vec<String> = voters.iter().map(ToString::to_string).collect();
         let detail = format!("registered {since}; voters are {}", voters.join(", "));
-        violations.add(&Id::Controller(controller.id), controller.registration, detail);
+        violations.add(Id::Controller(controller.id), controller.registration, detail);
         gone.push(controller.id);
     }
     add_fixes(context, &gone, violations);
@@ -61,6 +59,6 @@ fn add_fixes(context: &Context<'_>, gone: &[i32], violations: &mut Violations<'_
     let each = if gone.len() == 1 { "id" } else { "each of the ids" };
     let start =
         format!("start a controller with {each} {} on the new release once: it registers again", join_and(gone));
-    violations.add_fix(Fix::new(start).when("stock Kafka"));
+    violations.add_fix_when("stock Kafka", start);
     violations.fix_each("patched Kafka", |id| retire_controller(context, id));
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::{IF_GONE, can_unregister_controllers, retire_controller};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::fixes::{IF_GONE, can_unregister_controllers, retire_controller};
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "open-ranges", severity: Severity::Warning },
@@ -24,16 +22,16 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for member in context.members().controllers.values() {
+    for member in context.features().controllers.values() {
         if member.decommissioned || !member.has_open_ranges() {
             continue;
         }
         let open = member.ranges.iter().filter(|(_, range)| range.1 == i16::MAX);
         let open: Vec<String> = open.map(|(name, (min, max))| format!("{name} {min} to {max}")).collect();
         let key = Id::Controller(member.id);
-        violations.add(&key, member.registration, open.join(", "));
+        violations.add(key, member.registration, open.join(", "));
     }
-    violations.add_fix(Fix::new("restart it: it registers what it supports").when("if it runs"));
+    violations.add_fix_when("if it runs", "restart it: it registers what it supports");
     let when = if can_unregister_controllers(context) { IF_GONE } else { "if it has left (patched Kafka)" };
     violations.fix_each(when, |id| retire_controller(context, id));
 }

@@ -1,8 +1,6 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::retire_controller;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::retire_controller;
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::CONTROLLERS_UNREGISTER;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "removable-controller", severity: Severity::Warning },
@@ -20,13 +18,12 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let level = context.members().metadata_version;
-    if level.is_none_or(|level| level < CONTROLLERS_UNREGISTER) {
+    if context.level() < CONTROLLERS_UNREGISTER {
         return;
     }
     for (id, decommission) in context.decommissions.current() {
-        violations.add(&Id::Controller(id), decommission.since, decommission.describe(context));
+        violations.add(Id::Controller(id), decommission.since, context.describe(decommission));
     }
-    violations.add_fix(Fix::new("take the id out of controller.quorum.voters on every node"));
+    violations.add_fix("take the id out of controller.quorum.voters on every node");
     violations.fix_each(None, |id| retire_controller(context, id));
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::retire_controller;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::fixes::retire_controller;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "returned-controller", severity: Severity::Info },
@@ -26,10 +24,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         };
         let detail =
-            format!("{}, cleared {} by its registration", decommission.describe(context), context.format_time(end));
-        violations.add(&Id::Controller(id), end, detail);
+            format!("{}, cleared {} by its registration", context.describe(decommission), context.format_time(end));
+        violations.add(Id::Controller(id), end, detail);
     }
     let when = "if that was not intended";
-    violations.add_fix(Fix::new("stop it, and take its id out of controller.quorum.voters").when(when));
+    violations.add_fix_when(when, "stop it, and take its id out of controller.quorum.voters");
     violations.fix_each(when, |id| retire_controller(context, id));
 }

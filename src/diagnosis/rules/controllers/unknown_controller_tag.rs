@@ -1,6 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unknown-controller-tag", severity: Severity::Warning },
@@ -31,7 +29,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let tags: Vec<String> = tags.map(|(tag, bytes)| format!("tag {tag} of {} bytes", bytes.len())).collect();
         if !tags.is_empty() {
             let key = Id::Controller(controller.id);
-            violations.add(&key, controller.registration, tags.join(", "));
+            violations.add(key, controller.registration, tags.join(", "));
         }
     }
 }

@@ -1,7 +1,6 @@
-use crate::base::problem::{Code, RuleCode, Severity};
+use crate::base::problem::Code;
 use crate::base::text::{Thousands, counted};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "confluent-server", severity: Severity::Info },
@@ -18,9 +17,9 @@ pub(crate) const RULE: Rule = Rule {
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if let Some((name, record)) = context.image().features().confluent_feature() {
         let unknown = context.state.defects().counts().filter(|(code, ..)| *code == Code::UnknownRecordType);
-        let unknown = unknown.fold(0u64, |sum, (.., count)| sum.saturating_add(count));
+        let unknown = unknown.map(|(.., count)| count).sum();
         let detail = format!("{} of its own types", counted(Thousands(unknown), "record", "records"));
-        violations.set_headline("this cluster runs Confluent Server".to_owned());
-        violations.add(&Id::Feature(name.clone()), record, detail);
+        violations.set_headline("this cluster runs Confluent Server");
+        violations.add(Id::Feature(name.clone()), record, detail);
     }
 }

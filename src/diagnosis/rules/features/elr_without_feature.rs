@@ -1,5 +1,4 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels::{ELR, LevelText};
 use crate::kafka::tools::{AdminCommand, UpgradeType};
@@ -20,9 +19,8 @@ pub(crate) const RULE: Rule = Rule {
     kafka: "PartitionRegistration.toRecord, FeaturesImage.isElrEnabled, KIP-966",
     messages: &[],
     check: Check::Partitions {
-        is_violated: |partition| {
-            let (elr, last) = (partition.view.elr, partition.view.last_known_elr);
-            !(elr.is_empty() && last.is_empty()) && partition.context.image().features().level(ELR_VERSION) < 1
+        is_violated: |PartitionContext { view, context, .. }| {
+            !(view.elr.is_empty() && view.last_known_elr.is_empty() || context.elr_enabled)
         },
         describe: |partition| {
             let detail = format!("eligible {:?}, last known {:?}", partition.view.elr, partition.view.last_known_elr);
@@ -35,18 +33,18 @@ pub(crate) const RULE: Rule = Rule {
 
 fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Checked with Kafka 4.4.0: the node hangs at level 20, and comes up once the level is 23.
-    if context.members().metadata_version.is_some_and(|level| level < ELR) {
+    if context.features().metadata_version.is_some_and(|level| level < ELR) {
         violations.set_severity(Severity::Error);
         violations.set_kafka_behavior(
             "the active controller resigns whenever this partition changes, because it cannot write its ELR",
         );
-        return violations.add_fix(Fix::new(format!(
+        return violations.add_fix(format!(
             "with all nodes on Kafka 4.0 or later, start only the controllers and raise metadata.version to {}",
             LevelText(ELR)
-        )));
+        ));
     }
     let upgrade = AdminCommand::UpdateFeatures(UpgradeType::Upgrade, vec![(ELR_VERSION.to_owned(), 1)]);
-    violations.add_fix(Fix::new("bring the partitions back into their ISR before a controller restarts"));
+    violations.add_fix("bring the partitions back into their ISR before a controller restarts");
     violations.add_fix(
         Fix::new("turn the feature on again").when("if that is not possible").command(context.command(upgrade)),
     );

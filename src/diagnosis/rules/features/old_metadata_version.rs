@@ -1,8 +1,6 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
 use crate::kafka::tools::AdminCommand;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "old-metadata-version", severity: Severity::Warning },
@@ -21,15 +19,12 @@ pub(crate) const RULE: Rule = Rule {
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
     if let Some((level, record)) = level.filter(|(level, _)| *level < levels::MINIMUM_4X) {
-        if context.options.overrides.release.is_some_and(|release| level < levels::lowest_supported(release)) {
+        if context.overrides.release.is_some_and(|release| level < levels::lowest_supported(release)) {
             violations.set_severity(Severity::Error);
         }
         violations.set_headline(format!("no node of Kafka 4.x starts on metadata.version {}", LevelText(level)));
-        violations.add(
-            &Id::Feature(METADATA_VERSION.into()),
-            record,
-            format!("{} {}", LevelText(level), context.format_since(record)),
-        );
+        let detail = format!("{} {}", LevelText(level), context.format_since(record));
+        violations.add(Id::Feature(METADATA_VERSION.into()), record, detail);
         let upgrade = context.command(AdminCommand::UpgradeMetadata("3.9".to_owned()));
         violations
             .add_fix(Fix::new("raise it while all nodes run Kafka 3.9, before you upgrade to 4.x").command(upgrade));

@@ -1,6 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "repeated-feature", severity: Severity::Warning },
@@ -19,13 +17,13 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let members = context.members();
-    let brokers = members.brokers.values().map(|m| (Id::Broker(m.id), m));
-    let controllers = members.controllers.values();
+    let nodes = context.features();
+    let brokers = nodes.brokers.values().map(|m| (Id::Broker(m.id), m));
+    let controllers = nodes.controllers.values();
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
     for (key, member) in brokers.chain(controllers) {
         if !member.repeated.is_empty() {
-            violations.add(&key, member.registration, member.repeated.join(", "));
+            violations.add(key, member.registration, member.repeated.join(", "));
         }
     }
 }

@@ -1,9 +1,9 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::{IF_GONE, can_unregister_controllers, retire_controller, unregister_broker};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::{
+    IF_GONE, can_unregister_controllers, retire_controller, unregister_broker,
+};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, LevelText, METADATA_VERSION};
-use crate::model::Id;
 use crate::predict::upgrade::RegisteredNode;
 
 pub(crate) const RULE: Rule = Rule {
@@ -21,38 +21,29 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let members = context.members();
+    let nodes = context.features();
     if let (Some(release), Some((level, record))) =
-        (context.options.overrides.release, context.image().features().metadata_version())
+        (context.overrides.release, context.image().features().metadata_version())
         && let Some(needed) = levels::first_release(level).filter(|needed| *needed > release)
     {
         violations.set_headline(format!("Kafka {release} does not start on metadata.version {}", LevelText(level)));
-        violations.add(
-            &Id::Feature(METADATA_VERSION.into()),
-            record,
-            format!("raised {}", context.format_time(record)),
-        );
+        violations.add(Id::Feature(METADATA_VERSION.into()), record, format!("raised {}", context.format_time(record)));
         violations.set_severity(Severity::Error);
-        return violations.add_fix(Fix::new(format!("start the nodes with Kafka {needed} or later")));
+        return violations.add_fix(format!("start the nodes with Kafka {needed} or later"));
     }
-    let brokers = members.brokers.values().map(|m| (Id::Broker(m.id), m));
-    let controllers = members.controllers.values();
-    let controllers = controllers.filter(|m| members.checks_controllers() && !m.decommissioned);
+    let brokers = nodes.brokers.values().map(|m| (Id::Broker(m.id), m));
+    let controllers = nodes.controllers.values();
+    let controllers = controllers.filter(|m| nodes.checks_controllers() && !m.decommissioned);
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
-    let mut finalized: Vec<(&str, i16)> =
-        members.metadata_version.iter().map(|level| (METADATA_VERSION, *level)).collect();
-    // kraft.version is decided by the voters, not by registrations.
-    let others = members.features.iter().map(|(name, level)| (&**name, *level));
-    finalized.extend(others.filter(|(name, _)| *name != KRAFT_VERSION));
     for (id, member) in brokers.chain(controllers) {
-        let mismatches = finalized.iter();
-        let mismatches: Vec<String> =
-            mismatches.filter_map(|(name, level)| describe_mismatch(member, name, *level)).collect();
+        // kraft.version is decided by the voters, not by registrations.
+        let finalized = nodes.finalized().filter(|(name, _)| *name != KRAFT_VERSION);
+        let mismatches: Vec<_> = finalized.filter_map(|(name, level)| describe_mismatch(member, name, level)).collect();
         if !mismatches.is_empty() {
-            violations.add(&id, member.registration, mismatches.join(", "));
+            violations.add(id, member.registration, mismatches.join(", "));
         }
     }
-    violations.add_fix(Fix::new("upgrade the node before you start it"));
+    violations.add_fix("upgrade the node before you start it");
     let unregister_controller =
         |id: &Id| retire_controller(context, id).filter(|_| can_unregister_controllers(context));
     violations.fix_each(IF_GONE, |id| unregister_broker(id).or_else(|| unregister_controller(id)));

@@ -1,5 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, DirectoryStatus, Rule, Summary};
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "foreign-directory", severity: Severity::Error },

@@ -1,6 +1,4 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "foreign-log-directory", severity: Severity::Error },
@@ -24,16 +22,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     for broker in image.cluster().brokers().values().filter(|broker| broker.id != node.0) {
         if image.broker(broker).is_some_and(|view| view.log_dirs.iter().any(|id| id == directory)) {
-            let detail = format!("registered directory.id {directory}");
-            violations.add(&Id::Broker(broker.id), broker.registration, detail);
-            violations.set_headline(format!(
-                "node {node} has a log directory of broker {}, so it does not come up",
-                broker.id
-            ));
             let id = broker.id;
-            violations.add_fix(Fix::new(format!(
-                "put the disk back into the machine of broker {id}, or set node.id={id} here"
-            )));
+            violations.add(Id::Broker(id), broker.registration, format!("registered directory.id {directory}"));
+            violations.set_headline(format!("node {node} has a log directory of broker {id}, so it does not come up"));
+            violations.add_fix(format!("put the disk back into the machine of broker {id}, or set node.id={id} here"));
         }
     }
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::{CORDONED_DIRECTORIES, LevelText};
-use crate::model::Id;
 
 const KEY: &str = "cordoned.log.dirs";
 
@@ -23,19 +21,13 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
-    let Some((level, _)) = level.filter(|(level, _)| *level < CORDONED_DIRECTORIES) else {
-        return;
-    };
-    for &id in context.image().cluster().brokers().keys() {
-        let mut settings = context.configs.broker_settings(id, KEY).into_iter();
-        let Some(setting) = settings.next() else {
-            continue;
-        };
-        let record = setting.record;
-        let cordons = |value: &String| !value.trim().is_empty();
-        if let Some(value) = context.display_value(setting).filter(cordons) {
+    let Some((level, _)) = level.filter(|(level, _)| *level < CORDONED_DIRECTORIES) else { return };
+    for broker in context.registered_brokers() {
+        if let Some((Some(value), record)) = context.broker_value(broker.id, KEY)
+            && !value.is_empty()
+        {
             let detail = format!("{KEY}={value}, at metadata.version {}", LevelText(level));
-            violations.add(&Id::Broker(id), record, detail);
+            violations.add(Id::Broker(broker.id), record, detail);
         }
     }
 }

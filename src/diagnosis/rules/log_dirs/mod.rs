@@ -5,4 +5,3 @@ pub(crate) mod foreign_log_directory;
 pub(crate) mod ineffective_cordon;
 pub(crate) mod lost_directory;
 pub(crate) mod removed_directory;
-pub(crate) mod unassigned_directory;

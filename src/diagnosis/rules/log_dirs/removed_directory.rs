@@ -1,6 +1,5 @@
-use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::RESTORE_DISK;
-use crate::diagnosis::audit::{Check, DirectoryStatus, Rule, Summary};
+use crate::diagnosis::rules::framework::fixes::RESTORE_DISK;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "removed-directory", severity: Severity::Error },

@@ -1,5 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::base::text::counted;
+use crate::diagnosis::rules::framework::*;
 use crate::image::TransactionEnd;
 
 pub(crate) const RULE: Rule = Rule {
@@ -20,15 +20,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         };
         let name = transaction.name.as_deref().unwrap_or("without a name");
-        let records = match transaction.records {
-            1 => "1 record".to_owned(),
-            many => format!("{many} records"),
-        };
+        let records = counted(transaction.records, "record", "records");
         let mut detail = format!("{records}, begun {}", context.format_time(transaction.begin));
         if let Some(reason) = reason {
             detail.push_str(&format!("; {reason}"));
         }
         let object = (format!("transaction {name}"), format!("/transactions/{n}"));
-        violations.add_other(object, transaction.begin, detail);
+        violations.add_other(object, Some(transaction.begin), detail);
     }
 }

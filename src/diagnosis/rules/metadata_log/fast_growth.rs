@@ -1,6 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
 use crate::base::text::{ByteSize, HumanDuration};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::history::activity::RecordType;
 
 pub(crate) const RULE: Rule = Rule {
@@ -22,24 +21,24 @@ const MAX_BYTES_PER_DAY: u64 = 1 << 30;
 const MIN_DURATION_MS: i64 = 3_600_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let growth = context.growth();
-    let Some(per_day) = growth.bytes_per_day().filter(|bytes| *bytes > MAX_BYTES_PER_DAY) else {
+    let activity = context.activity();
+    let Some(per_day) = activity.bytes_per_day().filter(|bytes| *bytes > MAX_BYTES_PER_DAY) else {
         return;
     };
     let segment = context.log().segments().last();
-    let Some(segment) = segment.filter(|_| growth.active_ms() >= MIN_DURATION_MS) else {
+    let Some(segment) = segment.filter(|_| activity.active_ms() >= MIN_DURATION_MS) else {
         return;
     };
-    let largest = growth.types.iter().max_by_key(|(_, tally)| tally.bytes);
+    let largest = activity.types.iter().max_by_key(|(_, tally)| tally.bytes);
     let largest = largest.map_or_else(String::new, |(kind, tally)| {
         let name = match kind {
             RecordType::Metadata(key) => context.log().schemas().metadata(*key).map(|s| s.name()),
             _ => None,
         };
-        let share = tally.bytes as f64 * 100.0 / growth.bytes().max(1) as f64;
+        let share = tally.bytes as f64 * 100.0 / activity.bytes().max(1) as f64;
         format!("; {share:.0} % are {}", name.unwrap_or("other records"))
     });
     let detail =
-        format!("{:#} a day, based on {} of log{largest}", ByteSize(per_day), HumanDuration(growth.active_ms()));
+        format!("{:#} a day, based on {} of log{largest}", ByteSize(per_day), HumanDuration(activity.active_ms()));
     violations.add_file(segment.path(), None, detail);
 }

@@ -1,7 +1,6 @@
 use crate::base::ids::Offset;
-use crate::base::problem::{RuleCode, Severity};
 use crate::base::text::{ByteSize, HumanDuration};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
@@ -10,7 +9,7 @@ pub(crate) const RULE: Rule = Rule {
     summary: Summary::Counted(["log is long overdue for a snapshot", "logs are long overdue for a snapshot"]),
     meaning: "Every node writes a snapshot after metadata.log.max.record.bytes.between.snapshots (20 MiB) and, from \
               3.4 on, after metadata.log.max.snapshot.interval.ms (an hour). Without one old segments are never \
-              deleted: the disk fills, and starts take longer and longer. Only whole directories are checked; a copy \
+              deleted: the disk fills, and starts take longer and longer. Only complete directories are checked; a copy \
               without its snapshots looks the same.",
     advice: "Check the node's server log for errors from SnapshotGenerator and SnapshotEmitter. `kraftlens verify` \
              shows whether the state can be read.",
@@ -30,12 +29,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some(segment) = log.segments().last().filter(|_| log.dir().is_some()) else {
         return;
     };
-    let limit = |key| {
-        let settings = context.configs.broker_settings(-1, key);
-        let first = settings.into_iter().next().and_then(|s| s.value);
-        first.and_then(|value| value.trim().parse::<u64>().ok())
-    };
-    let snapshots = context.growth().snapshots.iter();
+    let limit = |key| context.broker_value(-1, key)?.0?.parse::<u64>().ok();
+    let snapshots = context.activity().snapshots.iter();
     let since = snapshots.map(|s| s.end).max().unwrap_or(Offset(0));
     let after = log.batches().filter(|batch| {
         let base = batch.header().base_offset;
@@ -43,15 +38,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     });
     let (mut bytes, mut batches) = (0u64, 0u64);
     // Find the longest time that one process ran. A restart resets the snapshot interval, and a pause stops it.
-    let growth = context.growth();
-    let pauses: BTreeSet<Offset> = growth.silences.iter().map(|silence| silence.after).collect();
-    let own = growth.registrations.iter().filter(|node| context.identity.is_none_or(|(id, _)| id.0 == node.id));
+    let activity = context.activity();
+    let pauses: BTreeSet<Offset> = activity.silences.iter().map(|silence| silence.after).collect();
+    let own = activity.registrations.iter().filter(|node| context.identity.is_none_or(|(id, _)| id.0 == node.id));
     let restarts: BTreeSet<Offset> = own.flat_map(|node| &node.registrations).map(|restart| restart.offset).collect();
     let (mut longest_run, mut current_run, mut before) = (0i64, 0i64, None);
     for batch in after {
         let header = *batch.header();
-        bytes = bytes.saturating_add(header.length.into());
-        batches = batches.saturating_add(1);
+        bytes += u64::from(header.length);
+        batches += 1;
         let Some(before) = before.replace(header) else { continue };
         let is_pause = pauses.contains(&before.last_offset());
         if restarts.contains(&before.last_offset()) || is_pause && header.epoch > before.epoch {
@@ -67,8 +62,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let longest_run_ms = u64::try_from(longest_run).unwrap_or(0);
     let far_exceeds = |amount: u64, limit: u64| limit > 0 && amount > limit.saturating_mul(2);
     // A log that nobody writes to needs no snapshot, however much time it spans.
-    let is_busy = batches >= longest_run_ms.checked_div(MINUTE_MS).unwrap_or(0);
-    let has_interval = context.members().metadata_version >= Some(LEVEL_3_4);
+    let is_busy = batches >= longest_run_ms / MINUTE_MS;
+    let has_interval = context.level() >= LEVEL_3_4;
     let is_late =
         has_interval && is_busy && limit(INTERVAL_KEY).is_some_and(|limit| far_exceeds(longest_run_ms, limit));
     if !is_late && !limit(BYTES_KEY).is_some_and(|limit| far_exceeds(bytes, limit)) {
@@ -79,9 +74,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         end => format!("the last snapshot ends at offset {end}"),
     };
     let detail = format!("{since}, {:#} and {} of log since", ByteSize(bytes), HumanDuration(longest_run));
-    violations.set_headline(match is_late {
-        true => format!("no snapshot has been written for {}", HumanDuration(longest_run)),
-        false => format!("no snapshot has been written for {:#} of log", ByteSize(bytes)),
-    });
+    let amount = if is_late { HumanDuration(longest_run).to_string() } else { format!("{:#} of log", ByteSize(bytes)) };
+    violations.set_headline(format!("no snapshot has been written for {amount}"));
     violations.add_file(segment.path(), None, detail);
 }

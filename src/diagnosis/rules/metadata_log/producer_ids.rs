@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations, Watcher};
+use crate::diagnosis::rules::framework::*;
 use crate::image::Change;
-use crate::model::Id;
 use crate::source::RecordRef;
 
 pub(crate) const RULE: Rule = Rule {
@@ -36,23 +34,21 @@ impl Watcher for ProducerIdWatcher {
         };
         let step = after.saturating_sub(*before);
         // An id that does not increase is already reported by the replay.
-        if step <= 0 || step.checked_rem(BLOCK_SIZE) == Some(0) {
+        if step <= 0 || step % BLOCK_SIZE == 0 {
             return;
         }
         if self.jumps.len() < MAX_JUMPS {
             self.jumps.push((record, *before, *after));
         } else {
-            self.overflow = self.overflow.saturating_add(1);
+            self.overflow += 1;
         }
     }
 
     fn finish(self: Box<Self>, _: &Context<'_>, violations: &mut Violations<'_>) {
         for (record, before, after) in self.jumps {
             let detail = format!("the next id jumped from {before} to {after}");
-            violations.add(&Id::ProducerIds, record, detail);
+            violations.add(Id::ProducerIds, record, detail);
         }
-        for _ in 0..self.overflow {
-            violations.add_lazy(|| (Id::ProducerIds, None, String::new()));
-        }
+        violations.add_count(self.overflow);
     }
 }

@@ -1,5 +1,5 @@
-use crate::base::problem::{Code, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::base::problem::Code;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-log", severity: Severity::Warning },
@@ -21,9 +21,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     if context.image().quorum().voter_ids().len() == 1 {
-        violations.set_headline(
-            "the log of the only voter ends before its own snapshot, so it was truncated or replaced".to_owned(),
-        );
+        violations
+            .set_headline("the log of the only voter ends before its own snapshot, so it was truncated or replaced");
         violations.add_file(snapshot.path(), None, ahead.summary.clone());
     }
 }

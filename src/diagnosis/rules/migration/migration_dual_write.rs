@@ -1,7 +1,6 @@
 use super::migration_waits::report_state;
 use super::skipped_migration::copied_nothing;
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ZkMigrationState;
 
 pub(crate) const RULE: Rule = Rule {
@@ -28,17 +27,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     report_state(context, violations, ZkMigrationState::MIGRATION);
-    violations.set_headline("the metadata was copied from ZooKeeper, but the migration is not finished".to_owned());
+    violations.set_headline("the metadata was copied from ZooKeeper, but the migration is not finished");
     violations.add_general_advice();
-    violations
-        .add_fix(Fix::new("restart KRaft brokers in ZooKeeper mode, then stop the controllers").when(TO_ROLL_BACK));
+    violations.add_fix_when(TO_ROLL_BACK, "restart KRaft brokers in ZooKeeper mode, then stop the controllers");
     // Kafka: KAFKA-20488. Brokers ignore a ZooKeeper controller whose epoch is below the last one they saw.
     let epoch = context.image().provenance().epoch;
     if epoch.0 > 1 {
         let raise = format!("read /controller_epoch in ZooKeeper, and set it above {epoch} if it is not");
-        violations.add_fix(Fix::new(raise).when(TO_ROLL_BACK));
+        violations.add_fix_when(TO_ROLL_BACK, raise);
     }
     let finish =
         "delete /controller and /migration in ZooKeeper, then restart the brokers without the migration settings";
-    violations.add_fix(Fix::new(finish).when(TO_ROLL_BACK));
+    violations.add_fix_when(TO_ROLL_BACK, finish);
 }

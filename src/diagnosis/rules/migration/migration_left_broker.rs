@@ -1,11 +1,9 @@
 use super::migration_never_began::never_began;
 use super::migration_waits::is_migrating;
 use crate::base::ids::NodeId;
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::{IF_GONE, unregister_broker};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::{IF_GONE, unregister_broker};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ZkMigrationState;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-left-broker", severity: Severity::Error },
@@ -41,28 +39,20 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         _ => String::new(),
     };
     let mut left = Vec::new();
-    for broker in image.cluster().brokers().values() {
-        if !is_migrating(context, broker) {
-            continue;
-        }
+    for broker in context.registered_brokers().filter(|broker| is_migrating(context, broker)) {
         let registered = context.format_time(broker.registration);
-        let held = context.placements.get(&broker.id).map_or(0, |p| p.replicas);
-        let held = match held {
+        let held = match context.placement(broker.id).replicas {
             0 => String::new(),
             1 => "; it holds a replica".to_owned(),
             held => format!("; it holds {held} replicas"),
         };
         let detail = format!("registered {registered} and never again{finished}{held}");
-        violations.add(&Id::Broker(broker.id), broker.registration, detail);
+        violations.add(Id::Broker(broker.id), broker.registration, detail);
         left.push(NodeId(broker.id));
     }
-    violations.add_fix(
-        Fix::new(
-            "restart it in KRaft mode: with process.roles=broker, and without zookeeper.metadata.migration.enable \
-         and zookeeper.connect",
-        )
-        .starting(left),
-    );
-    violations.add_fix(Fix::new("move its replicas elsewhere with kafka-reassign-partitions.sh").when(IF_GONE));
+    let restart = "restart it in KRaft mode: with process.roles=broker, and without \
+                   zookeeper.metadata.migration.enable and zookeeper.connect";
+    violations.add_fix(Fix::new(restart).starting(left));
+    violations.add_fix_when(IF_GONE, "move its replicas elsewhere with kafka-reassign-partitions.sh");
     violations.fix_each(IF_GONE, unregister_broker);
 }

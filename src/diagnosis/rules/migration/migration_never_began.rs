@@ -1,9 +1,7 @@
-use super::migration_waits::is_migrating;
-use crate::base::problem::{RuleCode, Severity};
+use super::migration_waits::{LAST_MIGRATION_LEVEL, is_migrating};
 use crate::base::text::Thousands;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ZkMigrationState;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-never-began", severity: Severity::Error },
@@ -24,12 +22,9 @@ pub(crate) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-/// The highest level of the releases that can migrate. Later ones do not record the migration state.
-const LAST_MIGRATION_LEVEL: i16 = 21;
-
 /// Whether no migration ever began: the state is NONE, or absent at a level that would record it.
-pub(crate) fn never_began(context: &Context<'_>) -> bool {
-    let level = context.members().metadata_version;
+pub(super) fn never_began(context: &Context<'_>) -> bool {
+    let level = context.features().metadata_version;
     match context.image().migration() {
         Some((state, _)) => ZkMigrationState(state) == ZkMigrationState::NONE,
         None => level.is_some_and(|level| level <= LAST_MIGRATION_LEVEL),
@@ -54,7 +49,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if is_migrating(context, broker) {
             let registered = context.format_time(broker.registration);
             let detail = format!("registered in ZooKeeper mode {registered}; {state}; {topics}");
-            violations.add(&Id::Broker(broker.id), broker.registration, detail);
+            violations.add(Id::Broker(broker.id), broker.registration, detail);
         }
     }
 }

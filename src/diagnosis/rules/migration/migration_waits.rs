@@ -1,9 +1,7 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::{HumanDuration, Utc, join_and};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::image::Broker;
 use crate::kafka::codes::ZkMigrationState;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "migration-waits", severity: Severity::Warning },
@@ -25,24 +23,19 @@ pub(crate) const RULE: Rule = Rule {
     check: Check::State(|context, violations| report_state(context, violations, ZkMigrationState::PRE_MIGRATION)),
 };
 
-/// The highest level of the releases that can migrate.
-const LAST_MIGRATION_LEVEL: i16 = 21;
+/// The highest level of the releases that can migrate. Later ones do not record the migration state.
+pub(super) const LAST_MIGRATION_LEVEL: i16 = 21;
 const LEVEL_3_4: i16 = 8;
 
 /// Reports a migration that is in this state.
 pub(crate) fn report_state(context: &Context<'_>, violations: &mut Violations<'_>, expected: ZkMigrationState) {
     let image = context.image();
-    let level = context.members().metadata_version.unwrap_or(0);
-    let Some((state, record_ref)) = image.migration().filter(|_| level <= LAST_MIGRATION_LEVEL) else {
-        return;
-    };
-    let state = ZkMigrationState(state);
-    if state != expected {
-        return;
-    }
-    let mut detail = state.readable().to_string();
+    let level = context.level();
+    let migration = image.migration().filter(|(state, _)| *state == expected.0 && level <= LAST_MIGRATION_LEVEL);
+    let Some((_, record_ref)) = migration else { return };
+    let mut detail = expected.readable().to_string();
     if let Some(origin) = context.log().origin(record_ref) {
-        let duration = context.now().0.saturating_sub(origin.time.0).max(0);
+        let duration = context.now.0.saturating_sub(origin.time.0).max(0);
         detail.push_str(&format!(" since {}, for {}", Utc(origin.time), HumanDuration(duration)));
     }
     if let Some(copy) = context.state.open_transaction() {
@@ -58,9 +51,9 @@ pub(crate) fn report_state(context: &Context<'_>, violations: &mut Violations<'_
     if brokers.is_empty() {
         detail.push_str("; no broker has registered yet");
         reasons.push("no broker has registered".to_owned());
-        violations.add_fix(Fix::new(format!(
+        violations.add_fix(format!(
             "{ENABLE_MIGRATION} each broker, with controller.quorum.voters, and restart it in ZooKeeper mode"
-        )));
+        ));
     }
     let records = image.records();
     let controllers = image.cluster().controllers().values();
@@ -74,7 +67,7 @@ pub(crate) fn report_state(context: &Context<'_>, violations: &mut Violations<'_
         let not_ready = join_and(&not_ready);
         detail.push_str(&format!("; controller{s} not ready: {not_ready}"));
         reasons.push(format!("controller{s} {not_ready} {are} not ready"));
-        violations.add_fix(Fix::new(format!("{ENABLE_MIGRATION} controller{s} {not_ready}, and restart")));
+        violations.add_fix(format!("{ENABLE_MIGRATION} controller{s} {not_ready}, and restart"));
     }
     if !reasons.is_empty() {
         violations.set_headline(format!("the migration from ZooKeeper is not finished: {}", reasons.join(", and ")));
@@ -87,7 +80,7 @@ pub(crate) fn report_state(context: &Context<'_>, violations: &mut Violations<'_
     if level <= LEVEL_3_4 {
         detail.push_str("; if 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");
     }
-    violations.add(&Id::ZkMigration, record_ref, detail);
+    violations.add(Id::ZkMigration, record_ref, detail);
 }
 
 /// Whether a broker registered in ZooKeeper mode.

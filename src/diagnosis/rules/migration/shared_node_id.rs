@@ -1,9 +1,7 @@
 use super::migration_waits::is_migrating;
 use super::skipped_migration::copied_nothing;
 use crate::base::ids::NodeId;
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "shared-node-id", severity: Severity::Error },
@@ -26,19 +24,16 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = context.image().quorum().voter_ids();
-    for broker in context.image().cluster().brokers().values() {
+    for broker in context.registered_brokers() {
         if voters.contains(&NodeId(broker.id)) && is_migrating(context, broker) {
-            violations.add(
-                &Id::Broker(broker.id),
-                broker.registration,
-                "registered in ZooKeeper mode, and a voter has its id",
-            );
+            let detail = "registered in ZooKeeper mode, and a voter has its id";
+            violations.add(Id::Broker(broker.id), broker.registration, detail);
         }
     }
     if context.missing_records.is_none() && copied_nothing(context) {
-        violations.add_fix(Fix::new(
+        violations.add_fix(
             "nothing was copied yet: stop the controllers and format them with unused ids. Do not renumber the broker, \
              and do not give it the controller role",
-        ));
+        );
     }
 }

@@ -1,8 +1,6 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations, Watcher};
+use crate::diagnosis::rules::framework::*;
 use crate::image::Change;
 use crate::kafka::codes::ZkMigrationState;
-use crate::model::Id;
 use crate::source::RecordRef;
 
 pub(crate) const RULE: Rule = Rule {
@@ -42,28 +40,26 @@ impl Watcher for FirstStateWatcher {
             && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
         {
             let detail = format!("finished {}, without the earlier steps", context.format_time(record));
-            violations.set_headline("the migration from ZooKeeper skipped some of its steps".to_owned());
-            violations.add(&Id::ZkMigration, record, detail);
+            violations.set_headline("the migration from ZooKeeper skipped some of its steps");
+            violations.add(Id::ZkMigration, record, detail);
             let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster lacks what was not \
                        copied";
-            violations.add_fix(Fix::new(fix));
+            violations.add_fix(fix);
         } else if let Some((state, record)) = image.migration()
             && ZkMigrationState(state) == ZkMigrationState::MIGRATION
             && copied_nothing(context)
         {
             let detail = format!("MIGRATION {}, but no topic, config or ACL was copied", context.format_since(record));
-            violations.set_headline("the migration is in dual-write mode, but nothing came from ZooKeeper".to_owned());
-            violations.add(&Id::ZkMigration, record, detail);
-            violations.add_fix(Fix::new(
-                "unless the cluster really has no topics, stop the controllers, and do not finish it",
-            ));
+            violations.set_headline("the migration is in dual-write mode, but nothing came from ZooKeeper");
+            violations.add(Id::ZkMigration, record, detail);
+            violations.add_fix("unless the cluster really has no topics, stop the controllers, and do not finish it");
             violations.add_general_advice();
         }
     }
 }
 
 /// Whether the state contains nothing that could have come from ZooKeeper.
-pub(crate) fn copied_nothing(context: &Context<'_>) -> bool {
+pub(super) fn copied_nothing(context: &Context<'_>) -> bool {
     let image = context.image();
     image.topics().is_empty() && image.configs().iter().next().is_none() && image.acls().iter().next().is_none()
 }

@@ -1,5 +1,4 @@
-use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Rule, Summary};
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "at-min-isr", severity: Severity::Info },
@@ -22,9 +21,7 @@ pub(crate) const RULE: Rule = Rule {
                 && !partition.state.is_offline()
         },
         describe: |partition| {
-            let replica_count = partition.state.replica_count();
-            let detail =
-                format!("{} of {replica_count} in sync, {}", partition.isr_count(), partition.describe_min_isr());
+            let detail = format!("{}, {}", partition.describe_isr(), partition.describe_min_isr());
             (partition.state.isr_record(), detail)
         },
         categories: &[(ConsequenceKind::Group("all replicas in sync"), |partition| {

@@ -1,5 +1,4 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, PartitionContext, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::model::analysis::{ReplicaSet, has_duplicates};
 
 pub(crate) const RULE: Rule = Rule {
@@ -17,11 +16,8 @@ pub(crate) const RULE: Rule = Rule {
             !is_plainly_valid(partition) && find_faults(partition).iter().any(|(is_broken, _)| *is_broken)
         },
         describe: |partition| {
-            let find_faults: Vec<&str> = find_faults(partition)
-                .into_iter()
-                .filter_map(|(is_broken, detail)| is_broken.then_some(detail))
-                .collect();
-            (partition.state.last(), find_faults.join("; "))
+            let faults = find_faults(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
+            (partition.state.last(), faults.collect::<Vec<_>>().join("; "))
         },
         categories: &[],
         fixes: Some(fixes),
@@ -65,5 +61,5 @@ fn find_faults(partition: &PartitionContext<'_>) -> [(bool, &'static str); 12] {
 fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let history = violations.first_ids().first().map(|first| context.history_command(first));
     violations.add_fix(Fix::new("find out what wrote the record").command(history));
-    violations.add_fix(Fix::new("set the replicas again with kafka-reassign-partitions.sh"));
+    violations.add_fix("set the replicas again with kafka-reassign-partitions.sh");
 }

@@ -1,6 +1,6 @@
+use super::events::PartitionEventWatcher;
 use crate::base::ids::Epoch;
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, PartitionEventWatcher, Rule, Summary};
+use crate::diagnosis::rules::framework::*;
 use crate::image::Partition;
 
 pub(crate) const RULE: Rule = Rule {

@@ -1,10 +1,10 @@
-//! Partition leaders, in-sync replicas and reassignments.
+//! Partition leaders and in-sync replicas.
 
 pub(crate) mod at_min_isr;
 pub(crate) mod broken_partition;
+mod events;
 pub(crate) mod falling_epoch;
 pub(crate) mod offline_partition;
-pub(crate) mod reassigned_partition;
 pub(crate) mod recovering_partition;
 pub(crate) mod unavailable_partition;
 pub(crate) mod unclean_election;

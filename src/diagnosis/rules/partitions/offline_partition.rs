@@ -1,7 +1,5 @@
-use crate::base::problem::{ConsequenceKind, Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, PartitionContext, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::tools::AdminCommand;
-use crate::model::Id;
 use crate::model::analysis::LeaderCandidates;
 
 pub(crate) const RULE: Rule = Rule {
@@ -19,7 +17,7 @@ pub(crate) const RULE: Rule = Rule {
 
 /// The outlook for an offline partition, best first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum ElectionOutlook {
+enum Outlook {
     /// An active controller elects a complete replica.
     Elected,
     /// A complete replica is up, but Kafka does not consider it.
@@ -30,14 +28,14 @@ enum ElectionOutlook {
     Unknown,
 }
 
-impl ElectionOutlook {
+impl Outlook {
     fn predict(checked: &PartitionContext<'_>) -> Self {
         let candidates = checked.candidates();
         if !candidates.ready.is_empty() {
             Self::Elected
         } else if checked.eligible_leader().is_some() {
             Self::Eligible
-        } else if will_elect_unclean(checked, &candidates.unclean) {
+        } else if checked.will_elect_unclean(&candidates.unclean) {
             Self::ElectedWithLoss
         } else {
             Self::Unknown
@@ -55,7 +53,7 @@ impl ElectionOutlook {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let mut first: Vec<(ElectionOutlook, PartitionContext<'_>)> = Vec::new();
+    let mut first: Vec<(Outlook, PartitionContext<'_>)> = Vec::new();
     for &(topic, partition) in &context.offline {
         let checked = PartitionContext::new(context, topic, partition, context.min_isr.topic_override(topic));
         let object =
@@ -63,13 +61,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if !violations.add_lazy(object) {
             continue;
         }
-        let outlook = ElectionOutlook::predict(&checked);
+        let outlook = Outlook::predict(&checked);
         violations.count_consequence(ConsequenceKind::Group(outlook.label()));
         if first.iter().all(|(known, _)| *known != outlook) {
             first.push((outlook, checked));
         }
     }
-    violations.set_total(context.image().topics().partition_count() as u64);
+
     first.sort_by_key(|(outlook, _)| *outlook);
     for (outlook, checked) in first {
         violations.add_fix(fix_for(outlook, &checked));
@@ -77,70 +75,52 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 }
 
 /// The fix for the first partition with this outlook.
-fn fix_for(outlook: ElectionOutlook, checked: &PartitionContext<'_>) -> Fix {
+fn fix_for(outlook: Outlook, checked: &PartitionContext<'_>) -> Fix {
     let LeaderCandidates { ready, last_known, unclean, .. } = checked.candidates();
-    let name = format!("{}-{}", checked.topic.name(), checked.state.id());
+    let name = checked.name();
     let election =
         checked.context.command(AdminCommand::ElectUnclean(checked.topic.name().to_string(), checked.state.id()));
     let leader = match outlook {
-        ElectionOutlook::Elected => ready.first().copied(),
-        ElectionOutlook::Eligible => checked.eligible_leader(),
-        ElectionOutlook::ElectedWithLoss | ElectionOutlook::Unknown => {
+        Outlook::Elected => ready.first().copied(),
+        Outlook::Eligible => checked.eligible_leader(),
+        Outlook::ElectedWithLoss | Outlook::Unknown => {
             last_known.filter(|id| unclean.contains(id)).or_else(|| unclean.first().copied())
         }
     };
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
     match outlook {
-        ElectionOutlook::Elected => {
+        Outlook::Elected => {
             Fix::new(format!("check that a controller is active: it elects {leader} for {name} without loss"))
         }
-        ElectionOutlook::Eligible => {
+        Outlook::Eligible => {
             Fix::new(format!("elect {leader} for {name}, which loses no committed record")).command(election)
         }
-        ElectionOutlook::ElectedWithLoss => {
+        Outlook::ElectedWithLoss => {
             Fix::new(format!("wait: a controller elects {leader} for {name}, and any records it lacks are lost"))
         }
-        ElectionOutlook::Unknown => {
+        Outlook::Unknown => {
             Fix::new(format!("elect {leader} for {name}, which loses any records it lacks")).command(election)
         }
     }
-}
-
-/// Whether an unclean election will pick a live replica that lacks records.
-// Kafka: ReplicationControlManager.maybeElectUncleanLeaders runs every few minutes.
-fn will_elect_unclean(checked: &PartitionContext<'_>, unclean: &[i32]) -> bool {
-    !unclean.is_empty() && checked.context.unclean_elections.is_enabled(checked.topic)
 }
 
 /// Describes which replica can lead next, and whether records would be lost.
 fn describe_outlook(checked: &PartitionContext<'_>) -> String {
     let LeaderCandidates { ready, inactive: awaited, last_known, unclean } = checked.candidates();
     let describe_ids = |ids: &[i32]| checked.context.brokers.describe_ids(ids.iter().copied());
-    let membership = |id: i32| match checked.view.isr.iter().any(|other| other == id) {
-        true => "in the ISR",
-        false => "in the ELR",
-    };
+    let membership =
+        |id: i32| if checked.view.isr.iter().any(|other| other == id) { "in the ISR" } else { "in the ELR" };
+    let complete = describe_ids(&awaited);
+    let unless_none = |text: String| if awaited.is_empty() { String::new() } else { text };
     if let Some(first) = ready.first() {
-        let others = match awaited.is_empty() {
-            true => String::new(),
-            false => format!("; {} has all records too", describe_ids(&awaited)),
-        };
-        return format!(
-            "{first} is up and {}: an active controller elects it without loss{others}",
-            membership(*first)
-        );
+        let (list, others) = (membership(*first), unless_none(format!("; {complete} has all records too")));
+        return format!("{first} is up and {list}: an active controller elects it without loss{others}");
     }
     if let Some(first) = checked.eligible_leader() {
-        return format!(
-            "{first} is up and in the ELR, so it has all committed records; {} is in the ISR",
-            describe_ids(&awaited)
-        );
+        return format!("{first} is up and in the ELR, so it has all committed records; {complete} is in the ISR");
     }
-    if let (true, Some(first)) = (will_elect_unclean(checked, &unclean), unclean.first()) {
-        let lost = match awaited.is_empty() {
-            true => String::new(),
-            false => format!(": records that only {} has are lost", describe_ids(&awaited)),
-        };
+    if checked.will_elect_unclean(&unclean) {
+        let (first, lost) = (unclean[0], unless_none(format!(": records that only {complete} has are lost")));
         return format!(
             "an active controller elects {first} although it lacks records, because unclean.leader.election.enable is \
              on{lost}"
@@ -154,13 +134,11 @@ fn describe_outlook(checked: &PartitionContext<'_>) -> String {
     match (awaited.first(), last_known) {
         (Some(first), _) => {
             let one_of = if awaited.len() > 1 { "one of " } else { "" };
-            format!("waits for {one_of}{}, {}; {alive}", describe_ids(&awaited), membership(*first))
+            format!("waits for {one_of}{complete}, {}; {alive}", membership(*first))
         }
         (None, Some(last)) => {
-            format!(
-                "no replica is known to be complete; electing {}, the last leader, may lose records",
-                describe_ids(&[last])
-            )
+            let last = describe_ids(&[last]);
+            format!("no replica is known to be complete; electing {last}, the last leader, may lose records")
         }
         (None, None) => format!("no replica is known to be complete; {alive}"),
     }

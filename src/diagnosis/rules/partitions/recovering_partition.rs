@@ -1,5 +1,4 @@
-use crate::base::problem::{ConsequenceKind, Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::image::{Partition, Topic};
 
 pub(crate) const RULE: Rule = Rule {
@@ -29,7 +28,7 @@ pub(crate) const RULE: Rule = Rule {
 
 /// A single replica loses nothing. A leader that has just restarted may be the previous one: unclean-election checks
 /// that.
-pub(crate) fn is_reported(context: &Context<'_>, topic: &Topic, partition: &Partition) -> bool {
+pub(super) fn is_reported(context: &Context<'_>, topic: &Topic, partition: &Partition) -> bool {
     partition.is_recovering()
         && partition.replica_count() > 1
         && !context.was_unfenced_after(partition.leader().0, topic.record())

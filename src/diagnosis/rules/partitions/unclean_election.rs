@@ -1,5 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, PartitionEvent, PartitionEventWatcher, Rule, Summary};
+use super::events::{PartitionEvent, PartitionEventWatcher};
+use crate::diagnosis::rules::framework::*;
 use crate::image::Partition;
 
 pub(crate) const RULE: Rule = Rule {

@@ -1,5 +1,4 @@
-use crate::base::problem::{ConsequenceKind, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, MissingReplicaCause, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::model::analysis::ConfigSource;
 
 pub(crate) const RULE: Rule = Rule {
@@ -24,17 +23,9 @@ pub(crate) const RULE: Rule = Rule {
                 && matches!(partition.missing_cause(), MissingReplicaCause::Nothing | MissingReplicaCause::Other)
         },
         describe: |partition| {
-            let replica_count = partition.state.replica_count();
-            let capped = if partition.required_isr() < partition.min_isr.0 {
-                format!("{replica_count} needed: ")
-            } else {
-                String::new()
-            };
-            let detail = format!(
-                "{} of {replica_count} in sync, {capped}{}",
-                partition.isr_count(),
-                partition.describe_min_isr()
-            );
+            let required = partition.required_isr();
+            let capped = if required < partition.min_isr.0 { format!("{required} needed: ") } else { String::new() };
+            let detail = format!("{}, {capped}{}", partition.describe_isr(), partition.describe_min_isr());
             (partition.state.isr_record(), detail)
         },
         categories: &[

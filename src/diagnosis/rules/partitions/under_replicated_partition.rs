@@ -1,5 +1,4 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, MissingReplicaCause, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use std::net::IpAddr;
 
 pub(crate) const RULE: Rule = Rule {
@@ -18,9 +17,7 @@ pub(crate) const RULE: Rule = Rule {
         },
         describe: |partition| {
             let missing = partition.context.brokers.describe_ids(partition.out_of_sync());
-            let replica_count = partition.state.replica_count();
-            let detail = format!("{} of {replica_count} in sync, without {missing}", partition.isr_count());
-            (partition.state.isr_record(), detail)
+            (partition.state.isr_record(), format!("{}, without {missing}", partition.describe_isr()))
         },
         categories: &[],
         fixes: Some(fixes),
@@ -37,10 +34,10 @@ fn fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let brokers = image.cluster().brokers().values().filter(|broker| !broker.fenced);
     let mut registrations = brokers.filter_map(|broker| image.records().broker(broker.registration));
     let is_local = |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-    violations.add_fix(Fix::new(if registrations.any(|r| r.end_points.iter().all(|e| is_local(&e.host.to_str()))) {
+    violations.add_fix(if registrations.any(|r| r.end_points.iter().all(|e| is_local(&e.host.to_str()))) {
         "nothing replicates: check advertised.listeners. In separate containers or machines, localhost does not lead \
          to the leader"
     } else {
         "nothing replicates: check that the brokers reach each other at their advertised.listeners, and can log in"
-    }));
+    });
 }

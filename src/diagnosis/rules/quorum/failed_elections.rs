@@ -1,8 +1,7 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::join_and;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::history::activity::Shutdown;
-use crate::model::{Id, SideFile};
+use crate::model::SideFile;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "failed-elections", severity: Severity::Warning },
@@ -56,16 +55,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         _ => format!("this node has received nothing since epoch {last}, though {failed} more epochs have passed"),
     });
     let detail = format!("epoch {} without a leader, and the log ends in epoch {last}", file.leader_epoch);
-    violations.add(&Id::SideFile(SideFile::QuorumState), None, detail);
-    let own = context.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
+    violations.add(Id::SideFile(SideFile::QuorumState), None, detail);
+    let own = context.identity.map(|(node, _)| node);
     let voters = context.image().quorum().voter_ids();
     let others: Vec<String> = voters.iter().filter(|id| Some(**id) != own).map(ToString::to_string).collect();
     let others =
         if others.is_empty() { "the other voters".to_owned() } else { format!("controllers {}", join_and(&others)) };
-    violations.add_fix(Fix::new(format!("start {others}; do not format, and do not delete quorum-state")));
+    violations.add_fix(format!("start {others}; do not format, and do not delete quorum-state"));
     let action = "check their logs for connection errors: addresses, certificates or authentication";
-    violations.add_fix(Fix::new(action).when("if they run"));
+    violations.add_fix_when("if they run", action);
     let action = "use SASL/PLAIN or TLS client certificates between controllers: SCRAM users are in the metadata log, which \
                  nobody has read while there is no leader";
-    violations.add_fix(Fix::new(action).when("if they log in with SCRAM"));
+    violations.add_fix_when("if they log in with SCRAM", action);
 }

@@ -1,8 +1,6 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::Utc;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::history::activity::{LeaderElection, NodeRole, has_broker_files};
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "failed-starts", severity: Severity::Warning },
@@ -26,22 +24,22 @@ const MIN_STARTS: usize = 3;
 const MAX_RUN_MS: i64 = 300_000;
 
 /// The elections of the starts that this rule reports; empty if there are too few.
-pub(crate) fn starts<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
-    let (image, growth) = (context.image(), context.growth());
+pub(super) fn starts<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
+    let (image, activity) = (context.image(), context.activity());
     let [voter] = image.quorum().voter_ids()[..] else { return &[] };
-    let brokers = growth.registrations.iter().filter(|node| node.role == NodeRole::Broker);
+    let brokers = activity.registrations.iter().filter(|node| node.role == NodeRole::Broker);
     let registered = brokers.filter_map(|node| node.registrations.last()).map(|last| last.offset).max();
     let has_failed = |start: &LeaderElection| {
         Some(start.offset) > registered
             && start.active_until.is_none_or(|end| end.0.saturating_sub(start.time.0) < MAX_RUN_MS)
     };
-    let starts = growth.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
+    let starts = activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
     let is_broker = || {
         image.cluster().brokers().contains_key(&voter.0)
             || context.identity.is_some_and(|(own, _)| own == voter) && has_broker_files(context.log())
     };
-    match growth.failed_elections() {
-        fruitless if fruitless.len() >= MIN_STARTS => fruitless,
+    match activity.failed_elections() {
+        failed if failed.len() >= MIN_STARTS => failed,
         _ if starts.len() >= MIN_STARTS && is_broker() => starts,
         _ => &[],
     }
@@ -52,17 +50,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (Some(first), Some(last)) = (starts.first(), starts.last()) else { return };
     let (node, count) = (last.leader, starts.len());
     let record = context.image().quorum().leader_of(last.epoch).map(|leadership| leadership.record);
-    violations.add(
-        &Id::EpochLeader(last.epoch),
-        record,
-        format!("{count} starts from {} to {}", Utc(first.time), Utc(last.time)),
-    );
+    let detail = format!("{count} starts from {} to {}", Utc(first.time), Utc(last.time));
+    violations.add(Id::EpochLeader(last.epoch), record, detail);
     if last.active_until.is_none() {
         violations
             .set_headline(format!("node {node} stopped at once in its last {count} starts: its server log says why"));
     } else {
         violations.set_headline(format!("node {node} is a broker, too, and did not register in {count} starts"));
-        violations
-            .add_fix(Fix::new("check that the address in controller.quorum.voters leads to the controller listener"));
+        violations.add_fix("check that the address in controller.quorum.voters leads to the controller listener");
     }
 }

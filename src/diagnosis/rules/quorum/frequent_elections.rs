@@ -1,9 +1,7 @@
 use super::{failed_starts, unfollowed_leader};
-use crate::base::problem::{RuleCode, Severity};
 use crate::base::text::{HumanDuration, Utc};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::history::activity::{LeaderElection, NodeRole};
-use crate::model::Id;
 use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
@@ -33,52 +31,42 @@ const MIN_ELECTIONS: usize = 6;
 const RESTART_WINDOW_MS: u64 = 60_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let growth = context.growth();
+    let activity = context.activity();
     // Before 3.7 a combined node registers only as a broker.
     let voters = context.image().quorum().voter_ids();
-    let controllers = growth
+    let controllers = activity
         .registrations
         .iter()
         .filter(|node| node.role == NodeRole::Controller || voters.iter().any(|id| id.0 == node.id));
     let mut starts: Vec<i64> = controllers.flat_map(|node| &node.registrations).map(|start| start.time.0).collect();
     // A machine that wakes up elects a leader, too.
-    starts.extend(growth.silences.iter().map(|silence| silence.to.0));
+    starts.extend(activity.silences.iter().map(|silence| silence.to.0));
     starts.sort_unstable();
     let is_without_restart = |election: &&LeaderElection| {
         let after = starts.partition_point(|start| *start < election.time.0);
-        let neighbors = [after.checked_sub(1), Some(after)].into_iter().flatten();
-        !neighbors
-            .filter_map(|index| starts.get(index))
-            .any(|start| start.abs_diff(election.time.0) <= RESTART_WINDOW_MS)
+        let mut neighbors = starts[after.saturating_sub(1)..].iter().take(2);
+        !neighbors.any(|start| start.abs_diff(election.time.0) <= RESTART_WINDOW_MS)
     };
     let reported = [unfollowed_leader::elections(context), failed_starts::starts(context)];
     let is_new = |election: &&LeaderElection| {
         reported.iter().filter_map(|run| run.first()).all(|from| election.offset < from.offset)
     };
     let elections: Vec<&LeaderElection> =
-        growth.elections.iter().take_while(is_new).filter(is_without_restart).collect();
+        activity.elections.iter().take_while(is_new).filter(is_without_restart).collect();
     let is_close = |a: &&LeaderElection, b: &&LeaderElection| b.time.0.saturating_sub(a.time.0) <= MAX_GAP_MS;
     for run in elections.chunk_by(is_close).filter(|run| run.len() >= MIN_ELECTIONS) {
-        let (Some(first), Some(last)) = (run.first(), run.last()) else {
-            continue;
-        };
+        let (first, last, count) = (run[0], run[run.len() - 1], run.len());
         // The newest run decides. A single voter is elected each time it starts.
-        let is_over = growth.uptime_ms(last.time, context.now()) > 86_400_000;
+        let is_over = activity.uptime_ms(last.time, context.now) > 86_400_000;
         violations.set_severity(if is_over || voters.len() == 1 { Severity::Info } else { Severity::Warning });
         let leaders: BTreeSet<i32> = run.iter().map(|election| election.leader.0).collect();
         let leaders: Vec<String> = leaders.iter().map(i32::to_string).collect();
-        let detail = format!(
-            "{} elections within {} from {}, up to epoch {}; leaders were {}",
-            run.len(),
-            HumanDuration(last.time.0.saturating_sub(first.time.0)),
-            Utc(first.time),
-            last.epoch,
-            leaders.join(", ")
-        );
-        let duration = HumanDuration(last.time.0.saturating_sub(first.time.0));
-        violations.set_headline(format!("the active controller changed {} times within {duration}", run.len()));
-        let known = context.image().quorum().leader_of(first.epoch);
-        let record = known.map(|leadership| leadership.record);
-        violations.add(&Id::EpochLeader(first.epoch), record, detail);
+        let (duration, leaders) = (HumanDuration(last.time.0.saturating_sub(first.time.0)), leaders.join(", "));
+        let (from, epoch) = (Utc(first.time), last.epoch);
+        let detail =
+            format!("{count} elections within {duration} from {from}, up to epoch {epoch}; leaders were {leaders}");
+        violations.set_headline(format!("the active controller changed {count} times within {duration}"));
+        let record = context.image().quorum().leader_of(first.epoch).map(|leadership| leadership.record);
+        violations.add(Id::EpochLeader(first.epoch), record, detail);
     }
 }

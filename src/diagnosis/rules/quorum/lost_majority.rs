@@ -1,9 +1,8 @@
 use crate::base::ids::NodeId;
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::join_and;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::history::activity::{NodeExit, Shutdown, stopped_majority};
-use crate::model::{Id, SideFile};
+use crate::model::SideFile;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "lost-majority", severity: Severity::Error },
@@ -40,14 +39,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let nodes = if down.len() == 1 { format!("node {nodes}") } else { format!("nodes {nodes}") };
         violations
             .set_headline(format!("the quorum lost its majority {time}: node {own} kept running without {nodes}"));
-        violations.add(
-            &Id::SideFile(SideFile::QuorumState),
-            last,
-            format!("no active controller in epoch {}", file.leader_epoch),
-        );
-        violations.add_fix(
-            Fix::new(format!("start {nodes}; nothing needs to be repaired"))
-                .starting(down.iter().map(|id| NodeId(*id))),
-        );
+        let detail = format!("no active controller in epoch {}", file.leader_epoch);
+        violations.add(Id::SideFile(SideFile::QuorumState), last, detail);
+        let start = Fix::new(format!("start {nodes}; nothing needs to be repaired"));
+        violations.add_fix(start.starting(down.iter().map(|id| NodeId(*id))));
     }
 }

@@ -1,9 +1,7 @@
 use super::failed_starts;
-use crate::base::problem::{RuleCode, Severity};
 use crate::base::text::HumanDuration;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "nobody-registered", severity: Severity::Warning },
@@ -28,21 +26,21 @@ const MIN_DURATION_MS: i64 = 300_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let cluster = context.image().cluster();
-    let level = context.image().features().metadata_version().map_or(0, |(level, _)| level);
+    let level = context.level();
     let has_beginning = context.log().segments().first().is_some_and(|_| context.log().snapshot().is_none());
     if level < levels::CONTROLLERS_REGISTER || !has_beginning || context.missing_records.is_some() {
         return;
     }
-    let growth = context.growth();
-    if !cluster.brokers().is_empty() || !cluster.controllers().is_empty() || growth.active_ms() < MIN_DURATION_MS {
+    let activity = context.activity();
+    if !cluster.brokers().is_empty() || !cluster.controllers().is_empty() || activity.active_ms() < MIN_DURATION_MS {
         return;
     }
     if let Some(leader) =
         context.image().quorum().leaders().last().filter(|_| failed_starts::starts(context).is_empty())
     {
-        let duration = HumanDuration(growth.active_ms());
+        let duration = HumanDuration(activity.active_ms());
         violations.set_headline(format!("no controller and no broker has registered in {duration}"));
         let detail = format!("leads as node {}, for {duration}", leader.leader);
-        violations.add(&Id::EpochLeader(leader.epoch), leader.record, detail);
+        violations.add(Id::EpochLeader(leader.epoch), leader.record, detail);
     }
 }

@@ -1,6 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
 use crate::base::text::{HumanDuration, Utc};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "silent-quorum", severity: Severity::Info },
@@ -16,7 +15,7 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();
-    for silence in &context.growth().silences {
+    for silence in &context.activity().silences {
         let Some(batch) = log.batch_at_offset(silence.after) else {
             continue;
         };

@@ -1,9 +1,7 @@
 use crate::base::ids::NodeId;
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::{Utc, join_and};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::history::activity::LeaderElection;
-use crate::model::Id;
 use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
@@ -30,8 +28,8 @@ pub(crate) const RULE: Rule = Rule {
 const MIN_ELECTIONS: usize = 4;
 
 /// The elections that this rule reports; empty if there are too few.
-pub(crate) fn elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
-    let elections = context.growth().failed_elections();
+pub(super) fn elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
+    let elections = context.activity().failed_elections();
     if elections.len() >= MIN_ELECTIONS && context.image().quorum().voter_ids().len() > 1 { elections } else { &[] }
 }
 
@@ -44,21 +42,19 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         "nothing has been committed since {since}: node {leader} is elected, but no voter follows it"
     ));
     let detail = format!("{} elections up to epoch {}, and no record from any winner", elections.len(), last.epoch);
-    violations.add(&Id::EpochLeader(first.epoch), quorum.leader_of(first.epoch).map(|won| won.record), detail);
+    violations.add(Id::EpochLeader(first.epoch), quorum.leader_of(first.epoch).map(|won| won.record), detail);
     // A leader change lists only the votes that made the majority.
     let granting: BTreeSet<NodeId> = won.iter().flat_map(|won| &won.granting).copied().collect();
     let others = quorum.voter_ids().into_iter().filter(|id| *id != leader);
     let (voted, not_voted): (Vec<_>, Vec<_>) = others.partition(|id| granting.contains(id));
     if !voted.is_empty() {
         let voted = join_and(&voted);
-        violations.add_fix(Fix::new(format!(
+        violations.add_fix(format!(
             "check the connection from node {voted} to node {leader}: address, firewall and authentication"
-        )));
+        ));
     }
     if !not_voted.is_empty() {
-        violations.add_fix(Fix::new(format!(
-            "check that the other voters run: no vote of node {} is recorded",
-            join_and(&not_voted)
-        )));
+        violations
+            .add_fix(format!("check that the other voters run: no vote of node {} is recorded", join_and(&not_voted)));
     }
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::kafka::codes::{AclOperation, AclPermissionType, AclResourceType};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
+use crate::kafka::codes::{AclOperation, AclPermissionType};
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "denied-to-everyone", severity: Severity::Warning },
@@ -21,10 +19,9 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
-        let everywhere = acl.is_wildcard_resource() || acl.resource == AclResourceType::CLUSTER;
-        let all = acl.operation == AclOperation::ALL_OPERATIONS && acl.permission == AclPermissionType::DENY;
-        if all && everywhere && acl.is_for_everyone() {
-            violations.add(&Id::Acl(acl.id), acl.record, acl.describe());
+        let denies_all = acl.operation == AclOperation::ALL_OPERATIONS && acl.permission == AclPermissionType::DENY;
+        if denies_all && acl.is_unrestricted() {
+            violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }
     }
 }

@@ -1,6 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "duplicate-acl", severity: Severity::Info },
@@ -16,8 +14,7 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for found in context.acls.duplicates() {
-        let (acl, by) = (found.acl, found.covered_by);
+    for RedundantAcl { acl, covered_by: by } in context.acls.duplicates() {
         violations.add_lazy(|| {
             let detail = format!("{}, as {} does", acl.describe(), by.id);
             (Id::Acl(acl.id), Some(acl.record), detail)

@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Acl, Check, Context, Rule, Summary, Violations};
-use crate::kafka::codes::{AclPatternType, AclResourceType};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
+use crate::kafka::codes::AclResourceType;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "misnamed-cluster-acl", severity: Severity::Warning },
@@ -19,20 +17,11 @@ pub(crate) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-const CLUSTER_NAME: &[u8] = b"kafka-cluster";
-
-fn matches(acl: &Acl<'_>) -> bool {
-    match acl.pattern {
-        AclPatternType::PREFIXED => CLUSTER_NAME.starts_with(acl.name.bytes()),
-        _ => acl.is_wildcard_resource() || acl.name.bytes() == CLUSTER_NAME,
-    }
-}
-
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
-        if acl.resource == AclResourceType::CLUSTER && !matches(acl) {
+        if acl.resource == AclResourceType::CLUSTER && !acl.applies_to(AclResourceType::CLUSTER, "kafka-cluster") {
             let detail = format!("{}, named {}", acl.describe(), acl.name);
-            violations.add(&Id::Acl(acl.id), acl.record, detail);
+            violations.add(Id::Acl(acl.id), acl.record, detail);
         }
     }
 }

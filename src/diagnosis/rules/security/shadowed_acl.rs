@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::AclPermissionType;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "shadowed-acl", severity: Severity::Info },
@@ -17,8 +15,7 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for found in context.acls.shadowed() {
-        let (acl, by) = (found.acl, found.covered_by);
+    for RedundantAcl { acl, covered_by: by } in context.acls.shadowed() {
         violations.add_lazy(|| {
             let verb = match (acl.permission, by.permission) {
                 (AclPermissionType::ALLOW, AclPermissionType::DENY) => "but",

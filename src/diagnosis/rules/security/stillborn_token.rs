@@ -1,8 +1,6 @@
 use crate::base::ids::Timestamp;
-use crate::base::problem::{RuleCode, Severity};
 use crate::base::text::Utc;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 use crate::record::MetadataRecord;
 
 pub(crate) const RULE: Rule = Rule {
@@ -23,14 +21,14 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    for (id, record_ref) in image.tokens().iter() {
-        let Some(MetadataRecord::DelegationToken(token)) = image.records().read(record_ref) else {
+    for (id, record) in image.tokens().iter() {
+        let Some(MetadataRecord::DelegationToken(token)) = image.records().read(record) else {
             continue;
         };
         let end = token.max_timestamp.min(token.expiration_timestamp);
         if end <= token.issue_timestamp {
             let detail = format!("issued {}, expired {}", Utc(Timestamp(token.issue_timestamp)), Utc(Timestamp(end)));
-            violations.add(&Id::Token(id.clone()), record_ref, detail);
+            violations.add(Id::Token(id.clone()), record, detail);
         }
     }
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations, Watcher};
+use crate::diagnosis::rules::framework::*;
 use crate::image::{Change, State};
-use crate::model::Id;
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use std::sync::Arc;
@@ -46,10 +44,13 @@ impl Watcher for DeletionWatcher {
             violations.set_severity(Severity::Info);
         }
         for (key @ (mechanism, user), _) in bootstrap.image().scram().iter() {
-            let is_user = |record_ref: &RecordRef| matches!(image.records().read(*record_ref), Some(MetadataRecord::UserScramCredential(r)) if r.name == **user);
+            let is_user = |record: &RecordRef| match image.records().read(*record) {
+                Some(MetadataRecord::UserScramCredential(credential)) => credential.name == **user,
+                _ => false,
+            };
             if image.scram().get(key).is_none() && !self.0.iter().any(is_user) {
                 violations.set_headline(format!("formatting asked for the SCRAM user {user}, who does not exist"));
-                violations.add(&Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
+                violations.add(Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
             }
         }
     }

@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ScramMechanism;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unknown-scram-mechanism", severity: Severity::Warning },
@@ -24,7 +22,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (&(mechanism, ref user), record) in context.image().scram().iter() {
         if ScramMechanism(mechanism).name().is_none() {
             let key = Id::Scram(mechanism, user.clone());
-            violations.add(&key, record, format!("mechanism {mechanism}"));
+            violations.add(key, record, format!("mechanism {mechanism}"));
         }
     }
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::LevelText;
-use crate::model::Id;
 use std::net::IpAddr;
 
 pub(crate) const RULE: Rule = Rule {
@@ -26,11 +24,11 @@ pub(crate) const RULE: Rule = Rule {
 const CIDR_LEVEL: i16 = 32;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let level = context.members().metadata_version.unwrap_or(0);
+    let level = context.level();
     for acl in context.acls.iter() {
         if let Some(reason) = mismatch_reason(&acl.host.to_str(), level) {
             let detail = format!("{}: {reason}", acl.describe());
-            violations.add(&Id::Acl(acl.id), acl.record, detail);
+            violations.add(Id::Acl(acl.id), acl.record, detail);
         }
     }
 }

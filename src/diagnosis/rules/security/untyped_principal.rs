@@ -1,6 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "untyped-principal", severity: Severity::Error },
@@ -21,7 +19,7 @@ pub(crate) const RULE: Rule = Rule {
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
         if !acl.principal.bytes().contains(&b':') {
-            violations.add(&Id::Acl(acl.id), acl.record, acl.describe());
+            violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }
     }
 }

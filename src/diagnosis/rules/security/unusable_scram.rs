@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ScramMechanism;
-use crate::model::Id;
 use crate::record::MetadataRecord;
 
 pub(crate) const RULE: Rule = Rule {
@@ -18,8 +16,8 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    for ((mechanism, user), record_ref) in image.scram().iter() {
-        let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(record_ref) else { continue };
+    for ((mechanism, user), record) in image.scram().iter() {
+        let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(record) else { continue };
         let needed = match ScramMechanism(*mechanism) {
             ScramMechanism::SHA_256 => 32,
             ScramMechanism::SHA_512 => 64,
@@ -27,11 +25,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         };
         let lengths = [credential.stored_key.len(), credential.server_key.len()];
         if let Some(length) = lengths.into_iter().find(|length| *length != needed) {
-            violations.add(
-                &Id::Scram(*mechanism, user.clone()),
-                record_ref,
-                format!("a key has {length} bytes instead of {needed}"),
-            );
+            let detail = format!("a key has {length} bytes instead of {needed}");
+            violations.add(Id::Scram(*mechanism, user.clone()), record, detail);
         }
     }
 }

@@ -1,6 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
 use crate::record::MetadataRecord;
 
 pub(crate) const RULE: Rule = Rule {
@@ -23,13 +21,13 @@ const MIN_ITERATIONS: i32 = 4096;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    for ((mechanism, user), record_ref) in image.scram().iter() {
-        let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(record_ref) else {
+    for ((mechanism, user), record) in image.scram().iter() {
+        let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(record) else {
             continue;
         };
         if credential.iterations < MIN_ITERATIONS {
             let detail = format!("{} iterations", credential.iterations);
-            violations.add(&Id::Scram(*mechanism, user.clone()), record_ref, detail);
+            violations.add(Id::Scram(*mechanism, user.clone()), record, detail);
         }
     }
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::kafka::codes::{AclOperation, AclPermissionType, AclResourceType};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
+use crate::kafka::codes::{AclOperation, AclPermissionType};
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "wide-acl", severity: Severity::Warning },
@@ -28,10 +26,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 | AclOperation::DESCRIBE_TOKENS
                 | AclOperation::IDEMPOTENT_WRITE
         );
-        let everywhere = acl.is_wildcard_resource() || acl.resource == AclResourceType::CLUSTER;
-        let allows = acl.permission == AclPermissionType::ALLOW;
-        if allows && everywhere && !harmless && acl.is_for_everyone() {
-            violations.add(&Id::Acl(acl.id), acl.record, acl.describe());
+        if acl.permission == AclPermissionType::ALLOW && !harmless && acl.is_unrestricted() {
+            violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }
     }
 }

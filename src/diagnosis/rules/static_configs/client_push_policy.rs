@@ -1,7 +1,4 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
-use crate::record::Text;
+use crate::diagnosis::rules::framework::*;
 use std::collections::BTreeMap;
 
 pub(crate) const RULE: Rule = Rule {
@@ -22,49 +19,40 @@ pub(crate) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
-const POLICY_KEY: &str = "client.configs.policy.class.name";
-pub(crate) const SIZE_KEY: &str = "client.configs.max.bytes";
-
-/// Whether a key belongs to client config push, which has its own rules.
-pub(crate) fn is_push_config(key: Text<'_>) -> bool {
-    key == POLICY_KEY || key == SIZE_KEY
-}
+pub(super) const POLICY_KEY: &str = "client.configs.policy.class.name";
+pub(super) const SIZE_KEY: &str = "client.configs.max.bytes";
 
 /// The policy of each broker whose config is known; `None` if the feature is off.
-pub(crate) fn policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
-    let mut policies = Vec::new();
-    for &broker in context.image().cluster().brokers().keys() {
-        let first = context.configs.broker_settings(broker, POLICY_KEY).into_iter().next();
-        let is_known = context.static_configs.is_reported_by(broker) || context.options.properties.is_some();
-        if first.is_some() || is_known {
-            let policy = first.and_then(|setting| context.display_value(setting));
-            policies.push((broker, policy.filter(|class| !class.trim().is_empty())));
-        }
+pub(super) fn policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
+    let policy = |id: i32| match context.broker_value(id, POLICY_KEY) {
+        Some((class, _)) => Some((id, class.filter(|class| !class.is_empty()))),
+        None => (context.static_configs.knows_static_configs(id) || context.properties.is_some()).then_some((id, None)),
+    };
+    context.registered_brokers().filter_map(|broker| policy(broker.id)).collect()
+}
+
+/// Reports the brokers that differ from the most common value.
+pub(super) fn report_outliers(
+    context: &Context<'_>,
+    violations: &mut Violations<'_>,
+    values: &[(i32, Option<String>)],
+) {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for value in values.iter().filter_map(|(_, value)| value.as_deref()) {
+        *counts.entry(value).or_default() += 1;
     }
-    policies
+    let Some((common, count)) = counts.into_iter().max_by_key(|(_, count)| *count) else { return };
+    for (broker, value) in values.iter().filter(|(_, value)| value.as_deref() != Some(common)) {
+        let detail = format!("{}; {} {common}", value.as_deref().unwrap_or("not set"), describe_others(count));
+        violations.add(Id::Broker(*broker), context.registration(*broker), detail);
+    }
+}
+
+/// The subject of "... have this value".
+pub(super) fn describe_others(count: usize) -> String {
+    if count == 1 { "another broker has".to_owned() } else { format!("{count} others have") }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let policies = policies(context);
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for policy in policies.iter().filter_map(|(_, policy)| policy.as_deref()) {
-        let count = counts.entry(policy).or_default();
-        *count = count.saturating_add(1);
-    }
-    let Some((common, others)) = counts.iter().max_by_key(|(_, count)| **count) else {
-        return;
-    };
-    for (broker, policy) in &policies {
-        let own = match policy.as_deref() {
-            Some(policy) if policy == *common => continue,
-            Some(policy) => policy,
-            None => "no policy",
-        };
-        let others = match others {
-            1 => "another broker has".to_owned(),
-            others => format!("{others} others have"),
-        };
-        let detail = format!("{own}; {others} {common}");
-        violations.add(&Id::Broker(*broker), context.registration(*broker), detail);
-    }
+    report_outliers(context, violations, &policies(context));
 }

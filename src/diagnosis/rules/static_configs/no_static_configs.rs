@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::kafka::levels::{LevelText, METADATA_VERSION};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
+use crate::kafka::levels::LevelText;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "no-static-configs", severity: Severity::Info },
@@ -24,15 +22,12 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    if context.static_configs.is_empty() {
+    let reports = |id: i32| context.static_configs.reported(id).is_some();
+    if !context.registered_brokers().any(|broker| reports(broker.id)) {
         return;
     }
-    for broker in context.image().cluster().brokers().values() {
-        if !context.static_configs.is_reported_by(broker.id) {
-            let member = context.members().brokers.get(&broker.id);
-            let level = member.map_or(0, |member| member.range(METADATA_VERSION).1);
-            let detail = format!("supports metadata.version up to {}", LevelText(level));
-            violations.add(&Id::Broker(broker.id), broker.registration, detail);
-        }
+    for broker in context.registered_brokers().filter(|broker| !reports(broker.id)) {
+        let level = LevelText(context.brokers.max_metadata_version(broker.id));
+        violations.add(Id::Broker(broker.id), broker.registration, format!("supports metadata.version up to {level}"));
     }
 }

@@ -1,6 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::*;
+use crate::kafka::secrets::is_secret_static_config;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "reported-secret", severity: Severity::Warning },
@@ -20,11 +19,15 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for (broker, key) in context.static_configs.secrets() {
-        violations.add(
-            &Id::StaticConfig(broker, key.to_str().into()),
-            context.registration(broker),
-            "reported with its value",
-        );
+    for broker in context.registered_brokers() {
+        for (key, setting) in context.static_configs.reported(broker.id).into_iter().flatten() {
+            if setting.value.as_ref().is_some_and(|value| !value.is_empty() && is_secret_static_config(key, value)) {
+                violations.add(
+                    Id::StaticConfig(broker.id, key.clone()),
+                    broker.registration,
+                    "reported with its value",
+                );
+            }
+        }
     }
 }

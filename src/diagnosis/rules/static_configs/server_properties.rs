@@ -1,6 +1,6 @@
 use crate::base::ids::NodeId;
-use crate::base::problem::{Code, Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::base::problem::Code;
+use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::rules::migration::migration_waits::is_migrating;
 use crate::log::{STATIC_VOTERS, ServerProperties};
 use std::collections::BTreeSet;
@@ -30,7 +30,7 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let Some(file) = &context.options.properties else {
+    let Some(file) = context.properties else {
         return;
     };
     let all = [
@@ -48,7 +48,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for Misconfiguration { detail, fix } in all.into_iter().flatten() {
         violations.set_full_headline(detail.clone());
         violations.add_file(&file.path, None, detail);
-        violations.add_fix(Fix::new(fix));
+        violations.add_fix(fix);
     }
 }
 
@@ -58,20 +58,16 @@ struct Misconfiguration {
     fix: String,
 }
 
-fn node_id(file: &ServerProperties) -> Option<i32> {
-    file.get("node.id")?.trim().parse().ok()
-}
-
 /// The node's id, unless a voter and a broker in ZooKeeper mode share it: no change of roles repairs that.
 fn own_id(context: &Context<'_>, file: &ServerProperties) -> Option<i32> {
     let is_migrating = |id: &i32| context.image().cluster().brokers().get(id).is_some_and(|b| is_migrating(context, b));
-    node_id(file).filter(|id| !is_migrating(id))
+    file.node_id().filter(|id| !is_migrating(id))
 }
 
 // Kafka: MetaPropertiesEnsemble.verify.
 fn check_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let own = context.log().side_files().meta_properties.as_ref()?.node_id?;
-    let configured = node_id(file).filter(|configured| *configured != own.0)?;
+    let configured = file.node_id().filter(|configured| *configured != own.0)?;
     Some(Misconfiguration {
         detail: format!(
             "node.id is {configured} in the file, but the directory belongs to node {own}: the node refuses to start"
@@ -254,7 +250,7 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
 
 /// The file has fewer log directories than the broker keeps replicas in.
 fn check_log_dirs(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let (image, node) = (context.image(), node_id(file)?);
+    let (image, node) = (context.image(), file.node_id()?);
     let listed = list_value(file, "log.dirs").or_else(|| list_value(file, "log.dir"))?.len();
     let views = image.topics().iter().flat_map(|topic| topic.partitions()).map(|partition| image.partition(partition));
     let own = views.filter_map(|view| view.replicas.iter().zip(view.directories.iter()).find(|(id, _)| *id == node));
@@ -280,7 +276,7 @@ fn check_required_keys(file: &ServerProperties) -> Option<Misconfiguration> {
 
 /// The node does not listen where the other voters of a dynamic quorum look for it.
 fn check_listener(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let (set, node) = (context.image().quorum().voters().filter(|set| set.voters.len() > 1)?, node_id(file)?);
+    let (set, node) = (context.image().quorum().voters().filter(|set| set.voters.len() > 1)?, file.node_id()?);
     let endpoints = &set.voters.iter().find(|voter| voter.id.0 == node)?.endpoints;
     let own = [list_value(file, "listeners")?, list_value(file, "advertised.listeners").unwrap_or_default()].concat();
     let is_served = endpoints.iter().any(|endpoint| {

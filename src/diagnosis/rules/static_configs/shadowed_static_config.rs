@@ -1,8 +1,9 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::kafka::secrets::REDACTED;
+use crate::diagnosis::rules::framework::*;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::definition;
 use crate::kafka::tools::{AdminCommand, ConfigChange};
-use crate::model::Id;
+use crate::model::analysis::ConfigSource;
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
@@ -21,23 +22,34 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let reported = &context.static_configs;
+    let configs = &context.static_configs;
+    let dynamic =
+        context.image().configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
+    let keys: BTreeSet<_> = dynamic.flat_map(|(_, configs)| configs.keys()).collect();
+    let reports: Vec<_> = context.registered_brokers().filter_map(|b| Some((b.id, configs.reported(b.id)?))).collect();
     let mut per_broker = BTreeSet::new();
-    for shadowed in reported.shadowed(context.image()) {
-        let (broker, key) = (shadowed.broker, shadowed.key);
-        let file = reported.describe(broker, key, shadowed.static_value);
-        let value = shadowed.value.as_deref().unwrap_or(REDACTED);
-        per_broker.extend(shadowed.is_per_broker.then(|| (broker, key.to_str().into_owned())));
-        let by = if shadowed.is_per_broker { "its dynamic config" } else { "the dynamic cluster default" };
-        violations.add(
-            &Id::StaticConfig(broker, key.to_str().into()),
-            context.registration(broker),
-            format!("{file}; the effective value is {value}, {by}"),
-        );
+    for key in keys {
+        let common = LazyCell::new(|| configs.compare(key.clone()).statics.into_iter().next());
+        for (broker, own) in reports.iter().filter_map(|(broker, report)| Some((*broker, report.get(key)?))) {
+            let (Some(text), Some(effective)) = (&own.value, configs.effective(broker, key)) else { continue };
+            let (value, effective_value) = (configs.value(own), configs.value(&effective));
+            // A value is deliberate if it differs from Kafka's default or from most other brokers.
+            let is_default = definition(ConfigResourceType::BROKER, key).is_some_and(|known| known.is_default(text));
+            let is_outlier = || common.as_ref().is_some_and(|common| common.value != value && common.brokers.len() > 1);
+            let is_same = if configs.is_secret(own) { effective.value == own.value } else { value == effective_value };
+            if is_same || is_default && !is_outlier() {
+                continue;
+            }
+            let is_own = effective.source == ConfigSource::Broker;
+            per_broker.extend(is_own.then(|| (broker, key.clone())));
+            let by = if is_own { "its dynamic config" } else { "the dynamic cluster default" };
+            let detail = format!("{value}; the effective value is {effective_value}, {by}");
+            violations.add(Id::StaticConfig(broker, key.clone()), own.record, detail);
+        }
     }
     violations.fix_each("to make the file apply", |id| {
         let Id::StaticConfig(broker, key) = id else { return None };
-        let name = per_broker.contains(&(*broker, key.to_string())).then(|| broker.to_string());
+        let name = per_broker.contains(&(*broker, key.clone())).then(|| broker.to_string());
         let change = ConfigChange::delete("brokers", name.as_deref(), key);
         Some((format!("delete the dynamic {key}"), AdminCommand::AlterConfigs(change)))
     });

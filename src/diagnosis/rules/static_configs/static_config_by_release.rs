@@ -1,7 +1,7 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, ConfigDrift, Context, Rule, Summary, Violations};
+use super::static_config_drift::differing_keys;
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::LevelText;
-use crate::model::Id;
+use crate::model::analysis::ConfigValue;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "static-config-by-release", severity: Severity::Info },
@@ -19,20 +19,18 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let reported = &context.static_configs;
-    for (key, drift) in reported.drifts() {
-        let ConfigDrift::Releases(releases) = drift else {
-            continue;
-        };
-        let Some(&(newest, ..)) = releases.last() else {
-            continue;
-        };
-        let value = releases.iter().map(|&(broker, level, value)| {
-            let value = reported.describe(broker, key, value);
-            format!("{value} on brokers up to {}", LevelText(level))
-        });
-        let value: Vec<String> = value.collect();
-        let key = Id::StaticConfig(newest, key.to_str().into());
-        violations.add(&key, context.registration(newest), value.join(", "));
+    // Where brokers of one release differ, static-config-drift reports the key.
+    for (key, releases) in differing_keys(context).into_iter().filter(|(_, all)| all.values().all(|one| one.len() == 1))
+    {
+        // A key that only some releases know is no difference.
+        let groups = releases.iter().map(|(level, groups)| (*level, &groups[0]));
+        let known: Vec<_> = groups.filter(|(_, group)| group.value != ConfigValue::Unknown).collect();
+        let Some((_, newest)) = known.last() else { continue };
+        if known.iter().any(|(_, group)| group.value != newest.value) {
+            let values =
+                known.iter().map(|(level, group)| format!("{} on brokers up to {}", group.value, LevelText(*level)));
+            let (broker, detail) = (newest.brokers[0], values.collect::<Vec<_>>().join(", "));
+            violations.add(Id::StaticConfig(broker, key), context.registration(broker), detail);
+        }
     }
 }

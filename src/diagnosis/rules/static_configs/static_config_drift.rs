@@ -1,6 +1,9 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, ConfigDrift, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use super::client_push_policy::{POLICY_KEY, SIZE_KEY, describe_others};
+use crate::diagnosis::rules::framework::*;
+use crate::model::analysis::{ConfigAgreement, KeyComparison, ValueGroup};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "static-config-drift", severity: Severity::Warning },
@@ -11,7 +14,7 @@ pub(crate) const RULE: Rule = Rule {
     ]),
     meaning: "Each broker reports its configuration file when it registers (RegisterBrokerRecord version 5, a draft). \
               Only brokers on the same release are compared. Per-node configs (node.id, listeners, log.dirs, ...) and \
-              dynamically overridden ones are ignored.",
+              dynamically overridden ones are ignored, and secrets are not compared.",
     advice: "Align the files and restart the brokers that differ. If all brokers should use one value and the config \
              can be changed at run time, set it as the cluster default with kafka-configs.sh.",
     kafka: "RegisterBrokerRecord, AbstractKafkaConfig",
@@ -19,25 +22,48 @@ pub(crate) const RULE: Rule = Rule {
     check: Check::State(check),
 };
 
+/// For each release, by its highest metadata.version: its brokers grouped by value, the largest group first.
+type Releases = BTreeMap<i16, Vec<ValueGroup>>;
+
+/// The reported keys whose static values are in force and differ between brokers. Leaves out keys that are per node by
+/// nature, and those of client config push, which have their own rules.
+pub(super) fn differing_keys(context: &Context<'_>) -> Vec<(Arc<str>, Releases)> {
+    let configs = &context.static_configs;
+    let reports: Vec<_> = context.registered_brokers().filter_map(|broker| configs.reported(broker.id)).collect();
+    let keys: BTreeSet<&Arc<str>> = reports.iter().flat_map(|report| report.keys()).collect();
+    // Most keys are the same everywhere, which is much cheaper to see than a comparison.
+    let value = |report: usize, key: &str| reports[report].get(key).map(|setting| &setting.value);
+    let differs = |key: &str| (1..reports.len()).any(|report| value(report, key) != value(0, key));
+    let keys = keys.into_iter().filter(|key| ![POLICY_KEY, SIZE_KEY].contains(&&***key) && differs(key));
+    let comparisons = keys.map(|key| configs.compare(Arc::clone(key)));
+    let comparisons =
+        comparisons.filter(|key| key.agreement != ConfigAgreement::PerNode && key.overridden_by.is_none());
+    comparisons.map(|comparison| (Arc::clone(&comparison.key), split_by_release(context, &comparison))).collect()
+}
+
+fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> Releases {
+    let overridden: BTreeSet<&i32> = comparison.overrides.values().flatten().collect();
+    let mut releases = Releases::new();
+    for ValueGroup { value, brokers } in &comparison.statics {
+        for &broker in brokers.iter().filter(|broker| !overridden.contains(broker)) {
+            let groups = releases.entry(context.brokers.max_metadata_version(broker)).or_default();
+            match groups.last_mut().filter(|group| group.value == *value) {
+                Some(group) => group.brokers.push(broker),
+                None => groups.push(ValueGroup { value: value.clone(), brokers: vec![broker] }),
+            }
+        }
+    }
+    releases.values_mut().for_each(|groups| groups.sort_by_key(|group| Reverse(group.brokers.len())));
+    releases
+}
+
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let reported = &context.static_configs;
-    for (key, drift) in reported.drifts() {
-        let ConfigDrift::Brokers(deviations) = drift else {
-            continue;
-        };
-        for deviation in deviations {
-            let broker = deviation.broker;
-            let own = reported.describe(broker, key, deviation.value);
-            let common = reported.describe(broker, key, deviation.common);
-            let others = match deviation.common_count {
-                1 => "another broker has".to_owned(),
-                others => format!("{others} others have"),
-            };
-            violations.add(
-                &Id::StaticConfig(broker, key.to_str().into()),
-                context.registration(broker),
-                format!("{own}; {others} {common}"),
-            );
+    for (key, releases) in differing_keys(context) {
+        for (common, others) in releases.values().filter_map(|groups| groups.split_first()) {
+            for (broker, value) in others.iter().flat_map(|group| group.brokers.iter().map(|id| (*id, &group.value))) {
+                let detail = format!("{value}; {} {}", describe_others(common.brokers.len()), common.value);
+                violations.add(Id::StaticConfig(broker, Arc::clone(&key)), context.registration(broker), detail);
+            }
         }
     }
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::tools::AdminCommand;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "reserved-topic", severity: Severity::Warning },
@@ -19,11 +17,11 @@ pub(crate) const RULE: Rule = Rule {
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for topic in context.image().topics().all_with_name("__cluster_metadata") {
         let detail = format!("id {}, created {}", topic.id(), context.format_time(topic.record()));
-        violations.add(&Id::Topic(topic.id()), topic.record(), detail);
+        violations.add(Id::Topic(topic.id()), topic.record(), detail);
     }
     let delete = context.command(AdminCommand::DeleteTopic("__cluster_metadata".to_owned()));
     violations.add_fix(
         Fix::new("find out who creates the topic, and delete it; that leaves the directory alone").command(delete),
     );
-    violations.add_fix(Fix::new("do not delete, move or rename __cluster_metadata-0 by hand"));
+    violations.add_fix("do not delete, move or rename __cluster_metadata-0 by hand");
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::image::Topic;
-use crate::model::Id;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
@@ -34,7 +32,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let first = alike.first().map(|topic| Arc::clone(topic.name()));
         for topic in alike.iter().skip(1) {
             let detail = format!("collides with {}", first.as_deref().unwrap_or_default());
-            violations.add(&Id::Topic(topic.id()), topic.record(), detail);
+            violations.add(Id::Topic(topic.id()), topic.record(), detail);
         }
     }
 }

@@ -1,8 +1,6 @@
-use crate::base::problem::{RuleCode, Severity};
 use crate::base::text::join_and;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::image::Topic;
-use crate::model::Id;
 use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
@@ -40,6 +38,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             }
             brokers => format!("some of its clients stop whenever one of brokers {} is down", join_and(brokers)),
         };
-        violations.add(&Id::Topic(topic.id()), topic.record(), detail);
+        violations.add(Id::Topic(topic.id()), topic.record(), detail);
     }
 }

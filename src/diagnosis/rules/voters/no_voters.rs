@@ -1,8 +1,6 @@
 use crate::base::ids::Offset;
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::image::KRAFT_VERSION;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "no-voters", severity: Severity::Error },
@@ -30,6 +28,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let empty = quorum.voters().is_none_or(|set| set.voters.is_empty());
     if let Some((level, record)) = quorum.kraft_version().filter(|(level, _)| *level > 0 && empty) {
         let record = quorum.voters().map_or(record, |set| set.record);
-        violations.add(&Id::Feature(KRAFT_VERSION.into()), record, format!("{level}, and no voter"));
+        violations.add(Id::Feature(KRAFT_VERSION.into()), record, format!("{level}, and no voter"));
     }
 }

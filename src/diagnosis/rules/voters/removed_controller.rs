@@ -1,7 +1,5 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::tools::AdminCommand;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "removed-controller", severity: Severity::Warning },
@@ -26,32 +24,24 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let is_dynamic = quorum.voters().is_some();
-    let sets: Vec<_> = match is_dynamic {
-        true => {
-            let sets = quorum.voter_history().iter();
-            sets.map(|set| (set.record, set.voters.iter().any(|voter| voter.id == node))).collect()
-        }
-        false => {
-            quorum.leaders().iter().map(|leadership| (leadership.record, leadership.voters.contains(&node))).collect()
-        }
+    let sets: Vec<_> = if is_dynamic {
+        let sets = quorum.voter_history().iter();
+        sets.map(|set| (set.record, set.voters.iter().any(|voter| voter.id == node))).collect()
+    } else {
+        quorum.leaders().iter().map(|epoch| (epoch.record, epoch.voters.contains(&node))).collect()
     };
-    let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last.saturating_add(1)));
+    let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last + 1));
     let Some((record, _)) = removed else { return };
-    violations.set_full_headline(format!(
-        "controller {node} is no longer a voter: it was removed {}",
-        context.format_time(*record)
-    ));
-    violations.add(&Id::Voter(node.0), *record, format!("removed {}", context.format_time(*record)));
-    let (if_started, rejoin) = match is_dynamic {
-        true => (
-            "if it starts, it only follows the leader, and registers again",
-            Fix::new("start it, then run this on it").command(context.command(AdminCommand::AddController)),
-        ),
-        false => (
-            "if it starts with its old controller.quorum.voters, it asks for votes",
-            Fix::new("stop all controllers, and give every node the same controller.quorum.voters"),
-        ),
+    let removed = format!("removed {}", context.format_time(*record));
+    violations.set_full_headline(format!("controller {node} is no longer a voter: it was {removed}"));
+    violations.add(Id::Voter(node.0), *record, removed);
+    let (if_started, rejoin) = if is_dynamic {
+        let add = Fix::new("start it, then run this on it").command(context.command(AdminCommand::AddController));
+        ("if it starts, it only follows the leader, and registers again", add)
+    } else {
+        let edit = Fix::new("stop all controllers, and give every node the same controller.quorum.voters");
+        ("if it starts with its old controller.quorum.voters, it asks for votes", edit)
     };
-    violations.add_fix(Fix::new(format!("leave node {node} off: {if_started}")));
-    violations.add_fix(rejoin.when("to make it a voter again"));
+    violations.add_fix(format!("leave node {node} off: {if_started}"));
+    violations.add_fix_when("to make it a voter again", rejoin);
 }

@@ -1,8 +1,6 @@
 use crate::base::ids::Uuid;
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::tools::AdminCommand;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-voter-directory", severity: Severity::Error },
@@ -38,22 +36,22 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         };
         let owner = set.voters.iter().find(|other| directory.is_some_and(|own| other.directory == own));
         let detail = format!("{own} here, {} among the voters", voter.directory);
-        violations.add(&Id::Voter(node.0), set.record, detail);
+        violations.add(Id::Voter(node.0), set.record, detail);
         if let Some(owner) = owner {
             violations.set_headline(format!("node {node} has the disk of voter {}, so it has no vote", owner.id));
             let action =
                 format!("put the disk back into the machine of node {}, and find that of node {node}", owner.id);
-            return violations.add_fix(Fix::new(action));
+            return violations.add_fix(action);
         }
         if directory.is_none() {
             violations.set_headline(format!("node {node} has no directory.id, so it has no vote"));
             let action = format!("write directory.id={} into its meta.properties before it starts", voter.directory);
-            return violations.add_fix(Fix::new(action));
+            return violations.add_fix(action);
         }
         violations.set_headline(format!(
             "node {node} does not have the disk that voter {node} registered, so it has no vote"
         ));
-        violations.add_fix(Fix::new("start the other voters first").when(Fix::WHEN_NO_LEADER));
+        violations.add_fix_when(Fix::WHEN_NO_LEADER, "start the other voters first");
         let remove = context.command(AdminCommand::RemoveController(node, voter.directory));
         violations.add_fix(Fix::new("remove the old voter").when(Fix::WHEN_QUORUM_HAS_LEADER).command(remove));
         let add = context.command(AdminCommand::AddController);
@@ -64,6 +62,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             "save a copy of the metadata directory, write directory.id={} into meta.properties, and start this node",
             voter.directory
         );
-        violations.add_fix(Fix::new(last_resort).when("if the others are lost"));
+        violations.add_fix_when("if the others are lost", last_resort);
     }
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{RuleCode, Severity};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::image::{Voter, VoterSet};
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "replaced-voters", severity: Severity::Warning },
@@ -41,7 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         for (voters, detail) in [(gone, "removed"), (new, "added")] {
             for voter in voters {
                 let detail = format!("{detail} {time}, with directory {}", voter.directory);
-                violations.add(&Id::Voter(voter.id.0), after.record, detail);
+                violations.add(Id::Voter(voter.id.0), after.record, detail);
             }
         }
     }

@@ -1,8 +1,6 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
 use crate::base::text::join_and;
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::*;
 use crate::image::KRAFT_VERSION;
-use crate::model::Id;
 use crate::predict::upgrade::VoterSource;
 use std::collections::BTreeSet;
 
@@ -26,47 +24,52 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let members = context.members();
-    let configured = &members.static_voters;
+    let nodes = context.features();
+    let configured = &nodes.static_voters;
     // Without a list the quorum is dynamic, or another rule reports it.
     if configured.ids.is_empty() || !matches!(configured.source, VoterSource::Named | VoterSource::Config(_)) {
         return;
     }
     let quorum = context.image().quorum();
-    let (voters, record_ref): (Vec<i32>, _) = match (quorum.voters(), quorum.leaders().last()) {
+    let (voters, record): (Vec<i32>, _) = match (quorum.voters(), quorum.leaders().last()) {
         (Some(set), _) => (set.voters.iter().map(|v| v.id.0).collect(), set.record),
         (None, Some(last)) => (last.voters.iter().map(|id| id.0).collect(), last.record),
         (None, None) => return,
     };
     if let Some((1.., record)) = quorum.kraft_version() {
         let detail = "the quorum is dynamic, but controller.quorum.voters is still set";
-        violations.add(&Id::Feature(KRAFT_VERSION.into()), record, detail);
+        violations.add(Id::Feature(KRAFT_VERSION.into()), record, detail);
         let fix = "take controller.quorum.voters out of the files, and set controller.quorum.bootstrap.servers";
-        violations.add_fix(Fix::new(fix));
+        violations.add_fix(fix);
     }
     let in_list: BTreeSet<i32> = configured.ids.iter().copied().collect();
     let voters: BTreeSet<i32> = voters.into_iter().collect();
     if quorum.voters().is_none() && in_list != voters {
         violations.set_severity(Severity::Error);
-        violations.set_summary(Summary::Counted(["voter differs between controller.quorum.voters and the log: older releases refuse to start", "voters differ between controller.quorum.voters and the log: older releases refuse to start, and newer ones can elect two leaders"]));
+        violations.set_summary(Summary::Counted([
+            "voter differs between controller.quorum.voters and the log: older releases refuse to start",
+            "voters differ between controller.quorum.voters and the log: older releases refuse to start, and newer \
+             ones can elect two leaders",
+        ]));
         let old: Vec<i32> = voters.iter().copied().collect();
-        violations.add_fix(
-            Fix::new(format!("list {} in controller.quorum.voters of every node, and nobody else", join_and(&old)))
-                .when("to go back"),
+        violations.add_fix_when(
+            "to go back",
+            format!("list {} in controller.quorum.voters of every node, and nobody else", join_and(&old)),
         );
         let change = "stop all controllers, and give every node the same controller.quorum.voters. Delete the file \
                       quorum-state where it has the old voters, and nothing else. Then start them all";
-        violations.add_fix(Fix::new(change).when("to change the voters"));
+        violations.add_fix_when("to change the voters", change);
     }
-    let is_registered = |id: &i32| members.controllers.contains_key(id);
+    let is_registered = |id: &i32| nodes.controllers.contains_key(id);
     for id in in_list.difference(&voters) {
-        let detail = match members.checks_controllers() && !is_registered(id) {
-            true => "listed, but neither a voter nor registered: it blocks upgrades",
-            false => "listed, but not a voter",
+        let detail = if nodes.checks_controllers() && !is_registered(id) {
+            "listed, but neither a voter nor registered: it blocks upgrades"
+        } else {
+            "listed, but not a voter"
         };
-        violations.add(&Id::Voter(*id), record_ref, detail);
+        violations.add(Id::Voter(*id), record, detail);
     }
     for id in voters.difference(&in_list) {
-        violations.add(&Id::Voter(*id), record_ref, "a voter, but not listed");
+        violations.add(Id::Voter(*id), record, "a voter, but not listed");
     }
 }

@@ -1,8 +1,6 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::{IF_GONE, remove_voters};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
+use crate::diagnosis::rules::framework::fixes::{IF_GONE, remove_voters};
+use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels;
-use crate::model::Id;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "unregistered-voter", severity: Severity::Warning },
@@ -33,9 +31,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for voter in image.quorum().voter_ids() {
         if register && !image.cluster().controllers().contains_key(&voter.0) {
             let record = image.quorum().voters().map(|set| set.record);
-            violations.add(&Id::Voter(voter.0), record, "no registration");
+            violations.add(Id::Voter(voter.0), record, "no registration");
         }
     }
-    violations.add_fix(Fix::new("start the controller, or check its log to see why it does not register"));
+    violations.add_fix("start the controller, or check its log to see why it does not register");
     remove_voters(context, violations, IF_GONE);
 }

@@ -1,7 +1,5 @@
-use crate::base::problem::{Fix, RuleCode, Severity};
-use crate::diagnosis::audit::fixes::{IF_GONE, remove_voters};
-use crate::diagnosis::audit::{Check, Context, Rule, Summary, Violations};
-use crate::model::Id;
+use crate::diagnosis::rules::framework::fixes::{IF_GONE, remove_voters};
+use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "voter-kraft-version", severity: Severity::Error },
@@ -28,9 +26,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let (min, max) = voter.kraft_version;
         if !(min..=max).contains(&level) {
             let detail = format!("kraft.version is {level}, but it supports {min} to {max}");
-            violations.add(&Id::Voter(voter.id.0), set.record, detail);
+            violations.add(Id::Voter(voter.id.0), set.record, detail);
         }
     }
-    violations.add_fix(Fix::new("upgrade the controller; when it starts it brings its entry up to date"));
+    violations.add_fix("upgrade the controller; when it starts it brings its entry up to date");
     remove_voters(context, violations, IF_GONE);
 }

@@ -48,8 +48,15 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "static-config-drift",
-            violating: brokers(33, [secret, secret, other_secret]),
-            expected: &["static config my.password of broker 3: [redacted] 2 [redacted]"],
+            // Secrets are not compared, so that not even their equality shows.
+            violating: brokers(33, [secret, other_secret, &[]]),
+            expected: &["static config my.password of broker 3: 2 [redacted]"],
+            near_miss: brokers(33, [secret, secret, other_secret]),
+        },
+        Example {
+            rule: "static-config-drift",
+            violating: brokers(33, [eight, eight, four]),
+            expected: &["static config num.io.threads of broker 3: 4 2 8"],
             near_miss: and(brokers(33, [eight, four, eight]), vec![config(4, "", THREADS, Some("8"))]),
         },
         Example {

@@ -80,20 +80,6 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![partition(T, 0, &[1, 2, 3])],
         },
         Example {
-            rule: "reassigned-partition",
-            violating: vec![
-                registration(4, 1),
-                fence(4),
-                partition_change(0)
-                    .set("Replicas", vec![1, 2, 3, 4])
-                    .set("Directories", vec![D1; 4])
-                    .set("AddingReplicas", vec![4])
-                    .set("RemovingReplicas", vec![1]),
-            ],
-            expected: &["t-0: adds 4 fenced removes 1 4 fenced"],
-            near_miss: vec![moved([3, 2, 1], [D1; 3])],
-        },
-        Example {
             rule: "broken-partition",
             violating: vec![partition_change(0).set("Isr", vec![2, 9])],
             expected: &["t-0: ISR outside ISR"],
@@ -116,11 +102,12 @@ fn directories() -> Vec<Example> {
             expected: &["t-0: lost 4"],
             near_miss: with(D4),
         },
+        // A reserved id is no directory that could be missing.
         Example {
-            rule: "unassigned-directory",
-            violating: with(Uuid::UNASSIGNED),
-            expected: &["t-0: unassigned 4"],
-            near_miss: with(Uuid::LOST),
+            rule: "removed-directory",
+            violating: with(Uuid([0x99; 16])),
+            expected: &["t-0: 4"],
+            near_miss: with(Uuid::UNASSIGNED),
         },
         Example {
             rule: "removed-directory",

@@ -1,6 +1,5 @@
 //! Tracks controller decommissions, including those no longer visible in the state.
 
-use super::Context;
 use crate::image::Change;
 use crate::kafka::levels::METADATA_VERSION;
 use crate::source::RecordRef;
@@ -9,13 +8,13 @@ use std::collections::{BTreeMap, VecDeque};
 /// A period during which a controller was decommissioned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Decommission {
-    /// The first registration with the decommission marker.
+    /// The first registration with the decommission entry.
     pub since: RecordRef,
     /// The metadata.version finalized at that time, if any.
     pub level: Option<i16>,
-    /// The last consecutive registration with the marker.
+    /// The last consecutive registration with the entry.
     pub last: RecordRef,
-    /// The record that ended the period: a registration without the marker, or an unregistration.
+    /// The record that ended the period: a registration without the entry, or an unregistration.
     pub end: Option<RecordRef>,
 }
 
@@ -36,17 +35,17 @@ impl DecommissionHistory {
                 self.level = after.map(|(level, _)| level);
             }
             Change::Controller { id, after, .. } => {
-                let marked = after.as_ref().is_some_and(|c| c.decommission.is_some());
-                self.on_registration(*id, record, marked);
+                let is_decommissioned = after.as_ref().is_some_and(|c| c.decommission.is_some());
+                self.on_registration(*id, record, is_decommissioned);
             }
             _ => {}
         }
     }
 
-    fn on_registration(&mut self, id: i32, record: RecordRef, marked: bool) {
+    fn on_registration(&mut self, id: i32, record: RecordRef, is_decommissioned: bool) {
         let existing = self.by_controller.get_mut(&id);
         let open = existing.and_then(|periods| periods.back_mut().filter(|last| last.end.is_none()));
-        match (open, marked) {
+        match (open, is_decommissioned) {
             (Some(open), true) => open.last = record,
             (Some(open), false) => open.end = Some(record),
             (None, true) => {
@@ -69,22 +68,5 @@ impl DecommissionHistory {
     /// The periods that have not ended.
     pub(crate) fn current(&self) -> impl Iterator<Item = (i32, &Decommission)> {
         self.iter().filter(|(_, period)| period.end.is_none())
-    }
-}
-
-impl Decommission {
-    /// Describes when it began and under which leader: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the leader
-    /// of epoch 2".
-    pub(crate) fn describe(&self, context: &Context<'_>) -> String {
-        let marked = format!("decommissioned {}", context.format_time(self.since));
-        let origin = context.log().origin(self.since);
-        let Some(origin) = origin.filter(|origin| !origin.in_snapshot) else {
-            return marked;
-        };
-        let leader = context.image().quorum().leader_of(origin.epoch);
-        leader.map_or_else(
-            || format!("{marked} in epoch {}", origin.epoch),
-            |l| format!("{marked} by {}, the leader of epoch {}", l.leader, l.epoch),
-        )
     }
 }

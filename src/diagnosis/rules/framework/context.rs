@@ -1,85 +1,40 @@
-//! The input of the rules: the state, effective configs, replica placement and audit parameters.
+//! The input of the rules: the state, effective configs, replica placement, and what the operator has supplied.
 
 use super::acls::Acls;
-use super::baseline::Baseline;
 use super::brokers::BrokerIndex;
-use super::decommissions::DecommissionHistory;
-use super::partitions::{PartitionImpact, Placements};
-use super::static_configs::StaticConfigs;
-use super::{Rule, Violations};
+use super::decommissions::{Decommission, DecommissionHistory};
+use super::placement::{PartitionImpact, Placement, Placements};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
-use crate::base::problem::{Code, Command, Defect};
+use crate::base::problem::{Command, Defect};
 use crate::base::text::Utc;
 use crate::history::activity::LogActivity;
-use crate::image::{Image, Partition, State, Topic};
+use crate::image::{Broker, Image, Partition, State, Topic};
+use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::ELR_VERSION;
-use crate::kafka::secrets::{REDACTED, is_secret_static_config};
+use crate::kafka::secrets::{REDACTED, is_secret_config, is_secret_static_config};
 use crate::kafka::tools::AdminCommand;
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
-use crate::model::analysis::{EffectiveConfigs, MinIsr, Setting, UncleanElections, admin_endpoints};
-use crate::predict::upgrade::{FeatureState, Overrides, VoterSource};
+use crate::model::analysis::{BrokerConfigs, EffectiveConfigs, MinIsr, UncleanElections, admin_endpoints};
+use crate::predict::upgrade::{FeatureState, Overrides};
 use crate::source::RecordRef;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
-
-/// Audit options, and input that the log does not contain.
-#[derive(Clone, Debug)]
-pub struct AuditOptions {
-    /// Release, static voters, and whether an earlier state was requested.
-    pub overrides: Overrides,
-    /// A node's configuration file, for brokers that do not report theirs.
-    pub properties: Option<ServerProperties>,
-    /// The current time; `None` uses the time of the last record.
-    pub now: Option<Timestamp>,
-    /// The codes to report; empty means all.
-    pub only: BTreeSet<String>,
-    /// The codes to leave out.
-    pub ignored: BTreeSet<String>,
-    /// Previously accepted problems.
-    pub baseline: Baseline,
-    /// The maximum number of objects listed per problem.
-    pub max_objects: usize,
-}
-
-impl Default for AuditOptions {
-    fn default() -> Self {
-        Self {
-            overrides: Overrides::default(),
-            properties: None,
-            now: None,
-            only: BTreeSet::new(),
-            ignored: BTreeSet::new(),
-            baseline: Baseline::default(),
-            max_objects: Violations::MAX_LISTED,
-        }
-    }
-}
-
-impl AuditOptions {
-    /// Whether problems with this code should be reported.
-    pub(crate) fn is_selected(&self, code: Code) -> bool {
-        let id = code.as_str();
-        (self.only.is_empty() || self.only.contains(id)) && !self.ignored.contains(id)
-    }
-
-    /// Sets the node's own configuration, and takes the static voters from it unless they were given.
-    pub(crate) fn use_config(&mut self, config: Option<ServerProperties>) {
-        if let Some(config) = config.as_ref().filter(|_| self.overrides.voters.is_none()) {
-            self.overrides.voters =
-                config.static_voters().ok().map(|ids| (ids, VoterSource::Config(Arc::clone(&config.path))));
-        }
-        self.properties = config;
-    }
-}
 
 /// A state, plus derived data that the rules share.
 #[derive(Debug)]
 pub struct Context<'a> {
+    /// After a shutdown of the cluster, brokers and partitions are as they were before it.
     pub state: &'a State,
-    pub options: &'a AuditOptions,
-    pub(crate) now: Timestamp,
+    /// The release and the static voters, if the operator gave them.
+    pub overrides: &'a Overrides,
+    /// The node's `server.properties`, if it was found or given.
+    pub properties: Option<&'a ServerProperties>,
+    /// The time that was given, or else when the last record was appended or the last broker stopped.
+    pub now: Timestamp,
+    /// The values in force.
     pub configs: EffectiveConfigs<'a>,
+    /// The min.insync.replicas in force.
     pub min_isr: MinIsr<'a>,
     /// Which topics allow unclean leader election.
     pub unclean_elections: UncleanElections<'a>,
@@ -87,6 +42,7 @@ pub struct Context<'a> {
     pub missing_records: Option<&'a Defect>,
     /// The node id and directory id from meta.properties.
     pub identity: Option<(NodeId, Option<Uuid>)>,
+    /// The status of brokers and their log directories.
     pub brokers: BrokerIndex,
     /// Whether eligible leader replicas are enabled.
     pub elr_enabled: bool,
@@ -100,23 +56,29 @@ pub struct Context<'a> {
     pub offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
     /// Current and past decommissions of controllers. Empty during the partition pass.
     pub decommissions: DecommissionHistory,
-    /// The static configs that brokers report. Empty during the partition pass.
-    pub static_configs: StaticConfigs<'a>,
+    /// The static configs that brokers report, beside their dynamic ones.
+    pub(crate) static_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
     pub acls: Acls<'a>,
-    members: OnceLock<FeatureState>,
-    growth: OnceLock<LogActivity>,
+    features: OnceLock<FeatureState>,
+    activity: OnceLock<LogActivity>,
     recently_unfenced: OnceLock<BTreeMap<i32, RecordRef>>,
 }
 
 impl<'a> Context<'a> {
-    pub(crate) fn new(state: &'a State, options: &'a AuditOptions) -> Self {
-        let configs = EffectiveConfigs::new(state.image(), options.properties.as_ref());
+    pub(crate) fn new(
+        state: &'a State,
+        overrides: &'a Overrides,
+        properties: Option<&'a ServerProperties>,
+        now: Timestamp,
+    ) -> Self {
+        let configs = EffectiveConfigs::new(state.image(), properties);
         let identity = state.image().log().side_files().meta_properties.as_ref();
         Self {
             state,
-            options,
-            now: options.now.unwrap_or(state.image().provenance().time),
+            overrides,
+            properties,
+            now,
             configs,
             min_isr: MinIsr::from_configs(configs),
             unclean_elections: UncleanElections::new(configs),
@@ -129,10 +91,10 @@ impl<'a> Context<'a> {
             shared_address_impact: PartitionImpact::default(),
             offline: Vec::new(),
             decommissions: DecommissionHistory::default(),
-            static_configs: StaticConfigs::default(),
+            static_configs: BrokerConfigs::new(state.image(), &[]),
             acls: Acls::default(),
-            members: OnceLock::new(),
-            growth: OnceLock::new(),
+            features: OnceLock::new(),
+            activity: OnceLock::new(),
             recently_unfenced: OnceLock::new(),
         }
     }
@@ -143,11 +105,6 @@ impl<'a> Context<'a> {
 
     pub(crate) fn log(&self) -> &'a Log {
         self.image().log()
-    }
-
-    /// The time from the parameters, or else when the last record was appended or the last broker stopped.
-    pub(crate) fn now(&self) -> Timestamp {
-        self.now
     }
 
     /// Formats a record's time as `since 2026-01-01 00:00:00 UTC`, or with `since before` if it is in a snapshot.
@@ -167,16 +124,49 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Returns a broker config value that is safe to display. Redacts secrets, and values from records without a valid
-    /// CRC, which could be another key's secret.
-    pub(crate) fn display_value(&self, setting: Setting) -> Option<String> {
-        let records = self.image().records();
-        let has_valid_crc = setting.record.is_none_or(|at| records.has_valid_crc(at));
-        let is_displayable = |value: &str| has_valid_crc && !is_secret_static_config(&setting.key, value);
-        setting.value.map(|value| match is_displayable(&value) {
-            true => value,
-            false => REDACTED.to_owned(),
-        })
+    /// A broker's value for a key, trimmed and safe to display, with the record that set it.
+    pub(crate) fn broker_value(&self, broker: i32, key: &str) -> Option<(Option<String>, Option<RecordRef>)> {
+        let setting = self.configs.broker_settings(broker, key).into_iter().next()?;
+        let is_hidden = |value: &str| self.is_damaged(setting.record) || is_secret_static_config(&setting.key, value);
+        let value = setting.value.as_deref().map(|value| if is_hidden(value) { REDACTED } else { value.trim() });
+        Some((value.map(str::to_owned), setting.record))
+    }
+
+    /// The value of a dynamic config, or a placeholder if it may be a secret.
+    pub(crate) fn redact<'v>(&self, kind: ConfigResourceType, key: &str, value: &'v str, record: RecordRef) -> &'v str {
+        if self.is_damaged(Some(record)) || is_secret_config(kind, key, value) { REDACTED } else { value }
+    }
+
+    /// A record without a valid CRC could hold another key's secret.
+    fn is_damaged(&self, record: Option<RecordRef>) -> bool {
+        record.is_some_and(|record| !self.image().records().has_valid_crc(record))
+    }
+
+    /// Describes when a decommission began: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the leader of epoch 2".
+    pub(crate) fn describe(&self, decommission: &Decommission) -> String {
+        let text = format!("decommissioned {}", self.format_time(decommission.since));
+        let Some(origin) = self.log().origin(decommission.since).filter(|origin| !origin.in_snapshot) else {
+            return text;
+        };
+        match self.image().quorum().leader_of(origin.epoch) {
+            Some(won) => format!("{text} by {}, the leader of epoch {}", won.leader, won.epoch),
+            None => format!("{text} in epoch {}", origin.epoch),
+        }
+    }
+
+    /// The registered brokers, by ascending id.
+    pub(crate) fn registered_brokers(&self) -> impl Iterator<Item = &'a Arc<Broker>> + Clone + use<'a> {
+        self.image().cluster().brokers().values()
+    }
+
+    /// The counts of the partitions that reference a broker.
+    pub(crate) fn placement(&self, broker: i32) -> Placement<'a> {
+        self.placements.get(&broker).copied().unwrap_or_default()
+    }
+
+    /// The finalized metadata.version; 0 if there is none.
+    pub(crate) fn level(&self) -> i16 {
+        self.image().features().metadata_version().map_or(0, |(level, _)| level)
     }
 
     /// The command line of an admin tool, with the addresses of this cluster.
@@ -196,35 +186,30 @@ impl<'a> Context<'a> {
     }
 
     pub(crate) fn registration(&self, broker: i32) -> Option<RecordRef> {
-        let broker = self.image().cluster().brokers().get(&broker);
-        broker.map(|broker| broker.registration)
+        self.image().cluster().brokers().get(&broker).map(|broker| broker.registration)
     }
 
     /// The nodes that are checked in a feature update, with their supported ranges.
-    pub(crate) fn members(&self) -> &FeatureState {
-        let build = || FeatureState::from_image(self.image(), &self.options.overrides);
-        self.members.get_or_init(build)
+    pub(crate) fn features(&self) -> &FeatureState {
+        self.features.get_or_init(|| FeatureState::from_image(self.image(), self.overrides))
     }
 
     /// The node's quorum-state, unless an earlier state was requested: the file describes only the end of the log.
     pub(crate) fn quorum_state(&self) -> Option<&'a QuorumState> {
-        self.log()
-            .side_files()
-            .quorum_state
-            .as_ref()
-            .filter(|_| !self.options.overrides.is_past_state && !self.log().has_later_records())
+        let is_at_end = !self.overrides.is_past_state && !self.log().has_later_records();
+        self.log().side_files().quorum_state.as_ref().filter(|_| is_at_end)
     }
 
-    pub(crate) fn growth(&self) -> &LogActivity {
-        self.growth.get_or_init(|| LogActivity::from_log(self.log()))
+    pub(crate) fn activity(&self) -> &LogActivity {
+        self.activity.get_or_init(|| LogActivity::from_log(self.log()))
     }
 
     /// Milliseconds that the cluster has run since a record was written. Time in which it was off does not count.
     pub(crate) fn uptime_since(&self, record: RecordRef) -> i64 {
-        self.log().origin(record).map_or(0, |origin| self.growth().uptime_ms(origin.time, self.now))
+        self.log().origin(record).map_or(0, |origin| self.activity().uptime_ms(origin.time, self.now))
     }
 
-    /// Whether a record is less than two minutes old, which is too early to judge what follows from it.
+    /// Whether a record is less than two minutes old, which is too early to know what follows from it.
     pub(crate) fn is_recent(&self, record: RecordRef) -> bool {
         self.log().origin(record).is_some_and(|origin| !origin.in_snapshot) && self.uptime_since(record) < 120_000
     }
@@ -232,14 +217,10 @@ impl<'a> Context<'a> {
     /// Whether the broker came up recently, and after `record` was written.
     pub(crate) fn was_unfenced_after(&self, broker: i32, record: RecordRef) -> bool {
         let recently_unfenced = self.recently_unfenced.get_or_init(|| {
-            let brokers = self.image().cluster().brokers().values();
+            let brokers = self.registered_brokers();
             brokers.filter(|b| !b.fenced && self.is_recent(b.fenced_by)).map(|b| (b.id, b.fenced_by)).collect()
         });
         let offset = |record| self.log().origin(record).map(|origin| origin.offset);
         recently_unfenced.get(&broker).is_some_and(|up| offset(*up) > offset(record))
-    }
-
-    pub(crate) fn new_violations(&self, rule: &'static Rule) -> Violations<'a> {
-        Violations::new(rule, self.image(), self.options)
     }
 }

@@ -9,12 +9,9 @@ use std::collections::{BTreeSet, HashMap};
 // Kafka: DirectoryId, and BrokerRegistration.hasOnlineDir.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DirectoryStatus {
-    /// Registered by the broker, or impossible to check.
+    /// Registered by the broker, or impossible to check: MIGRATING and UNASSIGNED name no directory.
     Known,
-    /// MIGRATING: the replica was placed before there were directory ids.
-    Migrating,
-    /// UNASSIGNED: the broker has not reported the directory yet.
-    Unassigned,
+
     /// LOST: it was in a directory that failed.
     Lost,
     /// Not among the broker's current directories.
@@ -117,8 +114,7 @@ impl BrokerIndex {
     fn directory_status(&self, broker: i32, id: Uuid) -> DirectoryStatus {
         match id {
             _ if !id.is_reserved() => {}
-            Uuid::ZERO => return DirectoryStatus::Migrating,
-            Uuid::UNASSIGNED => return DirectoryStatus::Unassigned,
+            Uuid::ZERO | Uuid::UNASSIGNED => return DirectoryStatus::Known,
             Uuid::LOST => return DirectoryStatus::Lost,
             _ => {}
         }

@@ -1,13 +1,11 @@
 //! Collects partition events during replay.
 
-use super::{Context, Violations, Watcher};
 use crate::base::ids::Uuid;
-use crate::base::problem::Fix;
+use crate::diagnosis::rules::framework::*;
 use crate::image::{Change, Partition};
-use crate::model::Id;
 use crate::source::RecordRef;
 
-/// Called on partition changes that are not routine (see `Hears::Notable`). Returns a description of the event, to which
+/// Called on partition changes that are not routine (see `EventFilter::Notable`). Returns a description of the event, to which
 /// the time is appended.
 type DetectEvent = fn(&Partition, &Partition) -> Option<String>;
 
@@ -19,7 +17,7 @@ type EventFix = fn(&Context<'_>, &PartitionEvent) -> Option<String>;
 
 /// An event on a partition.
 #[derive(Debug)]
-pub(crate) struct PartitionEvent {
+pub(super) struct PartitionEvent {
     pub topic: Uuid,
     pub before: Partition,
     /// The partition right after the event.
@@ -30,7 +28,7 @@ pub(crate) struct PartitionEvent {
 
 /// Partition events and their records. Keeps only the first ones, since a log may have millions.
 #[derive(Debug)]
-pub(crate) struct PartitionEventWatcher {
+pub(super) struct PartitionEventWatcher {
     detect: DetectEvent,
     is_harmless: IsHarmless,
     fix: EventFix,
@@ -39,13 +37,13 @@ pub(crate) struct PartitionEventWatcher {
 }
 
 impl PartitionEventWatcher {
-    /// `befell` receives the partition before and after each change.
-    pub(crate) fn new(detect: DetectEvent, is_harmless: IsHarmless) -> Self {
+    /// `detect` receives the partition before and after each change.
+    pub(super) fn new(detect: DetectEvent, is_harmless: IsHarmless) -> Self {
         Self { detect, is_harmless, fix: |_, _| None, events: Vec::new(), overflow: 0 }
     }
 
-    /// Adds a fix step, taken from the first event for which `help` returns one.
-    pub(crate) fn with_fix(self, fix: EventFix) -> Self {
+    /// Adds a fix step, taken from the first event for which `fix` returns one.
+    pub(super) fn with_fix(self, fix: EventFix) -> Self {
         Self { fix, ..self }
     }
 
@@ -69,7 +67,7 @@ impl Watcher for PartitionEventWatcher {
                 detail,
             });
         } else {
-            self.overflow = self.overflow.saturating_add(1);
+            self.overflow += 1;
         }
     }
 
@@ -89,7 +87,7 @@ impl Watcher for PartitionEventWatcher {
         }
         violations.add_count(self.overflow);
         if let Some(fix) = fix {
-            violations.add_fix(Fix::new(fix));
+            violations.add_fix(fix);
             violations.add_general_advice();
         }
     }

@@ -2,7 +2,6 @@
 
 use super::{Context, Violations};
 use crate::base::ids::NodeId;
-use crate::base::problem::Fix;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::CONTROLLERS_UNREGISTER;
 use crate::kafka::tools::{AdminCommand, ConfigChange};
@@ -33,13 +32,13 @@ pub(crate) fn retire_controller(context: &Context<'_>, object: &Id) -> Option<(S
 }
 
 pub(crate) fn can_unregister_controllers(context: &Context<'_>) -> bool {
-    context.members().metadata_version >= Some(CONTROLLERS_UNREGISTER)
+    context.level() >= CONTROLLERS_UNREGISTER
 }
 
 /// Adds the fixes that take the voters among the objects out of the quorum.
 pub(crate) fn remove_voters(context: &Context<'_>, violations: &mut Violations<'_>, when: &'static str) {
     let Some(set) = context.image().quorum().voters() else {
-        return violations.add_fix(Fix::new("take it out of controller.quorum.voters on every node").when(when));
+        return violations.add_fix_when(when, "take it out of controller.quorum.voters on every node");
     };
     violations.fix_each(when, |object| {
         let (Id::Voter(id) | Id::Controller(id)) = object else { return None };

@@ -1,20 +1,51 @@
 //! Collects the objects that violate a rule: counts all of them and keeps the first few.
 
-use super::baseline::AcceptedObjects;
-use super::{AuditOptions, Check, Context, PartitionImpact, Rule, Summary};
-use crate::base::problem::{AffectedObject, AffectedObjects, Consequence, ConsequenceKind, Fix, Problem, Severity};
+use super::PartitionImpact;
+use crate::base::problem::{
+    AffectedObject, AffectedObjects, Code, Consequence, ConsequenceKind, Fix, Problem, RuleCode, Severity,
+};
 use crate::base::text::{Thousands, join_and};
 use crate::image::{Image, record_location};
 use crate::kafka::tools::AdminCommand;
 use crate::model::analysis::admin_endpoints;
 use crate::model::{Id, Kind};
 use crate::source::RecordRef;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::path::Path;
+
+/// How a rule's problem is summarized, with a singular and a plural phrase.
+#[derive(Clone, Copy, Debug)]
+pub enum Summary {
+    /// The count, then the phrase: "ACL duplicates an older one".
+    Counted([&'static str; 2]),
+    /// A few objects by name or many as a count of the noun, then the phrase. With "broker" and "are down", that is
+    /// "brokers 1 and 2 are down" or "12 brokers are down".
+    Named(&'static str, [&'static str; 2]),
+}
+
+/// What a baseline accepts for one code.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct AcceptedObjects {
+    /// Tree paths of the objects, locations for read problems, or summaries for problems between copies.
+    pub(crate) objects: BTreeSet<String>,
+    /// Set if there were too many objects to list: any objects are then accepted, up to this count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) up_to: Option<u64>,
+}
+
+impl<T: Into<String>> From<T> for Fix {
+    fn from(action: T) -> Self {
+        Self::new(action)
+    }
+}
 
 /// The objects that violate one rule.
 #[derive(Debug)]
 pub struct Violations<'a> {
-    rule: &'static Rule,
+    code: RuleCode,
+    advice: &'static str,
     image: &'a Image,
     limit: usize,
     baseline: Option<&'a AcceptedObjects>,
@@ -22,7 +53,6 @@ pub struct Violations<'a> {
     affected: AffectedObjects,
     consequences: Vec<Consequence>,
     fixes: Vec<Fix>,
-    total: Option<u64>,
     severity: Severity,
     headline: Option<String>,
     template: Summary,
@@ -32,37 +62,43 @@ pub struct Violations<'a> {
 }
 
 impl<'a> Violations<'a> {
-    /// The default number of objects listed per problem.
-    pub(crate) const MAX_LISTED: usize = 100;
     /// How many objects are named in a summary, and get a command of their own.
     const MAX_NAMED: usize = 3;
 
-    pub(crate) fn new(rule: &'static Rule, image: &'a Image, parameters: &'a AuditOptions) -> Self {
+    pub(crate) fn new(
+        code: RuleCode,
+        template: Summary,
+        advice: &'static str,
+        image: &'a Image,
+        limit: usize,
+        baseline: Option<&'a AcceptedObjects>,
+    ) -> Self {
         Self {
-            rule,
+            code,
+            advice,
             image,
-            limit: parameters.max_objects,
-            baseline: parameters.baseline.accepted_for(rule.code.id),
+            limit,
+            baseline,
             accepted: 0,
             affected: AffectedObjects::default(),
             consequences: Vec::new(),
             fixes: Vec::new(),
-            total: None,
-            severity: rule.code.severity,
+
+            severity: code.severity,
             headline: None,
-            template: rule.summary,
+            template,
             kafka: None,
             first_ids: Vec::new(),
         }
     }
 
     /// Adds an object, with a description and the responsible record, if any.
-    pub(crate) fn add(&mut self, object: &Id, record: impl Into<Option<RecordRef>>, detail: impl Into<String>) {
+    pub(crate) fn add(&mut self, object: Id, record: impl Into<Option<RecordRef>>, detail: impl Into<String>) {
         let record = record.into();
-        self.add_lazy(|| (object.clone(), record, detail.into()));
+        self.add_lazy(|| (object, record, detail.into()));
     }
 
-    /// Lazy variant of `add` for millions of objects: calls `tell` only to list the object or look it up in the
+    /// Lazy variant of `add` for millions of objects: calls `describe` only to list the object or look it up in the
     /// baseline. Returns false if the baseline accepts it.
     pub(crate) fn add_lazy(&mut self, describe: impl FnOnce() -> (Id, Option<RecordRef>, String)) -> bool {
         let (image, mut id) = (self.image, None);
@@ -88,7 +124,7 @@ impl<'a> Violations<'a> {
         if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED as u64 {
             let ((object, path), record, detail) = describe();
             if self.baseline.is_some_and(|baseline| baseline.objects.contains(&path)) {
-                self.accepted = self.accepted.saturating_add(1);
+                self.accepted += 1;
                 return false;
             }
             if room {
@@ -100,19 +136,13 @@ impl<'a> Violations<'a> {
                 });
             }
         }
-        self.affected.count = self.affected.count.saturating_add(1);
+        self.affected.count += 1;
         true
     }
 
     /// Adds something that is not a state object, by name and tree path.
-    pub(crate) fn add_other(
-        &mut self,
-        (object, path): (String, String),
-        record: impl Into<Option<RecordRef>>,
-        detail: impl Into<String>,
-    ) {
-        let record = record.into();
-        self.add_named(|| ((object, path), record, detail.into()));
+    pub(crate) fn add_other(&mut self, name_and_path: (String, String), record: Option<RecordRef>, detail: String) {
+        self.add_named(|| (name_and_path, record, detail));
     }
 
     /// Adds a file of the log.
@@ -125,7 +155,7 @@ impl<'a> Violations<'a> {
 
     /// Counts objects whose details were not kept.
     pub(crate) fn add_count(&mut self, count: u64) {
-        self.affected.count = self.affected.count.saturating_add(count);
+        self.affected.count += count;
     }
 
     /// Counts the most recently added partition under a kind of consequence.
@@ -135,18 +165,18 @@ impl<'a> Violations<'a> {
 
     fn add_to_consequence(&mut self, kind: ConsequenceKind, partitions: u64) {
         match self.consequences.iter_mut().find(|consequence| consequence.kind == kind) {
-            Some(consequence) => consequence.partitions = consequence.partitions.saturating_add(partitions),
+            Some(consequence) => consequence.partitions += partitions,
             None => self.add_consequence(kind, partitions, None),
         }
     }
 
     /// Appends the objects of `next` and merges its labeled counts.
     pub(crate) fn merge(&mut self, next: Self) {
-        self.accepted = self.accepted.saturating_add(next.accepted);
-        self.affected.count = self.affected.count.saturating_add(next.affected.count);
-        let room = self.limit.saturating_sub(self.affected.objects.len());
+        self.accepted += next.accepted;
+        self.affected.count += next.affected.count;
+        let room = self.limit - self.affected.objects.len();
         self.affected.objects.extend(next.affected.objects.into_iter().take(room));
-        let room = Self::MAX_NAMED.saturating_sub(self.first_ids.len());
+        let room = Self::MAX_NAMED - self.first_ids.len();
         self.first_ids.extend(next.first_ids.into_iter().take(room));
         for consequence in next.consequences {
             self.add_to_consequence(consequence.kind, consequence.partitions);
@@ -160,14 +190,19 @@ impl<'a> Violations<'a> {
         }
     }
 
-    /// Adds a fix for these objects. Fixes replace the rule's general advice.
-    pub(crate) fn add_fix(&mut self, add_fix: Fix) {
-        self.fixes.push(add_fix);
+    /// Adds a fix for these objects, or just its text. Fixes replace the rule's general advice.
+    pub(crate) fn add_fix(&mut self, fix: impl Into<Fix>) {
+        self.fixes.push(fix.into());
+    }
+
+    /// Adds a fix that applies under a condition which the files cannot decide.
+    pub(crate) fn add_fix_when(&mut self, condition: &'static str, fix: impl Into<Fix>) {
+        self.fixes.push(fix.into().when(condition));
     }
 
     /// Adds the rule's general advice as a fix.
     pub(crate) fn add_general_advice(&mut self) {
-        self.add_fix(Fix::new(self.rule.advice));
+        self.add_fix(Fix::new(self.advice));
     }
 
     /// Adds a fix for each of the first few objects for which `fix` returns an action and its command.
@@ -185,24 +220,17 @@ impl<'a> Violations<'a> {
         }
     }
 
-    /// Runs the `fixes` of a partition rule.
-    pub(crate) fn add_partition_fixes(&mut self, context: &Context<'_>) {
-        if let Check::Partitions { fixes: Some(fixes), .. } = self.rule.check {
-            fixes(context, self);
-        }
-    }
-
     /// Overrides the rule's severity.
     pub(crate) fn set_severity(&mut self, severity: Severity) {
         self.severity = severity;
     }
 
     /// Sets the summary to use instead of a count if exactly one object violates the rule.
-    pub(crate) fn set_headline(&mut self, summary: String) {
-        self.headline = Some(summary);
+    pub(crate) fn set_headline(&mut self, summary: impl Into<String>) {
+        self.headline = Some(summary.into());
     }
 
-    /// Like `headline`, for a summary that makes the object's description redundant.
+    /// Like `set_headline`, for a summary that makes the object's description redundant.
     pub(crate) fn set_full_headline(&mut self, summary: String) {
         self.set_headline(summary);
         self.affected.is_in_summary = true;
@@ -235,27 +263,19 @@ impl<'a> Violations<'a> {
     }
 
     /// Overrides the rule's summary.
-    pub(crate) fn set_summary(&mut self, set_summary: Summary) {
-        self.template = set_summary;
-    }
-
-    /// Sets the total number of objects checked.
-    pub(crate) fn set_total(&mut self, all: u64) {
-        self.total = Some(all);
+    pub(crate) fn set_summary(&mut self, template: Summary) {
+        self.template = template;
     }
 
     /// How many the baseline accepted.
     pub(crate) fn accepted_count(&self) -> u64 {
-        if self.is_accepted() {
-            return self.accepted.saturating_add(self.affected.count);
-        }
-        self.accepted
+        self.accepted + if self.is_accepted() { self.affected.count } else { 0 }
     }
 
     /// Whether the count is within the limit of a baseline that could not list every object.
     fn is_accepted(&self) -> bool {
         let up_to = self.baseline.and_then(|baseline| baseline.up_to);
-        up_to.is_some_and(|up_to| self.affected.count.saturating_add(self.accepted) <= up_to)
+        up_to.is_some_and(|up_to| self.affected.count + self.accepted <= up_to)
     }
 
     /// Builds the problem. Returns `None` if there are no violations or the baseline accepts them.
@@ -270,7 +290,7 @@ impl<'a> Violations<'a> {
         }
         let location = self.affected.objects.first().map(|first| first.location.clone()).unwrap_or_default();
         let mut problem =
-            Problem::new(self.rule.code(), location, summary).severity(self.severity).affected(self.affected);
+            Problem::new(Code::Rule(self.code), location, summary).severity(self.severity).affected(self.affected);
         problem.kafka = self.kafka.map(str::to_owned);
         Some(Problem { consequences: self.consequences, fixes: self.fixes, ..problem })
     }
@@ -285,12 +305,15 @@ impl<'a> Violations<'a> {
         let kind =
             self.first_ids.first().map(Id::kind).filter(|kind| self.first_ids.iter().all(|id| id.kind() == *kind));
         let names: Vec<String> = self.first_ids.iter().map(|id| id.name(id.topic_name(self.image))).collect();
-        let subject = match (kind.filter(|_| names.len() as u64 == self.affected.count), self.total) {
-            (Some(Kind::Partition), _) => join_and(&names),
-            (Some(kind @ (Kind::Broker | Kind::Controller | Kind::Voter | Kind::Topic)), _) => {
+        let total = self.image.topics().partition_count() as u64;
+        let subject = match kind.filter(|_| names.len() as u64 == self.affected.count) {
+            Some(Kind::Partition) => join_and(&names),
+            Some(kind @ (Kind::Broker | Kind::Controller | Kind::Voter | Kind::Topic)) => {
                 format!("{}{s} {}", kind.name(), join_and(&names))
             }
-            (_, Some(all)) if all > self.affected.count => format!("{count} of {} {noun}s", Thousands(all)),
+            _ if kind == Some(Kind::Partition) && total > self.affected.count => {
+                format!("{count} of {} {noun}s", Thousands(total))
+            }
             _ => format!("{count} {noun}{s}"),
         };
         format!("{subject} {phrase}")

@@ -67,8 +67,7 @@ impl Acl<'_> {
     }
 
     /// Whether it applies to a resource.
-    #[cfg(feature = "cli")]
-    fn applies_to(&self, resource: AclResourceType, name: &str) -> bool {
+    pub(crate) fn applies_to(&self, resource: AclResourceType, name: &str) -> bool {
         let name = name.as_bytes();
         self.resource == resource
             && match self.pattern {
@@ -96,9 +95,10 @@ impl Acl<'_> {
         self.pattern == AclPatternType::LITERAL && self.name.bytes() == ANY
     }
 
-    /// Whether it applies to every user on every host.
-    pub(crate) fn is_for_everyone(&self) -> bool {
-        self.principal.bytes() == EVERYONE && self.host.bytes() == ANY
+    /// Whether it applies to every user on every host, and to the cluster or to every resource of its type.
+    pub(crate) fn is_unrestricted(&self) -> bool {
+        let is_everywhere = self.is_wildcard_resource() || self.resource == AclResourceType::CLUSTER;
+        is_everywhere && self.principal.bytes() == EVERYONE && self.host.bytes() == ANY
     }
 
     /// Sort key of the resource pattern. A prefix sorts before the names it covers.
@@ -202,14 +202,7 @@ impl<'a> Acls<'a> {
     /// Returns the ACLs that duplicate an older one, each paired with the original.
     pub(crate) fn duplicates(&self) -> impl Iterator<Item = RedundantAcl<'a, '_>> {
         let groups = self.0.chunk_by(Acl::is_equivalent);
-        groups.flat_map(|same| {
-            let (by, others) = match same.split_first() {
-                Some((first, others)) => (Some(first), others),
-                None => (None, same),
-            };
-            let found = others.iter();
-            found.filter_map(move |acl| Some(RedundantAcl { acl, covered_by: by? }))
-        })
+        groups.flat_map(|same| same[1..].iter().map(|acl| RedundantAcl { acl, covered_by: &same[0] }))
     }
 
     /// Returns the ACLs that have no effect because of a wider ACL or a DENY.
@@ -219,9 +212,7 @@ impl<'a> Acls<'a> {
         // The prefixes of the current name, shortest first.
         let mut prefixes: Vec<&Acl<'a>> = Vec::new();
         for group in self.0.chunk_by(|a, b| a.resource_key() == b.resource_key()) {
-            let Some(first) = group.first() else {
-                continue;
-            };
+            let first = &group[0];
             while prefixes.last().is_some_and(|last| {
                 last.resource != first.resource || !first.name.bytes().starts_with(last.name.bytes())
             }) {

@@ -1,0 +1,34 @@
+//! One description for every code, whether a rule or a reader reports it.
+
+use crate::base::problem::{Code, Severity};
+use crate::diagnosis::rules::rule;
+use serde::Serialize;
+use std::borrow::Cow;
+
+/// What a code means, and what to do in general.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct Explanation {
+    pub id: &'static str,
+    pub severity: Severity,
+    pub title: &'static str,
+    pub meaning: &'static str,
+    /// How Kafka behaves; null where the meaning says it.
+    pub behaviour: Option<&'static str>,
+    pub advice: Cow<'static, str>,
+    /// Where Kafka defines it; null for file problems.
+    pub kafka: Option<&'static str>,
+}
+
+impl Explanation {
+    /// `None` for the code of a rule that does not exist.
+    pub(crate) fn new(code: Code) -> Option<Self> {
+        let (title, meaning, behaviour, advice, kafka) = if let Some(rule) = rule(code) {
+            (rule.title, rule.meaning, None, rule.advice.into(), Some(rule.kafka))
+        } else {
+            let help = code.help()?;
+            (code.meaning().trim_end_matches('.'), help.meaning, Some(help.kafka), help.all_advice().into(), None)
+        };
+        Some(Self { id: code.as_str(), severity: code.severity(), title, meaning, behaviour, advice, kafka })
+    }
+}

@@ -1,0 +1,71 @@
+//! Which rules run, and what they are given besides the log.
+
+use super::Baseline;
+use crate::base::ids::Timestamp;
+use crate::base::problem::Code;
+use crate::diagnosis::rules::framework::{Context, Rule, Violations};
+use crate::image::{Image, State};
+use crate::log::ServerProperties;
+use crate::predict::upgrade::{Overrides, VoterSource};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Audit options, and input that the log does not contain.
+#[derive(Clone, Debug)]
+pub struct AuditOptions {
+    /// Release, static voters, and whether an earlier state was requested.
+    pub overrides: Overrides,
+    /// A node's configuration file, for brokers that do not report theirs.
+    pub properties: Option<ServerProperties>,
+    /// The current time; `None` uses the time of the last record.
+    pub now: Option<Timestamp>,
+    /// The codes to report; empty means all.
+    pub only: BTreeSet<String>,
+    /// The codes to leave out.
+    pub ignored: BTreeSet<String>,
+    /// Previously accepted problems.
+    pub baseline: Baseline,
+    /// The maximum number of objects listed per problem.
+    pub max_objects: usize,
+}
+
+impl Default for AuditOptions {
+    fn default() -> Self {
+        Self {
+            overrides: Overrides::default(),
+            properties: None,
+            now: None,
+            only: BTreeSet::new(),
+            ignored: BTreeSet::new(),
+            baseline: Baseline::default(),
+            max_objects: 100,
+        }
+    }
+}
+
+impl AuditOptions {
+    /// Whether problems with this code should be reported.
+    pub(crate) fn is_selected(&self, code: Code) -> bool {
+        let id = code.as_str();
+        (self.only.is_empty() || self.only.contains(id)) && !self.ignored.contains(id)
+    }
+
+    /// Sets the node's own configuration, and takes the static voters from it unless they were given.
+    pub(crate) fn use_config(&mut self, config: Option<ServerProperties>) {
+        if let Some(config) = config.as_ref().filter(|_| self.overrides.voters.is_none()) {
+            self.overrides.voters =
+                config.static_voters().ok().map(|ids| (ids, VoterSource::Config(Arc::clone(&config.path))));
+        }
+        self.properties = config;
+    }
+
+    /// The input of the rules. `last_time` counts as the current time unless one was given.
+    pub(super) fn new_context<'a>(&'a self, state: &'a State, last_time: Timestamp) -> Context<'a> {
+        Context::new(state, &self.overrides, self.properties.as_ref(), self.now.unwrap_or(last_time))
+    }
+
+    pub(super) fn new_violations<'a>(&'a self, rule: &Rule, image: &'a Image) -> Violations<'a> {
+        let baseline = self.baseline.accepted_for(rule.code.id);
+        Violations::new(rule.code, rule.summary, rule.advice, image, self.max_objects, baseline)
+    }
+}

@@ -1,0 +1,49 @@
+//! Reassignments that wait for a broker that is down. `broker-down` reports them.
+
+use crate::base::text::join_and;
+use crate::diagnosis::rules::framework::*;
+use crate::model::analysis::ReplicaSet;
+
+/// A reassignment that adds a replica on a fenced broker.
+pub(super) struct StalledReassignment {
+    /// The partition: `orders-0`.
+    pub(super) name: String,
+    /// Whether one of the old replicas is in sync.
+    // Kafka: ReplicationControlManager.cancelPartitionReassignment refuses what needs an unclean election.
+    pub(super) can_cancel: bool,
+    in_sync: Vec<i32>,
+}
+
+impl StalledReassignment {
+    /// What to do if the broker does not come back.
+    pub(super) fn fix(&self) -> Fix {
+        let action = if self.can_cancel {
+            format!("cancel the move of {} with kafka-reassign-partitions.sh", self.name)
+        } else {
+            let (name, in_sync) = (&self.name, join_and(&self.in_sync));
+            format!("move {name} to a new target that keeps broker {in_sync}: no old replica is in sync to go back to")
+        };
+        Fix::new(action).when("if it stays down")
+    }
+}
+
+/// The stalled reassignments of partitions that have a leader, by topic name.
+pub(super) fn find_stalled_reassignments(context: &Context<'_>) -> Vec<StalledReassignment> {
+    let mut stalled = Vec::new();
+    for topic in context.image().topics().sorted_by_name() {
+        for partition in
+            topic.partitions().iter().filter(|partition| partition.is_reassigning() && !partition.is_offline())
+        {
+            let view = context.image().partition(partition);
+            let (in_sync, adding) = (ReplicaSet::new(view.isr), ReplicaSet::new(view.adding));
+            if view.adding.iter().any(|id| !in_sync.contains(id) && context.brokers.state(id) == BrokerState::Fenced) {
+                stalled.push(StalledReassignment {
+                    name: format!("{}-{}", topic.name(), partition.id()),
+                    can_cancel: view.isr.iter().any(|id| !adding.contains(id)),
+                    in_sync: view.isr.iter().collect(),
+                });
+            }
+        }
+    }
+    stalled
+}

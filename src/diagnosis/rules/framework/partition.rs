@@ -1,0 +1,182 @@
+//! One partition, with what the partition rules ask about it.
+
+use super::{Context, DirectoryStatus, PartitionName};
+use crate::image::{BrokerState, Partition, PartitionView, Topic};
+use crate::kafka::levels;
+use crate::model::analysis::{ConfigSource, LeaderCandidates, ReplicaSet};
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// The input of a partition rule.
+#[derive(Debug)]
+pub struct PartitionContext<'a> {
+    /// The cluster. Its per-broker counts are not filled in yet.
+    pub context: &'a Context<'a>,
+    /// Its topic.
+    pub topic: &'a Arc<Topic>,
+    /// Its leader, epochs and counts.
+    pub state: &'a Partition,
+    /// The replica lists.
+    pub view: PartitionView<'a>,
+    /// The leader's effective min.insync.replicas, and its source.
+    pub min_isr: (i32, ConfigSource),
+    /// A bit for each `DirectoryStatus` that one of its replicas is in.
+    directories: u8,
+    missing_cause: OnceCell<MissingReplicaCause>,
+}
+
+/// Why replicas of a partition are missing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MissingReplicaCause {
+    /// No replica is missing.
+    Nothing,
+    /// Their brokers are down, which is reported as the cause.
+    BrokerDown,
+    /// Their brokers are unreachable because they registered another broker's address.
+    SharedAddress,
+    /// Their brokers have just started.
+    CatchingUp,
+    /// Their brokers are up.
+    Other,
+}
+
+impl<'a> PartitionContext<'a> {
+    /// `topic_min_isr` is the topic's min.insync.replicas override, if any.
+    #[inline(always)]
+    pub(crate) fn new(
+        context: &'a Context<'a>,
+        topic: &'a Arc<Topic>,
+        partition: &'a Partition,
+        topic_min_isr: Option<i32>,
+    ) -> Self {
+        let view = context.image().records().partition(partition);
+        let directories = context.brokers.replica_dirs(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
+        let min_isr = context.min_isr.resolve(topic_min_isr, partition.leader().0);
+        Self { context, topic, state: partition, view, min_isr, directories, missing_cause: OnceCell::new() }
+    }
+
+    /// Its topic and number.
+    pub(crate) fn name(&self) -> PartitionName<'a> {
+        PartitionName(self.topic, self.state.id())
+    }
+
+    /// Why replicas or the leader are missing.
+    #[inline]
+    pub(crate) fn missing_cause(&self) -> MissingReplicaCause {
+        if !self.state.is_offline() && !self.state.is_under_replicated() {
+            return MissingReplicaCause::Nothing;
+        }
+        *self
+            .missing_cause
+            .get_or_init(|| if self.state.is_offline() { self.offline_cause() } else { self.lag_cause() })
+    }
+
+    fn offline_cause(&self) -> MissingReplicaCause {
+        let LeaderCandidates { ready, inactive, unclean, last_known } = self.candidates();
+        let is_stuck = ready.is_empty() && !self.will_elect_unclean(&unclean) && self.eligible_leader().is_none();
+        let is_away = |id: i32| self.context.brokers.state(id) != BrokerState::Active;
+        let waits = if inactive.is_empty() {
+            // Kafka elects the last known leader when it returns.
+            last_known.is_some_and(is_away) || unclean.is_empty() && self.view.replicas.iter().any(is_away)
+        } else {
+            inactive.into_iter().any(is_away)
+        };
+        if is_stuck && waits { MissingReplicaCause::BrokerDown } else { MissingReplicaCause::Other }
+    }
+
+    fn lag_cause(&self) -> MissingReplicaCause {
+        let brokers = &self.context.brokers;
+        // A broker in controlled shutdown is not a problem yet.
+        let is_away = |id: i32| brokers.is_down(id) || brokers.state(id) == BrokerState::ShuttingDown;
+        let mut cause = MissingReplicaCause::BrokerDown;
+        for id in self.out_of_sync().filter(|id| !is_away(*id)) {
+            if brokers.shares_address(id) {
+                cause = MissingReplicaCause::SharedAddress;
+            } else if !self.context.was_unfenced_after(id, self.topic.record()) {
+                return MissingReplicaCause::Other;
+            } else if !self.out_of_sync().any(is_away) {
+                cause = MissingReplicaCause::CatchingUp;
+            }
+        }
+        cause
+    }
+
+    /// Whether an unclean election will pick one of these live replicas, which lack records.
+    // Kafka: ReplicationControlManager.maybeElectUncleanLeaders runs every few minutes.
+    pub(crate) fn will_elect_unclean(&self, unclean: &[i32]) -> bool {
+        !unclean.is_empty() && self.context.unclean_elections.is_enabled(self.topic)
+    }
+
+    /// `2 of 3 in sync`.
+    pub(crate) fn describe_isr(&self) -> String {
+        format!("{} of {} in sync", self.isr_count(), self.state.replica_count())
+    }
+
+    /// The replicas that are not in sync, without those that a reassignment adds.
+    pub(crate) fn out_of_sync(&self) -> impl Iterator<Item = i32> {
+        let (in_sync, adding) = (ReplicaSet::new(self.view.isr), ReplicaSet::new(self.view.adding));
+        self.view.replicas.iter().filter(move |id| !in_sync.contains(*id) && !adding.contains(*id))
+    }
+
+    /// Whether the leader rejects producers with acks=all.
+    pub(crate) fn is_read_only(&self) -> bool {
+        !self.state.is_offline() && self.isr_count() < self.required_isr()
+    }
+
+    /// How many in-sync replicas the leader requires.
+    // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
+    pub(crate) fn required_isr(&self) -> i32 {
+        let clamps = self.context.brokers.max_metadata_version(self.state.leader().0) >= levels::CONTROLLERS_REGISTER;
+        let replica_count = i32::try_from(self.state.replica_count()).unwrap_or(i32::MAX);
+        if clamps { self.min_isr.0.min(replica_count) } else { self.min_isr.0 }
+    }
+
+    /// Whether any replica is in such a directory.
+    pub(crate) fn has_replica_in(&self, directory: DirectoryStatus) -> bool {
+        self.directories & 1 << directory as u8 != 0
+    }
+
+    /// The brokers whose replica is in such a directory.
+    pub(crate) fn replicas_in(&self, directory: DirectoryStatus) -> impl Iterator<Item = i32> {
+        let replicas = self.context.brokers.replica_dirs(&self.view);
+        replicas.filter_map(move |(broker, status)| (status == directory).then_some(broker))
+    }
+
+    /// Describes min.insync.replicas and its source: `2 wanted by the topic`. The controller uses its own config, which
+    /// may differ from the leader's.
+    // Kafka: ReplicationControlManager.getTopicEffectiveMinIsr.
+    pub(crate) fn describe_min_isr(&self) -> String {
+        let (min, source) = self.min_isr;
+        let text = format!("{min} wanted by {}", source.describe());
+        let topic_min_isr = (source == ConfigSource::Topic).then_some(min);
+        match self.context.min_isr.resolve(topic_min_isr, -1) {
+            (other, source) if other != min => {
+                format!("{text}; the controller uses {other}, from {}", source.describe())
+            }
+            _ => text,
+        }
+    }
+
+    /// The replicas that could become leader.
+    // Kafka: ReplicationControlManager's LeaderAcceptor also checks the directory.
+    pub(crate) fn candidates(&self) -> LeaderCandidates {
+        use DirectoryStatus::{Foreign, Lost, Removed};
+        let gone = [Lost, Removed, Foreign].into_iter().filter(|status| self.has_replica_in(*status));
+        let without_disk: BTreeSet<i32> = gone.flat_map(|status| self.replicas_in(status)).collect();
+        let active = |id| self.context.brokers.state(id) == BrokerState::Active && !without_disk.contains(&id);
+        LeaderCandidates::new(&self.view, self.context.elr_enabled, active)
+    }
+
+    /// The replica that an unclean election would choose, if it is in the ELR and so has all committed records. Kafka
+    /// consults the ELR only when the ISR is empty.
+    pub(crate) fn eligible_leader(&self) -> Option<i32> {
+        let first = self.candidates().unclean.first().copied();
+        first.filter(|id| self.context.elr_enabled && ReplicaSet::new(self.view.elr).contains(*id))
+    }
+
+    /// How many replicas are in sync.
+    pub(crate) fn isr_count(&self) -> i32 {
+        i32::try_from(self.state.isr_count()).unwrap_or(i32::MAX)
+    }
+}

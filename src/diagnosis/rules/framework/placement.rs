@@ -1,0 +1,86 @@
+//! What the pass over all partitions counts for the rules about brokers.
+
+use crate::image::Topic;
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// A partition, by topic and number. It is displayed as `orders-0`.
+#[derive(Clone, Copy, Debug)]
+pub struct PartitionName<'a>(pub &'a Topic, pub i32);
+
+impl fmt::Display for PartitionName<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.0.name(), self.1)
+    }
+}
+
+/// Counts of the partitions that reference a broker.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Placement<'a> {
+    /// Partitions with a replica on it.
+    pub replicas: u64,
+    /// Partitions that have it in the ISR.
+    pub in_sync: u64,
+    /// Partitions that it leads.
+    pub leads: u64,
+    /// Partitions that have it in the ELR or last known ELR.
+    pub eligible: u64,
+    /// Partitions whose reassignment adds or removes it.
+    pub moving: u64,
+    /// The first partition that references it.
+    pub first: Option<PartitionName<'a>>,
+    /// Offline partitions that are waiting for it.
+    pub offline: u64,
+    /// The first of them.
+    pub first_offline: Option<PartitionName<'a>>,
+    /// Online partitions on which it is out of sync.
+    pub out_of_sync: u64,
+    /// Partitions that had an unclean election while it was down. It truncates them when it starts.
+    pub truncated: u64,
+    /// The first of them.
+    pub first_truncated: Option<PartitionName<'a>>,
+}
+
+impl<'a> Placement<'a> {
+    /// Merges the counts from later partitions.
+    pub(crate) fn merge(&mut self, next: Placement<'a>) {
+        self.replicas += next.replicas;
+        self.in_sync += next.in_sync;
+        self.leads += next.leads;
+        self.eligible += next.eligible;
+        self.moving += next.moving;
+        self.offline += next.offline;
+        self.out_of_sync += next.out_of_sync;
+        self.truncated += next.truncated;
+        self.first = self.first.or(next.first);
+        self.first_offline = self.first_offline.or(next.first_offline);
+        self.first_truncated = self.first_truncated.or(next.first_truncated);
+    }
+
+    /// Whether a partition may need this broker as its leader, or for records that other replicas lack.
+    pub(crate) fn is_needed(&self) -> bool {
+        self.in_sync > 0 || self.leads > 0 || self.eligible > 0
+    }
+}
+
+/// Counts for every broker that a partition references, registered or not.
+pub(crate) type Placements<'a> = BTreeMap<i32, Placement<'a>>;
+
+/// Partitions affected by brokers that are down or unreachable. Each counts once, however many brokers it lacks.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct PartitionImpact {
+    /// Partitions without a leader.
+    pub offline: u64,
+    /// Partitions that refuse producers with acks=all.
+    pub read_only: u64,
+    /// Online partitions with out-of-sync replicas, including `read_only`.
+    pub out_of_sync: u64,
+}
+
+impl PartitionImpact {
+    pub(crate) fn merge(&mut self, next: Self) {
+        self.offline += next.offline;
+        self.read_only += next.read_only;
+        self.out_of_sync += next.out_of_sync;
+    }
+}
