@@ -1,11 +1,12 @@
-use super::gone_broker::is_gone;
+use super::stale_broker::is_gone;
 use super::stalled_reassignments::find_stalled_reassignments;
-use crate::base::ids::NodeId;
+use crate::base::ids::{Epoch, NodeId};
 use crate::base::text::{Thousands, counted, join_and};
 use crate::diagnosis::rules::framework::*;
 use crate::history::activity::stopped_majority;
 use crate::image::Broker;
 use crate::kafka::tools::AdminCommand;
+use std::collections::BTreeMap;
 
 pub(crate) const RULE: Rule = Rule {
     code: RuleCode { id: "broker-down", severity: Severity::Warning },
@@ -32,6 +33,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let brokers = context.registered_brokers();
     // Restarts are routine only as long as they leave a quorum.
     let has_quorum = stopped_majority(context.image()).is_none();
+    let first_up = first_up_by_epoch(context);
     let mut is_expected = true;
     let mut down = Vec::new();
     for broker in brokers.clone().filter(|broker| broker.fenced) {
@@ -40,7 +42,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         let starting = is_starting(context, broker);
-        is_expected &= starting || is_restarting(context, broker, has_quorum);
+        is_expected = is_expected && (starting || is_restarting(context, broker, has_quorum, &first_up));
         down.push((broker, placement, describe_state(context, broker, starting)));
     }
     let is_moving = down.iter().any(|(_, placement, _)| placement.moving > 0);
@@ -136,8 +138,27 @@ pub(crate) fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
     !registered.in_snapshot && context.uptime_since(broker.registration) < MAX_STARTUP_MS && is_still_fenced
 }
 
+/// For each leader epoch in which running brokers registered, the one that has been up longest. If that one has just
+/// restarted, so have the others, and a cluster with many brokers is not searched once for each.
+fn first_up_by_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
+    let origin = |record| context.log().origin(record);
+    let mut up: Vec<&Broker> =
+        context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker).collect();
+    up.sort_by_cached_key(|broker| (context.is_recent(broker.fenced_by), origin(broker.fenced_by).map(|o| o.offset)));
+    let mut first = BTreeMap::new();
+    for broker in up {
+        first.entry(origin(broker.registration).map(|o| o.epoch)).or_insert(broker);
+    }
+    first
+}
+
 /// Whether it was fenced a moment ago as part of a restart, of itself or of the whole cluster.
-fn is_restarting(context: &Context<'_>, broker: &Broker, has_quorum: bool) -> bool {
+fn is_restarting(
+    context: &Context<'_>,
+    broker: &Broker,
+    has_quorum: bool,
+    first_up: &BTreeMap<Option<Epoch>, &Broker>,
+) -> bool {
     let cluster = context.image().cluster();
     // A combined node registers as a controller first, and as a broker when its old session has expired.
     let time = |record| context.log().origin(record).map_or(0, |origin| origin.time.0);
@@ -145,11 +166,12 @@ fn is_restarting(context: &Context<'_>, broker: &Broker, has_quorum: bool) -> bo
         context.is_recent(controller.registration)
             && time(controller.registration).saturating_sub(time(broker.registration)) > SESSION_TIMEOUT_MS
     });
-    let mut up = cluster.brokers().values().filter(|other| !other.fenced).peekable();
+
     // After a cold start its old session may expire when the others are already back.
-    let epoch = |broker: &Broker| context.log().origin(broker.registration).map(|origin| origin.epoch);
-    let cause = |other: &Broker| if epoch(other) > epoch(broker) { broker.registration } else { broker.fenced_by };
-    let all_restarted = up.peek().is_some() && up.all(|other| context.was_unfenced_after(other.id, cause(other)));
+    let epoch = context.log().origin(broker.registration).map(|origin| origin.epoch);
+    let cause = |other_epoch| if other_epoch > epoch { broker.registration } else { broker.fenced_by };
+    let all_restarted = !first_up.is_empty()
+        && first_up.iter().all(|(epoch, other)| context.was_unfenced_after(other.id, cause(*epoch)));
     context.uptime_since(broker.fenced_by) < MIN_OBSERVED_MS
         && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
