@@ -100,12 +100,16 @@ pub struct FailedNodes {
     /// What was asked for, such as `rack a`.
     pub components: Vec<String>,
     /// Brokers that stop.
+    #[cfg_attr(test, schemars(with = "Vec<i32>"))]
     pub brokers: BTreeSet<i32>,
     /// Log directories that fail individually.
+    #[cfg_attr(test, schemars(with = "Vec<Uuid>"))]
     pub directories: BTreeSet<Uuid>,
     /// Members of the quorum.
+    #[cfg_attr(test, schemars(with = "Vec<i32>"))]
     pub controllers: BTreeSet<i32>,
     /// Voters that may or may not be in a failed rack: the metadata has racks only for brokers.
+    #[cfg_attr(test, schemars(with = "Vec<i32>"))]
     pub unknown_rack: BTreeSet<i32>,
 }
 

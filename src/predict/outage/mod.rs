@@ -102,6 +102,7 @@ pub struct Outage<'a> {
     /// How many partitions are affected in each way. An impact without partitions is left out.
     pub impacts: BTreeMap<Impact, u64>,
     /// How many partitions each broker takes over.
+    #[cfg_attr(test, schemars(with = "BTreeMap<String, u64>"))]
     pub new_leaders_by_broker: BTreeMap<i32, u64>,
     /// Affected partitions, worst first, then by topic and number. A leader change alone does not count.
     #[serde(skip)]

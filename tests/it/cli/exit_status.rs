@@ -316,9 +316,9 @@ fn offset_past_end_is_refused_and_time_is_clamped() {
 #[test]
 fn info_headline_shows_first_problem() {
     for (case, code) in [
-        ("migration/broker-left-in-zookeeper-mode", "migration-left-broker"),
+        ("migration/broker-left-in-zookeeper-mode", "zk-broker-after-migration"),
         ("partitions/reserved-directory-ids/b-level-19", "lost-directory"),
-        ("migration/waits-to-begin", "migration-waits"),
+        ("migration/waits-to-begin", "migration-pending"),
         ("brokers/flapping-registration", "flapping-node"),
     ] {
         let ran = kraftlens(["info", &format!("tests/cases/{case}")]);

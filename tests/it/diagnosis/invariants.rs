@@ -426,7 +426,7 @@ fn large_cluster_is_diagnosed() {
     records.extend(vec![padding; (32 << 20) / 32_000 + 1]);
     records.push(crate::support::builder::partition(crate::support::builder::T, 7, &[1, 1]));
     crate::support::builder::write(dir.path(), &records);
-    assert!(find(&assess_path(dir.path()), "broken-partition").is_some());
+    assert!(find(&assess_path(dir.path()), "invalid-partition").is_some());
 }
 
 #[test]
@@ -477,7 +477,7 @@ fn problem_between_copies_can_be_selected() {
         }
     };
     assert_reported(&["--rule", "records-at-risk"], true);
-    assert_reported(&["--rule", "wide-acl"], false);
+    assert_reported(&["--rule", "permissive-acl"], false);
     assert_reported(&["--ignore", "records-at-risk"], false);
     assert_reported(&["--write-baseline", arg(&baseline)], true);
     assert_reported(&["--baseline", arg(&baseline)], false);

@@ -38,7 +38,7 @@ fn demo_audit_finds_only_scripted_problems() {
     let evening = run_json(&["audit", DEMO]);
     assert_eq!(alarms(&evening), ["broker-down", "removable-controller", "static-config-drift"].into());
     let leader = format!("{DEMO}/controller-3002");
-    for (time, expected) in [("09:30", None), ("10:45", Some("gone-controller")), ("11:00", None)] {
+    for (time, expected) in [("09:30", None), ("10:45", Some("stale-controller")), ("11:00", None)] {
         let answer = run_json(&["audit", &leader, "--at", time]);
         assert_eq!(alarms(&answer), expected.into_iter().collect(), "at {time}");
     }

@@ -1,4 +1,4 @@
-use super::migration_waits::report_state;
+use super::migration_pending::report_state;
 use super::skipped_migration::copied_nothing;
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ZkMigrationState;

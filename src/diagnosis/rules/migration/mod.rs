@@ -1,8 +1,8 @@
 //! The migration from ZooKeeper (KIP-866).
 
 pub(crate) mod migration_dual_write;
-pub(crate) mod migration_left_broker;
-pub(crate) mod migration_never_began;
-pub(crate) mod migration_waits;
+pub(crate) mod migration_not_enabled;
+pub(crate) mod migration_pending;
 pub(crate) mod shared_node_id;
 pub(crate) mod skipped_migration;
+pub(crate) mod zk_broker_after_migration;

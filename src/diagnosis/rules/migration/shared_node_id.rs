@@ -1,4 +1,4 @@
-use super::migration_waits::is_migrating;
+use super::migration_pending::is_migrating;
 use super::skipped_migration::copied_nothing;
 use crate::base::ids::NodeId;
 use crate::diagnosis::rules::framework::*;

@@ -1,9 +1,9 @@
 //! Partition leaders and in-sync replicas.
 
 pub(crate) mod at_min_isr;
-pub(crate) mod broken_partition;
+pub(crate) mod decreasing_epoch;
 mod events;
-pub(crate) mod falling_epoch;
+pub(crate) mod invalid_partition;
 pub(crate) mod offline_partition;
 pub(crate) mod recovering_partition;
 pub(crate) mod unavailable_partition;

@@ -1,4 +1,4 @@
-use super::{failed_starts, unfollowed_leader};
+use super::{failed_starts, leader_without_followers};
 use crate::base::text::{HumanDuration, Utc};
 use crate::diagnosis::rules::framework::*;
 use crate::history::activity::{LeaderElection, NodeRole};
@@ -47,7 +47,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let mut neighbors = starts[after.saturating_sub(1)..].iter().take(2);
         !neighbors.any(|start| start.abs_diff(election.time.0) <= RESTART_WINDOW_MS)
     };
-    let reported = [unfollowed_leader::elections(context), failed_starts::starts(context)];
+    let reported = [leader_without_followers::elections(context), failed_starts::starts(context)];
     let is_new = |election: &&LeaderElection| {
         reported.iter().filter_map(|run| run.first()).all(|from| election.offset < from.offset)
     };

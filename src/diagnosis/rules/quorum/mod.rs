@@ -3,8 +3,8 @@
 pub(crate) mod failed_elections;
 pub(crate) mod failed_starts;
 pub(crate) mod frequent_elections;
-pub(crate) mod leader_without_vote;
+pub(crate) mod leader_not_a_voter;
+pub(crate) mod leader_without_followers;
 pub(crate) mod lost_majority;
-pub(crate) mod nobody_registered;
-pub(crate) mod silent_quorum;
-pub(crate) mod unfollowed_leader;
+pub(crate) mod no_controller_activity;
+pub(crate) mod no_registrations;

@@ -1,7 +1,7 @@
 use crate::base::ids::NodeId;
 use crate::base::problem::Code;
 use crate::diagnosis::rules::framework::*;
-use crate::diagnosis::rules::migration::migration_waits::is_migrating;
+use crate::diagnosis::rules::migration::migration_pending::is_migrating;
 use crate::log::{STATIC_VOTERS, ServerProperties};
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -113,13 +113,13 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![kraft_version(), voters_up_to(1)],
         },
         Example {
-            rule: "early-broker-epoch",
+            rule: "future-broker-epoch",
             violating: vec![registration(4, 1).set("BrokerEpoch", 26i64)],
             expected: &["broker 4: 26 25"],
             near_miss: vec![registration(4, 1).set("BrokerEpoch", 25i64)],
         },
         Example {
-            rule: "gone-controller",
+            rule: "stale-controller",
             violating: vec![controller(3005, 3, false)],
             expected: &["controller 3005: 2023-11-14 22:13:45 3000 3001 3002"],
             near_miss: vec![controller(3002, 3, false), controller(3005, 3, true)],
@@ -191,9 +191,9 @@ fn broker_down_for_one_day_is_gone() {
         records.extend((1..=after).map(|hour| (100 + hour * 3600, record("NoOpRecord", 0))));
         reported_objects(rule, &audit_records(&records, &AuditOptions::default()))
     };
-    assert_eq!(found("gone-broker", 23), [""; 0]);
+    assert_eq!(found("stale-broker", 23), [""; 0]);
     assert_eq!(found("broker-down", 23).len(), 1);
-    assert_eq!(found("gone-broker", 24).len(), 1);
+    assert_eq!(found("stale-broker", 24).len(), 1);
     assert_eq!(found("broker-down", 24), [""; 0]);
 }
 

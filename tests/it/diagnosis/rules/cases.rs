@@ -25,27 +25,27 @@ const EXPECTED: &[Expectation] = &[
     ),
     (
         "tests/cases/records/acls-and-every-type/acls",
-        &[("wide-acl", &[]), ("shadowed-acl", &[]), ("dangling-acl", &[]), ("unmatched-acl-host", &[])],
+        &[("permissive-acl", &[]), ("shadowed-acl", &[]), ("dangling-acl", &[]), ("unmatched-acl-host", &[])],
     ),
     ("tests/cases/records/acls-and-every-type/every-type", &[("unsupported-feature", &[]), ("producer-ids", &[])]),
     (
         "tests/cases/security/tokens-and-secrets",
         &[
-            ("stillborn-token", &["token tok-b: 2026-01-01 01:00:00 2026-01-01 00:00:00"]),
+            ("token-expired-at-creation", &["token tok-b: 2026-01-01 01:00:00 2026-01-01 00:00:00"]),
             ("dropped-config", &["config remote.store.password of topic orders:"]),
         ],
     ),
     (
         "tests/cases/segments/idle-log-of-no-ops",
-        &[("missing-snapshot", &[]), ("fast-growth", &[]), ("silent-quorum", &[])],
+        &[("missing-snapshot", &[]), ("fast-growth", &[]), ("no-controller-activity", &[])],
     ),
     (
         "tests/cases/migration/waits-to-begin",
-        &[("migration-waits", &["ZooKeeper migration: PRE_MIGRATION 2026-01-01 00:00:00 3s 750ms 7"])],
+        &[("migration-pending", &["ZooKeeper migration: PRE_MIGRATION 2026-01-01 00:00:00 3s 750ms 7"])],
     ),
     (
         "tests/cases/migration/broker-left-in-zookeeper-mode",
-        &[("migration-left-broker", &["broker 2: 2026-01-01 00:00:00 2026-01-01 00:00:02"])],
+        &[("zk-broker-after-migration", &["broker 2: 2026-01-01 00:00:00 2026-01-01 00:00:02"])],
     ),
     (
         "sample-snapshots/marked-controllers/bare-mark",

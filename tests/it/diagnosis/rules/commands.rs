@@ -76,7 +76,7 @@ fn symptoms_are_found_under_every_cause() {
     let unregistered = record("UnregisterBrokerRecord", 0).set("BrokerId", 4).set("BrokerEpoch", 2i64);
     for (cause, change, seconds) in [
         ("broker-down", vec![fenced()], 3600),
-        ("gone-broker", vec![fenced()], 2 * 86_400),
+        ("stale-broker", vec![fenced()], 2 * 86_400),
         ("unregistered-broker", vec![fenced().set("BrokerEpoch", 2i64), unregistered], 3600),
     ] {
         let min_isr = config(2, "u", "min.insync.replicas", Some("2"));

@@ -49,7 +49,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "static-config-drift",
             // Secrets are not compared, so that not even their equality shows.
-            violating: brokers(33, [secret, other_secret, &[]]),
+            violating: brokers(33, [secret, other_secret, &[("node.id", Some("3"))]]),
             expected: &["static config my.password of broker 3: 2 [redacted]"],
             near_miss: brokers(33, [secret, secret, other_secret]),
         },

@@ -167,14 +167,14 @@ const TESTED_ELSEWHERE: &[&str] = &[
     "refused-thread-count",
     "connection-limit",
     "shared-node-id",
-    "uncreated-user",
+    "missing-bootstrap-user",
     "unusable-scram",
     "lost-majority",
-    "unfollowed-leader",
-    "nobody-registered",
+    "leader-without-followers",
+    "no-registrations",
     "foreign-log-directory",
     "replaced-log",
-    "gone-broker",
+    "stale-broker",
     "frequent-elections",
     "skipped-migration",
     "reserved-topic",
@@ -186,7 +186,7 @@ const TESTED_ELSEWHERE: &[&str] = &[
     "static-voters",
     "missing-snapshot",
     "fast-growth",
-    "silent-quorum",
+    "no-controller-activity",
 ];
 
 #[test]

@@ -61,7 +61,7 @@ fn cases_report_expected_problems() {
         ("elections/majority-stopped/all-stopped", &[]),
         ("snapshots/overdue-across-a-pause/one-process", &[(Warning, "missing-snapshot")]),
         ("snapshots/overdue-across-a-pause/three-processes", &[]),
-        ("elections/leader-without-followers/same-winner/n1", &[(Error, "unfollowed-leader")]),
+        ("elections/leader-without-followers/same-winner/n1", &[(Error, "leader-without-followers")]),
         ("elections/leader-without-followers/same-winner/n2", &[(Warning, "failed-elections")]),
         ("elections/leader-without-followers/changing-winners", &[(Warning, "frequent-elections")]),
         ("brokers/several-registrations-per-start/two-starts", &[]),
@@ -180,9 +180,9 @@ fn starts_are_counted_by_epochs_and_processes() {
 }
 
 #[test]
-fn unfollowed_leader_names_connection_to_check() {
+fn leader_without_followers_names_connection_to_check() {
     let audit = audit_case("elections/leader-without-followers/same-winner/n1");
-    let named: Vec<_> = fixes(problem(&audit, "unfollowed-leader")).lines().map(numbers).collect();
+    let named: Vec<_> = fixes(problem(&audit, "leader-without-followers")).lines().map(numbers).collect();
     assert_eq!(named, [vec![2, 1], vec![3]]);
     assert!(
         matches!(Situation::from_audit(&audit), Situation::NoLeader { last: Some(last) } if last.offset == Offset(41))

@@ -74,13 +74,13 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![partition_change(0).set("Leader", 3).set("Isr", vec![3]), recovered()],
         },
         Example {
-            rule: "falling-epoch",
+            rule: "decreasing-epoch",
             violating: vec![partition_change(0).set("Leader", 2), partition(T, 0, &[1, 2, 3])],
             expected: &["t-0: 0 1 0 1 2023-11-14 22:13:46"],
             near_miss: vec![partition(T, 0, &[1, 2, 3])],
         },
         Example {
-            rule: "broken-partition",
+            rule: "invalid-partition",
             violating: vec![partition_change(0).set("Isr", vec![2, 9])],
             expected: &["t-0: ISR outside ISR"],
             near_miss: vec![partition_change(0).set("Isr", vec![2, 1])],
@@ -128,7 +128,7 @@ fn directories() -> Vec<Example> {
 #[test]
 fn invalid_partition_is_reported_despite_full_isr() {
     let on = |replicas: &[i32]| partition(T, 7, replicas);
-    let found = |record| super::reported("broken-partition", &[record]).len();
+    let found = |record| super::reported("invalid-partition", &[record]).len();
     assert_eq!([found(on(&[1, 2])), found(on(&[1, 65]))], [0, 0]);
     let broken = [
         on(&[1, 1]),

@@ -27,7 +27,7 @@ fn migrating(id: i32) -> RecordBuilder {
 pub(super) fn examples() -> Vec<Example> {
     vec![
         Example {
-            rule: "migration-waits",
+            rule: "migration-pending",
             violating: vec![
                 feature("metadata.version", 19),
                 controller(3001, 3, false).set("ZkMigrationReady", true),
@@ -38,7 +38,7 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![feature("metadata.version", 19), migration(2), migration(3)],
         },
         Example {
-            rule: "migration-waits",
+            rule: "migration-pending",
             violating: vec![
                 feature("metadata.version", 19),
                 migration(2),
@@ -62,20 +62,20 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![feature("metadata.version", 19), migration(2)],
         },
         Example {
-            rule: "migration-never-began",
+            rule: "migration-not-enabled",
             violating: vec![feature("metadata.version", 19), migration(0), migrating(2)],
             expected: &["broker 2: ZooKeeper 2023-11-14 22:13:47 NONE 2023-11-14 22:13:46 1"],
             near_miss: vec![feature("metadata.version", 19), migration(2), migrating(2)],
         },
         Example {
-            rule: "migration-left-broker",
+            rule: "zk-broker-after-migration",
             // No migration: another rule tells what is to be done then, and it is the opposite.
             violating: vec![migrating(3), migration(3)],
             expected: &["broker 3: 2023-11-14 22:13:45 2023-11-14 22:13:46 2"],
             near_miss: vec![migrating(3), migration(0)],
         },
         Example {
-            rule: "leader-without-vote",
+            rule: "leader-not-a-voter",
             violating: vec![leader_change(9).set("Voters", ids(&[3000, 3001]))],
             expected: &["leader of epoch 1: 9 3000 3001"],
             near_miss: vec![leader_change(3001).set("Voters", ids(&[3000, 3001]))],
@@ -93,7 +93,7 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![voters(&[(3005, 5, "c5"), (3001, 2, "c1"), (3002, 3, "c2")])],
         },
         Example {
-            rule: "migration-left-broker",
+            rule: "zk-broker-after-migration",
             violating: vec![migrating(2), migration(3)],
             expected: &["broker 2: 2023-11-14 22:13:45 2023-11-14 22:13:46 2"],
             near_miss: vec![migrating(2), migration(3), broker(2, 3, 21, "a", &[])],
@@ -132,7 +132,7 @@ fn minute_without_records_is_reported() {
     let find = |silence: i64| {
         let idle = (0..200).map(|n| (if n < 100 { n } else { n + silence }, record("NoOpRecord", 0)));
         let records: Vec<_> = idle.collect();
-        reported_objects("silent-quorum", &audit_records(&records, &AuditOptions::default()))
+        reported_objects("no-controller-activity", &audit_records(&records, &AuditOptions::default()))
     };
     assert_eq!(find(59), ["file 00000000000000000000.log: 99 2023-11-14 22:14:59 2023-11-14 22:15:59 1m",]);
     assert_eq!(find(58), [""; 0]);

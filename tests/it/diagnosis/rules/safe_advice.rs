@@ -26,8 +26,11 @@ fn cases_report_expected_problems() {
         ("configs/threads-raised-in-steps/from-8-to-40", &[(Warning, "refused-thread-count")]),
         ("configs/threads-raised-in-steps/from-8-to-12", &[]),
         ("configs/threads-raised-in-steps/40-in-a-snapshot", &[]),
-        ("migration/controller-with-broker-id/id-3-twice", &[(Error, "shared-node-id"), (Warning, "migration-waits")]),
-        ("migration/controller-with-broker-id/own-ids", &[(Warning, "migration-waits")]),
+        (
+            "migration/controller-with-broker-id/id-3-twice",
+            &[(Error, "shared-node-id"), (Warning, "migration-pending")],
+        ),
+        ("migration/controller-with-broker-id/own-ids", &[(Warning, "migration-pending")]),
         (
             "partitions/stalled-reassignment/old-replicas-behind",
             &[(Warning, "broker-down"), (Warning, "under-replicated-partition")],
@@ -39,7 +42,7 @@ fn cases_report_expected_problems() {
         ("upgrades/broker-left-behind/ran-4.1", &[(Error, "unregistered-broker")]),
         ("migration/nothing-copied/nothing-copied", &[(Warning, "skipped-migration")]),
         ("migration/nothing-copied/copied", &[]),
-        ("security/bootstrap-user-never-created/user-never-created", &[(Warning, "uncreated-user")]),
+        ("security/bootstrap-user-never-created/user-never-created", &[(Warning, "missing-bootstrap-user")]),
         ("security/bootstrap-user-never-created/user-created", &[]),
         ("upgrades/metadata-version-missing/written-by-4.2", &[(Error, "no-metadata-version")]),
         ("upgrades/metadata-version-missing/written-by-3.1", &[(Warning, "no-metadata-version")]),

@@ -84,7 +84,7 @@ pub(super) fn examples() -> Vec<Example> {
             ],
         },
         Example {
-            rule: "wide-acl",
+            rule: "permissive-acl",
             violating: vec![
                 acl(id(1), ANY, everyone, READ, ALLOWS),
                 acl(id(2), ("kafka-cluster", 3), everyone, 7, ALLOWS).set("ResourceType", 4i8),
@@ -178,7 +178,7 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![scram("bob", 2, 1, 8192)],
         },
         Example {
-            rule: "stillborn-token",
+            rule: "token-expired-at-creation",
             violating: vec![times("a", 2_000, 9_000, 1_000)],
             expected: &["token a: 1970-01-01 00:00:02 1970-01-01 00:00:01"],
             near_miss: vec![times("a", 2_000, 9_000, 2_001)],

@@ -2,7 +2,7 @@ use crate::base::text::{HumanDuration, Utc};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "silent-quorum", severity: Severity::Info },
+    code: RuleCode { id: "no-controller-activity", severity: Severity::Info },
     title: "Periods without an active controller",
     summary: Summary::Counted(["period without an active controller", "periods without an active controller"]),
     meaning: "An active controller writes a record twice a second even when idle (metadata.max.idle.interval.ms). A \

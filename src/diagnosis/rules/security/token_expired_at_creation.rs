@@ -4,7 +4,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::record::MetadataRecord;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "stillborn-token", severity: Severity::Warning },
+    code: RuleCode { id: "token-expired-at-creation", severity: Severity::Warning },
     title: "Delegation tokens that expired before they were issued",
     summary: Summary::Counted([
         "delegation token expired before it was issued",

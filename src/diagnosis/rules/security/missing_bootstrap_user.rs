@@ -5,7 +5,7 @@ use crate::source::RecordRef;
 use std::sync::Arc;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "uncreated-user", severity: Severity::Warning },
+    code: RuleCode { id: "missing-bootstrap-user", severity: Severity::Warning },
     title: "SCRAM users that formatting asked for, but that do not exist",
     summary: Summary::Counted([
         "SCRAM user that formatting asked for does not exist",

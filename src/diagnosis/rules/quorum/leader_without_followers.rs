@@ -5,7 +5,7 @@ use crate::history::activity::LeaderElection;
 use std::collections::BTreeSet;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "unfollowed-leader", severity: Severity::Error },
+    code: RuleCode { id: "leader-without-followers", severity: Severity::Error },
     title: "A leader that wins every election, but that no voter follows",
     summary: Summary::Counted([
         "leader is elected, but no voter fetches from it",

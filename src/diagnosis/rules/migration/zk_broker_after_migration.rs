@@ -1,12 +1,12 @@
-use super::migration_never_began::never_began;
-use super::migration_waits::is_migrating;
+use super::migration_not_enabled::never_began;
+use super::migration_pending::is_migrating;
 use crate::base::ids::NodeId;
 use crate::diagnosis::rules::framework::fixes::{IF_GONE, unregister_broker};
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ZkMigrationState;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "migration-left-broker", severity: Severity::Error },
+    code: RuleCode { id: "zk-broker-after-migration", severity: Severity::Error },
     title: "Brokers that a migration from ZooKeeper left behind",
     summary: Summary::Named(
         "broker",

@@ -4,7 +4,7 @@ use crate::image::Broker;
 use crate::kafka::codes::ZkMigrationState;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "migration-waits", severity: Severity::Warning },
+    code: RuleCode { id: "migration-pending", severity: Severity::Warning },
     title: "A migration from ZooKeeper that has not copied anything yet",
     summary: Summary::Counted([
         "migration from ZooKeeper is not finished",

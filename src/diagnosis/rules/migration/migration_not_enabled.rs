@@ -1,10 +1,10 @@
-use super::migration_waits::{LAST_MIGRATION_LEVEL, is_migrating};
+use super::migration_pending::{LAST_MIGRATION_LEVEL, is_migrating};
 use crate::base::text::Thousands;
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ZkMigrationState;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "migration-never-began", severity: Severity::Error },
+    code: RuleCode { id: "migration-not-enabled", severity: Severity::Error },
     title: "Brokers in ZooKeeper mode whose migration cannot start",
     summary: Summary::Named(
         "broker",

@@ -1,7 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "early-broker-epoch", severity: Severity::Info },
+    code: RuleCode { id: "future-broker-epoch", severity: Severity::Info },
     title: "Brokers with an epoch from the future",
     summary: Summary::Named(
         "broker",

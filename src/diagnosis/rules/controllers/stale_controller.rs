@@ -5,7 +5,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels::METADATA_VERSION;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "gone-controller", severity: Severity::Warning },
+    code: RuleCode { id: "stale-controller", severity: Severity::Warning },
     title: "Controllers that are registered but not voters",
     summary: Summary::Named("controller", ["is registered but not a voter", "are registered but not voters"]),
     meaning: "It left the quorum, or has not been added yet. Controllers are never fenced, so its registration stays, \

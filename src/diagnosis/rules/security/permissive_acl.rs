@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::{AclOperation, AclPermissionType};
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "wide-acl", severity: Severity::Warning },
+    code: RuleCode { id: "permissive-acl", severity: Severity::Warning },
     title: "ACLs that let everyone in everywhere",
     summary: Summary::Counted([
         "ACL grants everyone more than DESCRIBE on a whole resource type",

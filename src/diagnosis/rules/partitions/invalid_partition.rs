@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::model::analysis::{ReplicaSet, has_duplicates};
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "broken-partition", severity: Severity::Error },
+    code: RuleCode { id: "invalid-partition", severity: Severity::Error },
     title: "Partitions in an invalid state",
     summary: Summary::Named("partition", ["is in an invalid state", "are in an invalid state"]),
     meaning: "The replica lists contradict each other, for example a leader outside the ISR or a duplicate replica. \

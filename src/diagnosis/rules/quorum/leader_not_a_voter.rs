@@ -1,7 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "leader-without-vote", severity: Severity::Warning },
+    code: RuleCode { id: "leader-not-a-voter", severity: Severity::Warning },
     title: "Quorum leaders that are not voters",
     summary: Summary::Counted(["epoch has a leader that is not a voter", "epochs have leaders that are not voters"]),
     meaning: "Only a voter can be elected, and a leader begins its epoch with a record of all voters, including \

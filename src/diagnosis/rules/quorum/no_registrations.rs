@@ -4,7 +4,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::levels;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "nobody-registered", severity: Severity::Warning },
+    code: RuleCode { id: "no-registrations", severity: Severity::Warning },
     title: "A leader with which no node has registered",
     summary: Summary::Counted([
         "leader has received no registration at all",

@@ -4,7 +4,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::image::Partition;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "falling-epoch", severity: Severity::Error },
+    code: RuleCode { id: "decreasing-epoch", severity: Severity::Error },
     title: "Partitions whose epochs went backwards",
     summary: Summary::Named("partition", ["has an epoch that went backwards", "have epochs that went backwards"]),
     meaning: "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new leader as stale \

@@ -4,7 +4,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::image::Broker;
 
 pub(crate) const RULE: Rule = Rule {
-    code: RuleCode { id: "gone-broker", severity: Severity::Warning },
+    code: RuleCode { id: "stale-broker", severity: Severity::Warning },
     title: "Brokers that are registered but seem to be gone",
     summary: Summary::Named("broker", ["is registered but seems to be gone", "are registered but seem to be gone"]),
     meaning: "The broker has been down for a day or longer while the cluster kept running, and no partition depends \
