@@ -2,15 +2,15 @@
 //! state and the snapshot that Kafka writes from it, exactly what Kafka's writer drops.
 
 use crate::harness;
+use crate::support::builder::{LogBuilder, WRITE_TIME};
 use crate::support::random_history::{History, LEVELS};
 use crate::support::tree_diff::{
     TreeNodes, assert_diff_matches_trees, differences, only, open, our_tree, parse_kafka_tree,
 };
 use crate::support::{samples, trees, walk};
-use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::diff::{Action, Difference};
 use kraftlens::internal::image::State;
-use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::model::{Id, Value};
 use kraftlens::internal::record::{fields, record};
 use std::collections::{BTreeMap, BTreeSet};
@@ -333,14 +333,9 @@ fn write_droppable_state(dir: &Path) -> i64 {
             .set("ExpirationTimestamp", 3i64)
             .set("TokenId", "token"),
     ];
-    let mut batch = BatchWriter::new(Offset(0), Epoch(1), Timestamp(1_700_000_000_000));
-    for record in &records {
-        batch = batch.record(None, Some(&record.to_bytes().unwrap()));
-    }
-    let mut bytes = Vec::new();
-    batch.write(&mut bytes);
-    fs::create_dir_all(dir).unwrap();
-    fs::write(dir.join(segment_name(Offset(0))), bytes).unwrap();
+    let mut log = LogBuilder::default();
+    log.append(WRITE_TIME, &records);
+    log.write(dir);
     records.len() as i64
 }
 

@@ -3,12 +3,12 @@
 //! Node 1 was the leader. It has the first fault, and the rest of a bare majority has the second. Real Kafka starts on
 //! these directories.
 
-use crate::support::builder::{feature, topic};
+use crate::support::builder::{LogBuilder, feature, snapshot, topic};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::collect;
 use kraftlens::internal::log::LogOptions;
-use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
+use kraftlens::internal::log::writer::{segment_name, snapshot_name};
 use kraftlens::internal::plan::{Action, Assessment, Condition, FileEdit, assess};
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 use std::fs;
@@ -96,7 +96,8 @@ impl Scenario {
             return;
         }
         let records = self.records(port);
-        let mut batches: Vec<Vec<u8>> = (0..).zip(&records).map(|(offset, record)| batch(offset, record)).collect();
+        let log = LogBuilder::from_timed((0..).map(|offset| Timestamp(TIME + 500 * offset)).zip(&records));
+        let mut batches: Vec<Vec<u8>> = log.batches.into_iter().map(|batch| batch.bytes).collect();
         let [middle, late] =
             [1, 2].map(|n| batches.iter().position(|bytes| contains(bytes, TOPICS[n].as_bytes())).unwrap());
         match fault {
@@ -118,7 +119,8 @@ impl Scenario {
         fs::write(dir.join("quorum-state"), quorum_state).unwrap();
         if fault == Fault::TruncatedSnapshot {
             let name = snapshot_name(Offset(records.len().try_into().unwrap()), Epoch(1));
-            fs::write(dir.join(name), unfinished_snapshot(&records[1..late])).unwrap();
+            let snapshot = snapshot(Epoch(1), Timestamp(TIME), Timestamp(TIME), &records[1..late]);
+            fs::write(dir.join(name), snapshot.unfinished()).unwrap();
         }
     }
 
@@ -173,26 +175,6 @@ pub(crate) fn metadata_dir(log_dir: &Path) -> PathBuf {
 
 pub(crate) fn contains(bytes: &[u8], part: &[u8]) -> bool {
     bytes.windows(part.len()).any(|window| window == part)
-}
-
-fn batch(offset: i64, record: &RecordBuilder) -> Vec<u8> {
-    let (value, mut bytes) = (record.to_bytes().unwrap(), Vec::new());
-    let batch = BatchWriter::new(Offset(offset), Epoch(1), Timestamp(TIME + 500 * offset));
-    match record.key().unwrap() {
-        Some(key) => batch.control().record(Some(&key), Some(&value)).write(&mut bytes),
-        None => batch.record(None, Some(&value)).write(&mut bytes),
-    }
-    bytes
-}
-
-fn unfinished_snapshot(records: &[RecordBuilder]) -> Vec<u8> {
-    let encoded = records.iter().map(|record| (record.key().unwrap(), record.to_bytes().unwrap()));
-    let (control, data): (Vec<_>, Vec<_>) = encoded.partition(|(key, _)| key.is_some());
-    let control: Vec<(i16, &[u8])> =
-        control.iter().map(|(key, value)| (key.as_ref().unwrap()[3].into(), &value[..])).collect();
-    let mut writer = SnapshotWriter::new(Epoch(1), Timestamp(TIME), Timestamp(TIME), &control);
-    data.iter().for_each(|(_, value)| writer.push(value));
-    writer.unfinished()
 }
 
 /// The answer for the cluster of node directories in `root`.

@@ -1,5 +1,4 @@
-//! Nodes of Kafka's tree, and what `diff --only image` must say of two trees: a difference for every node
-//! that differs, and no difference without one.
+//! Checks `diff --only image` against two of Kafka's trees: a difference for every node that differs, and no others.
 
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::diff::{Action, Difference, Selection, diff};
@@ -30,15 +29,15 @@ pub(crate) fn differences(before: &State, after: &State, selection: &Selection) 
     all
 }
 
-/// A selection of what these words take.
+/// The selection that `--only` makes of these arguments.
 pub(crate) fn only(tokens: &[&str]) -> Selection {
     Selection { only: tokens.iter().map(|w| w.parse().unwrap()).collect(), ..Selection::default() }
 }
 
-/// A tree as Kafka tells it: the text of each file by its path, none for a directory.
+/// A tree in Kafka's form: the text of each file by path, and `None` for a directory.
 pub(crate) type TreeNodes = BTreeMap<String, Option<String>>;
 
-/// The tree that kraftlens tells.
+/// The tree that kraftlens builds.
 pub(crate) fn our_tree(state: &State) -> TreeNodes {
     let mut lines = TreeNodes::new();
     Tree::new(state, Secrets::Revealed)
@@ -50,7 +49,7 @@ pub(crate) fn our_tree(state: &State) -> TreeNodes {
     lines
 }
 
-/// The tree that Kafka told, a JSON line a node.
+/// Parses Kafka's tree from one JSON line per node.
 pub(crate) fn parse_kafka_tree(text: &str) -> TreeNodes {
     let line = |line: &str| {
         let value: serde_json::Value = serde_json::from_str(line).unwrap();
@@ -86,7 +85,7 @@ fn has_descendant<V>(paths: &BTreeMap<String, V>, parent: &str) -> bool {
     next.is_some_and(|(path, _)| path.starts_with(&first))
 }
 
-/// Whether a difference of a topic tells of a node below the topic's own. One that is there on one side
+/// Whether a difference of a topic accounts for a node below the topic's own. One that is there on one side
 /// only does, and so does a name that leads elsewhere. A topic that was created again has other ids, and
 /// its partitions are compared one by one under the name.
 fn covers(topic: Action, parent: &str, node: &str) -> bool {
@@ -98,7 +97,7 @@ fn covers(topic: Action, parent: &str, node: &str) -> bool {
     topic != Action::Recreated || !(named && partition)
 }
 
-/// Holds `--only image` against two trees; how many nodes differ.
+/// Compares `--only image` with two trees, and returns how many nodes differ.
 pub(crate) fn assert_diff_matches_trees(
     states: (&State, &State),
     trees: (&TreeNodes, &TreeNodes),

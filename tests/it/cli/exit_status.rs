@@ -1,7 +1,7 @@
 //! Exit status and what is said on stderr.
 
-use super::{arg, kraftlens, only_cluster, problems, shows, write_raw_segment, write_segment};
-use crate::support::{has_facts, project, samples};
+use super::{arg, kraftlens, only_cluster, problems, shows, write_raw_segment};
+use crate::support::{builder, has_facts, project, samples};
 use kraftlens::internal::record::record;
 use std::fs;
 use std::path::Path;
@@ -149,7 +149,7 @@ fn unreadable_copy_does_not_hide_others() {
 #[test]
 fn dir_without_records_is_not_healthy() {
     let temp = tempfile::tempdir().unwrap();
-    write_segment(&temp.path().join("__cluster_metadata-0"), &[]);
+    builder::write(&temp.path().join("__cluster_metadata-0"), &[]);
     let ran = kraftlens(["info", arg(temp.path())]);
     let copy = only_cluster(&["info", arg(temp.path())]);
     assert_eq!(copy["situation"], "awaiting-leader");
@@ -219,7 +219,7 @@ fn control_characters_in_names_are_escaped() {
     let temp = tempfile::tempdir().unwrap();
     let name = "a\u{1b}[2J\r\n\u{202e}b\u{9b}31m/../x\\";
     let id = kraftlens::internal::base::ids::Uuid([7; 16]);
-    write_segment(
+    builder::write(
         temp.path(),
         &[
             record("TopicRecord", 0).set("Name", name).set("TopicId", id),

@@ -1,8 +1,9 @@
 //! `--follow` against a writer: what it writes is told, and every way to end it ends well.
 
 use super::arg;
+use crate::support::builder::batch_bytes;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::log::writer::segment_name;
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs::OpenOptions;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -33,10 +34,7 @@ impl Writer {
 
     fn batch(&mut self, record: &RecordBuilder) -> Vec<u8> {
         let time = Timestamp(1_767_225_600_000 + self.next * 500);
-        let mut bytes = Vec::new();
-        BatchWriter::new(Offset(self.next), Epoch(self.epoch), time)
-            .record(None, Some(&record.to_bytes().unwrap()))
-            .write(&mut bytes);
+        let bytes = batch_bytes(Offset(self.next), Epoch(self.epoch), time, std::slice::from_ref(record));
         self.next += 1;
         bytes
     }

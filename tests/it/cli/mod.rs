@@ -12,7 +12,6 @@ mod secrets;
 use crate::support::project;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
-use kraftlens::internal::record::RecordBuilder;
 use serde_json::Value;
 use std::ffi::OsStr;
 use std::path::Path;
@@ -91,12 +90,6 @@ pub(super) fn shows(text: &str, field: &Value) -> bool {
 /// A path as an argument.
 pub(super) fn arg(path: &Path) -> &str {
     path.to_str().unwrap()
-}
-
-/// A segment at offset 0 with each record in a batch of its own.
-pub(super) fn write_segment(dir: &Path, records: &[RecordBuilder]) {
-    let values: Vec<Vec<u8>> = records.iter().map(|r| r.to_bytes().unwrap()).collect();
-    write_raw_segment(dir, &values);
 }
 
 pub(super) fn write_raw_segment(dir: &Path, values: &[Vec<u8>]) {

@@ -1,9 +1,9 @@
 //! Growth: the cases on idle and flapping clusters, and logs whose pace is known because it was made.
 
+use crate::support::builder::LogBuilder;
 use crate::support::{project, samples};
-use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::base::ids::{Offset, Timestamp, Uuid};
 use kraftlens::internal::history::activity::{LogActivity, NodeRole, RecordType};
-use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::record::{Fields, RecordBuilder, record};
 use std::path::Path;
@@ -57,14 +57,8 @@ const START: i64 = 1_767_225_600_000;
 /// A log with one record a batch, each at so many seconds after the start.
 fn activity_of_records(records: &[(i64, RecordBuilder)]) -> LogActivity {
     let dir = tempfile::tempdir().unwrap();
-    let mut bytes = Vec::new();
-    for ((seconds, record), offset) in records.iter().zip(0..) {
-        let time = Timestamp(START + seconds * 1000);
-        BatchWriter::new(Offset(offset), Epoch(1), time)
-            .record(None, Some(&record.to_bytes().unwrap()))
-            .write(&mut bytes);
-    }
-    std::fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
+    LogBuilder::from_timed(records.iter().map(|(seconds, record)| (Timestamp(START + seconds * 1000), record)))
+        .write(dir.path());
     growth(dir.path())
 }
 

@@ -1,13 +1,14 @@
 //! The events and intervals of a cluster. Offsets of samples are those that kafka-dump-log prints.
 
 use crate::cli::{arg, kraftlens};
-use crate::support::builder::{T, U, broker, config, controller, feature, partition, partition_change, topic};
+use crate::support::builder::{
+    LogBuilder, T, U, broker, config, controller, feature, partition, partition_change, topic,
+};
 use crate::support::random_history::{History, LEVELS};
 use crate::support::samples;
-use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::base::ids::{Offset, Timestamp, Uuid};
 use kraftlens::internal::history::{ClusterHistory, HistoryOptions, IntervalKind};
 use kraftlens::internal::image::State;
-use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions, Moment};
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 use serde_json::{Value, json};
@@ -18,9 +19,7 @@ use tempfile::TempDir;
 /// A log that is written batch by batch. It begins with brokers 1 to 3 up, `t-0` on all of them and `t-1` on broker 3
 /// alone, in offsets 0 to 6.
 struct LogScript {
-    bytes: Vec<u8>,
-    offset: i64,
-    epoch: i32,
+    log: LogBuilder,
 }
 
 impl LogScript {
@@ -28,25 +27,17 @@ impl LogScript {
         let mut start = vec![feature("metadata.version", 25)];
         start.extend([1, 2, 3].map(|id| registration(id, 1, &[]).set("Fenced", false)));
         start.extend([topic("t", T), partition(T, 0, &[1, 2, 3]), partition(T, 1, &[3])]);
-        Self { bytes: Vec::new(), offset: 0, epoch: 1 }.batch_at(0, &start)
+        Self { log: LogBuilder::default() }.batch_at(0, &start)
     }
 
     /// Appends a batch so many seconds into the log.
     fn batch_at(mut self, seconds: i64, records: &[RecordBuilder]) -> Self {
-        let time = Timestamp(1_767_225_600_000 + seconds * 1000);
-        let mut batch = BatchWriter::new(Offset(self.offset), Epoch(self.epoch), time);
-        for record in records {
-            let key = record.key().unwrap();
-            batch = if key.is_some() { batch.control() } else { batch };
-            batch = batch.record(key.as_deref(), Some(&record.to_bytes().unwrap()));
-        }
-        batch.write(&mut self.bytes);
-        self.offset += records.len() as i64;
+        self.log.append(Timestamp(1_767_225_600_000 + seconds * 1000), records);
         self
     }
 
     fn elect(mut self, seconds: i64, leader: i32, voters: &[i32]) -> Self {
-        self.epoch += 1;
+        self.log.epoch.0 += 1;
         let voters: Vec<_> = voters.iter().map(|id| fields().set("VoterId", *id)).collect();
         self.batch_at(seconds, &[record("LeaderChangeMessage", 0).set("LeaderId", leader).set("Voters", voters)])
     }
@@ -61,7 +52,7 @@ impl LogScript {
 
     fn write(self) -> TempDir {
         let directory = tempfile::tempdir().unwrap();
-        std::fs::write(directory.path().join(segment_name(Offset(0))), self.bytes).unwrap();
+        self.log.write(directory.path());
         directory
     }
 }

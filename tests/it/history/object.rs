@@ -1,7 +1,7 @@
 //! `history`: facts read from the samples by `records`, and from Kafka's own dump of them.
 
-use crate::cli::{arg, kraftlens, write_segment};
-use crate::support::{has_facts, samples};
+use crate::cli::{arg, kraftlens};
+use crate::support::{builder, has_facts, samples};
 use kraftlens::internal::record::record;
 use serde_json::Value;
 use std::path::Path;
@@ -163,7 +163,7 @@ fn aborted_and_open_transactions_are_reported() {
 fn refused_records_are_reported() {
     let dir = tempfile::tempdir().unwrap();
     let fence = |id: i32| record("FenceBrokerRecord", 0).set("Id", id).set("Epoch", 7i64);
-    write_segment(dir.path(), &[fence(5)]);
+    builder::write(dir.path(), &[fence(5)]);
     let ran = kraftlens(["history", arg(dir.path()), "broker:5", "--format", "jsonl"]);
     assert_eq!(ran.status, 0, "{}", ran.err);
     let event: Value = serde_json::from_str(ran.out.trim()).unwrap();
@@ -195,7 +195,7 @@ fn changed_secrets_are_masked_but_reported() {
             .set("Name", "ssl.keystore.password")
             .set("Value", value)
     };
-    write_segment(dir.path(), &[config("hush-one"), config("hush-two")]);
+    builder::write(dir.path(), &[config("hush-one"), config("hush-two")]);
     for format in ["text", "json", "jsonl"] {
         let path = arg(dir.path());
         let ran = kraftlens(["history", path, "config:ssl.keystore.password", "--format", format]);

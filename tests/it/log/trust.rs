@@ -1,10 +1,11 @@
 //! `--untrusted` and `--as-kafka`: what of a damaged log is applied.
 
 use crate::cli::{RunOutput, arg, kraftlens};
+use crate::support::builder::{WRITE_TIME, batch_bytes};
 use crate::support::case;
-use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
 use kraftlens::internal::image::State;
-use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::log::writer::segment_name;
 use kraftlens::internal::log::{Log, LogOptions, Trust};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
@@ -104,11 +105,7 @@ fn config(key: &str, value: &str) -> RecordBuilder {
 
 /// A batch of one record.
 fn batch(offset: i64, epoch: i32, record: &RecordBuilder) -> Vec<u8> {
-    let mut out = Vec::new();
-    BatchWriter::new(Offset(offset), Epoch(epoch), Timestamp(1_700_000_000_000))
-        .record(None, Some(&record.to_bytes().unwrap()))
-        .write(&mut out);
-    out
+    batch_bytes(Offset(offset), Epoch(epoch), WRITE_TIME, std::slice::from_ref(record))
 }
 
 #[test]

@@ -1,21 +1,16 @@
-//! Keeps a test file from being forgotten: one that no module list names would never run.
+//! A test file that no `mod` line names would never run.
 
-use crate::support::project;
+use crate::support::{project, walk};
 use std::fs;
 
 #[test]
 fn every_test_file_is_declared_as_module() {
-    let dir = project().join("tests/it");
-    let main = fs::read_to_string(dir.join("main.rs")).unwrap();
-    let listed: Vec<&str> = main.lines().filter_map(|line| line.strip_prefix("mod ")?.strip_suffix(';')).collect();
-    for entry in fs::read_dir(&dir).unwrap() {
-        let name = entry.unwrap().file_name().into_string().unwrap();
-        let (module, code) = match name.strip_suffix(".rs") {
-            Some(module) => (module, true),
-            None => (name.as_str(), dir.join(&name).join("mod.rs").exists()),
-        };
-        if code && module != "main" {
-            assert!(listed.contains(&module), "tests/it/{name} is not listed in tests/it/main.rs");
-        }
+    let root = project().join("tests/it");
+    for file in walk(&root).iter().filter(|file| file.extension().is_some_and(|extension| extension == "rs")) {
+        let module = if file.ends_with("mod.rs") { file.parent().unwrap() } else { file };
+        let (dir, name) = (module.parent().unwrap(), module.file_stem().unwrap().to_str().unwrap());
+        let parent = dir.join(if dir == root { "main.rs" } else { "mod.rs" });
+        let is_declared = fs::read_to_string(&parent).unwrap().contains(&format!("mod {name};"));
+        assert!(is_declared || *file == parent, "{} is not declared in {}", file.display(), parent.display());
     }
 }

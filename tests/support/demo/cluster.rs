@@ -2,6 +2,7 @@
 
 use super::Edition;
 use super::disk::{MetadataLog, directory_id, uuid};
+use crate::support::builder::{feature, feature_range};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::kafka::configs::{self, Scope};
 use kraftlens::internal::kafka::decommission::DECOMMISSIONED;
@@ -137,9 +138,9 @@ impl DemoCluster {
 
     // Kafka: MetadataImage.write.
     fn snapshot(&mut self) {
-        let mut records = vec![feature_record("metadata.version", self.features["metadata.version"])];
+        let mut records = vec![feature("metadata.version", self.features["metadata.version"])];
         let others = self.features.iter().filter(|(name, _)| **name != "metadata.version");
-        records.extend(others.map(|(name, level)| feature_record(name, *level)));
+        records.extend(others.map(|(name, level)| feature(name, *level)));
         records.extend(self.brokers.values().map(Broker::to_record));
         records.extend(self.controllers.iter().map(|(id, controller)| controller.to_record(*id)));
         records.extend(self.topics.iter().flat_map(|(name, partitions)| topic_records(name, partitions)));
@@ -158,7 +159,7 @@ impl DemoCluster {
         let voters: Vec<Fields> = self.voters.iter().map(voter).collect();
         let granting: Vec<Fields> = self.voters.iter().filter(|id| **id != self.leader).map(voter).collect();
         self.leader = leader;
-        self.log.epoch.0 += 1;
+        self.log.builder.epoch.0 += 1;
         let change = record("LeaderChangeMessage", 0).set("LeaderId", leader);
         self.append(&[change.set("Voters", voters).set("GrantingVoters", granting)]);
     }
@@ -199,7 +200,7 @@ impl DemoCluster {
 
     pub(super) fn set_feature(&mut self, name: &'static str, level: i16) {
         self.features.insert(name, level);
-        self.append(&[feature_record(name, level)]);
+        self.append(&[feature(name, level)]);
     }
 
     /// Raises metadata.version. Running brokers then amend their registrations with what the new level can hold.
@@ -222,7 +223,7 @@ impl DemoCluster {
     /// Registers a broker, unfences it, and lets its replicas catch up.
     pub(super) fn start_broker(&mut self, id: i32) {
         let broker = self.brokers.get_mut(&id).unwrap();
-        (broker.epoch, broker.fenced, broker.shutting_down) = (self.log.end.0, true, false);
+        (broker.epoch, broker.fenced, broker.shutting_down) = (self.log.builder.end.0, true, false);
         self.register_broker(id);
 
         self.now += 2_100;
@@ -474,14 +475,6 @@ fn parse_time(time: &str) -> i64 {
 
 fn controller_endpoint(id: i32) -> Fields {
     fields().set("Name", "CONTROLLER").set("Host", format!("controller-{id}.shop.example")).set("Port", 9093u16)
-}
-
-fn feature_record(name: &str, level: i16) -> RecordBuilder {
-    record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level)
-}
-
-fn feature_range(name: &str, min: i16, max: i16) -> Fields {
-    fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max)
 }
 
 fn feature_ranges(release: Release) -> Vec<Fields> {

@@ -1,7 +1,8 @@
 //! The metadata log of the demo, and the directories of the controllers that hold it.
 
+use crate::support::builder::{LogBuilder, snapshot};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
+use kraftlens::internal::log::writer::{segment_name, snapshot_name};
 use kraftlens::internal::record::RecordBuilder;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -27,12 +28,6 @@ pub(super) fn directory_id(node: i32) -> Uuid {
     uuid(&format!("directory {node}"))
 }
 
-struct Batch {
-    offset: Offset,
-    epoch: Epoch,
-    bytes: Vec<u8>,
-}
-
 struct Snapshot {
     end: Offset,
     epoch: Epoch,
@@ -40,43 +35,33 @@ struct Snapshot {
 }
 
 pub(super) struct MetadataLog {
-    pub(super) end: Offset,
-    pub(super) epoch: Epoch,
+    pub(super) builder: LogBuilder,
     pub(super) last_append: Timestamp,
-    batches: Vec<Batch>,
     snapshots: Vec<Snapshot>,
 }
 
 impl MetadataLog {
     pub(super) fn new(end: Offset, epoch: Epoch) -> Self {
-        Self { end, epoch, last_append: Timestamp(0), batches: Vec::new(), snapshots: Vec::new() }
+        Self {
+            builder: LogBuilder { end, epoch, batches: Vec::new() },
+            last_append: Timestamp(0),
+            snapshots: Vec::new(),
+        }
     }
 
     /// Appends the records as one batch.
     pub(super) fn append(&mut self, time: Timestamp, records: &[RecordBuilder]) {
-        let Some(first) = records.first() else { return };
-        let mut batch = BatchWriter::new(self.end, self.epoch, time);
-        if first.key().unwrap().is_some() {
-            batch = batch.control();
+        if !records.is_empty() {
+            self.builder.append(time, records);
+            self.last_append = time;
         }
-        for record in records {
-            batch = batch.record(record.key().unwrap().as_deref(), Some(&record.to_bytes().unwrap()));
-        }
-        let mut bytes = Vec::new();
-        batch.write(&mut bytes);
-        self.batches.push(Batch { offset: self.end, epoch: self.epoch, bytes });
-        self.end = batch.next_offset();
-        self.last_append = time;
     }
 
     /// Adds a snapshot at the end of the log. `control` is the KRaftVersionRecord and the VotersRecord.
     pub(super) fn snapshot(&mut self, time: Timestamp, control: [RecordBuilder; 2], records: &[RecordBuilder]) {
-        let [version, voters] = control.map(|record| record.to_bytes().unwrap());
-        let mut writer = SnapshotWriter::new(self.epoch, self.last_append, time, &[(5, &version), (6, &voters)]);
-        for record in records {
-            writer.push(&record.to_bytes().unwrap());
-        }
-        self.snapshots.push(Snapshot { end: self.end, epoch: self.epoch, bytes: writer.finish() });
+        let LogBuilder { end, epoch, .. } = self.builder;
+        let bytes = snapshot(epoch, self.last_append, time, &[&control, records].concat()).finish();
+        self.snapshots.push(Snapshot { end, epoch, bytes });
     }
 
     /// Where the log of a node that joins now begins: it fetches the leader's newest snapshot.
@@ -90,12 +75,13 @@ impl MetadataLog {
 
     /// Drops all batches, as Kafka does with those that a snapshot covers.
     pub(super) fn delete_batches(&mut self) {
-        self.batches.clear();
+        self.builder.batches.clear();
     }
 
     /// The log directory of a controller that has the log from `start` on, except for the last `lag` batches.
     pub(super) fn node_files(&self, node: i32, leader: i32, start: Offset, lag: usize) -> Vec<(PathBuf, Vec<u8>)> {
-        let batches = self.batches[..self.batches.len() - lag].iter().filter(|batch| batch.offset >= start);
+        let all = &self.builder.batches;
+        let batches = all[..all.len() - lag].iter().filter(|batch| batch.offset >= start);
         let mut segment = Vec::new();
         let mut epochs = BTreeMap::new();
         for batch in batches {
@@ -108,7 +94,7 @@ impl MetadataLog {
         }
         let quorum_state = format!(
             r#"{{"leaderId":{leader},"leaderEpoch":{},"votedId":-1,"votedDirectoryId":"{}","data_version":1}}"#,
-            self.epoch,
+            self.builder.epoch,
             Uuid([0; 16]),
         );
         let mut files = vec![

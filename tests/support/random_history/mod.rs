@@ -11,6 +11,7 @@ mod security;
 mod settings;
 mod topics;
 
+use crate::support::builder::{batch, feature};
 use cluster::{Cluster, Step, Unpublished};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
@@ -106,7 +107,7 @@ impl HistoryWriter {
             ends: Vec::new(),
         };
         writer.elect_leader();
-        let mut records = vec![settings::feature("metadata.version", level)];
+        let mut records = vec![feature("metadata.version", level)];
         if level >= 13 {
             records.insert(0, record("BeginTransactionRecord", 0).set("Name", "Bootstrap records"));
             records.push(record("EndTransactionRecord", 0));
@@ -205,12 +206,7 @@ impl HistoryWriter {
     }
 
     fn data(&mut self, records: Vec<RecordBuilder>) {
-        let mut batch = BatchWriter::new(Offset(self.next), Epoch(self.epoch), Timestamp(self.clock));
-        for record in &records {
-            let value = record.to_bytes().expect("the generator knows the schemas");
-            batch = batch.record(None, Some(&value));
-        }
-        let batch = self.codec(batch);
+        let batch = self.codec(batch(Offset(self.next), Epoch(self.epoch), Timestamp(self.clock), &records));
         self.append(batch);
         if self.open.is_none() {
             self.unpublished = Unpublished::default();
@@ -285,13 +281,7 @@ impl HistoryWriter {
     }
 
     fn control(&mut self, records: &[RecordBuilder]) {
-        let mut batch = BatchWriter::new(Offset(self.next), Epoch(self.epoch), Timestamp(self.clock)).control();
-        for record in records {
-            let key = record.key().expect("a control record").expect("control records have a key");
-            let value = record.to_bytes().expect("the generator knows the schemas");
-            batch = batch.record(Some(&key), Some(&value));
-        }
-        self.append(batch);
+        self.append(batch(Offset(self.next), Epoch(self.epoch), Timestamp(self.clock), records));
     }
 
     fn append(&mut self, batch: BatchWriter) {

@@ -2,6 +2,7 @@
 //! for.
 
 use super::cluster::{Cluster, Step};
+use crate::support::builder::feature;
 use kraftlens::internal::record::{Fields, fields, record};
 
 const TOPIC: i8 = 2;
@@ -186,10 +187,6 @@ impl Cluster {
             step.push(record("ZkMigrationStateRecord", 0).set("ZkMigrationState", state));
         }
     }
-}
-
-pub(super) fn feature(name: &str, level: i16) -> kraftlens::internal::record::RecordBuilder {
-    record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level)
 }
 
 fn entity_fields(entity: &[(&'static str, Option<String>)]) -> Vec<Fields> {

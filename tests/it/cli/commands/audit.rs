@@ -215,7 +215,7 @@ fn problem_that_may_predate_log_is_info() {
 #[test]
 fn empty_log_is_info_without_time() {
     let dir = tempfile::tempdir().unwrap();
-    crate::cli::write_segment(&dir.path().join("__cluster_metadata-0"), &[]);
+    crate::support::builder::write(&dir.path().join("__cluster_metadata-0"), &[]);
     for command in ["audit", "verify"] {
         let ran = kraftlens([command, arg(dir.path()), "-v"]);
         assert_eq!(ran.status, 0, "{}", ran.out);

@@ -13,12 +13,11 @@ mod safe_advice;
 mod security;
 mod shutdowns;
 
-use crate::support::builder::{cluster, write};
+use crate::support::builder::{LogBuilder, WRITE_TIME, cluster, write};
 use crate::support::{case, large};
-use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::base::ids::{Timestamp, Uuid};
 use kraftlens::internal::base::problem::{Problem, Severity};
 use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, RULES, audit};
-use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::record::RecordBuilder;
 use std::path::Path;
@@ -72,22 +71,8 @@ fn examples() -> Vec<Example> {
 
 /// Audits records that are appended at these times, in seconds.
 fn audit_records(records: &[(i64, RecordBuilder)], parameters: &AuditOptions) -> Audit {
-    let mut bytes = Vec::new();
-    for (offset, (second, record)) in (0..).zip(records) {
-        let value = record.to_bytes().unwrap();
-        let time = Timestamp(1_700_000_000_000 + second * 1000);
-        let batch = BatchWriter::new(Offset(offset), Epoch(1), time);
-        let batch = match record.key().unwrap() {
-            Some(key) => batch.control().record(Some(&key), Some(&value)),
-            None => batch.record(None, Some(&value)),
-        };
-        batch.write(&mut bytes);
-    }
-    let dir = tempfile::tempdir().unwrap();
-    std::fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
-    // So small a file is read into memory: the directory may go.
-    let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
-    audit(&log, parameters)
+    let timed = records.iter().map(|(second, record)| (Timestamp(WRITE_TIME.0 + second * 1000), record));
+    audit(&LogBuilder::from_timed(timed).open(), parameters)
 }
 
 fn open(path: &Path) -> Arc<Log> {

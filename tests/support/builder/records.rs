@@ -1,12 +1,7 @@
-//! A small cluster made of records, and what more records make of it.
+//! Records with usable defaults, and a small cluster made of them. Override a field with `set`.
 
-use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
-use kraftlens::internal::image::State;
-use kraftlens::internal::log::writer::{BatchWriter, segment_name};
-use kraftlens::internal::log::{Log, LogOptions};
+use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
-use std::path::Path;
-use std::sync::Arc;
 
 pub(crate) const T: Uuid = Uuid([0x11; 16]);
 pub(crate) const U: Uuid = Uuid([0x22; 16]);
@@ -19,7 +14,7 @@ pub(crate) fn feature(name: &str, level: i16) -> RecordBuilder {
     record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level)
 }
 
-fn range(name: &str, min: i16, max: i16) -> Fields {
+pub(crate) fn feature_range(name: &str, min: i16, max: i16) -> Fields {
     fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max)
 }
 
@@ -27,7 +22,7 @@ fn endpoint(protocol: i16) -> Fields {
     fields().set("Name", "EXT").set("Host", "host.example").set("Port", 9092u16).set("SecurityProtocol", protocol)
 }
 
-/// A broker that speaks SASL_SSL at protocol 3, supports so high a level, and reports configs.
+/// An unfenced broker with static `configs`. Protocol 3 is SASL_SSL; `level` is its highest metadata.version.
 pub(crate) fn broker(
     id: i32,
     protocol: i16,
@@ -42,7 +37,7 @@ pub(crate) fn broker(
         .set("IncarnationId", Uuid([7; 16]))
         .set("BrokerEpoch", 10i64)
         .set("EndPoints", vec![endpoint(protocol).set("Port", u16::try_from(9091 + id).unwrap())])
-        .set("Features", vec![range("metadata.version", 7, level)])
+        .set("Features", vec![feature_range("metadata.version", 7, level)])
         .set("Rack", rack)
         .set("Fenced", false)
         .set("LogDirs", vec![D1, D2])
@@ -50,8 +45,8 @@ pub(crate) fn broker(
 }
 
 pub(crate) fn controller(id: i32, protocol: i16, is_decommissioned: bool) -> RecordBuilder {
-    let mut features = vec![range("metadata.version", 7, 33)];
-    features.extend(is_decommissioned.then(|| range("__decommissioned_controller", 1, 1)));
+    let mut features = vec![feature_range("metadata.version", 7, 33)];
+    features.extend(is_decommissioned.then(|| feature_range("__decommissioned_controller", 1, 1)));
     record("RegisterControllerRecord", 0)
         .set("ControllerId", id)
         .set("IncarnationId", Uuid([8; 16]))
@@ -166,14 +161,14 @@ pub(crate) fn voters(all: &[(i32, u8, &str)]) -> RecordBuilder {
     record("VotersRecord", 0).set("Voters", voters)
 }
 
-/// What broker 1 reports of its file.
+/// The static configs of broker 1.
 pub(crate) const STATIC_CONFIGS: [(&str, Option<&str>); 3] = [
     ("default.replication.factor", Some("3")),
     ("min.insync.replicas", Some("2")),
     ("super.users", Some("User:admin")),
 ];
 
-/// The cluster that the tests begin with.
+/// Three brokers, two controllers, topic `t`, and at least one object of every other kind.
 pub(crate) fn cluster() -> Vec<RecordBuilder> {
     vec![
         feature("metadata.version", 29),
@@ -202,27 +197,4 @@ pub(crate) fn cluster() -> Vec<RecordBuilder> {
         producer_ids(5000),
         voters(&[(3000, 1, "c0"), (3001, 2, "c1"), (3002, 3, "c2")]),
     ]
-}
-
-/// Writes records into a directory, each in a batch of its own; those of control records are control batches.
-pub(crate) fn write(dir: &Path, records: &[RecordBuilder]) {
-    let mut bytes = Vec::new();
-    for (offset, record) in (0..).zip(records) {
-        let value = record.to_bytes().unwrap();
-        let batch = BatchWriter::new(Offset(offset), Epoch(1), Timestamp(1_700_000_000_000));
-        let batch = match record.key().unwrap() {
-            Some(key) => batch.control().record(Some(&key), Some(&value)),
-            None => batch.record(None, Some(&value)),
-        };
-        batch.write(&mut bytes);
-    }
-    std::fs::create_dir_all(dir).unwrap();
-    std::fs::write(dir.join(segment_name(Offset(0))), bytes).unwrap();
-}
-
-pub(crate) fn state(records: &[RecordBuilder]) -> State {
-    let dir = tempfile::tempdir().unwrap();
-    write(dir.path(), records);
-    // So small a file is read into memory: the directory may go.
-    State::read(Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap()))
 }
