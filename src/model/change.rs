@@ -1,9 +1,9 @@
-//! The changes a record makes to each object, and the differences between two versions of an object.
+//! The objects that a record changes.
 
-use super::{Id, Kind, Object, ObjectData, TopicNames, Value};
-use crate::image::{Broker, Change, KRAFT_VERSION, Records, VoterSet};
-use std::borrow::Cow;
-use std::collections::{BTreeSet, HashMap};
+use super::{Id, ObjectData, TopicNames};
+use crate::image::{Broker, Change, KRAFT_VERSION, Quota, Records, Resource, VoterSet};
+use crate::kafka::codes::ConfigResourceType;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// What happened to one object.
@@ -16,13 +16,14 @@ pub(crate) struct ObjectChange<'a> {
     pub is_side_effect: bool,
 }
 
-/// Calls `each` for every object that `change` affects, starting with the record's main object.
+/// Calls `visit` for every object that `change` affects, starting with the record's main object.
 #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
 pub(crate) fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visit: &mut dyn FnMut(ObjectChange<'a>)) {
+    use ObjectData as Data;
     let mut emit = |id: Id, before: Option<ObjectData<'a>>, after: Option<ObjectData<'a>>| {
         visit(ObjectChange { id, before, after, is_side_effect: false });
     };
-    let level = |side: &Option<(i16, _)>| side.map(|(level, record)| ObjectData::Level(Some(level), Some(record)));
+    let level = |side: &Option<(i16, _)>| side.map(|(level, record)| Data::Level(Some(level), Some(record)));
     match change {
         Change::None => {}
         Change::Feature { name, before, after } => emit(Id::Feature(name.clone()), level(before), level(after)),
@@ -30,8 +31,8 @@ pub(crate) fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visi
             emit(Id::Feature(KRAFT_VERSION.into()), level(before), level(&Some(*after)));
         }
         Change::Broker { id, before, after } => {
-            let part = |broker: &'a Option<Arc<Broker>>| broker.as_deref().map(ObjectData::Broker);
-            emit(Id::Broker(*id), part(before), part(after));
+            let data = |broker: &'a Option<Arc<Broker>>| broker.as_deref().map(Data::Broker);
+            emit(Id::Broker(*id), data(before), data(after));
             let registered = |broker: &Option<Arc<Broker>>| broker.as_ref().map(|broker| broker.registration);
             if registered(before) == registered(after) {
                 return;
@@ -41,89 +42,80 @@ pub(crate) fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visi
             for key in old.union(&new) {
                 visit(ObjectChange {
                     id: Id::StaticConfig(*id, key.clone()),
-                    before: part(before).filter(|_| old.contains(key)),
-                    after: part(after).filter(|_| new.contains(key)),
+                    before: data(before).filter(|_| old.contains(key)),
+                    after: data(after).filter(|_| new.contains(key)),
                     is_side_effect: true,
                 });
             }
         }
         Change::Controller { id, before, after } => {
             let (before, after) = (before.as_deref(), after.as_deref());
-            emit(Id::Controller(*id), before.map(ObjectData::Controller), after.map(ObjectData::Controller));
+            emit(Id::Controller(*id), before.map(Data::Controller), after.map(Data::Controller));
         }
         Change::Topic { id, before, after } => {
-            emit(Id::Topic(*id), before.as_deref().map(ObjectData::Topic), after.as_deref().map(ObjectData::Topic));
+            emit(Id::Topic(*id), before.as_deref().map(Data::Topic), after.as_deref().map(Data::Topic));
         }
         Change::TopicRemoved { before, configs } => {
-            emit(Id::Topic(before.id()), Some(ObjectData::Topic(before)), None);
+            emit(Id::Topic(before.id()), Some(Data::Topic(before)), None);
             let mut emit_removed =
-                |id, part| visit(ObjectChange { id, before: Some(part), after: None, is_side_effect: true });
+                |id, data| visit(ObjectChange { id, before: Some(data), after: None, is_side_effect: true });
             for partition in before.partitions() {
-                emit_removed(
-                    Id::Partition(before.id(), partition.id()),
-                    ObjectData::Partition(Some(before), partition),
-                );
+                emit_removed(Id::Partition(before.id(), partition.id()), Data::Partition(Some(before), partition));
             }
             for (key, record) in configs.iter().flat_map(|configs| configs.iter()) {
-                let kind = crate::kafka::codes::ConfigResourceType::TOPIC.0;
-                let resource = crate::image::Resource { kind, name: before.name().clone() };
-                emit_removed(Id::Config(resource, key.clone()), ObjectData::Record(*record));
+                let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: before.name().clone() };
+                emit_removed(Id::Config(resource, key.clone()), Data::Record(*record));
             }
         }
         Change::Partition { topic, before, after } => {
             let id = Id::Partition(*topic, after.id());
-            emit(id, before.as_ref().map(|p| ObjectData::Partition(None, p)), Some(ObjectData::Partition(None, after)));
+            emit(id, before.as_ref().map(|p| Data::Partition(None, p)), Some(Data::Partition(None, after)));
         }
         Change::Mirror { topic, before, after } => {
-            emit(Id::Topic(*topic), Some(ObjectData::Mirror(*before)), Some(ObjectData::Mirror(*after)));
+            emit(Id::Topic(*topic), Some(Data::Mirror(*before)), Some(Data::Mirror(*after)));
         }
         Change::ElrCleared { partitions } => {
             for (topic, before, after) in partitions {
                 let id = Id::Partition(*topic, after.id());
-                emit(id, Some(ObjectData::Partition(None, before)), Some(ObjectData::Partition(None, after)));
+                emit(id, Some(Data::Partition(None, before)), Some(Data::Partition(None, after)));
             }
         }
         Change::Config { resource, key, before, after } => {
-            emit(
-                Id::Config(resource.clone(), key.clone()),
-                before.map(ObjectData::Record),
-                after.map(ObjectData::Record),
-            );
+            emit(Id::Config(resource.clone(), key.clone()), before.map(Data::Record), after.map(Data::Record));
         }
         Change::Quota { entity, key, before, after } => {
-            let part = |quota: crate::image::Quota| ObjectData::Quota(quota.value, quota.record);
-            emit(Id::Quota(entity.clone(), key.clone()), before.map(part), after.map(part));
+            let data = |quota: Quota| Data::Quota(quota.value, quota.record);
+            emit(Id::Quota(entity.clone(), key.clone()), before.map(data), after.map(data));
         }
         Change::ProducerIds { before, after } => {
-            let part = |(next, record)| ObjectData::ProducerIds(Some(next), Some(record));
-            emit(Id::ProducerIds, before.map(part), Some(part(*after)));
+            let data = |(next, record)| Data::ProducerIds(Some(next), Some(record));
+            emit(Id::ProducerIds, before.map(data), Some(data(*after)));
         }
         Change::Record { before, after } => {
-            let record = after.or(*before).and_then(|at| records.read(at));
+            let record = after.or(*before).and_then(|record| records.read(record));
             if let Some(id) = record.and_then(|record| TopicNames::default().record_subject(&record).id) {
-                emit(id, before.map(ObjectData::Record), after.map(ObjectData::Record));
+                emit(id, before.map(Data::Record), after.map(Data::Record));
             }
         }
         Change::Voters { before, after } => {
-            let part = |set: Option<&'a VoterSet>, id: i32| {
+            let data = |set: Option<&'a VoterSet>, id: i32| {
                 let set = set?;
-                Some(ObjectData::Voter(set.voters.iter().rfind(|voter| voter.id.0 == id)?, set.record))
+                Some(Data::Voter(set.voters.iter().rfind(|voter| voter.id.0 == id)?, set.record))
             };
             let both = before.iter().chain([after]).flat_map(|set| &set.voters);
             let ids: BTreeSet<i32> = both.map(|voter| voter.id.0).collect();
             for id in ids {
-                let (old, new) = (part(before.as_deref(), id), part(Some(after), id));
+                let (old, new) = (data(before.as_deref(), id), data(Some(after), id));
                 // The record contains the whole voter set, so skip unchanged voters.
-                if !matches!((old, new), (Some(ObjectData::Voter(old, _)), Some(ObjectData::Voter(new, _))) if old == new)
-                {
+                if !matches!((old, new), (Some(Data::Voter(old, _)), Some(Data::Voter(new, _))) if old == new) {
                     emit(Id::Voter(id), old, new);
                 }
             }
         }
-        Change::Leader { after, .. } => emit(Id::EpochLeader(after.epoch), None, Some(ObjectData::EpochLeader(after))),
+        Change::Leader { after, .. } => emit(Id::EpochLeader(after.epoch), None, Some(Data::EpochLeader(after))),
         Change::Migration { before, after } => {
-            let part = |(code, record)| ObjectData::ZkMigration(code, record);
-            emit(Id::ZkMigration, before.map(part), Some(part(*after)));
+            let data = |(code, record)| Data::ZkMigration(code, record);
+            emit(Id::ZkMigration, before.map(data), Some(data(*after)));
         }
     }
 }
@@ -132,74 +124,4 @@ pub(crate) fn for_each_change<'a>(change: &'a Change, records: Records<'a>, visi
 fn static_config_keys(broker: Option<&Broker>, records: Records<'_>) -> BTreeSet<Arc<str>> {
     let configs = broker.and_then(|b| records.broker(b.registration)).and_then(|r| r.static_configs.present());
     configs.into_iter().flat_map(|all| all.iter().map(|config| config.name.to_str().into())).collect()
-}
-
-/// A field that differs.
-#[derive(Clone, Debug, PartialEq)]
-pub struct FieldChange {
-    /// The field name, dotted for a subfield: `features.metadata.version`.
-    pub name: Cow<'static, str>,
-    /// The old value, or `None` if the object or subfield did not exist.
-    pub before: Option<Value>,
-    pub after: Option<Value>,
-    /// Whether the field changes on its own in normal operation.
-    pub is_volatile: bool,
-}
-
-impl FieldChange {
-    /// Whether the field is empty on both sides.
-    pub(crate) fn is_empty(&self) -> bool {
-        [&self.before, &self.after].into_iter().flatten().all(Value::is_empty)
-    }
-}
-
-/// The fields that differ between two states of an object; all of them when it is in one state only.
-pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> Vec<FieldChange> {
-    let mut changes = Vec::new();
-    for field in kind.compared_fields() {
-        if before.zip(after).is_some_and(|(before, after)| field.is_same(before, after)) {
-            continue;
-        }
-        let value = |object: Option<&Object<'_>>| object.map(|object| field.value(object, None));
-        let (old, new) = (value(before), value(after));
-        if old == new {
-            continue;
-        }
-        let mut change = |name, before, after| {
-            changes.push(FieldChange { name, before, after, is_volatile: field.volatile });
-        };
-        if field.has_subfields() {
-            let (old, new) = (subfields(field.name, old), subfields(field.name, new));
-            let old_values: HashMap<&str, &Value> = old.iter().map(|(name, value)| (&**name, value)).collect();
-            for (name, value) in &new {
-                let before = old_values.get(&**name).copied();
-                if before != Some(value) {
-                    change(name.clone().into(), before.cloned(), Some(value.clone()));
-                }
-            }
-            let new_values: HashMap<&str, &Value> = new.iter().map(|(name, value)| (&**name, value)).collect();
-            for (name, value) in old.iter().filter(|(name, _)| !new_values.contains_key(&**name)) {
-                change(name.clone().into(), Some(value.clone()), None);
-            }
-        } else {
-            change(field.name.into(), old, new);
-        }
-    }
-    changes
-}
-
-/// Splits a field into named subfields. If a record repeats a name, the second becomes `NAME#2`.
-fn subfields(field: &str, value: Option<Value>) -> Vec<(String, Value)> {
-    let Some(Value::Fields(all)) = value else {
-        return Vec::new();
-    };
-    let mut occurrences: HashMap<String, u32> = HashMap::new();
-    let named = all.into_iter().map(|part| {
-        let name = format!("{field}.{}", part.name);
-        let occurrence = occurrences.entry(name.clone()).or_default();
-        *occurrence = occurrence.saturating_add(1);
-        let name = if *occurrence == 1 { name } else { format!("{name}#{occurrence}") };
-        (name, part.value)
-    });
-    named.collect()
 }

@@ -1,13 +1,13 @@
 //! Values derived from a whole state, computed once on first use.
 
-use super::{Id, Kind, Object, ObjectData, diff_fields};
+use super::lookup::{config_difference_ids, effective_config_ids, ids};
+use super::{Id, Kind, Object, ObjectData};
 use crate::base::ids::Uuid;
 use crate::image::State;
 use crate::kafka::codes::{AclPatternType, AclResourceType};
 use crate::log::{BaseSnapshot, ServerProperties};
-use crate::model::analysis::{BrokerConfigs, ConfigAgreement, ControllerLifecycle, EventTime, MinIsr, NodeHistory};
+use crate::model::analysis::{BrokerConfigs, ControllerLifecycle, MinIsr, NodeHistory};
 use crate::record::MetadataRecord;
-use crate::source::RecordRef;
 use std::collections::{HashMap, HashSet};
 use std::sync::OnceLock;
 
@@ -36,6 +36,7 @@ pub(super) struct BrokerLoad {
 }
 
 impl<'a> DerivedState<'a> {
+    /// Computes nothing yet.
     pub fn new(state: &'a State) -> Self {
         Self::with_files(state, &[])
     }
@@ -56,7 +57,7 @@ impl<'a> DerivedState<'a> {
         }
     }
 
-    /// Looks for the real time of what only the snapshot has. This costs one more read of the log when first needed.
+    /// Finds exact times for objects that the snapshot set. This costs one more read of the log when first needed.
     #[must_use]
     pub(crate) fn with_history(self) -> Self {
         Self { replayed: self.state.image().log().has_older_history().then(OnceLock::new), ..self }
@@ -67,30 +68,11 @@ impl<'a> DerivedState<'a> {
         self.replayed.is_some()
     }
 
-    /// When the record was written that `pick` chooses among those of an object. A snapshot gives only an upper bound.
-    pub(crate) fn written_at(
-        &self,
-        object: &Object<'a>,
-        pick: fn(&Object<'_>) -> Option<RecordRef>,
-    ) -> Option<EventTime> {
-        let time_of = |object: &Object<'_>| match pick(object)? {
-            // This origin is cached.
-            record if Some(record) == object.set_by() => object.origin().map(EventTime::from),
-            record => object.log().origin(record).as_ref().map(EventTime::from),
-        };
-        let own_time = time_of(object)?;
-        let Some(replayed) = self.replayed.as_ref().filter(|_| !own_time.is_exact) else { return Some(own_time) };
-        let replayed = replayed.get_or_init(|| {
-            let image = self.state.image();
-            Some(State::read(image.log().reopen(Some(image.provenance().offset), BaseSnapshot::History).ok()?.into()))
-        });
-        // If the log does not lead to what the snapshot has, its times say nothing about this object.
-        let is_same = |other: &Object<'_>| match object.partition().zip(other.partition()) {
-            Some((a, b)) => (a.leader(), a.partition_epoch()) == (b.leader(), b.partition_epoch()),
-            None => diff_fields(object.id().kind(), Some(object), Some(other)).is_empty(),
-        };
-        let same = replayed.as_ref().and_then(|state| Object::find(state, object.id().clone())).filter(is_same);
-        Some(same.as_ref().and_then(time_of).unwrap_or(own_time))
+    /// The same state, replayed from the oldest files. The first call reads the log again.
+    pub(super) fn replayed(&self) -> Option<&State> {
+        let image = self.state.image();
+        let reopen = || image.log().reopen(Some(image.provenance().offset), BaseSnapshot::History).ok();
+        self.replayed.as_ref()?.get_or_init(|| Some(State::read(reopen()?.into()))).as_ref()
     }
 
     /// The ACLs that apply to a topic by its name, a prefix of it, or `*`.
@@ -121,18 +103,9 @@ impl<'a> DerivedState<'a> {
     /// The ids of all objects of a kind, in order.
     pub(crate) fn ids(&self, kind: Kind) -> Vec<Id> {
         match kind {
-            Kind::EffectiveConfig => {
-                let brokers = self.state.image().cluster().brokers().keys().copied();
-                let ids = |id| self.configs().keys(id).into_iter().map(move |key| Id::EffectiveConfig(id, key));
-                brokers.flat_map(ids).collect()
-            }
-            Kind::ConfigDifference => {
-                let all = self.configs().compare_all().into_iter();
-                all.filter(|key| key.agreement <= ConfigAgreement::Overridden)
-                    .map(|key| Id::ConfigDifference(key.key))
-                    .collect()
-            }
-            _ => super::ids(self.state, kind),
+            Kind::EffectiveConfig => effective_config_ids(self.state.image(), self.configs()),
+            Kind::ConfigDifference => config_difference_ids(self.configs()),
+            _ => ids(self.state, kind),
         }
     }
 
@@ -142,16 +115,12 @@ impl<'a> DerivedState<'a> {
 
     /// Looks up an object. For an effective config, also finds the record that sets it.
     pub(crate) fn object(&self, id: Id) -> Option<Object<'a>> {
-        let set_by = match &id {
-            Id::EffectiveConfig(broker, key) => {
-                self.configs().effective(*broker, key).and_then(|setting| setting.record)
-            }
-            _ => None,
-        };
-        match set_by {
-            Some(record) => Some(Object::new(self.state.image().log(), id, ObjectData::Record(record))),
-            None => Object::find(self.state, id),
+        if let Id::EffectiveConfig(broker, key) = &id
+            && let Some(record) = self.configs().effective(*broker, key).and_then(|setting| setting.record)
+        {
+            return Some(Object::new(self.state.image().log(), id, ObjectData::Record(record)));
         }
+        Object::find(self.state, id)
     }
 
     pub(super) fn min_isr(&self) -> &MinIsr<'a> {
@@ -173,11 +142,9 @@ impl<'a> DerivedState<'a> {
             let image = self.state.image();
             let mut all: HashMap<i32, BrokerLoad> = HashMap::new();
             for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
-                let leader_load = all.entry(partition.leader().0).or_default();
-                leader_load.leaders = leader_load.leaders.saturating_add(1);
+                all.entry(partition.leader().0).or_default().leaders += 1;
                 for replica in image.partition(partition).replicas.iter() {
-                    let replica_load = all.entry(replica).or_default();
-                    replica_load.replicas = replica_load.replicas.saturating_add(1);
+                    all.entry(replica).or_default().replicas += 1;
                 }
             }
             all
@@ -196,6 +163,6 @@ impl<'a> DerivedState<'a> {
 
     pub(super) fn controller_lifecycle(&self, id: i32) -> Option<&ControllerLifecycle> {
         let all = || ControllerLifecycle::all(self.state.image(), self.node_history());
-        self.controllers.get_or_init(|| all().into_iter().map(|life| (life.id, life)).collect()).get(&id)
+        self.controllers.get_or_init(|| all().into_iter().map(|one| (one.id, one)).collect()).get(&id)
     }
 }

@@ -1,13 +1,13 @@
 //! A view of one object: its data in the image, and its records, which are decoded once on first use.
 
-use super::{DerivedState, Fields, Id, NamedValue, find_data};
+use super::Id;
 use crate::base::problem::{Defect, Problem};
 use crate::image::{
-    Broker, BrokerView, Controller, EpochLeader, Partition, PartitionView, Provenance, Records, State, Topic,
-    Transaction, Voter,
+    Broker, BrokerView, Controller, EpochLeader, Partition, PartitionView, Provenance, Records, Topic, Transaction,
+    Voter,
 };
 use crate::log::{IgnoredFile, Log, LogFile, Origin};
-use crate::record::MetadataRecord;
+use crate::record::{MetadataRecord, Text};
 use crate::source::RecordRef;
 use std::cell::OnceCell;
 
@@ -49,22 +49,21 @@ impl ObjectData<'_> {
     #[inline(always)]
     fn set_by(self) -> Option<RecordRef> {
         match self {
-            ObjectData::Level(_, handle)
-            | ObjectData::ProducerIds(_, handle)
-            | ObjectData::Mirror(handle)
-            | ObjectData::StaticVoter(handle) => handle,
-            ObjectData::Broker(broker) => Some(broker.last),
-            ObjectData::Controller(controller) => Some(controller.registration),
-            ObjectData::Voter(_, handle)
-            | ObjectData::ZkMigration(_, handle)
-            | ObjectData::Record(handle)
-            | ObjectData::Quota(_, handle) => Some(handle),
-            ObjectData::EpochLeader(leader) => Some(leader.record),
-            ObjectData::Topic(topic) => Some(topic.record()),
-            ObjectData::Partition(_, partition) => Some(partition.last()),
-            ObjectData::Transaction(transaction) => Some(transaction.begin),
-            ObjectData::Provenance(_) | ObjectData::Derived | ObjectData::Problem(..) => None,
-            ObjectData::File(_) | ObjectData::IgnoredFile(_) => None,
+            Self::Level(_, record)
+            | Self::ProducerIds(_, record)
+            | Self::Mirror(record)
+            | Self::StaticVoter(record) => record,
+            Self::Broker(broker) => Some(broker.last),
+            Self::Controller(controller) => Some(controller.registration),
+            Self::Voter(_, record) | Self::ZkMigration(_, record) | Self::Record(record) | Self::Quota(_, record) => {
+                Some(record)
+            }
+            Self::EpochLeader(leader) => Some(leader.record),
+            Self::Topic(topic) => Some(topic.record()),
+            Self::Partition(_, partition) => Some(partition.last()),
+            Self::Transaction(transaction) => Some(transaction.begin),
+            Self::Provenance(_) | Self::Derived | Self::Problem(..) => None,
+            Self::File(_) | Self::IgnoredFile(_) => None,
         }
     }
 
@@ -72,10 +71,10 @@ impl ObjectData<'_> {
     #[inline(always)]
     pub(crate) fn only_record(self) -> Option<RecordRef> {
         match self {
-            ObjectData::Broker(broker) if broker.last != broker.registration => None,
-            ObjectData::Partition(_, partition) if partition.last() != partition.created() => None,
-            ObjectData::Topic(_) | ObjectData::Transaction(_) => None,
-            part => part.set_by(),
+            Self::Broker(broker) if broker.last != broker.registration => None,
+            Self::Partition(_, partition) if partition.last() != partition.created() => None,
+            Self::Topic(_) | Self::Transaction(_) => None,
+            data => data.set_by(),
         }
     }
 }
@@ -95,11 +94,11 @@ pub(crate) struct Object<'a> {
 }
 
 impl<'a> Object<'a> {
-    pub(crate) fn new(log: &'a Log, id: Id, part: ObjectData<'a>) -> Self {
+    pub(crate) fn new(log: &'a Log, id: Id, data: ObjectData<'a>) -> Self {
         Self {
             log,
             id,
-            data: part,
+            data,
             partition: OnceCell::new(),
             broker: OnceCell::new(),
             record: OnceCell::new(),
@@ -108,17 +107,11 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// Looks up an object in `state`.
-    pub(crate) fn find(state: &'a State, id: Id) -> Option<Self> {
-        let part = find_data(state, &id)?;
-        Some(Self::new(state.image().log(), id, part))
-    }
-
     /// Reuses this object for another partition of the same topic.
     pub(crate) fn set_partition(&mut self, partition: &'a Partition) {
-        if let (Id::Partition(_, number), ObjectData::Partition(_, part)) = (&mut self.id, &mut self.data) {
+        if let (Id::Partition(_, number), ObjectData::Partition(_, data)) = (&mut self.id, &mut self.data) {
             *number = partition.id();
-            let (before, now) = (std::mem::replace(part, partition).last(), partition.last());
+            let (before, now) = (std::mem::replace(data, partition).last(), partition.last());
             self.partition = OnceCell::new();
             match self.origin.get_mut() {
                 // Within a snapshot only the position differs.
@@ -171,41 +164,50 @@ impl<'a> Object<'a> {
 
     /// The broker with its records decoded.
     pub(crate) fn broker(&self) -> Option<&BrokerView<'a>> {
-        let ObjectData::Broker(broker) = self.data else {
-            return None;
-        };
+        let ObjectData::Broker(broker) = self.data else { return None };
         self.broker.get_or_init(|| self.records().broker_view(broker)).as_ref()
     }
 
     /// The decoded record of a single-record object, or a controller's registration.
     pub(crate) fn record(&self) -> Option<&MetadataRecord<'a>> {
-        let handle = match self.data {
-            ObjectData::Record(handle) => handle,
+        let record = match self.data {
+            ObjectData::Record(record) => record,
             ObjectData::Controller(controller) => controller.registration,
             _ => return None,
         };
-        self.record.get_or_init(|| self.records().read(handle)).as_ref()
+        self.record.get_or_init(|| self.records().read(record)).as_ref()
+    }
+
+    /// The endpoints that a broker or controller registered: listener name, host, port and security protocol code.
+    pub(crate) fn endpoints(&self) -> Vec<(Text<'a>, Text<'a>, u16, i16)> {
+        match (self.broker().map(|broker| &broker.registration), self.record()) {
+            (Some(r), _) => r.end_points.iter().map(|e| (e.name, e.host, e.port, e.security_protocol)).collect(),
+            (_, Some(MetadataRecord::RegisterController(r))) => {
+                r.end_points.iter().map(|e| (e.name, e.host, e.port, e.security_protocol)).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// The features that a broker or controller registered, each with its lowest and highest supported level.
+    pub(crate) fn feature_ranges(&self) -> Vec<(Text<'a>, i16, i16)> {
+        match (self.broker().map(|broker| &broker.registration), self.record()) {
+            (Some(r), _) => {
+                r.features.iter().map(|f| (f.name, f.min_supported_version, f.max_supported_version)).collect()
+            }
+            (_, Some(MetadataRecord::RegisterController(r))) => {
+                r.features.iter().map(|f| (f.name, f.min_supported_version, f.max_supported_version)).collect()
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// The record that last set it.
     pub(crate) fn set_by(&self) -> Option<RecordRef> {
         match self.data {
             ObjectData::Broker(broker) if matches!(self.id, Id::StaticConfig(..)) => Some(broker.registration),
-            part => part.set_by(),
+            data => data.set_by(),
         }
-    }
-
-    /// All fields with their values. Those that depend on the whole state are null if `derived` is `None`.
-    pub(crate) fn fields(&self, derived: Option<&DerivedState<'a>>) -> Fields {
-        let named =
-            |field: &'static super::Field| NamedValue { name: field.name.into(), value: field.value(self, derived) };
-        self.id.kind().fields().map(named).collect()
-    }
-
-    /// The value of a field that does not depend on the whole state, or `None` if the kind has no such field.
-    pub(crate) fn get(&self, field: &str) -> Option<super::Value> {
-        let field = self.id.kind().fields().find(|known| known.name == field)?;
-        Some(field.value(self, None))
     }
 
     /// The location of the record that last set the object.

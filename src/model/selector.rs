@@ -1,16 +1,18 @@
-//! The object query syntax shared by all commands: `broker:3`, `topic:orders`, `configs`,
+//! The object selector syntax shared by all commands: `broker:3`, `topic:orders`, `configs`,
 //! `/image/topics/byName/orders/3`.
 
-use super::{Id, Kind, Object, Subject, TopicNames, entity_name, find_data_in_image, ids_in_image};
+use super::subject::AclPattern;
+use super::{Id, Kind, Object, Subject, TopicNames, entity_name, find_data_in_image, ids, ids_in_image};
 use crate::base::ids::Uuid;
 use crate::base::text::path::{Component, split};
 use crate::base::text::{Pattern, edit_distance};
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
-use crate::kafka::codes::{AclResourceType, ConfigResourceType};
+use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
 use crate::record::Text;
+use itertools::Itertools;
 use std::str::FromStr;
 
-/// Help text for the query syntax.
+/// Help text for the selector syntax.
 pub(crate) const SELECTOR_HELP: &str = "\
 Objects:
   orders, topic:orders            a topic with its partitions and configs
@@ -31,6 +33,7 @@ Names take the wildcards * ? and {a,b}: 'topic:pay*', 'config:TOPIC:*'.";
 /// A selection of objects.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Selector {
+    /// Every object.
     All,
     /// All objects of a kind, and everything that belongs to them.
     Kind(Kind),
@@ -49,11 +52,11 @@ pub enum Selector {
     Path(Vec<NamePattern>),
 }
 
-/// A name in a query, possibly with wildcards. It dereferences to the text as typed; `From` takes a text literally.
+/// A name in a selector, possibly with wildcards. It dereferences to the text as typed; `From` takes a text literally.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NamePattern {
     text: String,
-    pub(super) pattern: Option<Pattern>,
+    pattern: Option<Pattern>,
 }
 
 impl NamePattern {
@@ -61,8 +64,19 @@ impl NamePattern {
         Self { text: text.to_owned(), pattern: Pattern::new(text) }
     }
 
-    pub(super) fn matches(&self, name: &str) -> bool {
+    fn matches(&self, name: &str) -> bool {
         self.text == name || self.pattern.as_ref().is_some_and(|pattern| pattern.matches(name))
+    }
+
+    /// Whether an ACL applies to a resource of this name.
+    // Kafka: StandardAuthorizerData.checkSection.
+    fn is_covered_by(&self, acl: AclPattern<'_>) -> bool {
+        let acl_name = acl.name.to_str();
+        match (acl.pattern, &self.pattern) {
+            (AclPatternType::PREFIXED, Some(pattern)) => pattern.matches_prefix(&acl_name),
+            (AclPatternType::PREFIXED, None) => self.starts_with(&*acl_name),
+            _ => acl_name == "*" || self.matches(&acl_name),
+        }
     }
 
     /// Whether it matches an [`Id::name`], or its part before or after a slash.
@@ -88,7 +102,7 @@ impl std::ops::Deref for NamePattern {
     }
 }
 
-/// The places in the tree that hold objects of a state, whether or not there are any.
+/// The directories in the tree that hold objects of a state, whether or not there are any.
 const OBJECT_DIRS: &[(&[&str], Kind)] = &[
     (&["image", "provenance"], Kind::Provenance),
     (&["image", "features"], Kind::Feature),
@@ -111,7 +125,7 @@ const OBJECT_DIRS: &[(&[&str], Kind)] = &[
     (&["static-configs"], Kind::StaticConfig),
 ];
 
-/// The places that are above or below a path.
+/// The directories that are above or below a path.
 fn object_dirs(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
     OBJECT_DIRS.iter().filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
 }
@@ -142,17 +156,10 @@ fn is_number(name: &NamePattern) -> bool {
     name.pattern.is_some() || name.parse::<i32>().is_ok()
 }
 
-/// The error for an invalid query.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The error for an invalid selector.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct SelectorError(String);
-
-impl std::fmt::Display for SelectorError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for SelectorError {}
 
 /// A bare word that is not a kind is parsed as a topic name or id.
 impl FromStr for Selector {
@@ -180,7 +187,7 @@ impl FromStr for Selector {
             let near = all.filter_map(|known| Some((edit_distance(kind, known)?, known))).min();
             return Err(SelectorError(match near {
                 Some((_, near)) => format!("there is no kind {kind}; did you mean {near}:{name}?"),
-                None => format!("there is no kind {kind}; use one of {}", known.collect::<Vec<_>>().join(", ")),
+                None => format!("there is no kind {kind}; use one of {}", known.format(", ")),
             }));
         };
         let syntax_error =
@@ -207,9 +214,8 @@ impl FromStr for Selector {
                 resource.map_or_else(|| syntax_error("acl:topic:payments"), Ok)
             }
             Kind::Config => {
-                let (resource, rest) =
-                    name.split_once(':').map_or((name, None), |(resource_type, rest)| (resource_type, Some(rest)));
-                let resource = NamePattern::parse(&type_name(resource));
+                let (resource, rest) = name.split_once(':').unzip();
+                let resource = NamePattern::parse(&type_name(resource.unwrap_or(name)));
                 let types = ConfigResourceType::ALL.iter().filter_map(|known| known.name());
                 let is_type = types.chain(["UNKNOWN"]).any(|known| resource.matches(known));
                 match rest {
@@ -231,7 +237,7 @@ fn type_name(typed: &str) -> String {
     typed.to_ascii_uppercase().replace('-', "_")
 }
 
-/// The kind of the object that `about` belongs to, if any.
+/// The kind of the object that `subject` belongs to, if any.
 fn owner_kind(subject: &Subject<'_>) -> Option<Kind> {
     match (subject.kind?, &subject.id) {
         (_, Some(Id::Config(resource, _))) => match ConfigResourceType(resource.kind) {
@@ -247,11 +253,9 @@ fn owner_kind(subject: &Subject<'_>) -> Option<Kind> {
 }
 
 impl Selector {
-    /// Whether the query matches `about`.
+    /// Whether the selector matches `subject`.
     pub(crate) fn matches(&self, subject: &Subject<'_>) -> bool {
-        let Some(kind) = subject.kind else {
-            return matches!(self, Self::All);
-        };
+        let Some(kind) = subject.kind else { return *self == Self::All };
         let topic = || subject.topic.map(Text::to_str);
         let is_topic = |name: &NamePattern| {
             topic().is_some_and(|topic| name.matches(&topic))
@@ -259,8 +263,7 @@ impl Selector {
                 // An empty name clears the ELR of all topics.
                 || (subject.id.is_none() && subject.topic.is_some_and(Text::is_empty))
         };
-        let part_matches =
-            |part: Option<Option<&str>>, name: &NamePattern| part.flatten().is_some_and(|part| name.matches(part));
+        let is_named = |part: Option<&str>, name: &NamePattern| part.is_some_and(|part| name.matches(part));
         match self {
             Self::All => true,
             Self::Kind(wanted) => kind == *wanted || owner_kind(subject) == Some(*wanted),
@@ -272,17 +275,19 @@ impl Selector {
                 (Kind::Topic | Kind::Broker, Some(Id::Config(resource, _))) => name.matches(&resource.name),
                 (Kind::Topic, _) => is_topic(name),
                 (Kind::Broker, Some(Id::StaticConfig(id, _))) => name.matches(&id.to_string()),
-                (Kind::Controller, Some(Id::EpochLeader(_))) => part_matches(Some(subject.owner.as_deref()), name),
+                (Kind::Controller, Some(Id::EpochLeader(_))) => is_named(subject.owner.as_deref(), name),
                 (_, id) => id.as_ref().is_some_and(|id| name.matches_part(&id.name(topic().as_deref()))),
             },
-            Self::Acls(kind, name) => subject.acl_pattern.is_some_and(|pattern| pattern.matches(*kind, name)),
+            Self::Acls(kind, name) => {
+                subject.acl_pattern.is_some_and(|acl| acl.kind == *kind && name.is_covered_by(acl))
+            }
             Self::User(name) => match &subject.id {
                 Some(Id::Scram(_, user)) => name.matches(user),
-                Some(Id::Quota(entity, _)) => part_matches(entity.part("user"), name),
-                _ => part_matches(subject.owner.as_deref().map(|whose| whose.strip_prefix("User:")), name),
+                Some(Id::Quota(entity, _)) => is_named(entity.part("user").flatten(), name),
+                _ => is_named(subject.owner.as_deref().and_then(|owner| owner.strip_prefix("User:")), name),
             },
             Self::Client(name) => {
-                matches!(&subject.id, Some(Id::Quota(entity, _)) if part_matches(entity.part("client-id"), name))
+                matches!(&subject.id, Some(Id::Quota(entity, _)) if is_named(entity.part("client-id").flatten(), name))
             }
             Self::Path(path) => subject.id.as_ref().is_some_and(|id| {
                 let is_below = |topic: Option<&str>| {
@@ -295,7 +300,7 @@ impl Selector {
         }
     }
 
-    /// Whether the query targets `kind` directly, as opposed to including it as part of another object.
+    /// Whether the selector targets `kind` directly, as opposed to including it as part of another object.
     pub(crate) fn targets(&self, kind: Kind) -> bool {
         match self {
             Self::Kind(own) | Self::Named(own, _) => *own == kind,
@@ -305,7 +310,7 @@ impl Selector {
         }
     }
 
-    /// Whether the query can match any object of this kind.
+    /// Whether the selector can match any object of this kind.
     pub(crate) fn can_match(&self, kind: Kind) -> bool {
         match self {
             Self::All => true,
@@ -339,13 +344,13 @@ impl Selector {
     pub(crate) fn find<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Id> + 'a {
         let kinds = Kind::ALL.iter().filter(|kind| self.can_match(**kind));
         kinds.flat_map(|kind| ids_in_image(image, *kind)).filter(|id| {
-            let object = find_data_in_image(image, id).map(|part| Object::new(image.log(), id.clone(), part));
+            let object = find_data_in_image(image, id).map(|data| Object::new(image.log(), id.clone(), data));
             object.is_some_and(|object| self.matches(&object.subject_as(id.clone())))
         })
     }
 }
 
-/// The tree paths of the objects that a query such as `topic:orders` names. Empty for kind and path queries.
+/// The tree paths of the objects that a selector such as `topic:orders` names. Empty for kind and path selectors.
 pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> {
     let image = state.image();
     let topic = |name: &str| image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?));
@@ -364,12 +369,12 @@ pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> 
         Selector::User(_) | Selector::Client(_) => &[Kind::Scram, Kind::Quota, Kind::Acl, Kind::Token],
         Selector::All | Selector::Kind(_) | Selector::Path(_) => &[],
     };
-    let objects = kinds.iter().flat_map(|kind| super::ids(state, *kind)).filter_map(|id| Object::find(state, id));
+    let objects = kinds.iter().flat_map(|kind| ids(state, *kind)).filter_map(|id| Object::find(state, id));
     let found = objects.filter(|object| selector.matches(&object.subject_as(object.id().clone())));
     found.map(|object| object.id().path(object.id().topic_name(image))).collect()
 }
 
-/// Suggests up to three similar objects for a query with no match, in unescaped query syntax.
+/// Suggests up to three similar objects for a selector with no match, in unescaped selector syntax.
 pub(crate) fn suggestions(selector: &Selector, image: &Image, names: &TopicNames<'_>) -> Vec<String> {
     const MAX_SUGGESTIONS: usize = 3;
     let topics = || names.iter().map(|(_, name)| name.to_str().into_owned());
@@ -390,14 +395,13 @@ pub(crate) fn suggestions(selector: &Selector, image: &Image, names: &TopicNames
             let broker = id.filter(|id| image.cluster().brokers().contains_key(id)).map(|_| Kind::Broker);
             let controller = id.filter(|id| image.cluster().controllers().contains_key(id)).map(|_| Kind::Controller);
             let others = [partition, broker, controller].into_iter().flatten();
-            let others: Vec<String> = others.map(|kind| format!("{kind}:{name}")).collect();
+            let others = others.map(|kind| format!("{kind}:{name}")).collect_vec();
             if !others.is_empty() {
                 return others;
             }
             (Kind::Topic, name.clone(), topics().collect())
         }
         Selector::Named(kind, NamePattern { text: name, .. }) => {
-            let ids = ids_in_image(image, *kind);
             let by_key = |id: &Id| match id {
                 Id::Config(_, key) if !name.contains(':') => key.to_string(),
                 Id::Config(resource, _) => format!("{}:{}", ConfigResourceType(resource.kind), resource.name),
@@ -405,15 +409,12 @@ pub(crate) fn suggestions(selector: &Selector, image: &Image, names: &TopicNames
                 Id::Scram(_, user) => user.to_string(),
                 id => id.name(None),
             };
-            (*kind, name.clone(), ids.iter().map(by_key).collect())
+            (*kind, name.clone(), ids_in_image(image, *kind).iter().map(by_key).collect())
         }
         _ => return Vec::new(),
     };
-    let mut near: Vec<_> =
-        known.into_iter().filter_map(|known| Some((edit_distance(&wanted, &known)?, known))).collect();
-    near.sort();
-    near.dedup();
-    near.into_iter().take(MAX_SUGGESTIONS).map(|(_, name)| format!("{kind}:{name}")).collect()
+    let near = known.into_iter().filter_map(|known| Some((edit_distance(&wanted, &known)?, known)));
+    near.sorted().dedup().take(MAX_SUGGESTIONS).map(|(_, name)| format!("{kind}:{name}")).collect()
 }
 
 #[cfg(test)]

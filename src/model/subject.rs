@@ -1,11 +1,11 @@
 //! Identifies the object that a record refers to.
 
-use super::{Id, Kind, NamePattern, Object, ObjectData, entity_name, mechanism_name};
+use super::{Id, Kind, Object, ObjectData, entity_name, mechanism_name};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::Append as _;
 use crate::image::{Entity, Image, KRAFT_VERSION, Resource};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
-use crate::record::{AccessControlEntryRecord, ControlRecord, MetadataRecord, Text};
+use crate::record::{ControlRecord, MetadataRecord, Text};
 use serde::Serialize;
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -28,30 +28,9 @@ pub struct Subject<'l> {
 /// The resources that an ACL applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AclPattern<'l> {
-    kind: AclResourceType,
-    pattern: AclPatternType,
-    name: Text<'l>,
-}
-
-impl<'l> AclPattern<'l> {
-    fn from_record(record: &AccessControlEntryRecord<'l>) -> Self {
-        Self {
-            kind: AclResourceType(record.resource_type),
-            pattern: AclPatternType(record.pattern_type),
-            name: record.resource_name,
-        }
-    }
-
-    // Kafka: StandardAuthorizerData.checkSection.
-    pub(super) fn matches(&self, kind: AclResourceType, name: &NamePattern) -> bool {
-        let pattern_name = self.name.to_str();
-        self.kind == kind
-            && match (self.pattern, &name.pattern) {
-                (AclPatternType::PREFIXED, Some(pattern)) => pattern.matches_prefix(&pattern_name),
-                (AclPatternType::PREFIXED, None) => name.starts_with(&*pattern_name),
-                _ => pattern_name == "*" || name.matches(&pattern_name),
-            }
-    }
+    pub(super) kind: AclResourceType,
+    pub(super) pattern: AclPatternType,
+    pub(super) name: Text<'l>,
 }
 
 /// How every JSON and CSV row names an object. The keys that its kind does not have are left out.
@@ -120,11 +99,9 @@ impl Id {
 }
 
 impl Subject<'_> {
-    /// The subject in query syntax, unescaped: `partition:orders-3`. Empty if there is no subject.
+    /// The subject in selector syntax, unescaped: `partition:orders-3`. Empty if there is no subject.
     pub(crate) fn notation(&self) -> String {
-        let Some(kind) = self.kind else {
-            return String::new();
-        };
+        let Some(kind) = self.kind else { return String::new() };
         let mut notation = String::with_capacity(64);
         let prefix_len = notation.add(kind.name()).add(":").len();
         self.append_name(&mut notation);
@@ -160,7 +137,7 @@ impl Subject<'_> {
 }
 
 impl Object<'_> {
-    /// Describes the object for query matching under `id`, which is its current or former id.
+    /// Describes the object for a selector to match, under `id`, which is its current or former id.
     pub(crate) fn subject_as(&self, id: Id) -> Subject<'_> {
         let Subject { owner, acl_pattern, .. } = match (self.data(), &id) {
             (ObjectData::EpochLeader(leader), _) => {
@@ -206,8 +183,7 @@ impl<'l> TopicNames<'l> {
     }
 
     pub(crate) fn name(&self, id: Uuid) -> Option<Text<'l>> {
-        let seen = self.seen.get(&id).copied();
-        seen.or_else(|| {
+        self.seen.get(&id).copied().or_else(|| {
             let before = self.before?;
             match before.records().read(before.topics().by_id(id)?.record())? {
                 MetadataRecord::Topic(topic) => Some(topic.name),
@@ -236,11 +212,10 @@ impl<'l> TopicNames<'l> {
             }
             ControlRecord::KRaftVersion(_) => self.subject(Id::Feature(KRAFT_VERSION.into())),
             ControlRecord::Voters(_) => Subject { kind: Some(Kind::Voter), ..Subject::default() },
-            ControlRecord::Abort { .. }
-            | ControlRecord::Commit { .. }
-            | ControlRecord::SnapshotHeader(_)
-            | ControlRecord::SnapshotFooter(_)
-            | ControlRecord::Unknown { .. } => Subject::default(),
+            ControlRecord::SnapshotHeader(_) | ControlRecord::SnapshotFooter(_) => Subject::default(),
+            ControlRecord::Abort { .. } | ControlRecord::Commit { .. } | ControlRecord::Unknown { .. } => {
+                Subject::default()
+            }
         }
     }
 
@@ -272,7 +247,9 @@ impl<'l> TopicNames<'l> {
             R::UserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
             R::RemoveUserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
             R::AccessControlEntry(r) => {
-                Subject { acl_pattern: Some(AclPattern::from_record(r)), ..with_owner(Id::Acl(r.id), r.principal) }
+                let (kind, pattern) = (AclResourceType(r.resource_type), AclPatternType(r.pattern_type));
+                let acl_pattern = Some(AclPattern { kind, pattern, name: r.resource_name });
+                Subject { acl_pattern, ..with_owner(Id::Acl(r.id), r.principal) }
             }
             R::RemoveAccessControlEntry(r) => self.subject(Id::Acl(r.id)),
             R::DelegationToken(r) => with_owner(Id::Token(r.token_id.to_str().into()), r.owner),

@@ -3,31 +3,34 @@
 //! A field writes its value to a [`ValueSink`], which prints or stores it. A [`Value`] is the stored form, used for
 //! comparing, sorting and showing a single object.
 
-use super::value_writer::{ValueFormat, ValueWriter};
 use crate::base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
-use crate::base::text::{JavaDouble, Rfc3339};
+use crate::base::text::{ByteSize, JavaDouble, Rfc3339};
 use crate::kafka::{codes, secrets};
 use crate::model::analysis::EventTime;
 use crate::record::{Array, Text};
-use serde::ser::{Serialize, SerializeMap, SerializeSeq, Serializer};
-use std::borrow::Cow;
+use serde::ser::{Serialize, SerializeMap, Serializer};
+use std::borrow::{Borrow, Cow};
 
 /// A field value. Text is unescaped, so callers must escape it for a terminal.
 #[derive(Clone, Debug)]
 pub enum Value {
     /// No value, such as no rack or no leader.
     Null,
+    /// Shown as yes or no.
     Bool(bool),
     /// An identifying number: an id, offset, epoch or level.
     Int(i64),
+    /// A quantity, shown with thousands separators.
     Count(u64),
     /// A size in bytes.
     Size(u64),
+    /// A quota.
     Real(f64),
     /// Milliseconds since 1970. Negative means no time.
     Time(Timestamp),
     /// At or before this time, which is that of a snapshot. JSON and CSV have null, so that no script takes it for exact.
     Before(Timestamp),
+    /// The id of a topic, an ACL or an incarnation.
     Uuid(Uuid),
     /// A log directory id. Some ids are reserved (`DirectoryId`).
     Directory(Uuid),
@@ -35,10 +38,13 @@ pub enum Value {
     Range(i16, i16),
     /// Host, port and, if known, the security protocol code.
     Endpoint(String, u16, Option<i16>),
+    /// A string from the input, or a name from Kafka.
     Text(String),
     /// Compared by its real value, but printed as `[redacted]`.
     Secret(String),
+    /// An ordered list, such as replicas.
     List(Vec<Value>),
+    /// Named subfields, such as endpoints by listener.
     Fields(Fields),
 }
 
@@ -46,10 +52,12 @@ pub enum Value {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Fields(Vec<NamedValue>);
 
+/// An entry of [`Fields`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct NamedValue {
     /// A camel-case name, or a name from the input.
     pub name: Cow<'static, str>,
+    /// Null if it does not apply.
     pub value: Value,
 }
 
@@ -57,7 +65,7 @@ pub struct NamedValue {
 pub(crate) trait ValueSink {
     /// Writes a value that is neither text nor a collection.
     fn scalar(&mut self, value: &Value);
-    // Fast paths: sinks can override these to avoid building millions of `Value`s.
+    // The next four are fast paths, which build no `Value` in a sink that prints.
     fn null(&mut self) {
         self.scalar(&Value::Null);
     }
@@ -65,19 +73,14 @@ pub(crate) trait ValueSink {
         self.scalar(&Value::Bool(flag));
     }
     /// Writes an identifying number, such as an id or offset.
-    fn int(&mut self, number: i64) {
-        self.scalar(&Value::Int(number));
-    }
+    fn int(&mut self, number: i64);
+    /// Writes a list of identifying numbers.
+    fn ints(&mut self, numbers: Array<'_, i32>);
     fn text(&mut self, text: &str);
     fn secret(&mut self, text: &str);
     /// Begins a list; [`ValueSink::end`] ends it.
     fn list(&mut self);
-    /// Writes a list of identifying numbers.
-    fn ints(&mut self, numbers: Array<'_, i32>) {
-        self.list();
-        numbers.iter().for_each(|number| self.int(number.into()));
-        self.end();
-    }
+
     /// Begins a group of named values. Call `name` before each value.
     fn fields(&mut self);
     fn name(&mut self, name: &str);
@@ -100,87 +103,61 @@ impl dyn ValueSink + '_ {
         items.for_each(|item| item.put(self));
         self.end();
     }
+
+    /// Writes a group of named values.
+    pub(crate) fn named(&mut self, values: impl Iterator<Item = (impl AsRef<str>, impl Borrow<Value>)>) {
+        self.fields();
+        for (name, value) in values {
+            self.name(name.as_ref());
+            self.put(value.borrow());
+        }
+        self.end();
+    }
+
+    pub(crate) fn text_or_secret(&mut self, text: &str, is_secret: bool) {
+        if is_secret { self.secret(text) } else { self.text(text) }
+    }
 }
 
-macro_rules! scalars {
-    ($($type:ty => $make:expr;)*) => {
-        $(impl WriteValue for $type {
-            fn put(self, to: &mut dyn ValueSink) {
-                to.scalar(&$make(self));
+/// The id of a log directory, as opposed to other ids.
+pub(super) struct DirectoryId(pub(super) Uuid);
+
+macro_rules! impl_write_value {
+    ($($($type:ty),+ => |$value:ident, $sink:ident| $write:expr;)*) => {
+        $($(impl WriteValue for $type {
+            fn put(self, $sink: &mut dyn ValueSink) {
+                let $value = self;
+                $write;
             }
-        })*
+        })+)*
     };
 }
 
-macro_rules! ints {
-    ($($type:ty => $number:expr;)*) => {
-        $(impl WriteValue for $type {
-            fn put(self, to: &mut dyn ValueSink) {
-                let number: fn($type) -> i64 = $number;
-                to.int(number(self));
-            }
-        })*
-    };
+impl_write_value! {
+    bool => |flag, sink| sink.bool(flag);
+    i64 => |number, sink| sink.int(number);
+    i32, i16, i8, u16 => |number, sink| sink.int(number.into());
+    Offset => |offset, sink| sink.int(offset.0);
+    Epoch, NodeId => |id, sink| sink.int(id.0.into());
+    Position => |position, sink| sink.int(i64::try_from(position.0).unwrap_or(i64::MAX));
+    u64 => |count, sink| sink.scalar(&Value::Count(count));
+    usize => |count, sink| sink.scalar(&Value::Count(count as u64));
+    ByteSize => |size, sink| sink.scalar(&Value::Size(size.0));
+    f64 => |number, sink| sink.scalar(&Value::Real(number));
+    Timestamp => |time, sink| sink.scalar(&Value::Time(time));
+    EventTime => |t, sink| sink.scalar(&if t.is_exact { Value::Time(t.time) } else { Value::Before(t.time) });
+    Uuid => |id, sink| sink.scalar(&Value::Uuid(id));
+    DirectoryId => |id, sink| sink.scalar(&Value::Directory(id.0));
+    &str => |text, sink| sink.text(text);
+    String, Cow<'_, str> => |text, sink| sink.text(&text);
+    Text<'_> => |text, sink| sink.text(&text.to_str());
+    Array<'_, i32> => |numbers, sink| sink.ints(numbers);
+    Fields, &Fields => |fields, sink| sink.named(fields.0.iter().map(|field| (&field.name, &field.value)));
 }
 
-scalars! {
-    u64 => Value::Count;
-    f64 => Value::Real;
-    Timestamp => Value::Time;
-    Uuid => Value::Uuid;
-}
-
-ints! {
-    i64 => |v| v;
-    i32 => i64::from;
-    i16 => i64::from;
-    i8 => i64::from;
-    u16 => i64::from;
-    Offset => |v| v.0;
-    Epoch => |v| v.0.into();
-    NodeId => |v| v.0.into();
-    Position => |v| i64::try_from(v.0).unwrap_or(i64::MAX);
-}
-
-impl WriteValue for bool {
+impl<T: WriteValue> WriteValue for Vec<T> {
     fn put(self, sink: &mut dyn ValueSink) {
-        sink.bool(self);
-    }
-}
-
-impl WriteValue for usize {
-    fn put(self, sink: &mut dyn ValueSink) {
-        (self as u64).put(sink);
-    }
-}
-
-impl WriteValue for &str {
-    fn put(self, sink: &mut dyn ValueSink) {
-        sink.text(self);
-    }
-}
-
-impl WriteValue for String {
-    fn put(self, sink: &mut dyn ValueSink) {
-        sink.text(&self);
-    }
-}
-
-impl WriteValue for Cow<'_, str> {
-    fn put(self, sink: &mut dyn ValueSink) {
-        sink.text(&self);
-    }
-}
-
-impl WriteValue for Text<'_> {
-    fn put(self, sink: &mut dyn ValueSink) {
-        sink.text(&self.to_str());
-    }
-}
-
-impl WriteValue for Array<'_, i32> {
-    fn put(self, sink: &mut dyn ValueSink) {
-        sink.ints(self);
+        sink.all(self.into_iter());
     }
 }
 
@@ -205,34 +182,9 @@ impl WriteValue for &Value {
     }
 }
 
-impl WriteValue for &Fields {
-    fn put(self, sink: &mut dyn ValueSink) {
-        sink.fields();
-        for NamedValue { name, value } in &self.0 {
-            sink.name(name);
-            value.put(sink);
-        }
-        sink.end();
-    }
-}
-
 impl<T: WriteValue> From<T> for Value {
     fn from(value: T) -> Self {
-        let mut builder = ValueBuilder::default();
-        value.put(&mut builder);
-        builder.finish()
-    }
-}
-
-impl From<Fields> for Value {
-    fn from(fields: Fields) -> Self {
-        Self::Fields(fields)
-    }
-}
-
-impl From<Vec<Fields>> for Value {
-    fn from(all: Vec<Fields>) -> Self {
-        Self::List(all.into_iter().map(Self::Fields).collect())
+        Self::build(|sink| value.put(sink))
     }
 }
 
@@ -244,18 +196,13 @@ impl From<Vec<Value>> for Value {
 
 /// A sink that builds a `Value`.
 #[derive(Debug, Default)]
-pub(crate) struct ValueBuilder {
+struct ValueBuilder {
     open: Vec<Value>,
     names: Vec<String>,
     result: Option<Value>,
 }
 
 impl ValueBuilder {
-    /// The value written, or null if there was none.
-    pub(crate) fn finish(self) -> Value {
-        self.result.unwrap_or(Value::Null)
-    }
-
     fn add(&mut self, value: Value) {
         match self.open.last_mut() {
             Some(Value::List(list)) => list.push(value),
@@ -305,25 +252,13 @@ impl ValueSink for ValueBuilder {
     }
 }
 
-impl WriteValue for EventTime {
-    fn put(self, sink: &mut dyn ValueSink) {
-        sink.scalar(&if self.is_exact { Value::Time(self.time) } else { Value::Before(self.time) });
-    }
-}
-
 impl Value {
-    /// Formats the value on one line, unescaped and with secrets masked.
-    pub fn inline(&self) -> String {
-        let mut out = String::new();
-        (&mut ValueWriter::new(&mut out, ValueFormat::Inline, false).raw() as &mut dyn ValueSink).put(self);
-        out
-    }
-
-    /// Formats the value on one line in `form`, escaped for a terminal and with secrets masked.
-    pub(crate) fn format(&self, format: ValueFormat) -> String {
-        let mut out = String::new();
-        (&mut ValueWriter::new(&mut out, format, false) as &mut dyn ValueSink).put(self);
-        out
+    /// The value that `write` writes, or null if it writes none.
+    #[inline]
+    pub(super) fn build(write: impl FnOnce(&mut dyn ValueSink)) -> Self {
+        let mut builder = ValueBuilder::default();
+        write(&mut builder);
+        builder.result.unwrap_or(Self::Null)
     }
 
     /// Whether the value is null or an empty collection.
@@ -457,7 +392,7 @@ impl Fields {
     }
 
     fn append_lines(&self, depth: usize, lines: &mut Vec<TextLine>) {
-        let child_depth = depth.saturating_add(1);
+        let child_depth = depth + 1;
         for NamedValue { name, value } in &self.0 {
             let label = name.clone().into_owned();
             match value {
@@ -493,11 +428,7 @@ impl FromIterator<NamedValue> for Fields {
 
 impl Serialize for Fields {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut map = serializer.serialize_map(Some(self.0.len()))?;
-        for NamedValue { name, value } in &self.0 {
-            map.serialize_entry(name, value)?;
-        }
-        map.end()
+        serializer.collect_map(self.0.iter().map(|field| (&field.name, &field.value)))
     }
 }
 
@@ -513,12 +444,7 @@ impl Serialize for Value {
             Self::Time(time) if time.0 >= 0 => serializer.collect_str(&Rfc3339(*time)),
             Self::Null | Self::Time(_) | Self::Before(_) => serializer.serialize_unit(),
             Self::Uuid(id) | Self::Directory(id) => id.serialize(serializer),
-            Self::Range(min, max) => {
-                let mut map = serializer.serialize_map(Some(2))?;
-                map.serialize_entry("min", min)?;
-                map.serialize_entry("max", max)?;
-                map.end()
-            }
+            Self::Range(min, max) => serializer.collect_map([("min", min), ("max", max)]),
             Self::Endpoint(host, port, protocol) => {
                 let mut map = serializer.serialize_map(None)?;
                 map.serialize_entry("host", host)?;
@@ -531,13 +457,7 @@ impl Serialize for Value {
             }
             Self::Text(text) => serializer.serialize_str(text),
             Self::Secret(_) => serializer.serialize_str(secrets::REDACTED),
-            Self::List(list) => {
-                let mut seq = serializer.serialize_seq(Some(list.len()))?;
-                for value in list {
-                    seq.serialize_element(value)?;
-                }
-                seq.end()
-            }
+            Self::List(list) => serializer.collect_seq(list),
             Self::Fields(fields) => fields.serialize(serializer),
         }
     }
@@ -546,6 +466,7 @@ impl Serialize for Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::ValueFormat;
 
     #[test]
     fn value_formats_as_lines_cells_and_json() {

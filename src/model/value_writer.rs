@@ -24,6 +24,7 @@ pub(crate) struct ValueWriter<'t> {
     out: &'t mut String,
     format: ValueFormat,
     reveal: bool,
+    /// Whether text is written without escaping.
     raw: bool,
     // Bit stacks with one bit per open collection, innermost in the lowest bit. Nesting never reaches 64.
     /// Whether the collection has any elements yet.
@@ -38,11 +39,6 @@ impl<'t> ValueWriter<'t> {
     /// Creates a writer that appends to `out`.
     pub(crate) fn new(out: &'t mut String, format: ValueFormat, reveal: bool) -> Self {
         Self { out, format, reveal, raw: false, has_elements: 0, after_name: 0, is_map: 0 }
-    }
-
-    /// Disables escaping.
-    pub(super) fn raw(self) -> Self {
-        Self { raw: true, ..self }
     }
 
     #[inline(always)]
@@ -63,8 +59,7 @@ impl<'t> ValueWriter<'t> {
             let plain = |byte: u8| byte >= b' ' && byte != b'"' && byte != b'\\';
             if text.bytes().all(plain) {
                 self.out.push('"');
-                self.out.push_str(text);
-                self.out.push('"');
+                self.out.add(text).push('"');
             } else {
                 self.push_json(text);
             }
@@ -88,6 +83,24 @@ impl<'t> ValueWriter<'t> {
         if self.format == ValueFormat::Json {
             self.out.push(if fields { '{' } else { '[' });
         }
+    }
+}
+
+impl Value {
+    /// Formats the value on one line, unescaped and with secrets masked.
+    pub fn inline(&self) -> String {
+        let mut out = String::new();
+        (&mut ValueWriter { raw: true, ..ValueWriter::new(&mut out, ValueFormat::Inline, false) }
+            as &mut dyn ValueSink)
+            .put(self);
+        out
+    }
+
+    /// Formats the value on one line in `format`, escaped for a terminal and with secrets masked.
+    pub(crate) fn format(&self, format: ValueFormat) -> String {
+        let mut out = String::new();
+        (&mut ValueWriter::new(&mut out, format, false) as &mut dyn ValueSink).put(self);
+        out
     }
 }
 
@@ -117,9 +130,7 @@ impl ValueSink for ValueWriter<'_> {
             Value::Size(bytes) if format == ValueFormat::Cell => out.add(&format!("{:#}", ByteSize(*bytes))),
             Value::Size(bytes) => out.add(&ByteSize(*bytes).to_string()),
             // Quotas are doubles, but people set whole numbers.
-            Value::Real(number) if number.fract() == 0.0 && number.abs() < 1e15 && !is_machine_readable => {
-                out.add(&number.to_string())
-            }
+            Value::Real(n) if n.fract() == 0.0 && n.abs() < 1e15 && !is_machine_readable => out.add(&n.to_string()),
             Value::Real(number) => out.add(&JavaDouble(*number).to_string()),
             Value::Range(min, max) => out.add(&version_range(*min, *max)),
             Value::Endpoint(host, port, protocol) => {
@@ -211,7 +222,7 @@ impl ValueSink for ValueWriter<'_> {
     }
 }
 
-/// Calls `write`, and quotes its output if the form is JSON.
+/// Calls `write`, and quotes its output if the format is JSON.
 fn quoted(format: ValueFormat, out: &mut String, write: impl FnOnce(&mut String) -> &mut String) -> &mut String {
     if format != ValueFormat::Json {
         return write(out);

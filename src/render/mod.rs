@@ -32,7 +32,7 @@ pub enum Tone {
     Warning,
     /// Errors.
     Error,
-    /// Labels, places, hints.
+    /// Labels, locations and hints.
     Dim,
     /// What is only in the second of two states.
     Added,
@@ -70,13 +70,15 @@ enum Block {
 /// `brokers   3, all up`
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Row {
+    /// The left column.
     pub label: String,
+    /// The right column, which is wrapped.
     pub text: String,
-    /// The color of the words.
+    /// The color of the text.
     pub tone: Option<Tone>,
     /// The path in the tree of the object that it is about: `/image/topics/byName/orders`.
     pub link: Option<String>,
-    /// Whether all of its words are one shell command.
+    /// Whether the text is one shell command.
     pub is_command: bool,
 }
 
@@ -102,6 +104,7 @@ impl Row {
 /// A line as it is drawn. Its texts are escaped.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StyledLine {
+    /// Runs of text with their colors.
     pub spans: Vec<(Option<Tone>, String)>,
     /// As in [`Row`].
     pub link: Option<String>,
@@ -123,7 +126,7 @@ impl Page {
         }
     }
 
-    /// Rows whose words begin in one column.
+    /// Rows whose texts begin in one column.
     pub fn rows(&mut self, rows: Vec<Row>) {
         self.indented(2, rows);
     }
@@ -203,11 +206,11 @@ fn lay_out_headline(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec
 }
 
 fn lay_out_rows(indent: usize, rows: &[Row], width: Option<usize>, wraps_commands: bool, lines: &mut Vec<StyledLine>) {
-    // In a narrow terminal the words need the room more than the labels do.
+    // In a narrow terminal the text needs the room more than the labels do.
     let max_width = width.map_or(usize::MAX, |width| (width.saturating_mul(2) / 5).clamp(LABEL_WIDTH.0, LABEL_WIDTH.1));
     let labels: Vec<String> = rows.iter().map(|row| elide_middle(&escape(&row.label), max_width)).collect();
     let widest = labels.iter().map(|label| display_width(label)).max().unwrap_or(0).max(LABEL_WIDTH.0);
-    let taken = widest.saturating_add(indent).saturating_add(2);
+    let taken = widest + indent + 2;
     let room = width.map_or(usize::MAX, |width| width.saturating_sub(taken));
     for (row, label) in rows.iter().zip(labels) {
         let mut label = label.as_str();
@@ -233,9 +236,8 @@ fn lay_out_table(rows: &[Vec<String>], lines: &mut Vec<StyledLine>) {
         }
     }
     for (n, row) in rows.iter().enumerate() {
-        let cells = row.iter().zip(&columns).map(|(cell, (width, is_numeric))| match is_numeric {
-            true => PadLeft(cell, *width).to_string(),
-            false => PadRight(cell, *width).to_string(),
+        let cells = row.iter().zip(&columns).map(|(cell, (width, is_numeric))| {
+            if *is_numeric { PadLeft(cell, *width).to_string() } else { PadRight(cell, *width).to_string() }
         });
         let line = cells.collect::<Vec<_>>().join("  ");
         let tone = (n == 0).then_some(Tone::Dim);

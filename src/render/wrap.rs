@@ -46,7 +46,7 @@ pub(super) fn wrap_command(text: &str, width: usize) -> Vec<String> {
 fn push_word(word: &str, width: usize, lines: &mut Vec<String>) {
     match lines.last_mut() {
         Some(line) if line.is_empty() => line.push_str(word),
-        Some(line) if display_width(line).saturating_add(display_width(word)) < width => line.extend([" ", word]),
+        Some(line) if display_width(line) + display_width(word) < width => line.extend([" ", word]),
         _ => lines.push(word.to_owned()),
     }
 }

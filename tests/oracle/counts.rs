@@ -4,7 +4,7 @@ use crate::harness;
 use crate::support::random_history::History;
 use crate::support::trees;
 use kraftlens::internal::image::State;
-use kraftlens::internal::model::analysis::PartitionCounts;
+use kraftlens::internal::model::analysis::AvailabilityCounts;
 
 use kraftlens::internal::log::{Log, LogOptions};
 use std::ffi::OsString;
@@ -45,7 +45,7 @@ fn partition_counts_match_kafka() {
 /// Those of the state as the log leaves it; the diagnosis looks at the one before a shutdown.
 fn counts(path: &Path) -> [u64; 7] {
     let log = Arc::new(Log::open(path, &LogOptions::default()).unwrap());
-    let counts = PartitionCounts::new(State::read(log).image());
+    let counts = AvailabilityCounts::new(State::read(log).image());
     [
         counts.partitions,
         counts.offline,

@@ -109,7 +109,7 @@ impl TypedValueParser for KindParser {
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        Some(Box::new(Kind::ALL.iter().map(|kind| PossibleValue::new(kind.plural()).help(kind.about()))))
+        Some(Box::new(Kind::ALL.iter().map(|kind| PossibleValue::new(kind.plural()).help(kind.description()))))
     }
 }
 
@@ -358,7 +358,7 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
         console.out.write_all(page.as_bytes())?;
         return Ok(Outcome::default());
     };
-    writeln!(console.out, "{}: {}\n", kind.plural(), kind.about())?;
+    writeln!(console.out, "{}: {}\n", kind.plural(), kind.description())?;
     let fields: Vec<&Field> = kind.fields().collect();
     let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, FieldType::Text));
     let writer = TableWriter { format: RowFormat::Text, document: ["", ""], columns: &columns, reveal: false };

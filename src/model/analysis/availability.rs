@@ -1,10 +1,10 @@
 //! Partition availability: counts gathered in one pass, and each partition's effective min.insync.replicas.
 
+use super::effective_configs::topic_config;
 use super::{ConfigSource, EffectiveConfigs};
-use crate::image::{Configs, Image, Partition, Resource, Topic};
+use crate::image::{Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use rayon::prelude::*;
-use serde::Serialize;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ impl<'a> MinIsr<'a> {
         Self::from_configs(EffectiveConfigs::new(image, None))
     }
 
-    /// Like `of`, but `configs` may include a configuration file.
+    /// Like [`Self::new`], but `configs` may include a configuration file.
     pub fn from_configs(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
         let for_leader = |id| {
@@ -57,13 +57,7 @@ impl<'a> MinIsr<'a> {
 
     /// The topic's own override, if any.
     pub(crate) fn topic_override(&self, topic: &Topic) -> Option<i32> {
-        if !self.has_topic_overrides {
-            return None;
-        }
-        let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: Arc::clone(topic.name()) };
-        let configs: &Configs = self.image.configs();
-        let record = *configs.get(&resource)?.get(MIN_ISR)?;
-        parse_int(&self.image.config_value(record)?)
+        self.has_topic_overrides.then(|| parse_int(&topic_config(self.image, topic, MIN_ISR)?))?
     }
 
     /// Returns the effective value and its source, given the topic's override and the partition's leader.
@@ -87,10 +81,9 @@ fn parse_int(text: &str) -> Option<i32> {
 }
 
 /// Partition counts by condition. One partition can be in several counts.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "camelCase")]
-pub struct PartitionCounts {
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AvailabilityCounts {
+    /// All partitions.
     pub partitions: u64,
     /// Without a leader.
     pub offline: u64,
@@ -104,18 +97,16 @@ pub struct PartitionCounts {
     pub under_min_isr: u64,
     /// With exactly min.insync.replicas in-sync replicas.
     pub at_min_isr: u64,
-    /// Not led by their first replica, leaderless ones included.
+    /// Not led by their first replica, offline ones included.
     pub not_preferred_leader: u64,
+    /// With replicas that are being added or removed.
     pub reassigning: u64,
-    /// With a leader that is still recovering from an unclean election.
-    pub recovering: u64,
-    /// With eligible leader replicas outside the ISR, or last known ones.
-    pub with_elr: u64,
+
     /// Counts by the source of min.insync.replicas.
     pub min_isr_sources: BTreeMap<ConfigSource, u64>,
 }
 
-impl PartitionCounts {
+impl AvailabilityCounts {
     /// Counts all partitions of an image in one pass over them, without reading their records.
     pub fn new(image: &Image) -> Self {
         let min_isr = MinIsr::new(image);
@@ -133,8 +124,7 @@ impl PartitionCounts {
                 counts.under_min_isr += u64::from(offline || isr < min);
                 counts.at_min_isr += u64::from(isr == min);
                 counts.not_preferred_leader += u64::from(!partition.has_preferred_leader());
-                counts.recovering += u64::from(partition.is_recovering());
-                counts.with_elr += u64::from(partition.has_elr());
+
                 *counts.min_isr_sources.entry(source).or_default() += 1;
             }
             counts
@@ -154,8 +144,7 @@ impl PartitionCounts {
             under_min_isr: sum(|part| part.under_min_isr),
             at_min_isr: sum(|part| part.at_min_isr),
             not_preferred_leader: sum(|part| part.not_preferred_leader),
-            recovering: sum(|part| part.recovering),
-            with_elr: sum(|part| part.with_elr),
+
             min_isr_sources,
         }
     }

@@ -7,6 +7,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::log::ServerProperties;
+use itertools::Itertools;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -144,7 +145,7 @@ impl<'a> BrokerConfigs<'a> {
             |source, name: &str| (source, EffectiveConfigs::new(self.image, None).dynamic(source, name, key, 1));
         let own = self.static_setting(broker, key);
         let has_file = self.file(broker).is_some();
-        let mut chain = [
+        let mut layers = [
             dynamic(ConfigSource::Broker, &broker.to_string()),
             dynamic(ConfigSource::ClusterDefault, ""),
             match own {
@@ -159,10 +160,10 @@ impl<'a> BrokerConfigs<'a> {
             let is_reached = has_file || layer.source != ConfigSource::Default;
             is_reached && layer.setting.as_ref().is_some_and(|setting| !setting.is_ignored())
         };
-        if let Some(layer) = chain.iter_mut().find(applies) {
+        if let Some(layer) = layers.iter_mut().find(applies) {
             layer.is_effective = true;
         }
-        chain
+        layers
     }
 
     /// The setting that a broker uses for a key, if it is known.
@@ -175,7 +176,7 @@ impl<'a> BrokerConfigs<'a> {
             return Some(reported.clone());
         }
         let value = self.brokers.get(&broker)?.file?.get(key)?;
-        Some(Setting { source: ConfigSource::File, key: key.to_owned(), value: Some(value.to_owned()), record: None })
+        Some(Setting::new(ConfigSource::File, key, Some(value.to_owned()), None))
     }
 
     /// Whether a setting's value must be hidden: it is a secret, or its key may be damaged.
@@ -190,17 +191,14 @@ impl<'a> BrokerConfigs<'a> {
         if self.is_secret(setting) {
             return ConfigValue::Secret;
         }
-        ConfigValue::Text(
-            definition(&setting.key).map_or_else(|| value.trim().to_owned(), |known| known.normalize(value)),
-        )
+        let normalized = definition(&setting.key).map(|known| known.normalize(value));
+        ConfigValue::Text(normalized.unwrap_or_else(|| value.trim().to_owned()))
     }
 
     /// Compares every key that is set on any broker: those that differ first, and then by name.
     pub(crate) fn compare_all(&self) -> Vec<KeyComparison> {
         let keys: BTreeSet<_> = self.brokers.keys().flat_map(|broker| self.keys(*broker)).collect();
-        let mut all: Vec<_> = keys.into_iter().map(|key| self.compare(key)).collect();
-        all.sort_by_key(|comparison| comparison.agreement);
-        all
+        keys.into_iter().map(|key| self.compare(key)).sorted_by_key(|comparison| comparison.agreement).collect()
     }
 
     /// Compares one key between all brokers.
@@ -299,7 +297,7 @@ impl KeyComparison {
 }
 
 impl ConfigLayer {
-    /// The name of the place: `dynamic, this broker`, `static`.
+    /// The name of the layer: `dynamic, this broker`, `static`.
     pub(crate) fn label(&self) -> &'static str {
         match self.source {
             ConfigSource::Topic | ConfigSource::Broker => "dynamic, this broker",
@@ -329,7 +327,6 @@ impl fmt::Display for ValueGroup {
         if self.brokers.len() > MAX_LISTED {
             return write!(f, "{} ({} brokers)", self.value, self.brokers.len());
         }
-        let brokers: Vec<String> = self.brokers.iter().map(i32::to_string).collect();
-        write!(f, "{} ({})", self.value, brokers.join(", "))
+        write!(f, "{} ({})", self.value, self.brokers.iter().format(", "))
     }
 }

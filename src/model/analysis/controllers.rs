@@ -1,13 +1,15 @@
-//! Each controller's role, its life so far, and the upgrades that its registration blocks.
+//! Each controller's role, its history, and the upgrades that its registration blocks.
 
+use super::node_history::max_level;
 use super::{ControllerEvent, EventTime, NodeHistory};
 use crate::base::ids::NodeId;
 use crate::base::text::named;
 use crate::image::Image;
 use crate::kafka::decommission::DECOMMISSIONED;
-use crate::kafka::levels::{self, CONTROLLERS_UNREGISTER, METADATA_VERSION};
+use crate::kafka::levels::{self, CONTROLLERS_UNREGISTER};
 use crate::kafka::releases::Release;
 use crate::record::RegisterControllerRecord;
+use itertools::Itertools;
 use std::collections::BTreeSet;
 
 named! {
@@ -16,12 +18,15 @@ named! {
     pub enum ControllerState {
         /// The last leader that the log names.
         Leader = "leader",
+        /// A voter that is not the leader.
         Voter = "voter",
         /// The files do not name the voters.
         Registered = "registered",
+        /// Registered, but not among the voters.
         NotAVoter = "not a voter",
         /// Decommissioned, and yet a voter: it is ignored in decisions about levels that it must be able to read.
         DecommissionedVoter = "decommissioned voter",
+        /// Its registration has the entry `__decommissioned_controller` (KAFKA-20295).
         Decommissioned = "decommissioned",
         /// A former voter or controller without a registration.
         Removed = "removed",
@@ -55,11 +60,13 @@ impl RangeForm {
 /// A present or former controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerLifecycle {
+    /// Its node id.
     pub id: i32,
+    /// Its role at the end of the log.
     pub state: ControllerState,
     /// When it entered that state, if the files show it.
     pub since: Option<EventTime>,
-    /// Its life in log order; at most the last 64 steps.
+    /// What happened to it, in log order; at most the last 64 events.
     pub events: Vec<(ControllerEvent, EventTime)>,
     /// `None` if it has no registration.
     pub ranges: Option<RangeForm>,
@@ -105,9 +112,7 @@ impl ControllerLifecycle {
                 can_unregister: level >= Some(CONTROLLERS_UNREGISTER),
             }
         };
-        let mut all: Vec<Self> = ids.into_iter().map(lifecycle).collect();
-        all.sort_by_key(|lifecycle| lifecycle.state);
-        all
+        ids.into_iter().map(lifecycle).sorted_by_key(|lifecycle| lifecycle.state).collect()
     }
 
     /// The oldest release that supports [`Self::max_level`].
@@ -157,11 +162,4 @@ impl ControllerState {
             Self::Registered | Self::NotAVoter | Self::Removed => true,
         }
     }
-}
-
-/// The highest metadata.version of a registration, unless its ranges were opened or dropped.
-pub(super) fn max_level(registration: &RegisterControllerRecord<'_>) -> Option<i16> {
-    // Kafka: ControllerRegistration turns the list into a map, so the last entry wins.
-    let feature = registration.features.iter().filter(|feature| feature.name == *METADATA_VERSION).last()?;
-    Some(feature.max_supported_version).filter(|max| *max != i16::MAX)
 }

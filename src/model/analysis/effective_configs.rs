@@ -1,13 +1,15 @@
 //! Effective configs: resolves a key through all its sources, highest precedence first.
 
 use crate::base::text::named;
-use crate::image::{Image, Resource};
+use crate::image::{Image, Resource, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::log::ServerProperties;
-use crate::record::Text;
+use crate::record::{Array, BrokerStaticConfig, Text};
 use crate::source::RecordRef;
+use itertools::Itertools;
 use serde::Serialize;
+use std::borrow::Cow;
 
 named! {
     /// Where a config is set, highest precedence first.
@@ -52,6 +54,7 @@ impl Serialize for ConfigSource {
 /// A config value from one source.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {
+    /// Where it is set.
     pub source: ConfigSource,
     /// The key used at that source. For a topic config, this may be the broker-level synonym.
     pub key: String,
@@ -62,28 +65,26 @@ pub struct Setting {
 }
 
 impl Setting {
+    pub(super) fn new(source: ConfigSource, key: &str, value: Option<String>, record: Option<RecordRef>) -> Self {
+        Self { source, key: key.to_owned(), value, record }
+    }
+
     /// A static config from a broker's registration.
     pub(super) fn reported(key: &str, value: Option<Text<'_>>, record: Option<RecordRef>) -> Self {
-        let value = value.map(|value| value.to_str().into_owned());
-        Self { source: ConfigSource::BrokerStatic, key: key.to_owned(), value, record }
+        Self::new(ConfigSource::BrokerStatic, key, value.map(|value| value.to_str().into_owned()), record)
     }
 
     /// Kafka's default for a key; `None` if no release defines the key.
     pub(super) fn kafka_default(resource: ConfigResourceType, key: &str) -> Option<Self> {
         let value = configs::definition(resource, key)?.default_value().map(str::to_owned);
-        Some(Self { source: ConfigSource::Default, key: key.to_owned(), value, record: None })
+        Some(Self::new(ConfigSource::Default, key, value, None))
     }
 
     /// Whether brokers ignore this dynamic config and fall back to the next source.
     pub(crate) fn is_ignored(&self) -> bool {
-        let is_cluster_default = match self.source {
-            ConfigSource::Broker => false,
-            ConfigSource::ClusterDefault => true,
-            ConfigSource::Topic | ConfigSource::BrokerStatic | ConfigSource::File | ConfigSource::Default => {
-                return false;
-            }
-        };
-        self.value.as_ref().is_some_and(|value| configs::ignore_reason(&self.key, value, is_cluster_default).is_some())
+        let is_cluster_default = self.source == ConfigSource::ClusterDefault;
+        let is_invalid = |value: &String| configs::ignore_reason(&self.key, value, is_cluster_default).is_some();
+        (is_cluster_default || self.source == ConfigSource::Broker) && self.value.as_ref().is_some_and(is_invalid)
     }
 }
 
@@ -106,9 +107,7 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Whether a node's static configs are known, because it reported them or a file was supplied.
     pub(crate) fn knows_static_configs(&self, node: i32) -> bool {
-        let registration = self.image.cluster().brokers().get(&node);
-        let record = registration.and_then(|broker| self.image.records().broker(broker.registration));
-        self.file.is_some() || record.is_some_and(|read| read.static_configs.present().is_some())
+        self.file.is_some() || self.reported(node).is_some()
     }
 
     /// Returns all settings of a broker config, ending with Kafka's default if there is one. Omits settings that the
@@ -124,19 +123,13 @@ impl<'a> EffectiveConfigs<'a> {
     // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig.
     pub fn topic_settings(&self, topic: &str, broker: i32, key: &str) -> Vec<Setting> {
         let own = self.dynamic(ConfigSource::Topic, topic, key, 1);
-        let mut settings: Vec<Setting> = own.into_iter().collect();
-        settings.extend(self.inherited_topic_settings(broker, key));
-        settings
+        own.into_iter().chain(self.inherited_topic_settings(broker, key)).collect()
     }
 
-    /// Like `of_topic`, for a topic without an override.
+    /// Like [`Self::topic_settings`], for a topic without an override.
     pub fn inherited_topic_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
-        let definition = configs::config(Scope::Topic, key);
-        let synonyms: Vec<(&str, i64)> = definition
-            .into_iter()
-            .flat_map(|config| &config.broker_synonyms)
-            .map(|&synonym| (synonym, unit_factor(synonym, key)))
-            .collect();
+        let synonyms = configs::config(Scope::Topic, key).into_iter().flat_map(|config| &config.broker_synonyms);
+        let synonyms = synonyms.map(|&synonym| (synonym, unit_factor(synonym, key))).collect_vec();
         let mut settings = self.node_settings(broker, &synonyms);
         // Topics do not inherit a null broker value.
         settings.retain(|setting| setting.value.is_some() && (broker < 0 || !setting.is_ignored()));
@@ -146,63 +139,47 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Returns a node's settings for any of `keys`, each value multiplied by its key's factor.
     fn node_settings(&self, broker: i32, keys: &[(&str, i64)]) -> Vec<Setting> {
-        let name = broker.to_string();
-        let dynamic = |source, name: &str| {
-            let mut settings = keys.iter();
-            settings.find_map(|&(key, factor)| self.dynamic(source, name, key, factor))
-        };
-        let layers = [
-            dynamic(ConfigSource::Broker, &name),
-            dynamic(ConfigSource::ClusterDefault, ""),
-            self.static_setting(broker, keys),
-        ];
-        layers.into_iter().flatten().collect()
+        let dynamic =
+            |source, name: &str| keys.iter().find_map(|&(key, factor)| self.dynamic(source, name, key, factor));
+        let (own, default) =
+            (dynamic(ConfigSource::Broker, &broker.to_string()), dynamic(ConfigSource::ClusterDefault, ""));
+        [own, default, self.static_setting(broker, keys)].into_iter().flatten().collect()
     }
 
     pub(super) fn dynamic(&self, source: ConfigSource, name: &str, key: &str, factor: i64) -> Option<Setting> {
-        let kind = match source {
-            ConfigSource::Topic => ConfigResourceType::TOPIC,
-            _ => ConfigResourceType::BROKER,
-        };
+        let kind = if source == ConfigSource::Topic { ConfigResourceType::TOPIC } else { ConfigResourceType::BROKER };
         let resource = Resource { kind: kind.0, name: name.into() };
         let record = *self.image.configs().get(&resource)?.get(key)?;
         let value = self.image.config_value(record)?;
-        Some(Setting { source, key: key.to_owned(), value: Some(scale(&value, factor)), record: Some(record) })
+        Some(Setting::new(source, key, Some(scale(&value, factor)), Some(record)))
     }
 
     /// Looks in the static configs that the broker reported, or in the supplied file if it reported none.
     fn static_setting(&self, broker: i32, keys: &[(&str, i64)]) -> Option<Setting> {
-        let registration = self.image.cluster().brokers().get(&broker);
-        let record = registration.map(|broker| broker.registration);
-        let read = record.and_then(|record| self.image.records().broker(record));
-        let reported = read.and_then(|registration| registration.static_configs.present());
-        if let Some(reported) = reported {
-            let mut settings = keys.iter().filter_map(|&(key, factor)| {
-                let config = reported.iter().find(|c| c.name == *key)?;
-                Some(Setting {
-                    source: ConfigSource::BrokerStatic,
-                    key: key.to_owned(),
-                    value: config.value.map(|value| scale(&value.to_str(), factor)),
-                    record,
-                })
-            });
-            // A node whose log.retention.ms is null uses log.retention.minutes.
-            let first = settings.next()?;
-            let is_set = |setting: &Setting| setting.value.is_some();
-            return match is_set(&first) {
-                true => Some(first),
-                false => Some(settings.find(is_set).unwrap_or(first)),
-            };
-        }
-        keys.iter().find_map(|&(key, factor)| {
-            Some(Setting {
-                source: ConfigSource::File,
-                key: key.to_owned(),
-                value: Some(scale(self.file?.get(key)?, factor)),
-                record: None,
-            })
-        })
+        let Some((record, reported)) = self.reported(broker) else {
+            let in_file = keys.iter().find_map(|&(key, factor)| Some((key, scale(self.file?.get(key)?, factor))));
+            return in_file.map(|(key, value)| Setting::new(ConfigSource::File, key, Some(value), None));
+        };
+        let settings = keys.iter().filter_map(|&(key, factor)| {
+            let value = reported.iter().find(|config| config.name == *key)?.value;
+            let value = value.map(|value| scale(&value.to_str(), factor));
+            Some(Setting::new(ConfigSource::BrokerStatic, key, value, Some(record)))
+        });
+        // A node whose log.retention.ms is null uses log.retention.minutes.
+        settings.find_or_first(|setting| setting.value.is_some())
     }
+
+    /// A broker's registration and its static configs, if it reported them.
+    fn reported(&self, broker: i32) -> Option<(RecordRef, Array<'a, BrokerStaticConfig<'a>>)> {
+        let record = self.image.cluster().brokers().get(&broker)?.registration;
+        Some((record, self.image.records().broker(record)?.static_configs.present()?))
+    }
+}
+
+/// The value that a topic itself sets for a key.
+pub(super) fn topic_config<'a>(image: &'a Image, topic: &Topic, key: &str) -> Option<Cow<'a, str>> {
+    let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
+    image.config_value(*image.configs().get(&resource)?.get(key)?)
 }
 
 /// The factor that converts the unit of the broker key to that of the topic key.
@@ -219,8 +196,6 @@ fn unit_factor(broker_key: &str, topic_key: &str) -> i64 {
 // Kafka: AbstractKafkaConfig.logRetentionTimeMillis.
 fn scale(value: &str, factor: i64) -> String {
     let number = value.trim().parse::<i64>().ok().filter(|_| factor != 1);
-    match number.map(|n| if n < 0 { Some(n) } else { n.checked_mul(factor) }) {
-        Some(Some(product)) => product.to_string(),
-        _ => value.to_owned(),
-    }
+    let scaled = number.and_then(|n| if n < 0 { Some(n) } else { n.checked_mul(factor) });
+    scaled.map_or_else(|| value.to_owned(), |n| n.to_string())
 }

@@ -18,13 +18,13 @@ pub struct LeaderCandidates {
 }
 
 impl LeaderCandidates {
-    /// Classifies the replicas of a partition. `active` says whether a broker is neither fenced nor in controlled
+    /// Classifies the replicas of a partition. `is_active` says whether a broker is neither fenced nor in controlled
     /// shutdown, `elr` whether eligible leader replicas are enabled.
     pub(crate) fn new(view: &PartitionView<'_>, elr: bool, is_active: impl Fn(i32) -> bool) -> Self {
         Self::without(view, elr, is_active, |_| false)
     }
 
-    /// Like `of`, but assumes that the `gone` replicas have left the ISR.
+    /// Like [`Self::new`], but assumes that the failed replicas have left the ISR.
     pub(crate) fn without(
         view: &PartitionView<'_>,
         elr: bool,
@@ -36,9 +36,10 @@ impl LeaderCandidates {
         // The ELR is used once the ISR is empty, and then includes the replicas that left the ISR.
         let isr_survives = view.isr.iter().any(|id| !has_failed(id));
         for id in view.replicas.iter() {
-            let complete = match isr_survives {
-                true => in_sync.contains(id) && !has_failed(id),
-                false => in_sync.contains(id) || (elr && eligible.contains(id)),
+            let complete = if isr_survives {
+                in_sync.contains(id) && !has_failed(id)
+            } else {
+                in_sync.contains(id) || (elr && eligible.contains(id))
             };
             match (complete, is_active(id)) {
                 (true, true) => all.ready.push(id),

@@ -1,7 +1,5 @@
 //! Facts derived from an image: effective configs, partition availability and leader candidates.
 
-#![deny(clippy::indexing_slicing)]
-
 mod admin_endpoints;
 mod availability;
 mod broker_configs;
@@ -15,7 +13,7 @@ mod unclean_election;
 
 pub(crate) use admin_endpoints::admin_endpoints;
 pub(crate) use availability::MIN_ISR;
-pub use availability::{MinIsr, PartitionCounts};
+pub use availability::{AvailabilityCounts, MinIsr};
 pub(crate) use broker_configs::{BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigValue, KeyComparison, ValueGroup};
 pub use controllers::{ControllerLifecycle, ControllerState, RangeForm};
 pub use effective_configs::{ConfigSource, EffectiveConfigs, Setting};

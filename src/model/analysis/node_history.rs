@@ -5,7 +5,9 @@ use super::Setting;
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::{Utc, named};
 use crate::image::{Change, EventFilter, Image, Observer, Pass, Records};
+use crate::kafka::levels::METADATA_VERSION;
 use crate::log::{BaseSnapshot, Log, Origin};
+use crate::record::RegisterControllerRecord;
 use crate::source::RecordRef;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -51,15 +53,20 @@ impl fmt::Display for EventTime {
 }
 
 named! {
-    /// A step in the life of a controller.
+    /// A change in a controller's registration or role.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum ControllerEvent {
+        /// Its first registration.
         Registered = "registered",
+        /// It joined the voter set.
         AddedAsVoter = "became a voter",
+        /// It left the voter set.
         RemovedAsVoter = "removed from the voters",
+        /// Patched Kafka rewrote its registration (KAFKA-20295).
         Decommissioned = "decommissioned",
         /// It registered again after it was decommissioned.
         Returned = "back again",
+        /// Its registration was deleted (KIP-1312).
         Unregistered = "unregistered",
     }
 }
@@ -116,13 +123,12 @@ impl NodeHistory {
         let current = setting(first)?;
         let mut previous = None;
         for record in registrations {
-            match setting(record) {
-                Some(same) if same == current => first = record,
-                other => {
-                    previous = other;
-                    break;
-                }
+            let earlier = setting(record);
+            if earlier.as_ref() != Some(&current) {
+                previous = earlier;
+                break;
             }
+            first = record;
         }
         let since = EventTime::from(self.log.origin(first)?);
         Some((EventTime { is_exact: since.is_exact && previous.is_some(), ..since }, previous))
@@ -136,9 +142,7 @@ impl NodeHistory {
 
     /// The highest metadata.version that a controller supported when it last registered by itself.
     pub(super) fn own_max_level(&self, controller: i32) -> Option<i16> {
-        super::controllers::max_level(
-            &Records::from_log(&self.log).controller(*self.own_registrations.get(&controller)?)?,
-        )
+        max_level(&Records::from_log(&self.log).controller(*self.own_registrations.get(&controller)?)?)
     }
 
     fn add(&mut self, controller: i32, event: ControllerEvent, since: EventTime) {
@@ -168,6 +172,13 @@ impl NodeHistory {
             push_bounded(known, record);
         }
     }
+}
+
+/// The highest metadata.version of a registration, unless its ranges were opened or dropped.
+pub(super) fn max_level(registration: &RegisterControllerRecord<'_>) -> Option<i16> {
+    // Kafka: ControllerRegistration turns the list into a map, so the last entry wins.
+    let feature = registration.features.iter().filter(|feature| feature.name == *METADATA_VERSION).last()?;
+    Some(feature.max_supported_version).filter(|max| *max != i16::MAX)
 }
 
 fn push_bounded<T>(events: &mut VecDeque<T>, event: T) {

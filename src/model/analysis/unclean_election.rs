@@ -1,10 +1,9 @@
 //! Whether the controller holds an unclean election when no replica with all records is left.
 
+use super::effective_configs::topic_config;
 use super::{ConfigSource, EffectiveConfigs};
-use crate::image::{Configs, Image, Resource, Topic};
-use crate::kafka::codes::ConfigResourceType;
+use crate::image::{Image, Topic};
 use crate::kafka::levels::METADATA_VERSION;
-use std::sync::Arc;
 
 /// The config key, which is the same for topics and brokers.
 const UNCLEAN_ELECTION_ENABLE: &str = "unclean.leader.election.enable";
@@ -26,8 +25,7 @@ impl<'a> UncleanElections<'a> {
     /// Resolves the config for the active controller, which makes the decision.
     pub(crate) fn new(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image();
-        let leader = image.quorum().leaders().last();
-        let leader = leader.map_or(-1, |last| last.leader.0);
+        let leader = image.quorum().leaders().last().map_or(-1, |last| last.leader.0);
         let first = configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_ENABLE).into_iter().next();
         let source = first.as_ref().map(|setting| setting.source);
         Self {
@@ -50,10 +48,7 @@ impl<'a> UncleanElections<'a> {
     }
 
     fn topic_override(&self, topic: &Topic) -> Option<bool> {
-        let resource = Resource { kind: ConfigResourceType::TOPIC.0, name: Arc::clone(topic.name()) };
-        let configs: &Configs = self.image.configs();
-        let record = *configs.get(&resource)?.get(UNCLEAN_ELECTION_ENABLE)?;
-        Some(is_true(&self.image.config_value(record)?))
+        topic_config(self.image, topic, UNCLEAN_ELECTION_ENABLE).map(|value| is_true(&value))
     }
 }
 
@@ -65,7 +60,5 @@ fn is_true(text: &str) -> bool {
 fn newest_level(image: &Image, controller: i32) -> Option<i16> {
     let registration = image.cluster().controllers().get(&controller)?.registration;
     let record = image.records().controller(registration)?;
-    let mut features = record.features.iter();
-    let levels = features.find(|f| f.name.bytes() == METADATA_VERSION.as_bytes())?;
-    Some(levels.max_supported_version)
+    record.features.iter().find(|feature| feature.name == *METADATA_VERSION).map(|range| range.max_supported_version)
 }

@@ -1,133 +1,104 @@
 //! Fields of brokers and controllers.
 
-use super::topics::DirectoryId;
 use super::{Field, FieldType as T};
-use crate::base::ids::NodeId;
-use crate::image::METADATA_VERSION;
-use crate::kafka::{decommission, levels};
+use crate::base::ids::{NodeId, Uuid};
+use crate::base::text::ByteSize;
+use crate::image::{Broker, Controller, METADATA_VERSION};
+use crate::kafka::decommission::{DECOMMISSIONED, DECOMMISSIONED_RANGE};
+use crate::kafka::levels;
 use crate::model::analysis::{ControllerLifecycle, ControllerState, EventTime, RangeForm};
-use crate::model::{DerivedState, Id, Object, ObjectData, Value, ValueSink};
+use crate::model::value::DirectoryId;
+use crate::model::{DerivedState, Object, ObjectData, Value, ValueSink};
 use crate::record::{MetadataRecord, Text};
 
 const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").read(|o, to| {
-    to.fields();
-    visit_registration(o, &mut |entry| {
-        if let RegistrationEntry::Endpoint(name, host, port, protocol) = entry {
-            to.name(&name.to_str());
-            to.scalar(&Value::Endpoint(host.to_str().into_owned(), port, Some(protocol)));
-        }
-    });
-    to.end();
+    let value = |host: Text<'_>, port, protocol| Value::Endpoint(host.to_str().into_owned(), port, Some(protocol));
+    to.named(o.endpoints().into_iter().map(|(name, host, port, code)| (name.to_str(), value(host, port, code))));
 });
 
 const FEATURES: Field =
-    Field::new("features", T::Ranges, "levels", "supported range of each feature; 7+ has no upper limit").read(
-        |o, to| {
-            to.fields();
-            visit_registration(o, &mut |entry| {
-                if let RegistrationEntry::Feature(name, min, max) = entry
-                    && !is_decommission_entry(name, (min, max))
-                {
-                    to.name(&name.to_str());
-                    to.scalar(&Value::Range(min, max));
-                }
-            });
-            to.end();
-        },
-    );
+    Field::new("features", T::Ranges, "levels", "supported range of each feature; 7+ has no upper limit")
+        .read(write_features);
 
-const RELEASE: Field =
-    Field::new("release", T::Text, "", "Kafka release, inferred from the supported metadata.version range")
-        .compute(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| infer_release(max))));
+const RELEASE: Field = Field::text("release", "Kafka release, inferred from the supported metadata.version range")
+    .compute(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| infer_release(max))));
 
-const VERSION_MIN: Field = Field::new("metadataVersionMin", T::Number, "level", "lowest metadata.version it supports")
+const VERSION_MIN: Field = Field::number("metadataVersionMin", "level", "lowest metadata.version it supports")
     .compute(|o, to| to.put(metadata_version_range(o).map(|(min, _)| min)));
 
-const VERSION_MAX: Field = Field::new("metadataVersionMax", T::Number, "level", "highest metadata.version it supports")
+const VERSION_MAX: Field = Field::number("metadataVersionMax", "level", "highest metadata.version it supports")
     .compute(|o, to| to.put(metadata_version_range(o).map(|(_, max)| max)));
 
-pub(crate) static BROKER: &[Field] = &[
-    Field::new("id", T::Number, "broker id", "its node.id").usual().identity().read(write_node_id),
+pub(super) static BROKER: &[Field] = &[
+    Field::number("id", "broker id", "its node.id").usual().identity().read(|o, to| to.put(broker(o).map(|b| b.id))),
     // Kafka: BrokerRegistrationState: fenced takes precedence over controlled shutdown.
-    Field::new("status", T::Text, "", "active, fenced, or in controlled shutdown")
+    Field::text("status", "active, fenced, or in controlled shutdown")
         .one_of(|| vec!["active", "fenced", "in controlled shutdown"])
         .usual()
-        .compute(|o, to| {
-            let ObjectData::Broker(broker) = o.data() else {
-                return to.null();
-            };
-            to.put(broker.state().describe());
-        }),
-    Field::new("fenced", T::Bool, "", "fenced: cannot lead partitions or serve clients")
+        .compute(|o, to| to.put(broker(o).map(|b| b.state().describe()))),
+    Field::flag("fenced", "fenced: cannot lead partitions or serve clients")
         .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),
-    Field::new("inControlledShutdown", T::Bool, "", "controlled shutdown in progress")
+    Field::flag("inControlledShutdown", "controlled shutdown in progress")
         .read(|o, to| to.put(o.broker().map(|b| b.broker.in_controlled_shutdown))),
-    Field::new("epoch", T::Number, "broker epoch", "broker epoch of this registration")
+    Field::number("epoch", "broker epoch", "broker epoch of this registration")
         .usual()
         .volatile()
         .read(|o, to| to.put(o.broker().map(|b| b.broker.epoch))),
     Field::new("incarnationId", T::Id, "", "the process that registered")
         .volatile()
         .read(|o, to| to.put(o.broker().map(|b| b.broker.incarnation))),
-    Field::new("rack", T::Text, "", "its broker.rack")
-        .usual()
-        .read(|o, to| to.put(o.broker().and_then(|b| b.registration.rack))),
+    Field::text("rack", "its broker.rack").usual().read(|o, to| to.put(o.broker().and_then(|b| b.registration.rack))),
     ENDPOINTS.usual(),
     RELEASE.usual(),
     VERSION_MIN,
     VERSION_MAX,
     FEATURES,
-    Field::new("isMigratingZkBroker", T::Bool, "", "it runs on ZooKeeper and is being migrated")
+    Field::flag("isMigratingZkBroker", "it runs on ZooKeeper and is being migrated")
         .read(|o, to| to.put(o.broker().map(|b| b.registration.is_migrating_zk_broker.value()))),
     Field::new("logDirs", T::Ids, "", "its log directories").read(|o, to| {
         // Kafka: BrokerRegistration sorts them.
         let mut dirs: Vec<_> = o.broker().into_iter().flat_map(|b| b.log_dirs.iter()).collect();
-        dirs.sort_by(crate::base::ids::Uuid::java_cmp);
+        dirs.sort_by(Uuid::java_cmp);
         to.all(dirs.into_iter().map(DirectoryId));
     }),
     Field::new("cordonedLogDirs", T::Ids, "", "directories that take no new replicas; null if not reported").read(
-        |o, to| match o.broker().and_then(|b| b.cordoned) {
-            Some(dirs) => to.all(dirs.iter().map(DirectoryId)),
-            None => to.null(),
-        },
+        |o, to| to.put(o.broker().and_then(|b| b.cordoned).map(|dirs| Vec::from_iter(dirs.iter().map(DirectoryId)))),
     ),
-    Field::new("fencedSince", T::Time, "", "when it was fenced; null in JSON if only a snapshot shows it")
+    Field::time("fencedSince", "when it was fenced; null in JSON if only a snapshot shows it")
         .derive(|o, d, to| to.put(d.written_at(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fenced_by)))),
-    Field::new("registeredSince", T::Time, "", "when it last registered; null in JSON if only a snapshot shows it")
+    Field::time("registeredSince", "when it last registered; null in JSON if only a snapshot shows it")
         .derive(|o, d, to| to.put(d.written_at(o, |o| Some(o.broker()?.broker.registration)))),
-    Field::new("leads", T::Number, "partitions", "partitions that it leads")
+    Field::number("leads", "partitions", "partitions that it leads")
         .usual()
-        .derive(|o, d, to| to.put(broker_id(o).map(|id| d.broker_load(id).leaders))),
-    Field::new("replicaCount", T::Number, "replicas", "replicas that are assigned to it")
+        .derive(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).leaders))),
+    Field::number("replicaCount", "replicas", "replicas that are assigned to it")
         .usual()
-        .derive(|o, d, to| to.put(broker_id(o).map(|id| d.broker_load(id).replicas))),
-    Field::new(
-        "staticConfigs",
-        T::Number,
-        "keys",
-        "number of static configs reported; null if it does not report them",
-    )
-    .usual()
-    .compute(|o, to| to.put(o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()))),
+        .derive(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).replicas))),
+    Field::number("staticConfigs", "keys", "number of static configs reported; null if it does not report them")
+        .usual()
+        .compute(|o, to| to.put(o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()))),
     Field::new("staticConfigsSize", T::Size, "bytes", "names and values of its static configs").compute(|o, to| {
         let reported = o.broker().and_then(|b| b.registration.static_configs.present());
         let size = |value: Option<Text<'_>>| value.map_or(0, |value| value.bytes().len());
-        let all = reported.map(|all| all.iter().map(|c| c.name.bytes().len().saturating_add(size(c.value))).sum());
-        to.scalar(&all.map_or(Value::Null, |bytes: usize| Value::Size(bytes as u64)));
+        let sum = reported.map(|all| all.iter().map(|config| config.name.bytes().len() + size(config.value)).sum());
+        to.put(sum.map(|bytes: usize| ByteSize(bytes as u64)));
     }),
 ];
 
-pub(crate) static CONTROLLER: &[Field] = &[
-    Field::new("id", T::Number, "controller id", "its node.id").usual().identity().read(write_node_id),
-    Field::new("state", T::Text, "", "leader, voter, not a voter, decommissioned; registered if voters are unknown")
+pub(super) static CONTROLLER: &[Field] = &[
+    Field::number("id", "controller id", "its node.id")
+        .usual()
+        .identity()
+        .read(|o, to| to.put(controller(o).map(|c| c.id))),
+    Field::text("state", "leader, voter, not a voter, decommissioned; registered if voters are unknown")
         .one_of(|| ControllerState::ALL.map(ControllerState::name).into())
         .usual()
         .derive(|o, d, to| to.put(lifecycle(o, d).map(|lifecycle| lifecycle.state.name()))),
-    Field::new("since", T::Time, "", "when it entered that state; null in JSON if that was before the log begins")
+    Field::time("since", "when it entered that state; null in JSON if that was before the log begins")
         .usual()
         .derive(|o, d, to| to.put(lifecycle(o, d).and_then(|lifecycle| lifecycle.since))),
     RELEASE.usual(),
-    Field::new("upgrades", T::Text, "", "the upgrades that it blocks or blocked; null for a voter")
+    Field::text("upgrades", "the upgrades that it blocks or blocked; null for a voter")
         .usual()
         .derive(|o, d, to| to.put(lifecycle(o, d).and_then(ControllerLifecycle::describe_upgrades))),
     Field::new("life", T::Texts, "", "when it registered, joined and left the voters, and was decommissioned").derive(
@@ -136,37 +107,29 @@ pub(crate) static CONTROLLER: &[Field] = &[
             to.all(events.map(|(event, since)| format!("{event} {since}")));
         },
     ),
-    Field::new("decommissioned", T::Bool, "", "its registration says that it was decommissioned")
+    Field::flag("decommissioned", "its registration says that it was decommissioned")
         .read(|o, to| to.put(controller(o).map(|c| c.decommission.is_some()))),
-    Field::new(
-        "decommissionedSince",
-        T::Time,
-        "",
-        "when it was decommissioned; null in JSON if only a snapshot shows it",
-    )
-    .derive(|o, d, to| to.put(decommissioned_at(o, d))),
-    Field::new("decommissionedAt", T::Number, "offset", "the record or snapshot that decommissioned it")
+    Field::time("decommissionedSince", "when it was decommissioned; null in JSON if only a snapshot shows it")
+        .derive(|o, d, to| to.put(decommissioned_at(o, d))),
+    Field::number("decommissionedAt", "offset", "the record or snapshot that decommissioned it")
         .derive(|o, d, to| to.put(decommissioned_at(o, d).map(|since| since.offset))),
-    Field::new("decommissionedBy", T::Number, "controller id", "the leader that wrote it")
+    Field::number("decommissionedBy", "controller id", "the leader that wrote it")
         .derive(|o, d, to| to.put(decommissioned_at(o, d).and_then(|since| d.node_history().leader_at(since)))),
-    Field::new("decommissionedRanges", T::Text, "", "feature ranges in that registration: kept, permissive or none")
+    Field::text("decommissionedRanges", "feature ranges in that registration: kept, permissive or none")
         .one_of(|| RangeForm::ALL.map(RangeForm::name).into())
         .compute(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.decommission.is_some())) {
             Some(MetadataRecord::RegisterController(r)) => to.put(RangeForm::from_registration(r).name()),
             _ => to.null(),
         }),
-    Field::new("voter", T::Bool, "", "it is a voter; null if the files do not name the voters").derive(|o, d, to| {
+    Field::flag("voter", "it is a voter; null if the files do not name the voters").derive(|o, d, to| {
         let voters = Some(d.state().image().quorum().voter_ids()).filter(|voters| !voters.is_empty());
         to.put(voters.zip(controller(o)).map(|(voters, c)| voters.contains(&NodeId(c.id))));
     }),
     Field::new("incarnationId", T::Id, "", "the process that registered")
         .volatile()
         .read(|o, to| to.put(controller(o).map(|c| c.incarnation))),
-    Field::new("zkMigrationReady", T::Bool, "", "it was ready for the ZooKeeper migration").read(|o, to| {
-        to.put(match o.record() {
-            Some(MetadataRecord::RegisterController(r)) => Some(r.zk_migration_ready),
-            _ => None,
-        });
+    Field::flag("zkMigrationReady", "it was ready for the ZooKeeper migration").read(|o, to| {
+        to.put(extract!(o.record(), Some(MetadataRecord::RegisterController(r)) => r.zk_migration_ready))
     }),
     ENDPOINTS,
     VERSION_MIN,
@@ -174,25 +137,12 @@ pub(crate) static CONTROLLER: &[Field] = &[
     FEATURES,
 ];
 
-fn write_node_id(object: &Object<'_>, to: &mut dyn ValueSink) {
-    match object.id() {
-        Id::Broker(id) | Id::Controller(id) | Id::Voter(id) => to.put(*id),
-        _ => to.null(),
-    }
+fn broker<'a>(object: &Object<'a>) -> Option<&'a Broker> {
+    extract!(object.data(), ObjectData::Broker(broker) => broker)
 }
 
-fn broker_id(object: &Object<'_>) -> Option<i32> {
-    match object.id() {
-        Id::Broker(id) => Some(*id),
-        _ => None,
-    }
-}
-
-fn controller<'a>(object: &Object<'a>) -> Option<&'a crate::image::Controller> {
-    match object.data() {
-        ObjectData::Controller(controller) => Some(controller),
-        _ => None,
-    }
+fn controller<'a>(object: &Object<'a>) -> Option<&'a Controller> {
+    extract!(object.data(), ObjectData::Controller(controller) => controller)
 }
 
 fn lifecycle<'d>(object: &Object<'_>, derived: &'d DerivedState<'_>) -> Option<&'d ControllerLifecycle> {
@@ -203,49 +153,16 @@ fn decommissioned_at(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<
     controller(object)?.decommission.and_then(|_| lifecycle(object, derived)?.since)
 }
 
-/// An entry common to broker and controller registrations.
-enum RegistrationEntry<'a> {
-    /// Name, host, port, and the code of the security protocol.
-    Endpoint(Text<'a>, Text<'a>, u16, i16),
-    /// Name, lowest and highest level.
-    Feature(Text<'a>, i16, i16),
-}
-
-fn visit_registration<'a>(object: &Object<'a>, visit: &mut dyn FnMut(RegistrationEntry<'a>)) {
-    if let Some(broker) = object.broker() {
-        let r = &broker.registration;
-        r.end_points
-            .iter()
-            .for_each(|e| visit(RegistrationEntry::Endpoint(e.name, e.host, e.port, e.security_protocol)));
-        r.features
-            .iter()
-            .for_each(|f| visit(RegistrationEntry::Feature(f.name, f.min_supported_version, f.max_supported_version)));
-    } else if let Some(MetadataRecord::RegisterController(r)) = object.record() {
-        r.end_points
-            .iter()
-            .for_each(|e| visit(RegistrationEntry::Endpoint(e.name, e.host, e.port, e.security_protocol)));
-        r.features
-            .iter()
-            .for_each(|f| visit(RegistrationEntry::Feature(f.name, f.min_supported_version, f.max_supported_version)));
-    }
-}
-
-/// Whether this is the decommissioning feature entry with its usual range, which is shown as a separate field.
-fn is_decommission_entry(name: Text<'_>, range: (i16, i16)) -> bool {
-    name == *decommission::DECOMMISSIONED && range == decommission::DECOMMISSIONED_RANGE
+/// Leaves out the decommission entry with its usual range, which is shown as a separate field.
+fn write_features(object: &Object<'_>, to: &mut dyn ValueSink) {
+    let mut ranges = object.feature_ranges();
+    ranges.retain(|&(name, min, max)| !(name == *DECOMMISSIONED && (min, max) == DECOMMISSIONED_RANGE));
+    to.named(ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::Range(min, max))));
 }
 
 /// The levels of metadata.version that a node supports.
 fn metadata_version_range(object: &Object<'_>) -> Option<(i16, i16)> {
-    let mut found = None;
-    visit_registration(object, &mut |entry| {
-        if let RegistrationEntry::Feature(name, min, max) = entry
-            && name.bytes() == METADATA_VERSION.as_bytes()
-        {
-            found = found.or(Some((min, max)));
-        }
-    });
-    found
+    object.feature_ranges().into_iter().find(|(name, ..)| *name == *METADATA_VERSION).map(|(_, min, max)| (min, max))
 }
 
 /// The release whose highest metadata.version is `max`.

@@ -1,7 +1,7 @@
 //! Fields of dynamic, static and effective configs, quotas and producer ids.
 
 use super::{Field, FieldType as T};
-use crate::image::Entity;
+use crate::image::{Entity, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Config};
 use crate::kafka::secrets;
@@ -10,7 +10,7 @@ use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, entity_name}
 use crate::record::{MetadataRecord, Text};
 use std::borrow::Cow;
 
-const NAME: Field = Field::new("name", T::Text, "", "its key").usual().identity().read(|o, to| match o.id() {
+const NAME: Field = Field::text("name", "its key").usual().identity().read(|o, to| match o.id() {
     Id::Config(_, key)
     | Id::StaticConfig(_, key)
     | Id::EffectiveConfig(_, key)
@@ -19,80 +19,61 @@ const NAME: Field = Field::new("name", T::Text, "", "its key").usual().identity(
     _ => to.null(),
 });
 
-const BROKER: Field =
-    Field::new("broker", T::Number, "broker id", "the broker").usual().identity().read(|o, to| match o.id() {
-        Id::StaticConfig(id, _) | Id::EffectiveConfig(id, _) => to.put(*id),
-        _ => to.null(),
-    });
+const BROKER: Field = Field::number("broker", "broker id", "the broker")
+    .usual()
+    .identity()
+    .read(|o, to| to.put(extract!(o.id(), Id::StaticConfig(id, _) | Id::EffectiveConfig(id, _) => *id)));
 
-const VALUE_TYPE: Field = Field::new(
-    "valueType",
-    T::Text,
-    "",
-    "the type that Kafka gives its values; null for a key that no release defines",
-)
-.compute(|o, to| to.put(definition(o).map(|known| known.kind.name())));
+const VALUE_TYPE: Field =
+    Field::text("valueType", "the type that Kafka gives its values; null for a key that no release defines")
+        .compute(|o, to| to.put(definition(o).map(|known| known.kind.name())));
 
-const DEFAULT: Field = Field::new("default", T::Text, "", "Kafka's default; empty for an empty list or text")
+const DEFAULT: Field = Field::text("default", "Kafka's default; empty for an empty list or text")
     .usual()
     .compute(|o, to| to.put(definition(o).and_then(Config::default_value)));
 
-const DIFFERS: Field =
-    Field::new("differs", T::Bool, "", "the value is not the default; null for a key that no release defines").compute(
-        |o, to| {
-            let differs = definition(o).map(|known| match value(o) {
-                // No secret has a default.
-                Some((value, false)) => !known.is_default(&value),
-                Some((_, true)) => true,
-                None => known.default.is_some(),
-            });
-            to.put(differs);
-        },
-    );
+const DIFFERS: Field = Field::flag("differs", "the value is not the default; null for a key that no release defines")
+    .compute(|o, to| {
+        to.put(definition(o).map(|known| match value(o) {
+            // No secret has a default.
+            Some((value, is_secret)) => is_secret || !known.is_default(&value),
+            None => known.default.is_some(),
+        }));
+    });
 
-const FIRST_RELEASE: Field = Field::new("firstRelease", T::Text, "", "first release since 3.3 that defines it")
+const FIRST_RELEASE: Field = Field::text("firstRelease", "first release since 3.3 that defines it")
     .compute(|o, to| to.put(definition(o).map(|known| known.first)));
 
-const LAST_RELEASE: Field = Field::new("lastRelease", T::Text, "", "last release up to 4.4 that defines it")
+const LAST_RELEASE: Field = Field::text("lastRelease", "last release up to 4.4 that defines it")
     .compute(|o, to| to.put(definition(o).map(|known| known.last)));
 
-pub(crate) static CONFIG: &[Field] = &[
-    Field::new("type", T::Text, "", "TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS or GROUP")
+pub(super) static CONFIG: &[Field] = &[
+    Field::text("type", "TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS or GROUP")
         .one_of(ConfigResourceType::names)
         .usual()
         .identity()
-        .read(|o, to| {
-            to.put(match o.id() {
-                Id::Config(resource, _) => Some(ConfigResourceType(resource.kind).readable().to_string()),
-                _ => None,
-            });
-        }),
-    Field::new("resource", T::Text, "", "what it belongs to; empty for the default of the type")
+        .read(|o, to| to.put(resource(o).map(|resource| ConfigResourceType(resource.kind).readable().to_string()))),
+    Field::text("resource", "what it belongs to; empty for the default of the type")
         .usual()
         .identity()
-        .read(|o, to| match o.id() {
-            Id::Config(resource, _) => to.put(&*resource.name),
-            _ => to.null(),
-        }),
+        .read(|o, to| to.put(resource(o).map(|resource| &*resource.name))),
     NAME,
-    Field::new("value", T::Text, "", "its value").usual().read(write_value),
+    Field::text("value", "its value").usual().read(write_value),
     VALUE_TYPE,
     DEFAULT,
     DIFFERS,
     FIRST_RELEASE,
     LAST_RELEASE,
-    Field::new("dropped", T::Bool, "", "Kafka 4.2 and later drop it when they load the record").compute(|o, to| {
-        to.put(match o.id() {
-            Id::Config(resource, key) => Some(!configs::survives_replay(ConfigResourceType(resource.kind), key)),
-            _ => None,
-        });
+    Field::flag("dropped", "Kafka 4.2 and later drop it when they load the record").compute(|o, to| {
+        let Id::Config(resource, key) = o.id() else { return to.null() };
+        to.put(!configs::survives_replay(ConfigResourceType(resource.kind), key));
     }),
 ];
 
-pub(crate) static STATIC_CONFIG: &[Field] = &[
+pub(super) static STATIC_CONFIG: &[Field] = &[
     BROKER,
     NAME,
-    Field::new("value", T::Text, "", "its value; null when it is sensitive or not set").usual().read(write_value),
+    Field::text("value", "its value; null when it is sensitive or not set").usual().read(write_value),
     VALUE_TYPE,
     DEFAULT,
     DIFFERS,
@@ -100,29 +81,29 @@ pub(crate) static STATIC_CONFIG: &[Field] = &[
     LAST_RELEASE,
 ];
 
-pub(crate) static EFFECTIVE_CONFIG: &[Field] = &[
+pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     BROKER,
     NAME,
-    Field::new("value", T::Text, "", "the value in force")
+    Field::text("value", "the value in force")
         .usual()
-        .derive(|o, d, to| write_link_value(in_force(o, d).as_ref(), d, to)),
-    Field::new("source", T::Text, "", "where that is set: broker, cluster-default, broker-static, file or default")
+        .derive(|o, d, to| write_layer(effective_layer(o, d).as_ref(), d, to)),
+    Field::text("source", "where that is set: broker, cluster-default, broker-static, file or default")
         .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
         .usual()
-        .derive(|o, d, to| to.put(in_force(o, d).map(|link| link.source.name()))),
-    Field::new("dynamic", T::Text, "", "the dynamic config of this broker")
+        .derive(|o, d, to| to.put(effective_layer(o, d).map(|layer| layer.source.name()))),
+    Field::text("dynamic", "the dynamic config of this broker")
         .usual()
-        .derive(|o, d, to| write_link_value(chain(o, d).first(), d, to)),
-    Field::new("clusterDefault", T::Text, "", "the dynamic config of all brokers")
+        .derive(|o, d, to| write_layer(layers(o, d).first(), d, to)),
+    Field::text("clusterDefault", "the dynamic config of all brokers")
         .usual()
-        .derive(|o, d, to| write_link_value(chain(o, d).get(1), d, to)),
-    Field::new("static", T::Text, "", "the value that the broker reported, or the one in its file")
+        .derive(|o, d, to| write_layer(layers(o, d).get(1), d, to)),
+    Field::text("static", "the value that the broker reported, or the one in its file")
         .usual()
-        .derive(|o, d, to| write_link_value(chain(o, d).get(2), d, to)),
+        .derive(|o, d, to| write_layer(layers(o, d).get(2), d, to)),
     DEFAULT,
-    Field::new("staticFile", T::Text, "", "its file from --server-properties; null if it reported the key").derive(
-        |o, d, to| match (o.id(), chain(o, d).get(2)) {
-            (Id::EffectiveConfig(broker, _), Some(link)) if link.source == ConfigSource::File => {
+    Field::text("staticFile", "its file from --server-properties; null if it reported the key").derive(
+        |o, d, to| match (o.id(), layers(o, d).get(2)) {
+            (Id::EffectiveConfig(broker, _), Some(layer)) if layer.source == ConfigSource::File => {
                 to.put(d.configs().file(*broker).map(|path| path.display().to_string()));
             }
             _ => to.null(),
@@ -130,18 +111,18 @@ pub(crate) static EFFECTIVE_CONFIG: &[Field] = &[
     ),
 ];
 
-pub(crate) static CONFIG_DIFFERENCE: &[Field] = &[
+pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
     NAME,
-    Field::new("most", T::Text, "", "the most common value, and its brokers; static unless only dynamic ones differ")
+    Field::text("most", "the most common value, and its brokers; static unless only dynamic ones differ")
         .usual()
         .derive(|o, d, to| to.put(comparison(o, d).and_then(|key| key.groups().first().map(ToString::to_string)))),
     Field::new("others", T::Texts, "", "the other values, and their brokers")
         .usual()
         .derive(|o, d, to| to.all(minority_groups(o, d).iter().map(ToString::to_string))),
-    Field::new("inForce", T::Text, "", "what the brokers run with, and what overrides the static values")
+    Field::text("inForce", "what the brokers run with, and what overrides the static values")
         .usual()
         .derive(|o, d, to| to.put(comparison(o, d).as_ref().map(KeyComparison::describe_effective))),
-    Field::new("since", T::Time, "", "when the last of the other brokers changed to its value, if the log shows it")
+    Field::time("since", "when the last of the other brokers changed to its value, if the log shows it")
         .usual()
         .derive(|o, d, to| {
             let Id::ConfigDifference(key) = o.id() else { return to.null() };
@@ -149,22 +130,22 @@ pub(crate) static CONFIG_DIFFERENCE: &[Field] = &[
             let changes = brokers.filter_map(|broker| d.node_history().static_config_change(broker, key));
             to.put(changes.filter(|(since, _)| since.is_exact).map(|(since, _)| since.time).max());
         }),
-    Field::new("differs", T::Bool, "", "the brokers run with different values")
+    Field::flag("differs", "the brokers run with different values")
         .derive(|o, d, to| to.put(comparison(o, d).map(|key| key.agreement == ConfigAgreement::Differs))),
     Field::new("brokers", T::Numbers, "broker ids", "the brokers with other values")
         .derive(|o, d, to| to.all(minority_groups(o, d).into_iter().flat_map(|group| group.brokers))),
 ];
 
-pub(crate) static QUOTA: &[Field] = &[
-    Field::new("entity", T::Text, "", "the entity that the quota applies to")
+pub(super) static QUOTA: &[Field] = &[
+    Field::text("entity", "the entity that the quota applies to")
         .usual()
         .identity()
         .read(|o, to| to.put(entity(o).map(entity_name))),
-    Field::new("user", T::Text, "", "the user; null when it is for every user or names none")
+    Field::text("user", "the user; null when it is for every user or names none")
         .compute(|o, to| to.put(entity(o).and_then(|e| e.part("user")).flatten())),
-    Field::new("clientId", T::Text, "", "the client id; null when it is for every client or names none")
+    Field::text("clientId", "the client id; null when it is for every client or names none")
         .compute(|o, to| to.put(entity(o).and_then(|e| e.part("client-id")).flatten())),
-    Field::new("ip", T::Text, "", "the address; null when it is for every address or names none")
+    Field::text("ip", "the address; null when it is for every address or names none")
         .compute(|o, to| to.put(entity(o).and_then(|e| e.part("ip")).flatten())),
     Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").compute(|o, to| {
         let defaults = entity(o).into_iter().flat_map(Entity::parts).filter(|(_, name)| name.is_none());
@@ -178,19 +159,13 @@ pub(crate) static QUOTA: &[Field] = &[
         "bytes per second, percent of a thread, or operations per second",
     )
     .usual()
-    .read(|o, to| match o.data() {
-        ObjectData::Quota(value, _) => to.put(value),
-        _ => to.null(),
-    }),
+    .read(|o, to| to.put(extract!(o.data(), ObjectData::Quota(value, _) => value))),
 ];
 
-pub(crate) static PRODUCER_IDS: &[Field] =
-    &[Field::new("nextProducerId", T::Number, "producer id", "the first id of the next block").usual().read(
-        |o, to| match o.data() {
-            ObjectData::ProducerIds(next, _) => to.put(next),
-            _ => to.null(),
-        },
-    )];
+pub(super) static PRODUCER_IDS: &[Field] =
+    &[Field::number("nextProducerId", "producer id", "the first id of the next block")
+        .usual()
+        .read(|o, to| to.put(extract!(o.data(), ObjectData::ProducerIds(next, _) => next)))];
 
 /// The value of a dynamic or static config, and whether it is a secret.
 fn value<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
@@ -198,9 +173,7 @@ fn value<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
         |secret: bool| secret || object.set_by().is_none_or(|record| !object.records().has_valid_crc(record));
     match object.id() {
         Id::Config(resource, key) => {
-            let Some(MetadataRecord::Config(record)) = object.record() else {
-                return None;
-            };
+            let Some(MetadataRecord::Config(record)) = object.record() else { return None };
             let value = record.value?.to_str();
             let secret = secrets::is_secret_config(ConfigResourceType(resource.kind), key, &value);
             Some((value, must_hide(secret)))
@@ -219,15 +192,8 @@ fn value<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
 
 fn write_value(object: &Object<'_>, to: &mut dyn ValueSink) {
     match value(object) {
-        Some((value, secret)) => write_text_or_secret(&value, secret, to),
+        Some((value, secret)) => to.text_or_secret(&value, secret),
         None => to.null(),
-    }
-}
-
-fn write_text_or_secret(value: &str, secret: bool, to: &mut dyn ValueSink) {
-    match secret {
-        true => to.secret(value),
-        false => to.text(value),
     }
 }
 
@@ -239,31 +205,28 @@ fn definition(object: &Object<'_>) -> Option<&'static Config> {
     }
 }
 
-fn chain(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ConfigLayer> {
+fn layers(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ConfigLayer> {
     match object.id() {
         Id::EffectiveConfig(broker, key) => derived.configs().layers(*broker, key).into(),
         _ => Vec::new(),
     }
 }
 
-fn in_force(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<ConfigLayer> {
-    chain(object, derived).into_iter().find(|link| link.is_effective)
+fn effective_layer(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<ConfigLayer> {
+    layers(object, derived).into_iter().find(|layer| layer.is_effective)
 }
 
-fn write_link_value(link: Option<&ConfigLayer>, derived: &DerivedState<'_>, to: &mut dyn ValueSink) {
-    match link.and_then(|link| link.setting.as_ref()) {
+fn write_layer(layer: Option<&ConfigLayer>, derived: &DerivedState<'_>, to: &mut dyn ValueSink) {
+    match layer.and_then(|layer| layer.setting.as_ref()) {
         Some(setting @ Setting { value: Some(value), .. }) => {
-            write_text_or_secret(value, derived.configs().is_secret(setting), to)
+            to.text_or_secret(value, derived.configs().is_secret(setting))
         }
         _ => to.null(),
     }
 }
 
 fn comparison(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<KeyComparison> {
-    match object.id() {
-        Id::ConfigDifference(key) => Some(derived.configs().compare(key.clone())),
-        _ => None,
-    }
+    extract!(object.id(), Id::ConfigDifference(key) => derived.configs().compare(key.clone()))
 }
 
 /// The values of a key other than the most common one.
@@ -271,9 +234,10 @@ fn minority_groups(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<Value
     comparison(object, derived).iter().flat_map(|key| key.groups().iter().skip(1)).cloned().collect()
 }
 
+fn resource<'o>(object: &'o Object<'_>) -> Option<&'o Resource> {
+    extract!(object.id(), Id::Config(resource, _) => resource)
+}
+
 fn entity<'o>(object: &'o Object<'_>) -> Option<&'o Entity> {
-    match object.id() {
-        Id::Quota(entity, _) => Some(entity),
-        _ => None,
-    }
+    extract!(object.id(), Id::Quota(entity, _) => entity)
 }

@@ -1,17 +1,30 @@
 //! Field definitions, shared by all commands, output formats and docs.
+//!
+//! In the getters, `o` is the [`Object`], `d` the [`DerivedState`] and `to` the [`ValueSink`].
 
-pub(super) mod brokers;
-pub(super) mod configs;
-pub(super) mod features;
-pub(super) mod files;
-pub(super) mod quorum;
-pub(super) mod security;
-pub(super) mod topics;
+/// `Some` of the result if the pattern matches, otherwise `None`, which a sink writes as null.
+macro_rules! extract {
+    ($value:expr, $pattern:pat => $result:expr) => {
+        if let $pattern = $value { Some($result) } else { None }
+    };
+}
 
-use super::{DerivedState, Object, ObjectData, Value, ValueBuilder, ValueSink};
+mod brokers;
+mod configs;
+pub(super) mod diff;
+mod features;
+mod files;
+pub(super) mod origin;
+pub(super) mod problems;
+mod quorum;
+mod security;
+mod topics;
+
+use super::value::DirectoryId;
+use super::{DerivedState, Fields, Kind, Object, ObjectData, Value, ValueSink};
 use crate::base::ids::Uuid;
 use crate::base::problem::{Defect, Problem};
-use crate::base::text::named;
+use crate::base::text::{edit_distance, named};
 use crate::image::{BrokerList, Directories, Partition};
 use std::fmt;
 
@@ -25,13 +38,19 @@ named! {
         Real = "real",
         /// A size in bytes.
         Size = "size",
+        /// A string.
         Text = "text",
+        /// True or false.
         Bool = "yes/no",
+        /// A point in time, in milliseconds.
         Time = "time",
         /// A 16-byte id.
         Id = "id",
+        /// A list of integers, such as broker ids.
         Numbers = "numbers",
+        /// A list of strings.
         Texts = "texts",
+        /// A list of 16-byte ids.
         Ids = "ids",
         /// Addresses by listener name.
         Endpoints = "endpoints",
@@ -65,6 +84,7 @@ impl FieldType {
 pub struct Field {
     /// Camel-case, the same in JSON, `--where`, `--only`, tables and `cat`.
     pub name: &'static str,
+    /// The type of its values.
     pub value_type: FieldType,
     /// What the number counts or identifies; empty if the type implies it.
     pub unit: &'static str,
@@ -80,6 +100,7 @@ pub struct Field {
     pub same_per_topic: bool,
     /// Whether all objects last set by the same snapshot have the same value.
     pub same_per_snapshot: bool,
+    /// Whether it follows from other fields of the object, which excludes it from diffs.
     computed: bool,
     values: fn() -> Vec<&'static str>,
     getter: Getter,
@@ -107,15 +128,10 @@ enum Getter {
 }
 
 impl Field {
-    pub(super) const fn new(
-        name: &'static str,
-        kind: FieldType,
-        unit: &'static str,
-        description: &'static str,
-    ) -> Self {
+    const fn new(name: &'static str, value_type: FieldType, unit: &'static str, description: &'static str) -> Self {
         Self {
             name,
-            value_type: kind,
+            value_type,
             unit,
             description,
             usual: false,
@@ -129,86 +145,82 @@ impl Field {
         }
     }
 
-    pub(super) const fn usual(mut self) -> Self {
-        self.usual = true;
-        self
+    const fn text(name: &'static str, description: &'static str) -> Self {
+        Self::new(name, FieldType::Text, "", description)
     }
 
-    pub(super) const fn volatile(mut self) -> Self {
-        self.volatile = true;
-        self
+    const fn number(name: &'static str, unit: &'static str, description: &'static str) -> Self {
+        Self::new(name, FieldType::Number, unit, description)
     }
 
-    pub(super) const fn identity(mut self) -> Self {
-        self.identity = true;
-        self
+    const fn flag(name: &'static str, description: &'static str) -> Self {
+        Self::new(name, FieldType::Bool, "", description)
     }
 
-    pub(super) const fn same_per_topic(mut self) -> Self {
-        self.same_per_topic = true;
-        self
+    const fn time(name: &'static str, description: &'static str) -> Self {
+        Self::new(name, FieldType::Time, "", description)
     }
 
-    pub(super) const fn same_per_snapshot(mut self) -> Self {
-        self.same_per_snapshot = true;
-        self
+    const fn usual(self) -> Self {
+        Self { usual: true, ..self }
+    }
+
+    const fn volatile(self) -> Self {
+        Self { volatile: true, ..self }
+    }
+
+    const fn identity(self) -> Self {
+        Self { identity: true, ..self }
+    }
+
+    const fn same_per_topic(self) -> Self {
+        Self { same_per_topic: true, ..self }
+    }
+
+    const fn same_per_snapshot(self) -> Self {
+        Self { same_per_snapshot: true, ..self }
     }
 
     /// Lists all values that a text field can have.
-    pub(super) const fn one_of(mut self, values: fn() -> Vec<&'static str>) -> Self {
-        self.values = values;
-        self
+    const fn one_of(self, values: fn() -> Vec<&'static str>) -> Self {
+        Self { values, ..self }
     }
 
-    /// Marks the field as derived from the object's other fields, which excludes it from diffs.
-    pub(super) const fn computed(mut self) -> Self {
-        self.computed = true;
-        self
+    const fn packed(self, get: fn(&Partition) -> Option<i64>) -> Self {
+        Self { getter: Getter::Packed(get), ..self }
     }
 
-    pub(super) const fn packed(mut self, get: fn(&Partition) -> Option<i64>) -> Self {
-        self.getter = Getter::Packed(get);
-        self
+    const fn counted(self, get: fn(&Partition) -> usize) -> Self {
+        Self { getter: Getter::Counted(get), computed: true, ..self }
     }
 
-    pub(super) const fn counted(mut self, get: fn(&Partition) -> usize) -> Self {
-        self.getter = Getter::Counted(get);
-        self
+    const fn brokers(self, list: BrokerList) -> Self {
+        Self { getter: Getter::Brokers(list), ..self }
     }
 
-    pub(super) const fn brokers(mut self, list: BrokerList) -> Self {
-        self.getter = Getter::Brokers(list);
-        self
+    const fn directories(self) -> Self {
+        Self { getter: Getter::Directories, ..self }
     }
 
-    pub(super) const fn directories(mut self) -> Self {
-        self.getter = Getter::Directories;
-        self
+    const fn defect(self, get: fn(&Defect, &mut dyn ValueSink)) -> Self {
+        Self { getter: Getter::Defect(get), ..self }
     }
 
-    pub(super) const fn defect(mut self, get: fn(&Defect, &mut dyn ValueSink)) -> Self {
-        self.getter = Getter::Defect(get);
-        self
+    const fn problem(self, get: fn(&Problem, &mut dyn ValueSink)) -> Self {
+        Self { getter: Getter::Problem(get), ..self }
     }
 
-    pub(super) const fn problem(mut self, get: fn(&Problem, &mut dyn ValueSink)) -> Self {
-        self.getter = Getter::Problem(get);
-        self
-    }
-
-    pub(super) const fn read(mut self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
-        self.getter = Getter::Read(get);
-        self
+    const fn read(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
+        Self { getter: Getter::Read(get), ..self }
     }
 
     /// Sets a getter for a value that is derived from the object's own records and excluded from diffs.
-    pub(super) const fn compute(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
-        self.read(get).computed()
+    const fn compute(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
+        Self { getter: Getter::Read(get), computed: true, ..self }
     }
 
-    pub(super) const fn derive(mut self, get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)) -> Self {
-        self.getter = Getter::Derive(get);
-        self
+    const fn derive(self, get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)) -> Self {
+        Self { getter: Getter::Derive(get), ..self }
     }
 
     /// All values that it can have, apart from null and `unknown (CODE)`. Empty if it is not an enumeration.
@@ -233,7 +245,7 @@ impl Field {
             Getter::Packed(get) => sink.put(object.partition().and_then(get)),
             Getter::Counted(get) => sink.put(object.partition().map(get)),
             Getter::Brokers(list) => sink.put(object.partition_view().map(|view| view.list(list))),
-            Getter::Directories => sink.all(directories(object).map(topics::DirectoryId)),
+            Getter::Directories => sink.all(directories(object).map(DirectoryId)),
             Getter::Read(get) => get(object, sink),
             Getter::Defect(_) | Getter::Problem(_) => match object.data() {
                 ObjectData::Problem(defect, problem) => self.write_problem(defect, problem, sink),
@@ -247,7 +259,7 @@ impl Field {
     }
 
     /// Writes a field of a defect or problem, or null if it requires the log.
-    pub(super) fn write_problem(&self, defect: &Defect, problem: Option<&Problem>, sink: &mut dyn ValueSink) {
+    fn write_problem(&self, defect: &Defect, problem: Option<&Problem>, sink: &mut dyn ValueSink) {
         match (self.getter, problem) {
             (Getter::Defect(get), _) => get(defect, sink),
             (Getter::Problem(get), Some(problem)) => get(problem, sink),
@@ -256,13 +268,11 @@ impl Field {
     }
 
     pub(crate) fn value<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>) -> Value {
-        let mut builder = ValueBuilder::default();
-        self.write(object, derived, &mut builder);
-        builder.finish()
+        Value::build(|sink| self.write(object, derived, sink))
     }
 
     /// A fast equality check that builds no values. False means different or unknown.
-    pub(super) fn is_same(&self, one: &Object<'_>, other: &Object<'_>) -> bool {
+    fn is_same(&self, one: &Object<'_>, other: &Object<'_>) -> bool {
         match self.getter {
             Getter::Packed(get) => one.partition().and_then(get) == other.partition().and_then(get),
             Getter::Brokers(list) => {
@@ -286,9 +296,7 @@ impl Field {
     /// Whether the list contains `broker`, without building the list. `None` if the field is not a broker list.
     #[inline]
     pub(crate) fn has_broker(&self, object: &Object<'_>, broker: i64) -> Option<bool> {
-        let Getter::Brokers(list) = self.getter else {
-            return None;
-        };
+        let Getter::Brokers(list) = self.getter else { return None };
         let partition = object.partition()?;
         let broker = i32::try_from(broker).ok();
         Some(broker.is_some_and(|broker| object.records().has_broker(partition, list, broker)))
@@ -308,5 +316,105 @@ impl fmt::Debug for Field {
 impl PartialEq for Field {
     fn eq(&self, other: &Self) -> bool {
         std::ptr::eq(self, other)
+    }
+}
+
+impl Kind {
+    /// The kind's own fields, followed by those that locate the record that last set the object.
+    pub fn fields(self) -> impl Iterator<Item = &'static Field> + Clone {
+        let own = match self {
+            Self::Provenance => quorum::PROVENANCE,
+            Self::Feature => features::FEATURE,
+            Self::Broker => brokers::BROKER,
+            Self::Controller => brokers::CONTROLLER,
+            Self::Topic => topics::TOPIC,
+            Self::Partition => topics::PARTITION,
+            Self::Config => configs::CONFIG,
+            Self::Quota => configs::QUOTA,
+            Self::ProducerIds => configs::PRODUCER_IDS,
+            Self::Acl => security::ACL,
+            Self::Scram => security::SCRAM,
+            Self::Token => security::TOKEN,
+            Self::Voter => quorum::VOTER,
+            Self::EpochLeader => quorum::EPOCH_LEADER,
+            Self::ZkMigration => quorum::ZK_MIGRATION,
+            Self::StaticConfig => configs::STATIC_CONFIG,
+            Self::EffectiveConfig => configs::EFFECTIVE_CONFIG,
+            Self::ConfigDifference => configs::CONFIG_DIFFERENCE,
+            Self::Transaction => files::TRANSACTION,
+            Self::File => files::FILE,
+            Self::Problem => problems::PROBLEM,
+        };
+        let has_origin = !matches!(self, Self::File | Self::Problem | Self::Provenance | Self::ConfigDifference);
+        own.iter().chain(if has_origin { origin::ORIGIN } else { &[] })
+    }
+
+    /// The fields that diffs compare: those that are neither derived nor part of the object's name.
+    pub(crate) fn compared_fields(self) -> impl Iterator<Item = &'static Field> {
+        self.fields().filter(|field| !field.is_derived() && !field.identity)
+    }
+
+    /// Looks up a field, ignoring case, hyphens and underscores: `min-isr` finds `minIsr`.
+    pub(crate) fn field(self, name: &str) -> Result<&'static Field, UnknownField> {
+        let wanted = normalize_name(name);
+        self.fields().find(|field| normalize_name(field.name) == wanted).ok_or_else(|| {
+            let distance = |field: &Field| Some((edit_distance(&wanted, &normalize_name(field.name))?, field.name));
+            let nearest = self.fields().filter_map(distance).min_by_key(|(edits, _)| *edits).map(|(_, name)| name);
+            UnknownField { kind: self, name: name.to_owned(), nearest }
+        })
+    }
+}
+
+fn normalize_name(name: &str) -> String {
+    name.chars().filter(|c| !matches!(c, '-' | '_')).flat_map(char::to_lowercase).collect()
+}
+
+/// The error for an unknown field name.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{} have no field {name}", kind.plural())]
+pub(crate) struct UnknownField {
+    pub kind: Kind,
+    pub name: String,
+    /// The closest existing field name.
+    pub nearest: Option<&'static str>,
+}
+
+impl<'a> Object<'a> {
+    /// All fields with their values. Those that depend on the whole state are null if `derived` is `None`.
+    pub(crate) fn fields(&self, derived: Option<&DerivedState<'a>>) -> Fields {
+        self.id().kind().fields().fold(Fields::new(), |all, field| all.with(field.name, field.value(self, derived)))
+    }
+
+    /// The value of a field that does not depend on the whole state, or `None` if the kind has no such field.
+    pub(crate) fn get(&self, name: &str) -> Option<Value> {
+        Some(self.id().kind().fields().find(|field| field.name == name)?.value(self, None))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::HashSet;
+
+    #[test]
+    fn field_names_are_unique_after_normalization() {
+        for kind in Kind::ALL.iter().copied() {
+            let mut seen = HashSet::new();
+            for field in kind.fields() {
+                let name = field.name;
+                assert!(seen.insert(normalize_name(name)), "{kind} has two fields {name}");
+                assert_eq!(kind.field(name), Ok(field));
+                assert!(!field.description.is_empty(), "{name}");
+                assert!(name.chars().all(|c| c.is_ascii_alphanumeric()), "{name}");
+                // Filter keywords are reserved.
+                let reserved = ["and", "or", "not", "in", "is", "null", "contains", "len"];
+                assert!(!reserved.contains(&name), "{name}");
+            }
+            assert!(kind.fields().any(|field| field.usual), "{kind}");
+            assert_eq!(Kind::from_name(kind.name()), Some(kind));
+            assert_eq!(Kind::from_name(kind.plural()), Some(kind));
+        }
+        assert_eq!(Kind::Partition.field("Under-Min_ISR").unwrap().name, "underMinIsr");
+        assert_eq!(Kind::Partition.field("isrcount2").unwrap_err().nearest, Some("isrCount"));
     }
 }

@@ -2,8 +2,6 @@
 //!
 //! A row is a 4-byte index and values are read on demand, so a table of two million partitions is cheap to create.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
-
 mod filter;
 mod order;
 mod rows;

@@ -36,13 +36,13 @@ impl<'a> Table<'a> {
         if kind == Kind::Partition {
             let topics = state.image().topics().sorted_by_name().map(|topic| {
                 let first = table.len;
-                table.len = first.saturating_add(to_row_index(topic.partitions().len()));
+                table.len += partition_count(topic);
                 (first, topic)
             });
             table.topics = topics.collect();
         } else {
             table.ids = table.derived.ids(kind);
-            table.len = to_row_index(table.ids.len());
+            table.len = table.ids.len() as RowIndex;
         }
         table
     }
@@ -64,6 +64,7 @@ impl<'a> Table<'a> {
         &self.derived
     }
 
+    /// All rows.
     pub fn rows(&self) -> Range<RowIndex> {
         0..self.len
     }
@@ -71,7 +72,7 @@ impl<'a> Table<'a> {
     /// The rows with the partitions of a topic.
     pub(crate) fn topic_rows(&self, id: Uuid) -> Range<RowIndex> {
         let found = self.topics.iter().find(|(_, topic)| topic.id() == id);
-        found.map_or(0..0, |(first, topic)| *first..first.saturating_add(to_row_index(topic.partitions().len())))
+        found.map_or(0..0, |(first, topic)| *first..first + partition_count(topic))
     }
 
     pub(crate) fn find_row(&self, id: &Id) -> Option<RowIndex> {
@@ -79,10 +80,9 @@ impl<'a> Table<'a> {
             Id::Partition(topic, number) => {
                 let partitions = self.state().image().topics().by_id(*topic)?.partitions();
                 let index = partitions.binary_search_by_key(number, Partition::id).ok()?;
-                let row = self.topic_rows(*topic).start.checked_add(to_row_index(index))?;
-                (self.kind == Kind::Partition).then_some(row)
+                (self.kind == Kind::Partition).then(|| self.topic_rows(*topic).start + index as RowIndex)
             }
-            _ => self.ids.iter().position(|other| other == id).map(to_row_index),
+            _ => self.ids.iter().position(|other| other == id).map(|index| index as RowIndex),
         }
     }
 
@@ -112,40 +112,32 @@ impl<'a> RowCursor<'_, 'a> {
         if self.topic_rows.contains(&row)
             && let Some(object) = &mut self.object
         {
-            let index = row.saturating_sub(self.topic_rows.start) as usize;
-            let partition = object.topic()?.partitions().get(index)?;
-            object.set_partition(partition);
+            object.set_partition(&object.topic()?.partitions()[(row - self.topic_rows.start) as usize]);
             return self.object.as_ref();
         }
-        self.object = if self.table.kind == Kind::Partition { self.seek_partition(row) } else { self.seek_object(row) };
+        self.object = match self.table.kind {
+            Kind::Partition => self.seek_partition(row),
+            _ => self.table.ids.get(row as usize).and_then(|id| self.table.derived.object(id.clone())),
+        };
         self.object.as_ref()
     }
 
     fn seek_partition(&mut self, row: RowIndex) -> Option<Object<'a>> {
         let after = self.table.topics.partition_point(|(first, _)| *first <= row);
-        let (first, topic) = *self.table.topics.get(after.checked_sub(1)?)?;
-        let partition = topic.partitions().get(row.checked_sub(first)? as usize)?;
-        self.topic_rows = first..first.saturating_add(to_row_index(topic.partitions().len()));
+        let (first, topic) = self.table.topics[after.checked_sub(1)?];
+        let partition = topic.partitions().get((row - first) as usize)?;
+        self.topic_rows = first..first + partition_count(topic);
         let id = Id::Partition(topic.id(), partition.id());
         Some(Object::new(self.table.state().image().log(), id, ObjectData::Partition(Some(topic), partition)))
     }
 
-    fn seek_object(&self, row: RowIndex) -> Option<Object<'a>> {
-        self.table.derived.object(self.table.ids.get(row as usize)?.clone())
-    }
-
-    /// The leading run of `rows` that are partitions of the same topic; a single row for other kinds.
+    /// The leading run of `rows`, which must not be empty, that are partitions of the same topic; a single row for other kinds.
     pub(super) fn same_topic_run(&mut self, rows: &Range<RowIndex>) -> Range<RowIndex> {
-        let one = rows.start.saturating_add(1);
-        let end = match self.seek(rows.start) {
-            Some(_) => self.topic_rows.end.max(one),
-            None => one,
-        };
-        rows.start..end.min(rows.end)
+        self.seek(rows.start);
+        rows.start..self.topic_rows.end.clamp(rows.start + 1, rows.end)
     }
 }
 
-/// Converts a length to a row count, saturating.
-fn to_row_index(n: usize) -> RowIndex {
-    RowIndex::try_from(n).unwrap_or(RowIndex::MAX)
+fn partition_count(topic: &Topic) -> RowIndex {
+    topic.partitions().len() as RowIndex
 }

@@ -3,9 +3,11 @@
 use super::filter::Filter;
 use super::order::{OrderedValue, value_order};
 use super::rows::{RowIndex, Table};
-use crate::model::{Field, FieldType, Value};
+use crate::model::{Field, FieldType, Object, Value};
+use itertools::Itertools;
 use rayon::prelude::*;
-use std::collections::{BTreeMap, BTreeSet};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The number of rows a thread processes between progress reports.
@@ -23,16 +25,12 @@ pub fn select(
 ) -> Option<Vec<RowIndex>> {
     let end = rows.end.min(table.rows().end);
     let chunks: Vec<RowIndex> = (rows.start..end).step_by(CHUNK_ROWS).collect();
-    let selected: Option<Vec<Vec<RowIndex>>> = chunks
-        .into_par_iter()
-        .map(|first| {
-            let chunk = first..first.saturating_add(CHUNK_ROWS as RowIndex).min(end);
-            let done = chunk.len();
-            let selected = filter_rows(table, chunk, filters);
-            progress(done).then_some(selected)
-        })
-        .collect();
-    Some(selected?.concat())
+    let select_chunk = |first: RowIndex| {
+        let chunk = first..end.min(first + CHUNK_ROWS as RowIndex);
+        let selected = filter_rows(table, chunk.clone(), filters);
+        progress(chunk.len()).then_some(selected)
+    };
+    Some(chunks.into_par_iter().map(select_chunk).collect::<Option<Vec<_>>>()?.concat())
 }
 
 fn filter_rows(table: &Table<'_>, mut rows: Range<RowIndex>, filters: &[Filter]) -> Vec<RowIndex> {
@@ -67,14 +65,16 @@ pub(crate) fn sort(
 ) -> Option<Vec<RowIndex>> {
     for &(field, descending) in by.iter().rev() {
         // Integers are their own sort keys. Other values use their rank among the distinct values.
-        let values = match field.value_type {
+        let values: Vec<Value> = match field.value_type {
             FieldType::Number | FieldType::Size | FieldType::Time | FieldType::Bool => Vec::new(),
-            _ => distinct_values(table, &rows, field, progress)?,
+            _ => {
+                let counts = tally(table, &rows, &|_| progress(0), |object, add| add(table.value(field, object)))?;
+                counts.into_keys().map(|value| value.0).collect()
+            }
         };
         let key = |value: &Value| {
-            let position =
-                || values.binary_search_by(|other| value_order(other, value)).unwrap_or_else(|position| position);
-            let key = integer_key(value).unwrap_or_else(|| i64::try_from(position()).unwrap_or(i64::MAX));
+            let rank = || values.partition_point(|other| value_order(other, value).is_lt()) as i64;
+            let key = integer_key(value).unwrap_or_else(rank);
             if descending { key.saturating_neg() } else { key }
         };
         let keys = |rows: &[RowIndex]| {
@@ -97,12 +97,8 @@ pub(crate) fn sort(
         let (min, max) = bounds.try_reduce(|| EMPTY_BOUNDS, |a, b| Some((a.0.min(b.0), a.1.max(b.1))))?;
         // Use 32-bit keys if the range allows it, which halves the memory.
         rows = if max.saturating_sub(min) < i64::from(u32::MAX) {
-            let narrow = |key: i64| u32::try_from(key.saturating_sub(min)).unwrap_or(u32::MAX);
-            sort_by_keys(
-                &rows,
-                &|rows| keys(rows).into_iter().map(|key| key.map_or(u32::MAX, narrow)).collect(),
-                progress,
-            )?
+            let narrow = |key: Option<i64>| key.map_or(u32::MAX, |key| key.abs_diff(min) as u32);
+            sort_by_keys(&rows, &|rows| keys(rows).into_iter().map(narrow).collect(), progress)?
         } else {
             sort_by_keys(&rows, &|rows| keys(rows).into_iter().map(|key| key.unwrap_or(i64::MAX)).collect(), progress)?
         };
@@ -120,17 +116,12 @@ fn sort_by_keys<K: Copy + Default + Ord + Send + Sync>(
     progress: ProgressFn<'_>,
 ) -> Option<Vec<RowIndex>> {
     let mut keyed: Vec<(K, RowIndex)> = (0..).take(rows.len()).map(|position| (K::default(), position)).collect();
-    let done = keyed.par_chunks_mut(CHUNK_ROWS).zip(rows.par_chunks(CHUNK_ROWS)).try_for_each(|(keyed, rows)| {
-        for (position, key) in keyed.iter_mut().zip(keys(rows)) {
-            position.0 = key;
-        }
+    keyed.par_chunks_mut(CHUNK_ROWS).zip(rows.par_chunks(CHUNK_ROWS)).try_for_each(|(keyed, rows)| {
+        keyed.iter_mut().zip(keys(rows)).for_each(|(entry, key)| entry.0 = key);
         progress(rows.len()).then_some(())
-    });
-    done?;
+    })?;
     keyed.par_sort_unstable();
-    let mut sorted = Vec::with_capacity(rows.len());
-    sorted.extend(keyed.iter().filter_map(|(_, position)| rows.get(*position as usize)));
-    Some(sorted)
+    Some(keyed.iter().map(|(_, position)| rows[*position as usize]).collect())
 }
 
 /// The sort key of an integer, boolean or time; `None` for other values.
@@ -142,31 +133,6 @@ fn integer_key(value: &Value) -> Option<i64> {
     }
 }
 
-/// The distinct values of a field, sorted.
-fn distinct_values(
-    table: &Table<'_>,
-    rows: &[RowIndex],
-    field: &'static Field,
-    progress: ProgressFn<'_>,
-) -> Option<Vec<Value>> {
-    let all = rows.par_chunks(CHUNK_ROWS).map(|chunk| {
-        let mut cursor = table.cursor();
-        let mut found = BTreeSet::new();
-        for row in chunk {
-            found.extend(cursor.seek(*row).map(|object| OrderedValue(table.value(field, object))));
-        }
-        progress(0).then_some(found)
-    });
-    let all = all.try_reduce(BTreeSet::new, |mut a, mut b| {
-        if a.len() < b.len() {
-            std::mem::swap(&mut a, &mut b);
-        }
-        a.extend(b);
-        Some(a)
-    });
-    Some(all?.into_iter().map(|value| value.0).collect())
-}
-
 /// Counts rows by field value, most frequent first. A list counts once per distinct element, or as null if empty.
 /// Returns `None` if cancelled.
 pub(crate) fn count(
@@ -175,35 +141,38 @@ pub(crate) fn count(
     field: &'static Field,
     progress: ProgressFn<'_>,
 ) -> Option<Vec<(Value, u64)>> {
-    type Counts = BTreeMap<OrderedValue, u64>;
-    let add = |found: &mut Counts, value: Value, more: u64| {
-        let count = found.entry(OrderedValue(value)).or_default();
-        *count = count.saturating_add(more);
-    };
-    let counted = rows.par_chunks(CHUNK_ROWS).map(|chunk| {
-        let mut cursor = table.cursor();
-        let mut found = Counts::new();
+    let counts = tally(table, rows, progress, |object, add| match table.value(field, object) {
+        Value::List(list) if list.is_empty() => add(Value::Null),
+        Value::List(list) => list.into_iter().sorted_by(value_order).dedup().for_each(add),
+        value => add(value),
+    })?;
+    // Stable: equal counts stay in the order of values.
+    Some(
+        counts.into_iter().map(|(value, count)| (value.0, count)).sorted_by_key(|(_, count)| Reverse(*count)).collect(),
+    )
+}
+
+/// How often `values` yields each value for the objects in `rows`.
+fn tally<'a>(
+    table: &Table<'a>,
+    rows: &[RowIndex],
+    progress: ProgressFn<'_>,
+    values: impl Fn(&Object<'a>, &mut dyn FnMut(Value)) + Sync,
+) -> Option<BTreeMap<OrderedValue, u64>> {
+    let chunks = rows.par_chunks(CHUNK_ROWS).map(|chunk| {
+        let (mut cursor, mut counts) = (table.cursor(), BTreeMap::new());
         for row in chunk {
-            match cursor.seek(*row).map(|object| table.value(field, object)) {
-                Some(Value::List(mut list)) if !list.is_empty() => {
-                    list.sort_by(value_order);
-                    list.dedup();
-                    list.into_iter().for_each(|value| add(&mut found, value, 1));
-                }
-                Some(Value::List(_)) | None => add(&mut found, Value::Null, 1),
-                Some(value) => add(&mut found, value, 1),
+            if let Some(object) = cursor.seek(*row) {
+                values(object, &mut |value| *counts.entry(OrderedValue(value)).or_default() += 1);
             }
         }
-        progress(chunk.len()).then_some(found)
+        progress(chunk.len()).then_some(counts)
     });
-    let counted = counted.try_reduce(Counts::new, |mut a, b| {
-        b.into_iter().for_each(|(value, more)| add(&mut a, value.0, more));
-        Some(a)
-    });
-    let mut counts: Vec<(Value, u64)> = counted?.into_iter().map(|(value, n)| (value.0, n)).collect();
-    // Stable: equal counts stay in the order of values.
-    counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
-    Some(counts)
+    chunks.try_reduce(BTreeMap::new, |a, b| {
+        let (mut larger, smaller) = if a.len() < b.len() { (b, a) } else { (a, b) };
+        smaller.into_iter().for_each(|(value, count)| *larger.entry(value).or_default() += count);
+        Some(larger)
+    })
 }
 
 #[cfg(test)]

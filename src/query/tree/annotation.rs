@@ -1,13 +1,12 @@
-//! Short annotations shown next to node names: counts, and a status sign if something needs attention.
+//! Short annotations shown next to node names: counts, and a status mark if something needs attention.
 
 use super::{Node, TopicsBy, Tree};
 use crate::base::problem::Severity;
 use crate::base::text::{ByteSize, Thousands};
-use crate::image::{
-    BrokerState, KRAFT_VERSION, METADATA_VERSION, Partition, PartitionCounts, QuorumKind, TransactionEnd,
-};
+use crate::image::{BrokerState, Controller, KRAFT_VERSION, METADATA_VERSION, Partition, QuorumKind, TransactionEnd};
 use crate::kafka::levels;
 use crate::model::{Id, Kind, Object, ObjectData, Value};
+use itertools::Itertools;
 use std::borrow::Cow;
 
 /// A status indicator.
@@ -28,9 +27,13 @@ impl StatusMark {
             Severity::Info => None,
         }
     }
+
+    fn with(self, text: impl ToString) -> Annotation {
+        Annotation { status: Some(self), text: text.to_string() }
+    }
 }
 
-/// An optional sign and unescaped text.
+/// An optional status and unescaped text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Annotation {
     pub status: Option<StatusMark>,
@@ -38,20 +41,14 @@ pub(crate) struct Annotation {
 }
 
 impl Annotation {
-    fn plain(text: impl Into<String>) -> Self {
-        Self { status: None, text: text.into() }
-    }
-
-    fn with_status(status: StatusMark, text: impl Into<String>) -> Self {
-        Self { status: Some(status), text: text.into() }
+    fn plain(text: impl ToString) -> Self {
+        Self { status: None, text: text.to_string() }
     }
 
     /// A total, and how many of those need attention.
     fn count(all: usize, affected: usize, status: StatusMark, what: &str) -> Self {
-        match affected {
-            0 => Self::plain(thousands(all)),
-            _ => Self::with_status(status, format!("{}, {} {what}", thousands(all), thousands(affected))),
-        }
+        let all = Thousands(all as u64);
+        if affected == 0 { Self::plain(all) } else { status.with(format!("{all}, {} {what}", thousands(affected))) }
     }
 }
 
@@ -72,39 +69,28 @@ impl Tree<'_> {
         let decommissioned = || image.decommissioned_controllers().count();
         let fenced = || image.cluster().brokers().values().filter(|broker| broker.fenced).count();
         let number = |n: usize| Annotation::plain(thousands(n));
+        let sums = image.topics().partition_counts();
+        let topics = |count| replication(count, sums.offline, sums.under_replicated);
         match node {
-            Node::Topics | Node::TopicsBy(TopicsBy::Id) => {
-                replication_annotation(image.topics().len(), image.topics().partition_counts())
-            }
-            Node::TopicsBy(TopicsBy::Name) => {
-                replication_annotation(image.topics().reachable_by_name().count(), image.topics().partition_counts())
-            }
+            Node::Topics | Node::TopicsBy(TopicsBy::Id) => topics(image.topics().len()),
+            Node::TopicsBy(TopicsBy::Name) => topics(image.topics().reachable_by_name().count()),
             Node::Topic(by, id) => {
-                let Some(topic) = image.topics().by_id(*id) else {
-                    return Annotation::default();
-                };
+                let Some(topic) = image.topics().by_id(*id) else { return Annotation::default() };
                 let all = topic.partitions();
                 let count = |what: fn(&Partition) -> bool| all.iter().filter(|p| what(p)).count();
-                let sums = PartitionCounts {
-                    offline: count(Partition::is_offline),
-                    under_replicated: count(Partition::is_under_replicated),
-                    ..PartitionCounts::default()
-                };
-                let annotation = replication_annotation(all.len(), sums);
+                let annotation =
+                    replication(all.len(), count(Partition::is_offline), count(Partition::is_under_replicated));
                 match by {
                     TopicsBy::Id => Annotation { text: format!("{} {}", topic.name(), annotation.text), ..annotation },
                     TopicsBy::Name => annotation,
                 }
             }
             Node::Cluster if decommissioned() == 0 && fenced() > 0 => {
-                Annotation::with_status(StatusMark::Warning, format!("{} fenced", thousands(fenced())))
+                StatusMark::Warning.with(format!("{} fenced", thousands(fenced())))
             }
             Node::Cluster | Node::Decommissioned if decommissioned() == 0 => Annotation::default(),
-            Node::Decommissioned => Annotation::with_status(StatusMark::Decommissioned, thousands(decommissioned())),
-            Node::Cluster => Annotation::with_status(
-                StatusMark::Decommissioned,
-                format!("{} decommissioned", thousands(decommissioned())),
-            ),
+            Node::Decommissioned => StatusMark::Decommissioned.with(thousands(decommissioned())),
+            Node::Cluster => StatusMark::Decommissioned.with(format!("{} decommissioned", thousands(decommissioned()))),
             Node::Objects(Kind::Controller) => {
                 let all = image.cluster().controllers().len();
                 Annotation::count(all, decommissioned(), StatusMark::Decommissioned, "decommissioned")
@@ -115,16 +101,14 @@ impl Tree<'_> {
             Node::Objects(Kind::Problem) => {
                 let counts = state.defects().counts().map(|(.., count)| count);
                 match (counts.fold(0, u64::saturating_add), state.defects().max_severity()) {
-                    (0, _) | (_, None) => Annotation::with_status(StatusMark::Good, "no damage"),
+                    (0, _) | (_, None) => StatusMark::Good.with("no damage"),
                     (all, Some(worst)) => {
                         Annotation { status: StatusMark::from_severity(worst), text: Thousands(all).to_string() }
                     }
                 }
             }
             Node::Objects(Kind::Transaction) => match (state.transactions().len(), state.open_transaction()) {
-                (all, Some(_)) => {
-                    Annotation::with_status(StatusMark::Warning, format!("{}, the last is open", thousands(all)))
-                }
+                (all, Some(_)) => StatusMark::Warning.with(format!("{}, the last is open", thousands(all))),
                 (all, None) => number(all),
             },
             Node::Acls => number(image.acls().len()),
@@ -141,9 +125,7 @@ impl Tree<'_> {
             },
             Node::Version => Annotation::plain(env!("CARGO_PKG_VERSION")),
             Node::Root | Node::Image | Node::Local | Node::Quorum | Node::ProducerIds => Annotation::default(),
-            Node::TopicField(_, _, field) => Annotation::plain(
-                self.object(node).and_then(|topic| topic.get(field)).map_or_else(String::new, |v| v.inline()),
-            ),
+            Node::TopicField(..) => Annotation::plain(self.kafka_text(node).unwrap_or_default()),
             Node::Partition(..) | Node::DecommissionedController(_) | Node::Object(_) => {
                 self.object(node).map_or_else(|| Annotation::plain("none"), |object| self.object_annotation(&object))
             }
@@ -153,38 +135,26 @@ impl Tree<'_> {
 
     fn object_annotation(&self, object: &Object<'_>) -> Annotation {
         let image = self.state.image();
-        let is_voter = |id: i32| {
-            let set = image.quorum().voters();
-            set.is_some_and(|set| set.voters.iter().any(|voter| voter.id.0 == id))
+        let is_decommissioned_voter = |id: i32| {
+            let is_voter = image.quorum().voters().is_some_and(|set| set.voters.iter().any(|voter| voter.id.0 == id));
+            is_voter
+                && image.cluster().controllers().get(&id).is_some_and(|controller| controller.decommission.is_some())
         };
+        if matches!(object.id(), Id::Controller(id) | Id::Voter(id) if is_decommissioned_voter(*id)) {
+            return StatusMark::Error.with("decommissioned, yet a voter");
+        }
         match object.data() {
             ObjectData::Partition(_, partition) => partition_annotation(partition),
-            ObjectData::Controller(controller) => match controller.decommission {
-                Some(_) if is_voter(controller.id) => {
-                    Annotation::with_status(StatusMark::Error, "decommissioned, yet a voter")
-                }
-                Some(mark) => {
-                    let since = image.log().origin(mark.since).map(|origin| {
-                        let or_before = if origin.in_snapshot { " or before" } else { "" };
-                        format!(" since offset {}{or_before}", origin.offset)
-                    });
-                    Annotation::with_status(
-                        StatusMark::Decommissioned,
-                        format!("decommissioned{}", since.unwrap_or_default()),
-                    )
-                }
-                None => Annotation::default(),
-            },
-            ObjectData::Voter(voter, _) => {
-                let controller = image.cluster().controllers().get(&voter.id.0);
-                match controller.and_then(|controller| controller.decommission) {
-                    Some(_) => Annotation::with_status(StatusMark::Error, "decommissioned, yet a voter"),
-                    None => Annotation::default(),
-                }
+            ObjectData::Controller(Controller { decommission: Some(decommission), .. }) => {
+                let since = image.log().origin(decommission.since).map(|origin| {
+                    format!(" since offset {}{}", origin.offset, if origin.in_snapshot { " or before" } else { "" })
+                });
+                StatusMark::Decommissioned.with(format!("decommissioned{}", since.unwrap_or_default()))
             }
+            ObjectData::Controller(_) | ObjectData::Voter(..) => Annotation::default(),
             ObjectData::Broker(broker) if matches!(object.id(), Id::Broker(_)) => match broker.state() {
                 BrokerState::Active => Annotation::default(),
-                state => Annotation::with_status(StatusMark::Warning, state.describe()),
+                state => StatusMark::Warning.with(state.describe()),
             },
             ObjectData::Problem(problem, _) => Annotation {
                 status: StatusMark::from_severity(problem.severity),
@@ -195,7 +165,7 @@ impl Tree<'_> {
                 match transaction.end {
                     TransactionEnd::Committed(_) => Annotation::plain(format!("{name}, committed")),
                     TransactionEnd::Aborted { .. } => Annotation::plain(format!("{name}, aborted")),
-                    TransactionEnd::Open => Annotation::with_status(StatusMark::Warning, format!("{name}, open")),
+                    TransactionEnd::Open => StatusMark::Warning.with(format!("{name}, open")),
                 }
             }
             ObjectData::Level(level, _) => match (object.id(), level) {
@@ -210,8 +180,7 @@ impl Tree<'_> {
             ObjectData::IgnoredFile(file) => Annotation::plain(format!("ignored: {}", file.reason)),
             ObjectData::Record(_) if matches!(object.id(), Id::Acl(_)) => {
                 let fields = ["permissionType", "principal", "operation", "resourceType", "resourceName"];
-                let text = fields.iter().filter_map(|field| Some(object.get(field)?.inline()));
-                Annotation::plain(text.collect::<Vec<_>>().join(" "))
+                Annotation::plain(fields.iter().filter_map(|field| Some(object.get(field)?.inline())).join(" "))
             }
             _ => {
                 let value = ["value", "nextProducerId", "state"].iter().find_map(|field| object.get(field));
@@ -227,21 +196,21 @@ impl Tree<'_> {
 }
 
 /// A total, and the number of offline or else under-replicated partitions.
-fn replication_annotation(all: usize, sums: PartitionCounts) -> Annotation {
-    match sums.offline {
-        0 => Annotation::count(all, sums.under_replicated, StatusMark::Warning, "under-replicated"),
-        offline => Annotation::count(all, offline, StatusMark::Error, "offline"),
+fn replication(all: usize, offline: usize, under_replicated: usize) -> Annotation {
+    match offline {
+        0 => Annotation::count(all, under_replicated, StatusMark::Warning, "under-replicated"),
+        _ => Annotation::count(all, offline, StatusMark::Error, "offline"),
     }
 }
 
-fn partition_annotation(partition_annotation: &Partition) -> Annotation {
-    if partition_annotation.is_offline() {
-        return Annotation::with_status(StatusMark::Error, "offline");
+fn partition_annotation(partition: &Partition) -> Annotation {
+    if partition.is_offline() {
+        return StatusMark::Error.with("offline");
     }
-    let leader = format!("leader {}", partition_annotation.leader());
-    let (isr, replicas) = (partition_annotation.isr_count(), partition_annotation.replica_count());
-    match (partition_annotation.is_under_replicated(), partition_annotation.is_reassigning()) {
-        (true, _) => Annotation::with_status(StatusMark::Warning, format!("{leader}, {isr} of {replicas} in sync")),
+    let leader = format!("leader {}", partition.leader());
+    let (isr, replicas) = (partition.isr_count(), partition.replica_count());
+    match (partition.is_under_replicated(), partition.is_reassigning()) {
+        (true, _) => StatusMark::Warning.with(format!("{leader}, {isr} of {replicas} in sync")),
         (false, true) => Annotation::plain(format!("{leader}, reassigning")),
         (false, false) => Annotation::plain(leader),
     }

@@ -1,8 +1,10 @@
 //! Kafka's tree with one line per node, for comparison with Kafka itself.
 
-use super::{Node, Tree, is_known_mechanism, names};
-use crate::base::text::Append as _;
+use super::{Node, Tree, names};
+use crate::base::text::{Append as _, java_cmp};
+use crate::kafka::codes::ScramMechanism;
 use crate::record::json::add_string;
+use itertools::Itertools;
 use std::fmt;
 
 /// A node of Kafka's tree as a server holds it.
@@ -10,9 +12,8 @@ use std::fmt;
 pub struct KafkaLine {
     /// Its path without `/image`, `/` for the root.
     pub path: String,
-    /// `dir` or `file`.
-    pub kind: &'static str,
-    /// The text of a file, with its final newline.
+
+    /// The text of a file, with its final newline; `None` for a directory.
     pub text: Option<String>,
 }
 
@@ -21,9 +22,9 @@ impl fmt::Display for KafkaLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut line = String::from("{\"path\":");
         add_string(&mut line, &self.path);
-        line.add(",\"kind\":\"").add(self.kind).add("\"");
-        if let Some(text) = &self.text {
-            add_string(line.add(",\"text\":"), text);
+        match &self.text {
+            Some(text) => add_string(line.add(",\"kind\":\"file\",\"text\":"), text),
+            None => line.push_str(",\"kind\":\"dir\""),
         }
         f.write_str(line.add("}"))
     }
@@ -36,53 +37,46 @@ impl Tree<'_> {
     /// # Errors
     /// Returns the first error from `line`.
     pub fn kafka_lines<E>(&self, line: &mut impl FnMut(KafkaLine) -> Result<(), E>) -> Result<(), E> {
-        self.kafka_node(String::new(), &Node::Image, line)
+        self.kafka_node("", &Node::Image, line)
     }
 
     fn kafka_node<E>(
         &self,
-        path: String,
+        path: &str,
         node: &Node,
         line: &mut impl FnMut(KafkaLine) -> Result<(), E>,
     ) -> Result<(), E> {
-        let shown = if path.is_empty() { "/".to_owned() } else { path.clone() };
+        let shown = if path.is_empty() { "/" } else { path }.to_owned();
         if !node.is_directory() {
-            let mut text = self.kafka_text(node).unwrap_or_default();
-            text.push('\n');
-            return line(KafkaLine { path: shown, kind: "file", text: Some(text) });
+            return line(KafkaLine { path: shown, text: Some(self.kafka_text(node).unwrap_or_default() + "\n") });
         }
-        line(KafkaLine { path: shown, kind: "dir", text: None })?;
+        line(KafkaLine { path: shown, text: None })?;
         for (name, child) in self.kafka_children(node) {
-            self.kafka_node(format!("{path}/{name}"), &child, line)?;
+            child.map_or(Ok(()), |child| self.kafka_node(&format!("{path}/{name}"), &child, line))?;
         }
         Ok(())
     }
 
-    /// The children that Kafka's node lists and can look up, under Kafka's names.
-    fn kafka_children(&self, node: &Node) -> Vec<(String, Node)> {
-        let named =
-            |nodes: Vec<super::Child>| nodes.into_iter().map(|child| (child.name, child.node)).collect::<Vec<_>>();
-        match node {
-            // Kafka: a listed name resolves to the entity without its default parts. That may be a different entity,
-            // which is listed too, or may not exist.
-            Node::Quotas => {
-                let quotas = self.state().image().quotas();
-                let mut list: Vec<(String, Node)> = quotas
-                    .iter()
-                    .filter_map(|(entity, _)| {
-                        let plain = entity.without_defaults();
-                        let known = !plain.is_empty() && quotas.get(&plain).is_some();
-                        known.then(|| (names::kafka_entity(entity), Node::Entity(plain)))
-                    })
-                    .collect();
-                list.sort_by(|a, b| crate::base::text::java_cmp(&a.0, &b.0));
-                list
-            }
-            Node::Scram => {
-                let all = named(self.children(node)).into_iter();
-                all.filter(|(_, child)| matches!(child, Node::Mechanism(code) if is_known_mechanism(*code))).collect()
-            }
-            _ => named(self.children(node)),
+    /// The children that Kafka lists, under Kafka's names. The node is `None` if Kafka cannot look the name up.
+    pub(super) fn kafka_children(&self, node: &Node) -> Vec<(String, Option<Node>)> {
+        if *node != Node::Quotas {
+            let children = self.children(node).into_iter().filter(|child| is_known_to_kafka(&child.node));
+            return children.map(|child| (child.name, Some(child.node))).collect();
         }
+        // Kafka: a listed name resolves to the entity without its default parts. That may be a different entity, which
+        // is listed too, or may not exist.
+        let quotas = self.state.image().quotas();
+        let listed = quotas.iter().map(|(entity, _)| {
+            let found =
+                Some(entity.without_defaults()).filter(|plain| !plain.is_empty() && quotas.get(plain).is_some());
+            (names::kafka_entity(entity), found.map(Node::Entity))
+        });
+        listed.sorted_by(|a, b| java_cmp(&a.0, &b.0)).collect()
     }
+}
+
+/// Kafka's tree leaves out SCRAM mechanisms that it does not know.
+// Kafka: ScramImageNode.
+pub(super) fn is_known_to_kafka(node: &Node) -> bool {
+    !matches!(node, Node::Mechanism(code) if ScramMechanism(*code).name().is_none())
 }

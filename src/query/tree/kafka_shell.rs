@@ -1,8 +1,8 @@
 //! Emulates the tree that kafka-metadata-shell 4.3.1 builds from one file: only `image` and `local`, with Kafka's names
 //! and only the records that release can read.
 
-use super::{Completions, Node, Pattern, Tree, is_known_mechanism, names};
-use crate::base::text::java_cmp;
+use super::kafka_lines::is_known_to_kafka;
+use super::{Completions, Node, Pattern, Tree};
 use crate::image::{DecodedRecord, METADATA_VERSION, Provenance, State};
 use crate::kafka::levels::{self, Level};
 use crate::kafka::releases::Release;
@@ -15,6 +15,7 @@ use std::sync::Arc;
 /// The emulated release: the newest with a published shell.
 const RELEASE: Release = Release::new(4, 3);
 
+/// The tree as kafka-metadata-shell shows it.
 #[derive(Clone, Copy, Debug)]
 pub struct ShellTree<'a> {
     tree: Tree<'a>,
@@ -49,9 +50,10 @@ impl ShellEntry {
 /// Reads a file as the 4.3.1 shell does, skipping records it cannot read, config keys it drops and levels it does not
 /// know. With `--schema` or `--assume-compatible`, every record that can be decoded counts as readable.
 pub fn read_as_shell(log: Arc<Log>) -> State {
-    match log.has_only_built_in_schemas() {
-        true => State::read_filtered(log, |parsed| is_readable(parsed) && is_applied(&parsed.record)),
-        false => State::read_filtered(log, |parsed| is_applied(&parsed.record)),
+    if !log.has_only_built_in_schemas() {
+        State::read_filtered(log, |parsed| is_applied(&parsed.record))
+    } else {
+        State::read_filtered(log, |parsed| is_readable(parsed) && is_applied(&parsed.record))
     }
 }
 
@@ -104,88 +106,52 @@ fn provenance(log: &Log) -> Provenance {
 impl<'a> ShellTree<'a> {
     /// Wraps the tree of a state from [`read_as_shell`], or of any other state.
     pub fn new(tree: Tree<'a>) -> Self {
-        let provenance = provenance(tree.state().image().log());
-        Self { tree, provenance }
+        Self { tree, provenance: provenance(tree.state().image().log()) }
     }
 
     pub(crate) fn is_directory(&self, node: &ShellNode) -> bool {
-        match node {
-            ShellNode::Node(node) => node.is_directory(),
-            ShellNode::CommitId | ShellNode::Unreachable => false,
-        }
+        matches!(node, ShellNode::Node(node) if node.is_directory())
     }
 
     /// The children of a directory in Java string order. Names may be empty or duplicated.
     pub(crate) fn children(&self, node: &ShellNode) -> Vec<(String, ShellNode)> {
-        let ShellNode::Node(node) = node else {
-            return Vec::new();
-        };
+        let ShellNode::Node(node) = node else { return Vec::new() };
         let known = |name: &str, node| (name.to_owned(), ShellNode::Node(node));
         match node {
             Node::Root => vec![known("image", Node::Image), known("local", Node::Local)],
             Node::Local => vec![("commitId".to_owned(), ShellNode::CommitId), known("version", Node::Version)],
-            Node::Quotas => {
-                let quotas = self.tree.state().image().quotas();
-                let mut list: Vec<_> = quotas
-                    .iter()
-                    .map(|(entity, _)| {
-                        let plain = entity.without_defaults();
-                        let node = if !plain.is_empty() && quotas.get(&plain).is_some() {
-                            ShellNode::Node(Node::Entity(plain))
-                        } else {
-                            ShellNode::Unreachable
-                        };
-                        (names::kafka_entity(entity), node)
-                    })
-                    .collect();
-                list.sort_by(|a, b| java_cmp(&a.0, &b.0));
-                list
-            }
             _ => {
-                let children = self.tree.children(node).into_iter();
-                children
-                    .filter(|child| Self::is_visible(&child.node))
-                    .map(|child| (child.name, ShellNode::Node(child.node)))
-                    .collect()
+                let children = self.tree.kafka_children(node).into_iter();
+                children.map(|(name, child)| (name, child.map_or(ShellNode::Unreachable, ShellNode::Node))).collect()
             }
         }
     }
 
-    fn is_visible(node: &Node) -> bool {
-        !matches!(node, Node::Mechanism(mechanism) if !is_known_mechanism(*mechanism))
+    fn reachable_children(&self, node: &ShellNode) -> impl Iterator<Item = (String, ShellNode)> + use<> {
+        self.children(node).into_iter().filter(|(_, child)| *child != ShellNode::Unreachable)
     }
 
     /// Looks up a child by name, including unlisted ones.
     pub(crate) fn child(&self, node: &ShellNode, name: &str) -> Option<ShellNode> {
         match node {
             ShellNode::Node(Node::Root | Node::Local | Node::Quotas) => {
-                let mut listed = self.children(node).into_iter();
-                listed
-                    .find(|(listed, child)| listed == name && *child != ShellNode::Unreachable)
-                    .map(|(_, child)| child)
+                self.reachable_children(node).find(|(listed, _)| listed == name).map(|(_, child)| child)
             }
-            ShellNode::Node(node) => {
-                let child = self.tree.child(node, name)?;
-                Self::is_visible(&child).then_some(ShellNode::Node(child))
-            }
+            ShellNode::Node(node) => self.tree.child(node, name).filter(is_known_to_kafka).map(ShellNode::Node),
             ShellNode::CommitId | ShellNode::Unreachable => None,
         }
     }
 
     /// The children whose names start with `prefix`, as in [`Tree::complete`]. The flag marks directories.
     pub(crate) fn complete(&self, node: &ShellNode, prefix: &str, limit: usize) -> Completions<bool> {
-        match node {
-            ShellNode::Node(node @ (Node::TopicsBy(_) | Node::Topic(..))) => self.tree.complete(node, prefix, limit),
-            node => {
-                let mut completions = Completions::new(limit);
-                for (name, child) in self.children(node) {
-                    if child != ShellNode::Unreachable && name.starts_with(prefix) {
-                        completions.add(&name, || self.is_directory(&child));
-                    }
-                }
-                completions.sorted()
-            }
+        if let ShellNode::Node(node @ (Node::TopicsBy(_) | Node::Topic(..))) = node {
+            return self.tree.complete(node, prefix, limit);
         }
+        let mut completions = Completions::new(limit);
+        for (name, child) in self.reachable_children(node).filter(|(name, _)| name.starts_with(prefix)) {
+            completions.add(&name, self.is_directory(&child));
+        }
+        completions.sorted()
     }
 
     /// The text of a leaf, without its final newline.
@@ -207,24 +173,17 @@ impl<'a> ShellTree<'a> {
         let mut found = vec![ShellEntry { path: Vec::new(), node: ShellNode::Node(Node::Root) }];
         for component in components(from, path) {
             let pattern = Pattern::new(&component);
-            let mut next = Vec::new();
-            for entry in &found {
-                let child_entry = |name: String, node: ShellNode| ShellEntry {
-                    path: entry.path.iter().cloned().chain([name]).collect(),
-                    node,
+            let matching_children = |entry: &ShellEntry| {
+                let children: Vec<_> = match &pattern {
+                    Some(glob) => self.reachable_children(&entry.node).filter(|(name, _)| glob.matches(name)).collect(),
+                    None => Vec::from_iter(self.child(&entry.node, &component).map(|node| (component.clone(), node))),
                 };
-                match &pattern {
-                    None => next
-                        .extend(self.child(&entry.node, &component).map(|node| child_entry(component.clone(), node))),
-                    Some(pattern) => next.extend(
-                        self.children(&entry.node)
-                            .into_iter()
-                            .filter(|(name, node)| *node != ShellNode::Unreachable && pattern.matches(name))
-                            .map(|(name, node)| child_entry(name, node)),
-                    ),
-                }
-            }
-            found = next;
+                let entries = children
+                    .into_iter()
+                    .map(|(name, node)| ShellEntry { path: [&entry.path[..], &[name]].concat(), node });
+                entries.collect::<Vec<_>>()
+            };
+            found = found.iter().flat_map(matching_children).collect();
         }
         found
     }
@@ -236,9 +195,7 @@ fn components(from: &[String], path: &str) -> Vec<String> {
     for component in path.split('/') {
         match component {
             "" | "." => {}
-            ".." => {
-                components.pop();
-            }
+            ".." => _ = components.pop(),
             name => components.push(name.to_owned()),
         }
     }

@@ -2,49 +2,44 @@
 
 use super::{Node, Tree};
 use crate::base::ids::Uuid;
-use crate::base::text::{Hex, JavaDouble, JavaTime};
+use crate::base::text::{Hex, JavaDouble, JavaTime, java_cmp};
 use crate::image::{BrokerView, KRAFT_VERSION, METADATA_VERSION, Provenance};
 use crate::kafka::codes;
 use crate::kafka::secrets::REDACTED;
 use crate::model::{Id, Object, ObjectData, Value, version_range};
 use crate::record::{MetadataRecord, Text};
+use itertools::Itertools;
 use std::collections::BTreeMap;
-use std::fmt::{Display, Write as _};
+use std::fmt::Display;
 
 impl Tree<'_> {
     /// The text MetadataShell prints for a leaf under `/image`, without the final newline. `None` for directories and
     /// nodes outside Kafka's tree.
     pub fn kafka_text(&self, node: &Node) -> Option<String> {
-        let id = match node {
+        let object = match node {
             Node::TopicField(_, _, field) => return Some(self.object(node)?.get(field)?.inline()),
-            Node::Partition(_, id, number) => Id::Partition(*id, *number),
-            Node::Object(id) => id.clone(),
+            Node::Partition(..) | Node::Object(_) => self.object(node)?,
             _ => return None,
         };
-        let object = Object::find(self.state, id.clone())?;
+        let id = object.id();
         let secret = |text: String| if self.reveals_secrets() { text } else { REDACTED.to_owned() };
         Some(match (object.data(), object.record()) {
             (ObjectData::Provenance(provenance), _) => provenance_text(provenance),
-            (ObjectData::Level(level, _), _) => match (&id, level) {
+            (ObjectData::Level(level, _), _) => match (id, level) {
                 (Id::Feature(name), _) if **name == *KRAFT_VERSION => return None,
-                (Id::Feature(name), level) if **name == *METADATA_VERSION => match level {
-                    Some(level) => format!("Optional[{}]", super::level_name(level)),
-                    None => "Optional.empty".to_owned(),
-                },
+                (Id::Feature(name), level) if **name == *METADATA_VERSION => optional(level.map(super::level_name)),
                 (_, level) => level.unwrap_or_default().to_string(),
             },
-            (ObjectData::Broker(_), _) if matches!(id, Id::Broker(_)) => broker_text(object.broker()?),
+            (ObjectData::Broker(_), _) if matches!(id, Id::Broker(_)) => broker_text(&object, object.broker()?),
             (ObjectData::Controller(controller), Some(MetadataRecord::RegisterController(r))) => {
-                let endpoints = r.end_points.iter().map(|e| (e.name, e.host, e.port, e.security_protocol));
-                let features = r.features.iter().map(|f| (f.name, f.min_supported_version, f.max_supported_version));
                 format!(
                     "ControllerRegistration(id={}, incarnationId={}, zkMigrationReady={}, \
                      listeners=[{}], supportedFeatures={{{}}})",
                     controller.id,
                     r.incarnation_id,
                     r.zk_migration_ready,
-                    listeners(endpoints),
-                    supported_features(features),
+                    listeners(&object),
+                    supported_features(&object),
                 )
             }
             (ObjectData::Partition(_, partition), _) => {
@@ -53,13 +48,13 @@ impl Tree<'_> {
                     "PartitionRegistration(replicas=[{}], directories=[{}], isr=[{}], \
                      removingReplicas=[{}], addingReplicas=[{}], elr=[{}], lastKnownElr=[{}], \
                      leader={}, leaderRecoveryState={}, leaderEpoch={}, partitionEpoch={})",
-                    comma_separated(view.replicas.iter()),
-                    comma_separated(view.directories.iter()),
-                    comma_separated(view.isr.iter()),
-                    comma_separated(view.removing.iter()),
-                    comma_separated(view.adding.iter()),
-                    comma_separated(view.elr.iter()),
-                    comma_separated(view.last_known_elr.iter()),
+                    view.replicas.iter().format(", "),
+                    view.directories.iter().format(", "),
+                    view.isr.iter().format(", "),
+                    view.removing.iter().format(", "),
+                    view.adding.iter().format(", "),
+                    view.elr.iter().format(", "),
+                    view.last_known_elr.iter().format(", "),
                     partition.leader(),
                     if partition.is_recovering() { "RECOVERING" } else { "RECOVERED" },
                     partition.leader_epoch(),
@@ -99,7 +94,7 @@ impl Tree<'_> {
                 r.token_id.to_str(),
                 r.owner.to_str(),
                 r.requester.to_str(),
-                space_separated(r.renewers.iter()),
+                r.renewers.iter().map(Text::to_str).format(" "),
                 r.issue_timestamp,
                 r.max_timestamp,
                 r.expiration_timestamp,
@@ -115,13 +110,10 @@ pub(super) fn provenance_text(p: Provenance) -> String {
     format!("offset {offset}, epoch {epoch}, time {time}")
 }
 
-fn broker_text(view: &BrokerView<'_>) -> String {
+fn broker_text(object: &Object<'_>, view: &BrokerView<'_>) -> String {
     let (broker, r) = (view.broker, &view.registration);
-    let endpoints = r.end_points.iter().map(|e| (e.name, e.host, e.port, e.security_protocol));
-    let features = r.features.iter().map(|f| (f.name, f.min_supported_version, f.max_supported_version));
     // Kafka: BrokerRegistration sorts log directories and keeps cordoned ones as recorded.
-    let mut dirs: Vec<Uuid> = view.log_dirs.iter().collect();
-    dirs.sort_by(Uuid::java_cmp);
+
     format!(
         "BrokerRegistration(id={}, epoch={}, incarnationId={}, listeners=[{}], \
          supportedFeatures={{{}}}, rack={}, fenced={}, inControlledShutdown={}, \
@@ -129,56 +121,36 @@ fn broker_text(view: &BrokerView<'_>) -> String {
         broker.id,
         broker.epoch,
         broker.incarnation,
-        listeners(endpoints),
-        supported_features(features),
-        match r.rack {
-            Some(rack) => format!("Optional[{}]", rack.to_str()),
-            None => "Optional.empty".to_owned(),
-        },
+        listeners(object),
+        supported_features(object),
+        optional(r.rack.map(Text::to_str)),
         broker.fenced,
         broker.in_controlled_shutdown,
         r.is_migrating_zk_broker.value(),
-        comma_separated(dirs.iter()),
-        match view.cordoned {
-            Some(dirs) => format!("[{}]", comma_separated(dirs.iter())),
-            None => "null".to_owned(),
-        },
+        view.log_dirs.iter().sorted_by(Uuid::java_cmp).format(", "),
+        view.cordoned.map_or_else(|| "null".to_owned(), |dirs| format!("[{}]", dirs.iter().format(", "))),
     )
 }
 
-fn comma_separated(items: impl Iterator<Item = impl Display>) -> String {
-    let mut out = String::new();
-    for item in items {
-        let _ = write!(out, "{}{item}", if out.is_empty() { "" } else { ", " });
-    }
-    out
-}
-
-fn space_separated<'a>(items: impl Iterator<Item = Text<'a>>) -> String {
-    items.map(|item| item.to_str().into_owned()).collect::<Vec<_>>().join(" ")
-}
-
 // Kafka: listeners and features are maps, so the last duplicate wins. They print in Java string order.
-fn sorted_by_name<'a, V>(items: impl Iterator<Item = (Text<'a>, V)>) -> Vec<(String, V)> {
-    let mut by_name = BTreeMap::new();
-    for (name, value) in items {
-        by_name.insert(name.to_str().into_owned(), value);
-    }
-    let mut all: Vec<_> = by_name.into_iter().collect();
-    all.sort_by(|a, b| crate::base::text::java_cmp(&a.0, &b.0));
-    all
+fn join_map<'a>(entries: impl Iterator<Item = (Text<'a>, String)>) -> String {
+    let by_name: BTreeMap<_, _> = entries.map(|(name, text)| (name.to_str(), text)).collect();
+    by_name.into_iter().sorted_by(|a, b| java_cmp(&a.0, &b.0)).map(|(_, text)| text).join(", ")
 }
 
-fn listeners<'a>(endpoints: impl Iterator<Item = (Text<'a>, Text<'a>, u16, i16)>) -> String {
-    let by_name = sorted_by_name(endpoints.map(|(name, host, port, protocol)| (name, (host, port, protocol))));
-    let texts = by_name.iter().map(|(name, (host, port, protocol))| {
-        let protocol = codes::SecurityProtocol(*protocol);
-        format!("Endpoint(listenerName='{name}', securityProtocol={protocol}, host='{}', port={port})", host.to_str())
-    });
-    comma_separated(texts)
+fn listeners(node: &Object<'_>) -> String {
+    join_map(node.endpoints().into_iter().map(|(key, host, port, protocol)| {
+        let (name, host, protocol) = (key.to_str(), host.to_str(), codes::SecurityProtocol(protocol));
+        (key, format!("Endpoint(listenerName='{name}', securityProtocol={protocol}, host='{host}', port={port})"))
+    }))
 }
 
-fn supported_features<'a>(features: impl Iterator<Item = (Text<'a>, i16, i16)>) -> String {
-    let by_name = sorted_by_name(features.map(|(name, min, max)| (name, (min, max))));
-    comma_separated(by_name.iter().map(|(name, (min, max))| format!("{name}: {}", version_range(*min, *max))))
+fn supported_features(node: &Object<'_>) -> String {
+    let ranges = node.feature_ranges().into_iter();
+    join_map(ranges.map(|(name, min, max)| (name, format!("{}: {}", name.to_str(), version_range(min, max)))))
+}
+
+/// Java's `Optional.toString`.
+fn optional(value: Option<impl Display>) -> String {
+    value.map_or_else(|| "Optional.empty".to_owned(), |value| format!("Optional[{value}]"))
 }

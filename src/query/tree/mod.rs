@@ -24,9 +24,11 @@ pub use node::{Node, TopicsBy};
 use crate::base::ids::Uuid;
 use crate::base::text::{decimal_sort_key, java_cmp};
 use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, names};
-use crate::kafka::codes::ScramMechanism;
-use crate::model::{DerivedState, Fields, Id, Kind, Object, find_data, ids, mechanism_name, static_config_ids};
+use crate::model::{
+    DerivedState, Fields, Id, Kind, NamedValue, Object, find_data, ids, mechanism_name, static_config_ids,
+};
 use crate::source::RecordRef;
+use itertools::Itertools;
 use std::path::Path;
 
 /// Whether secrets are shown.
@@ -35,6 +37,7 @@ pub enum Secrets {
     /// As `[redacted]`.
     #[default]
     Masked,
+    /// In plain text.
     Revealed,
 }
 
@@ -48,7 +51,9 @@ pub struct Tree<'a> {
 /// A child node and its unescaped name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Child {
+    /// The last component of its path.
     pub name: String,
+    /// The child itself.
     pub node: Node,
 }
 
@@ -88,6 +93,7 @@ static FIXED_NODES: &[(Node, &str, Node)] = {
 };
 
 impl<'a> Tree<'a> {
+    /// Builds nothing yet: nodes are made when they are listed.
     pub fn new(state: &'a State, secrets: Secrets) -> Self {
         Self { state, secrets }
     }
@@ -103,27 +109,21 @@ impl<'a> Tree<'a> {
     /// The children of a directory, sorted by name in Java string order as in MetadataShell. The root lists `image`
     /// first, and problems, transactions and epoch leaders stay in numeric order.
     pub fn children(&self, node: &Node) -> Vec<Child> {
-        let mut children: Vec<Child> = self.child_nodes(node).into_iter().map(|node| self.to_child(node)).collect();
+        let named = |node| Child { name: self.name(&node), node };
+        let mut children: Vec<Child> = self.child_nodes(node).into_iter().map(named).collect();
         if !matches!(node, Node::Root | Node::Objects(Kind::Problem | Kind::Transaction | Kind::EpochLeader)) {
             children.sort_by(|a, b| java_cmp(&a.name, &b.name));
         }
         children
     }
 
-    fn to_child(self, node: Node) -> Child {
-        Child { name: self.name(&node), node }
-    }
-
     fn child_nodes(&self, node: &Node) -> Vec<Node> {
         use Node as N;
         let image = self.state.image();
         let objects = |kind| ids(self.state, kind).into_iter().map(N::Object);
+        let fixed = FIXED_NODES.iter().filter(|(parent, ..)| parent == node).map(|(.., child)| child.clone());
         match node {
-            N::Quorum => {
-                let fixed =
-                    FIXED_NODES.iter().filter(|(ancestor, ..)| ancestor == node).map(|(.., child)| child.clone());
-                fixed.chain([N::Object(Id::Feature(KRAFT_VERSION.into()))]).collect()
-            }
+            N::Quorum => fixed.chain([N::Object(Id::Feature(KRAFT_VERSION.into()))]).collect(),
             // The filter drops kraft.version, which is listed under /quorum.
             N::Objects(kind) => objects(*kind).filter(|child| self.parent(child) == *node).collect(),
             N::TopicsBy(by @ TopicsBy::Id) => image.topics().iter().map(|topic| N::Topic(*by, topic.id())).collect(),
@@ -133,9 +133,7 @@ impl<'a> Tree<'a> {
                 named.map(|topic| N::Topic(*by, topic.id())).collect()
             }
             N::Topic(by, id) => {
-                let Some(topic) = image.topics().by_id(*id) else {
-                    return Vec::new();
-                };
+                let Some(topic) = image.topics().by_id(*id) else { return Vec::new() };
                 let fields = topic_fields(topic).iter().map(|field| N::TopicField(*by, *id, field));
                 fields.chain(topic.partitions().iter().map(|p| N::Partition(*by, *id, p.id()))).collect()
             }
@@ -150,30 +148,23 @@ impl<'a> Tree<'a> {
                 keys.map(|key| N::Object(Id::Quota(entity.clone(), key.clone()))).collect()
             }
             N::Scram => {
-                let mut codes: Vec<i8> = [1, 2].into_iter().chain(image.scram().iter().map(|(key, _)| key.0)).collect();
-                codes.sort_unstable();
-                codes.dedup();
-                codes.into_iter().map(N::Mechanism).collect()
+                let in_use = image.scram().iter().map(|(key, _)| key.0);
+                in_use.chain([1, 2]).sorted().dedup().map(N::Mechanism).collect()
             }
             N::Mechanism(mechanism) => {
                 let users = image.scram().iter().map(|(key, _)| key).filter(|key| key.0 == *mechanism);
                 users.map(|(code, user)| N::Object(Id::Scram(*code, user.clone()))).collect()
             }
             N::StaticConfigs => {
-                let brokers = image.cluster().brokers().values();
-                let reporting = brokers.filter(|broker| {
-                    let record = image.records().broker(broker.registration);
-                    record.is_some_and(|r| r.static_configs.is_present())
-                });
-                reporting.map(|broker| N::BrokerStaticConfigs(broker.id)).collect()
+                let reports = |record| image.records().broker(record).is_some_and(|r| r.static_configs.is_present());
+                let brokers = image.cluster().brokers().values().filter(|broker| reports(broker.registration));
+                brokers.map(|broker| N::BrokerStaticConfigs(broker.id)).collect()
             }
             N::BrokerStaticConfigs(id) => static_config_ids(image, *id).into_iter().map(N::Object).collect(),
             N::Decommissioned => {
                 image.decommissioned_controllers().map(|(c, _)| N::DecommissionedController(c.id)).collect()
             }
-            _ => {
-                FIXED_NODES.iter().filter(|(ancestor, ..)| ancestor == node).map(|(.., child)| child.clone()).collect()
-            }
+            _ => fixed.collect(),
         }
     }
 
@@ -189,10 +180,8 @@ impl<'a> Tree<'a> {
                 // Accept both Kafka's node name and the plain feature name.
                 None if name == "metadataVersion" => Id::Feature(METADATA_VERSION.into()),
                 None => {
-                    return self
-                        .child_nodes(node)
-                        .into_iter()
-                        .find(|child| *child == N::Object(Id::Feature(name.into())));
+                    let feature = N::Object(Id::Feature(name.into()));
+                    return self.child_nodes(node).contains(&feature).then_some(feature);
                 }
             },
             N::Objects(Kind::Broker) => Id::Broker(number()?),
@@ -202,13 +191,8 @@ impl<'a> Tree<'a> {
             N::Entity(entity) => Id::Quota(entity.clone(), name.into()),
             N::Mechanism(mechanism) => Id::Scram(*mechanism, name.into()),
             N::Objects(Kind::Token) => Id::Token(name.into()),
-            N::TopicsBy(by) => {
-                let topic = match by {
-                    TopicsBy::Id => topics.by_id(name.parse().ok()?),
-                    TopicsBy::Name => topics.by_name(name),
-                };
-                return topic.map(|topic| N::Topic(*by, topic.id()));
-            }
+            N::TopicsBy(by @ TopicsBy::Id) => return Some(N::Topic(*by, topics.by_id(name.parse().ok()?)?.id())),
+            N::TopicsBy(by @ TopicsBy::Name) => return Some(N::Topic(*by, topics.by_name(name)?.id())),
             N::Topic(by, id) => {
                 let topic = topics.by_id(*id)?;
                 return match topic_fields(topic).iter().find(|field| **field == name) {
@@ -272,9 +256,7 @@ impl<'a> Tree<'a> {
                 Id::Scram(mechanism, _) => N::Mechanism(*mechanism),
                 id => N::Objects(id.kind()),
             },
-            _ => {
-                FIXED_NODES.iter().find(|(.., child)| child == node).map_or(N::Root, |(ancestor, ..)| ancestor.clone())
-            }
+            _ => FIXED_NODES.iter().find(|(.., child)| child == node).map_or(N::Root, |(parent, ..)| parent.clone()),
         }
     }
 
@@ -294,16 +276,11 @@ impl<'a> Tree<'a> {
 
     /// The path of a node, quoted where needed so that [`Tree::find`] resolves it.
     pub fn path(&self, node: &Node) -> String {
-        let mut names = Vec::new();
-        let mut ancestor = node.clone();
-        while ancestor != Node::Root {
-            names.push(self.name(&ancestor));
-            ancestor = self.parent(&ancestor);
+        if *node == Node::Root {
+            return "/".to_owned();
         }
-        let mut path = String::from("/");
-        for name in names.iter().rev() {
-            push_component(&mut path, name);
-        }
+        let mut path = self.path(&self.parent(node));
+        push_component(&mut path, &self.name(node));
         path
     }
 
@@ -311,20 +288,16 @@ impl<'a> Tree<'a> {
     pub fn find(&self, path: &str) -> Vec<Node> {
         let mut found = vec![Node::Root];
         for component in split(path) {
-            let matching_children = |node: &Node| -> Vec<Node> {
-                let (Component::Quoted(name) | Component::Unquoted(name)) = &component;
-                let pattern = match &component {
-                    Component::Unquoted(name) => Pattern::new(name),
-                    Component::Quoted(_) => None,
-                };
-                match (self.child(node, name), pattern) {
-                    (Some(child), _) => vec![child],
-                    (None, Some(pattern)) => {
-                        let children = self.children(node).into_iter();
-                        children.filter(|child| pattern.matches(&child.name)).map(|child| child.node).collect()
-                    }
-                    (None, None) => Vec::new(),
+            let (name, pattern) = match &component {
+                Component::Quoted(name) => (name, None),
+                Component::Unquoted(name) => (name, Pattern::new(name)),
+            };
+            let matching_children = |node: &Node| match (self.child(node, name), &pattern) {
+                (None, Some(pattern)) => {
+                    let children = self.children(node).into_iter();
+                    children.filter(|child| pattern.matches(&child.name)).map(|child| child.node).collect()
                 }
+                (child, _) => Vec::from_iter(child),
             };
             found = found.iter().flat_map(matching_children).collect();
         }
@@ -348,13 +321,10 @@ impl<'a> Tree<'a> {
             Node::Version => Fields::new().with("version", env!("CARGO_PKG_VERSION")),
             Node::Object(Id::SideFile(file)) => file.content(self.state.image().log().side_files()).unwrap_or_default(),
             Node::Resource(_) | Node::Entity(_) | Node::BrokerStaticConfigs(_) => {
-                let mut all = Fields::new();
-                for child in self.children(node) {
-                    if let Some(value) = self.object(&child.node).and_then(|object| object.get("value")) {
-                        all.add(child.name, value);
-                    }
-                }
-                all
+                let entry = |Child { name, node }| {
+                    Some(NamedValue { name: name.into(), value: self.object(&node)?.get("value")? })
+                };
+                self.children(node).into_iter().filter_map(entry).collect()
             }
             _ => self.object(node).map(|object| object.fields(Some(derived))).unwrap_or_default(),
         };
@@ -374,10 +344,4 @@ pub(crate) fn partitions_by_name(topic: &Topic) -> Vec<&Partition> {
     let mut all: Vec<&Partition> = topic.partitions().iter().collect();
     all.sort_by_cached_key(|partition| decimal_sort_key(partition.id()));
     all
-}
-
-/// Whether Kafka's tree has a mechanism.
-// Kafka: ScramImageNode.
-fn is_known_mechanism(code: i8) -> bool {
-    ScramMechanism(code).name().is_some()
 }

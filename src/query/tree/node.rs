@@ -16,38 +16,53 @@ pub enum TopicsBy {
 /// A tree node: a small key, valid only for the state it came from.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Node {
+    /// `/`.
     Root,
     /// `/image`: what Kafka's metadata shell shows.
     Image,
     /// The directory of all objects of a kind.
     Objects(Kind),
+    /// `/image/cluster`.
     Cluster,
+    /// `/image/topics`.
     Topics,
+    /// `/image/topics/byId` or `byName`.
     TopicsBy(TopicsBy),
+    /// The directory of one topic.
     Topic(TopicsBy, Uuid),
     /// A topic field that is a separate node in Kafka's tree.
     TopicField(TopicsBy, Uuid, &'static str),
+    /// A partition, by topic id and number.
     Partition(TopicsBy, Uuid, i32),
+    /// `/image/configs`.
     Configs,
     /// The dynamic configs of one resource.
     Resource(Resource),
+    /// `/image/clientQuotas`.
     Quotas,
     /// The quotas of one entity.
     Entity(Entity),
+    /// `/image/producerIds`.
     ProducerIds,
+    /// `/image/acls`.
     Acls,
+    /// `/image/scram`.
     Scram,
     /// The users of one mechanism, by its code.
     Mechanism(i8),
     /// `/local`: this program.
     Local,
+    /// `/local/version`.
     Version,
     /// `/quorum`: the state from control records.
     Quorum,
+    /// `/static-configs`: the brokers that reported them (KIP-1326).
     StaticConfigs,
+    /// The static configs of one broker.
     BrokerStaticConfigs(i32),
     /// `/decommissioned`: decommissioned controllers.
     Decommissioned,
+    /// A controller under `/decommissioned`.
     DecommissionedController(i32),
     /// An object that has one place in the tree.
     Object(Id),

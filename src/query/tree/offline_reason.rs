@@ -3,17 +3,13 @@
 use super::{Node, Tree};
 use crate::base::text::join_and;
 use crate::kafka::features::ELR_VERSION;
-use crate::model::ObjectData;
 use crate::model::analysis::LeaderCandidates;
 
 impl Tree<'_> {
     /// Why a partition has no leader, and who could lead it.
     pub(crate) fn offline_reason(&self, node: &Node) -> Option<String> {
         let (object, image) = (self.object(node)?, self.state().image());
-        let ObjectData::Partition(_, partition) = object.data() else {
-            return None;
-        };
-        let view = object.partition_view().filter(|_| partition.is_offline())?;
+        let view = object.partition().filter(|partition| partition.is_offline()).and(object.partition_view())?;
         let brokers = image.cluster().brokers();
         let is_active = |id| brokers.get(&id).is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown);
         let candidates = LeaderCandidates::new(view, image.features().level(ELR_VERSION) > 0, is_active);

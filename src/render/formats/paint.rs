@@ -1,6 +1,6 @@
 //! ANSI colors.
 
-use crate::render::records::{Emphasis, Highlighter};
+use crate::render::records::Highlighter;
 use crate::render::{Page, Tone};
 use std::io::{self, Write};
 
@@ -11,12 +11,7 @@ pub(crate) struct Paint {
 }
 
 impl Highlighter for Paint {
-    fn highlight(self, emphasis: Emphasis, text: impl std::fmt::Display) -> String {
-        let tone = match emphasis {
-            Emphasis::Dim => Tone::Dim,
-            Emphasis::Warning => Tone::Warning,
-            Emphasis::Error => Tone::Error,
-        };
+    fn highlight(self, tone: Tone, text: impl std::fmt::Display) -> String {
         self.text(tone, text)
     }
 }

@@ -7,6 +7,7 @@ use crate::model::analysis::EventTime;
 use crate::model::{DerivedState, Field, FieldType, Fields, Id, NamedValue, Object, ObjectData, Value};
 use crate::query::tree::{Node, Tree};
 use crate::render::{Page, Row, Tone};
+use itertools::Itertools;
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
@@ -15,20 +16,16 @@ const MAX_ROWS: usize = 20;
 const MAX_CHANGES: usize = 5;
 
 /// Describes a node of the tree, without a title. A topic comes with its configs, partitions, ACLs and last changes, and
-/// a broker with its dynamic configs; these rows lead to their objects.
+/// a broker with its dynamic configs; these rows link to their objects.
 ///
-/// `all` adds the fields that are empty, derived or about the record's position, and lifts the limit on rows. Times that
+/// `verbose` adds the fields that are empty, derived or about the record's position, and lifts the limit on rows. Times that
 /// only a snapshot has read "before ...", unless `derived` is [`DerivedState::with_history`] and the log has the record.
 pub fn details<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, verbose: bool) -> Page {
     let mut details = DetailsBuilder { tree, derived, verbose, page: Page::default(), changes: Vec::new() };
     let fields = tree.fields(node, derived);
     let Some(object) = tree.object(node) else {
-        details.page.rows(
-            fields
-                .into_iter()
-                .map(|NamedValue { name, value }| Row::new(&*name, format_setting(&name, &value)))
-                .collect(),
-        );
+        let row = |NamedValue { name, value }| Row::new(&*name, format_setting(&name, &value));
+        details.page.rows(fields.into_iter().map(row).collect());
         return details.page;
     };
     let has_definitions = !matches!(object.id(), Id::SideFile(_));
@@ -65,7 +62,7 @@ pub fn details<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, ver
 /// Whether a field is shown by default.
 fn is_shown_by_default(field: &Field, value: &Value) -> bool {
     match (field.name, value) {
-        // These are news when they are empty.
+        // An empty value matters for these.
         ("leader" | "isr" | "value", _) => true,
         ("leaderRecoveryState", state) => state.as_text() != Some("RECOVERED"),
         (name, _) if name.starts_with("origin") || name == "afterSnapshot" => false,
@@ -141,9 +138,8 @@ impl<'a> DetailsBuilder<'_, 'a> {
     /// Adds a section with the first of `count` rows, unless there are none.
     fn add_section(&mut self, heading: &str, mut rows: Vec<Row>, count: usize) {
         if count > rows.len() {
-            rows.push(
-                Row::new("", format!("and {} more", Thousands((count - rows.len()) as u64))).with_tone(Tone::Dim),
-            );
+            let more = Thousands((count - rows.len()) as u64);
+            rows.push(Row::new("", format!("and {more} more")).with_tone(Tone::Dim));
         }
         if count > 0 {
             self.page.blank_line();
@@ -191,7 +187,6 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     /// `3  leader 1; replicas 1, 2, 3; out of sync: 3`.
     fn partition_row(&self, object: &Object<'a>, partition: &Partition) -> Row {
-        let ids = |ids: &mut dyn Iterator<Item = i32>| ids.map(|id| id.to_string()).collect::<Vec<_>>().join(", ");
         let view = self.image().partition(partition);
         let mut text = if partition.is_offline() {
             let since = self.derived.written_at(object, |object| Some(object.partition()?.leader_record()));
@@ -199,10 +194,10 @@ impl<'a> DetailsBuilder<'_, 'a> {
         } else {
             format!("leader {}", partition.leader())
         };
-        text += &format!("; replicas {}", ids(&mut view.replicas.iter()));
+        text += &format!("; replicas {}", view.replicas.iter().format(", "));
         if partition.is_under_replicated() && !partition.is_offline() {
             let in_sync: HashSet<i32> = view.isr.iter().collect();
-            text += &format!("; out of sync: {}", ids(&mut view.replicas.iter().filter(|id| !in_sync.contains(id))));
+            text += &format!("; out of sync: {}", view.replicas.iter().filter(|id| !in_sync.contains(id)).format(", "));
         }
         if partition.is_reassigning() {
             text += "; being reassigned";

@@ -6,15 +6,16 @@ use crate::base::problem::Code;
 use crate::base::text::{ByteSize, Thousands, Utc, counted, join_and};
 use crate::diagnosis::BackupStatus;
 use crate::evidence::Node;
-use crate::image::{Image, METADATA_VERSION, QuorumKind, State, TransactionEnd, TypeTally, Voter};
+use crate::image::{Broker, Image, METADATA_VERSION, Provenance, QuorumKind, State, TransactionEnd, TypeTally, Voter};
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{BaseSnapshot, Batch, Log, LogFile};
-use crate::model::analysis::PartitionCounts;
+use crate::model::analysis::AvailabilityCounts;
 use crate::model::{directory_name, static_config_ids};
 use crate::plan::Assessment;
 use crate::query::tree::{level_name, quote};
 use crate::render::{Page, Row, Tone};
 use crate::source::RecordRef;
+use itertools::Itertools;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -22,6 +23,9 @@ use std::path::Path;
 const MAX_BATCH_BYTES: u32 = 8 << 20;
 /// `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`: the most records of a batch that a controller writes.
 const MAX_BATCH_RECORDS: i32 = 10_000;
+
+/// How many rows one label gets, except for lists of nodes.
+const MAX_ROWS: usize = 6;
 
 impl Page {
     /// The files of every node, then the quorum, the objects and the records of the copy to keep.
@@ -51,8 +55,8 @@ fn limited_rows(label: &str, max: usize, texts: impl Iterator<Item = String>) ->
 }
 
 /// `, 2026-01-01 00:00:03 UTC`.
-fn time_suffix(time_suffix: impl Into<Option<Timestamp>>) -> String {
-    time_suffix.into().filter(|time| time.0 > 0).map_or_else(String::new, |time| format!(", {}", Utc(time)))
+fn time_suffix(time: impl Into<Option<Timestamp>>) -> String {
+    time.into().filter(|time| time.0 > 0).map_or_else(String::new, |time| format!(", {}", Utc(time)))
 }
 
 fn since_suffix(log: &Log, record: RecordRef) -> String {
@@ -69,13 +73,10 @@ fn file_name(path: &Path) -> std::path::Display<'_> {
 
 fn file_rows(node: &Node) -> Vec<Row> {
     let (log, state) = (&node.log, node.state());
-    let origin = state.image().provenance();
+    let Provenance { offset, epoch, time } = state.image().provenance();
     let mut rows: Vec<Row> = node.directory_id().iter().map(|id| Row::new("directory.id", id.to_string())).collect();
-    if origin.offset.0 >= 0 {
-        rows.push(Row::new(
-            "state",
-            format!("up to offset {}, epoch {}{}", origin.offset, origin.epoch, time_suffix(origin.time)),
-        ));
+    if offset.0 >= 0 {
+        rows.push(Row::new("state", format!("up to offset {offset}, epoch {epoch}{}", time_suffix(time))));
     }
     rows.extend(log.snapshot().map(|file| {
         let content = match file.kind().end() {
@@ -89,53 +90,33 @@ fn file_rows(node: &Node) -> Vec<Row> {
     if let Some((first, end)) = first.zip(log.log_end()) {
         let segments = counted(Thousands(log.segments().len() as u64), "segment", "segments");
         let size = ByteSize(log.segments().iter().map(LogFile::size).sum());
-        rows.push(Row::new(
-            "log",
-            format!("offsets {} to {}, {size:#} in {segments}", first.header().base_offset, end.plus(-1)),
-        ));
+        let (first, last) = (first.header().base_offset, end.plus(-1));
+        rows.push(Row::new("log", format!("offsets {first} to {last}, {size:#} in {segments}")));
         // A snapshot is made of committed records, and a single voter commits without waiting for anyone.
-        let (from, last) = (log.apply_from(), log.until().unwrap_or(end.plus(-1)));
+        let (from, last) = (log.apply_from(), log.until().unwrap_or(last));
         if from <= last && node.voter_ids().len() != 1 {
-            rows.push(Row::new(
-                "unknown",
-                format!("offsets {from} to {last}: may be uncommitted (the high watermark is not stored)"),
-            ));
+            let text = format!("offsets {from} to {last}: may be uncommitted (the high watermark is not stored)");
+            rows.push(Row::new("unknown", text));
         }
     }
     rows.push(Row::new("as a backup", BackupStatus::from_state(state).describe()));
     // `--at` also reads the files that Kafka was about to delete.
-    let ranges = log
-        .reopen(None, BaseSnapshot::History)
-        .map_or_else(|_| log.available_offsets(), |history| history.available_offsets())
-        .into_iter()
-        .filter(|run| run.last.0 >= 0);
-    let ranges = ranges.map(|run| {
-        format!(
-            "offset {}{} to offset {}{}",
-            run.first,
-            time_suffix(run.first_time),
-            run.last,
-            time_suffix(run.last_time)
-        )
-    });
-    rows.extend(limited_rows("--at takes", 6, ranges));
-    rows.extend(limited_rows(
-        "ignored",
-        6,
-        log.ignored_files().iter().map(|file| format!("{}: {}", file_name(&file.path), file.reason)),
-    ));
-    rows.extend(limited_rows(
-        "large",
-        6,
-        log.batches().filter(Batch::is_applicable).filter_map(|batch| describe_large(&batch)),
-    ));
+    let history = log.reopen(None, BaseSnapshot::History);
+    let ranges = history.as_ref().unwrap_or(log).available_offsets().into_iter().filter(|run| run.last.0 >= 0);
+    let point = |offset, time| format!("offset {offset}{}", time_suffix(time));
+    let ranges = ranges.map(|run| point(run.first, run.first_time) + " to " + &point(run.last, run.last_time));
+    rows.extend(limited_rows("--at takes", MAX_ROWS, ranges));
+    let ignored = log.ignored_files().iter().map(|file| format!("{}: {}", file_name(&file.path), file.reason));
+    rows.extend(limited_rows("ignored", MAX_ROWS, ignored));
+    let large = log.batches().filter(Batch::is_applicable).filter_map(|batch| describe_large(&batch));
+    rows.extend(limited_rows("large", MAX_ROWS, large));
     let schemas = log.schemas().supplied().iter().flat_map(|record| {
         log.schemas().added_versions(record).into_iter().map(move |(first, last, overrides)| {
             let overrides = if overrides { ", replacing the built-in schema" } else { "" };
             format!("{} ({}) versions {first} to {last}{overrides}", record.name(), record.key)
         })
     });
-    rows.extend(limited_rows("--schema", 6, schemas));
+    rows.extend(limited_rows("--schema", MAX_ROWS, schemas));
     rows
 }
 
@@ -196,22 +177,18 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         let gone = sets[0].voters.iter().filter(move |old| !is_kept(old));
         gone.map(|old| format!("{}{}", describe(old), since_suffix(log, sets[1].record)))
     });
-    rows.extend(limited_rows("removed", 6, removed));
+    rows.extend(limited_rows("removed", MAX_ROWS, removed));
     let registered = controllers.values().map(|controller| {
-        let role = match (controller.decommission, voter_ids.iter().any(|id| id.0 == controller.id)) {
-            (Some(_), is_voter) => format!(
-                "{}decommissioned{}",
-                if is_voter { "voter, " } else { "" },
-                since_suffix(log, controller.registration)
-            ),
-            (None, true) => "voter".to_owned(),
-            (None, false) => if voter_ids.is_empty() { "registered" } else { "not a voter" }.to_owned(),
+        let is_voter = voter_ids.iter().any(|id| id.0 == controller.id);
+        let since = since_suffix(log, controller.registration);
+        let role = match controller.decommission {
+            Some(_) if is_voter => format!("voter, decommissioned{since}"),
+            Some(_) => format!("decommissioned{since}"),
+            None if is_voter => "voter".to_owned(),
+            None => if voter_ids.is_empty() { "registered" } else { "not a voter" }.to_owned(),
         };
         let record = image.records().controller(controller.registration);
-        let range = record
-            .iter()
-            .flat_map(|record| record.features.iter())
-            .find(|f| f.name.bytes() == METADATA_VERSION.as_bytes());
+        let range = record.and_then(|record| record.features.iter().find(|f| f.name == *METADATA_VERSION));
         let range = range.map_or_else(String::new, |range| {
             let (min, max) = (range.min_supported_version, range.max_supported_version);
             format!(", metadata.version {} to {} ({min}-{max})", level_name(min), level_name(max))
@@ -227,10 +204,8 @@ fn describe_features(state: &State) -> String {
     let level = |level: i16| format!("{} ({level})", level_name(level));
     let is_missing = state.defects().counts().any(|(code, ..)| code == Code::NoMetadataVersion);
     let has_data = [state.snapshot_tally(), state.log_tally()].iter().any(|tally| tally.metadata().next().is_some());
-    let version = match (
-        features.metadata_version(),
-        formatted_level(state).filter(|_| !has_data && !state.defects().is_damaged()),
-    ) {
+    let formatted = formatted_level(state).filter(|_| !has_data && !state.defects().is_damaged());
+    let version = match (features.metadata_version(), formatted) {
         (Some((own, _)), _) => level(own),
         _ if is_missing => "not recorded: Kafka 3.x assumes 3.0-IV1 (1), a controller of 4.x stops on it".to_owned(),
         (None, Some(own)) => {
@@ -243,10 +218,10 @@ fn describe_features(state: &State) -> String {
     format!("metadata.version {version}{}", others.collect::<String>())
 }
 
-/// What the state holds, counted. Partitions are counted in `judged`, as they were before a shutdown.
+/// What the state holds, counted. Partitions are counted as they were before a shutdown.
 fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
     let (image, mut rows) = (state.image(), vec![Row::new("features", describe_features(state))]);
-    let ids = |predicate: &dyn Fn(&crate::image::Broker) -> bool| {
+    let ids = |predicate: &dyn Fn(&Broker) -> bool| {
         image.cluster().brokers().values().filter(|b| predicate(b)).map(|b| b.id).collect::<Vec<_>>()
     };
     let reporting = ids(&|broker| !static_config_ids(image, broker.id).is_empty());
@@ -259,7 +234,7 @@ fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
         let label = if ids.len() == 1 { "broker" } else { "brokers" };
         rows.extend((!ids.is_empty()).then(|| Row::new(label, format!("{}: {status}", join_and(&ids)))));
     }
-    let partitions = PartitionCounts::new(before_shutdown);
+    let partitions = AvailabilityCounts::new(before_shutdown);
     if partitions.partitions > 0 {
         let counts = [
             (partitions.offline, "offline"),
@@ -269,52 +244,33 @@ fn object_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
             (partitions.not_preferred_leader, "not led by their preferred replica"),
             (partitions.reassigning, "being reassigned"),
         ];
-        rows.push(Row::new(
-            "partitions",
-            counts.map(|(count, what)| format!("{} {what}", Thousands(count))).join(", "),
-        ));
-        let sources = partitions
-            .min_isr_sources
-            .iter()
-            .map(|(source, count)| format!("{} for {}", source.describe(), Thousands(*count)));
-        rows.push(Row::new("min ISR", format!("set by {}", sources.collect::<Vec<_>>().join(", "))));
+        let counts = counts.map(|(count, what)| format!("{} {what}", Thousands(count)));
+        rows.push(Row::new("partitions", counts.join(", ")));
+        let sources = partitions.min_isr_sources.iter();
+        let sources = sources.map(|(source, count)| format!("{} for {}", source.describe(), Thousands(*count)));
+        rows.push(Row::new("min ISR", format!("set by {}", sources.format(", "))));
     }
-    let transactions =
-        |predicate: fn(&TransactionEnd) -> bool| state.transactions().iter().filter(|t| predicate(&t.end)).count();
+    let ends = || state.transactions().iter().map(|transaction| &transaction.end);
     let others = [
-        (image.configs().iter().map(|(_, configs)| configs.len()).sum(), "config", "configs"),
-        (image.acls().len(), "ACL", "ACLs"),
-        (image.scram().len(), "SCRAM credential", "SCRAM credentials"),
-        (image.tokens().len(), "delegation token", "delegation tokens"),
-        (image.quotas().iter().map(|(_, quotas)| quotas.len()).sum(), "quota", "quotas"),
-        (
-            transactions(|end| matches!(end, TransactionEnd::Committed(_))),
-            "committed transaction",
-            "committed transactions",
-        ),
-        (
-            transactions(|end| matches!(end, TransactionEnd::Aborted { .. })),
-            "aborted transaction",
-            "aborted transactions",
-        ),
+        (image.configs().iter().map(|(_, configs)| configs.len()).sum(), "config"),
+        (image.acls().len(), "ACL"),
+        (image.scram().len(), "SCRAM credential"),
+        (image.tokens().len(), "delegation token"),
+        (image.quotas().iter().map(|(_, quotas)| quotas.len()).sum(), "quota"),
+        (ends().filter(|end| matches!(end, TransactionEnd::Committed(_))).count(), "committed transaction"),
+        (ends().filter(|end| matches!(end, TransactionEnd::Aborted { .. })).count(), "aborted transaction"),
     ];
     let others = others.into_iter().filter(|(count, ..)| *count > 0);
-    let others: Vec<String> = others.map(|(count, one, many)| counted(Thousands(count as u64), one, many)).collect();
-    rows.extend((!others.is_empty()).then(|| Row::new("also", others.join(", "))));
+    let others = others.map(|(count, one)| counted(Thousands(count as u64), one, &format!("{one}s"))).join(", ");
+    rows.extend((!others.is_empty()).then(|| Row::new("also", others)));
     rows.extend(state.open_transaction().map(|open| {
         let name = open.name.as_ref().map_or_else(String::new, |name| format!("{} ", quote(name)));
         let pending = counted(Thousands(open.records as u64), "record", "records");
         Row::new("transaction", format!("{name}open{}: {pending} pending", since_suffix(image.log(), open.begin)))
     }));
     rows.extend(image.migration().map(|(code, record)| {
-        Row::new(
-            "ZooKeeper",
-            format!(
-                "migration state {} ({code}){}",
-                ZkMigrationState(code).readable(),
-                since_suffix(image.log(), record)
-            ),
-        )
+        let (name, since) = (ZkMigrationState(code).readable(), since_suffix(image.log(), record));
+        Row::new("ZooKeeper", format!("migration state {name} ({code}){since}"))
     }));
     rows
 }

@@ -1,7 +1,7 @@
 //! Breaks batch headers and records down into fields, with their bytes, decoded values and redaction.
 
 use super::redaction::{self, hides_field};
-use crate::base::text::{Escaped, JavaDouble};
+use crate::base::text::{Escaped, JavaDouble, counted};
 use crate::log::{Batch, Record};
 use crate::record::Frame;
 use crate::record::byte_labels::{LabeledSpan, SpanValue, label_bytes};
@@ -47,7 +47,7 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
         return Vec::new();
     }
     let to_field = |&(path, start, length): &(&str, usize, usize)| {
-        let bytes = batch.bytes().get(start..start.saturating_add(length));
+        let bytes = batch.bytes().get(start..start + length);
         let number = bytes.unwrap_or_default().iter().enumerate();
         // All fields are signed except the CRC.
         let value = number.fold(0i64, |sum, (n, byte)| match n {
@@ -56,7 +56,7 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
         });
         ByteField {
             path: path.to_owned(),
-            position: batch.position().0.saturating_add(start as u64),
+            position: batch.position().0 + start as u64,
             length,
             bytes,
             text: value.to_string(),
@@ -67,52 +67,52 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
 }
 
 /// The fields of a record, starting with its length. Positions are relative to its buffer.
-pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record_fields: &Record<'_>, reveal: bool) -> Vec<ByteField<'a>> {
+pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: bool) -> Vec<ByteField<'a>> {
     let has_valid_crc = batch.has_valid_crc();
     let is_control = batch.header().is_control();
-    let value = record_fields.value().unwrap_or_default();
+    let value = record.value().unwrap_or_default();
     let frame = Frame::parse(value).ok();
     let key = frame.map(|frame| frame.api_key);
     let schemas = batch.log().schemas();
     let hides_value = !is_control
         && (redaction::hides_value(has_valid_crc, key, value)
             || frame.is_some_and(|frame| redaction::hides_by_schema(schemas, &frame)));
-    let hides_bytes = match is_control {
-        true => redaction::hides_control_bytes(batch, record_fields),
-        false => redaction::hides_bytes(has_valid_crc, key),
+    let hides_bytes = if is_control {
+        redaction::hides_control_bytes(batch, record)
+    } else {
+        redaction::hides_bytes(has_valid_crc, key)
     };
-    let bytes = batch.record_bytes(record_fields);
-    let start = record_fields.reference().position().0;
-    let to_field = |piece: LabeledSpan<'_>| {
-        let field = bytes.get(piece.span.clone());
+    let bytes = batch.record_bytes(record);
+    let start = record.reference().position().0;
+    let to_field = |label: LabeledSpan<'_>| {
+        let field = bytes.get(label.span.clone());
         // A single zero byte means no tagged fields.
-        let is_empty = piece.path.ends_with("(tags)") && field == Some(&[0_u8][..]);
-        let hidden = !reveal && !is_empty && is_hidden(&piece, hides_value, hides_bytes);
+        let is_empty = label.path.ends_with("(tags)") && field == Some(&[0_u8][..]);
+        let hidden = !reveal && !is_empty && is_hidden(&label, hides_value, hides_bytes);
         ByteField {
-            position: start.saturating_add(piece.span.start as u64),
-            length: piece.span.len(),
+            position: start + label.span.start as u64,
+            length: label.span.len(),
             bytes: field.filter(|_| !hidden),
-            text: if hidden { String::new() } else { describe(&piece) },
-            has_children: piece.has_children,
-            path: piece.path,
+            text: if hidden { String::new() } else { describe(&label) },
+            has_children: label.has_children,
+            path: label.path,
         }
     };
-    let all = label_bytes(bytes, is_control, schemas);
-    all.into_iter().map(to_field).collect()
+    label_bytes(bytes, is_control, schemas).into_iter().map(to_field).collect()
 }
 
-/// Whether to redact a piece. Framing numbers and non-secret fields are shown unless the whole value is hidden.
-fn is_hidden(piece: &LabeledSpan<'_>, hides_value: bool, hides_bytes: bool) -> bool {
-    let in_value = piece.depth > 0 || piece.path == "value";
-    match piece.field {
+/// Whether to redact a span. Framing numbers and non-secret fields are shown unless the whole value is hidden.
+fn is_hidden(label: &LabeledSpan<'_>, hides_value: bool, hides_bytes: bool) -> bool {
+    let in_value = label.depth > 0 || label.path == "value";
+    match label.field {
         _ if hides_value && in_value => true,
-        Some((data, index)) => !matches!(piece.meaning, SpanValue::Value(Value::Null)) && hides_field(&data, index),
-        None => hides_bytes && !matches!(piece.meaning, SpanValue::Number(_)),
+        Some((data, index)) => !matches!(label.meaning, SpanValue::Value(Value::Null)) && hides_field(&data, index),
+        None => hides_bytes && !matches!(label.meaning, SpanValue::Number(_)),
     }
 }
 
-fn describe(piece: &LabeledSpan<'_>) -> String {
-    match piece.meaning {
+fn describe(label: &LabeledSpan<'_>) -> String {
+    match label.meaning {
         SpanValue::None => String::new(),
         SpanValue::Number(n) => n.to_string(),
         SpanValue::Unreadable(why) => why.to_owned(),
@@ -125,8 +125,7 @@ fn describe(piece: &LabeledSpan<'_>) -> String {
             Value::Uuid(id) => id.to_string(),
             Value::Text(text) => format!("\"{}\"", Escaped(&text.to_str())),
             Value::Array(list) if list.is_empty() => "no items".to_owned(),
-            Value::Array(list) if list.len() == 1 => "1 item".to_owned(),
-            Value::Array(list) => format!("{} items", list.len()),
+            Value::Array(list) => counted(list.len(), "item", "items"),
             Value::Bytes(_) | Value::Struct(_) => String::new(),
         },
     }

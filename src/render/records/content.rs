@@ -5,7 +5,7 @@ use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::{Code, Defect};
 use crate::image::{DecodedRecord, parse_error_defect, unknown_tags_defect};
-use crate::log::{Batch, Log, Record};
+use crate::log::{Batch, Log, Origin, Record};
 use crate::model::{Id, Selector, Subject, TopicNames};
 use crate::record::{
     self, ControlRecord, ControlRecordError, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord,
@@ -34,7 +34,7 @@ impl<'l> RecordContent<'l> {
         } else {
             match DecodedRecord::decode(batch.log(), record) {
                 DecodedRecord::Typed(parsed) => Self::Data(Ok(parsed)),
-                DecodedRecord::Undecodable(unread) => Self::Data(Err(unread)),
+                DecodedRecord::Undecodable(error) => Self::Data(Err(error)),
                 external => Self::External(external),
             }
         }
@@ -65,15 +65,12 @@ impl<'l> RecordContent<'l> {
                 let (name, tags) = (parsed.record.name(), parsed.unknown_tags);
                 Some(unknown_tags_defect(location(), name, tags))
             }
-            Self::Data(Err(unread)) => Some(parse_error_defect(location(), unread)),
+            Self::Data(Err(error)) => Some(parse_error_defect(location(), error)),
             Self::External(external) => external.defect(location),
-            Self::Control(Err(fault)) => Some(Defect::new(Code::BadControlRecord, location(), fault.to_string())),
+            Self::Control(Err(error)) => Some(Defect::new(Code::BadControlRecord, location(), error.to_string())),
             Self::Control(Ok(ParsedControlRecord { record: ControlRecord::Unknown { type_id }, .. })) => {
-                Some(Defect::new(
-                    Code::BadControlRecord,
-                    location(),
-                    format!("control record of type {type_id}, which no release writes"),
-                ))
+                let summary = format!("control record of type {type_id}, which no release writes");
+                Some(Defect::new(Code::BadControlRecord, location(), summary))
             }
             _ => None,
         }
@@ -101,7 +98,7 @@ impl<'l> RecordContext<'_, 'l> {
         self.content.subject(self.names, self.batch.header().epoch)
     }
 
-    /// Whether the record matches `query`, including through any voter or static config that it contains.
+    /// Whether the record matches `selector`, including through any voter or static config that it contains.
     pub(crate) fn matches(&self, selector: &Selector) -> bool {
         let matches_id = |id: Id| selector.matches(&self.names.subject(id));
         if selector.matches(&self.subject()) {
@@ -121,7 +118,7 @@ impl<'l> RecordContext<'_, 'l> {
     }
 }
 
-/// Calls `tell` with the record at `at`, without transaction context. Returns `None` if no record can be read there.
+/// Calls `visit` with the record at `handle`, without transaction context. Returns `None` if no record can be read there.
 pub(crate) fn with_record<'l, T>(
     log: &'l Log,
     handle: RecordRef,
@@ -130,14 +127,14 @@ pub(crate) fn with_record<'l, T>(
 ) -> Option<T> {
     let (batch, record) = (log.record_batch(handle)?, log.record(handle)?);
     let content = RecordContent::decode(&batch, &record);
-    let origin = batch.origin(&record);
+    let Origin { offset, time, .. } = batch.origin(&record);
     Some(visit(&RecordContext {
         batch: &batch,
         record: &record,
         content: &content,
         names,
         transaction: None,
-        offset: origin.offset,
-        time: origin.time,
+        offset,
+        time,
     }))
 }

@@ -3,7 +3,7 @@
 use super::content::{RecordContent, RecordContext};
 use super::fields::{Quoted, RecordFields};
 use super::redaction::{self, REDACTED};
-use super::transactions::{Fate, TransactionSpan};
+use super::transactions::{Outcome, TransactionSpan};
 use crate::base::ids::Timestamp;
 use crate::base::text::{Escaped, Hex, JavaDouble, Rfc3339, Thousands};
 use crate::image::DecodedRecord;
@@ -12,24 +12,20 @@ use crate::kafka::{decommission, levels, secrets};
 use crate::model::{Kind, Subject};
 use crate::record::dynamic::DynamicRecord;
 use crate::record::schema::{Schemas, snake_case};
-use crate::record::{ControlRecord, Frame, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, dynamic};
+use crate::record::{
+    ControlRecord, Frame, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text, dynamic,
+};
+use crate::render::Tone;
+use itertools::Itertools;
 use std::fmt::{self, Display};
 
 /// The maximum number of bytes shown in hex.
 const MAX_HEX_BYTES: usize = 64;
 
-/// The emphasis for part of a line.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Emphasis {
-    Dim,
-    Warning,
-    Error,
-}
-
 /// Highlights parts of a line, if the output supports it.
 pub(crate) trait Highlighter: Copy {
     /// Highlights `text`, which must already be escaped.
-    fn highlight(self, emphasis: Emphasis, text: impl Display) -> String;
+    fn highlight(self, tone: Tone, text: impl Display) -> String;
 }
 
 /// No highlighting.
@@ -37,7 +33,7 @@ pub(crate) trait Highlighter: Copy {
 pub(crate) struct NoHighlight;
 
 impl Highlighter for NoHighlight {
-    fn highlight(self, _: Emphasis, text: impl Display) -> String {
+    fn highlight(self, _: Tone, text: impl Display) -> String {
         text.to_string()
     }
 }
@@ -57,26 +53,30 @@ impl<P: Highlighter> Display for RecordLine<'_, '_, '_, P> {
             RecordContent::Data(content) => self.write_data(f, content)?,
             RecordContent::External(external) => self.write_external(f, external)?,
             RecordContent::Control(Ok(parsed)) => self.write_control(f, parsed)?,
-            RecordContent::Control(Err(fault)) => {
-                write!(f, "{}", self.highlight_error(format_args!("unreadable: {fault}")))?;
-                self.write_hex_value(f, self.hides_control_bytes())?;
+            RecordContent::Control(Err(error)) => {
+                self.write_unreadable(f, format!("unreadable: {error}"), self.hides_control_bytes())?
             }
         }
         self.write_envelope(f)?;
-        if let Some(transaction) = self.context.transaction {
-            // A committed transaction is labelled only on its first record.
-            let begins = transaction.begin == self.context.record.reference();
-            if begins || transaction.outcome != Fate::Committed {
-                write_transaction(f, transaction, self.highlighter)?;
-            }
-        }
-        Ok(())
+        let Some(TransactionSpan { name, begin, outcome, .. }) = self.context.transaction else { return Ok(()) };
+        // A committed transaction is labelled only on its first record.
+        let tone = match outcome {
+            Outcome::Committed if *begin != self.context.record.reference() => return Ok(()),
+            Outcome::Committed => Tone::Dim,
+            Outcome::Aborted | Outcome::Open => Tone::Warning,
+        };
+        let name = name.as_ref().map(|name| format!(" \"{}\"", Escaped(name))).unwrap_or_default();
+        write!(f, "  {}", self.highlighter.highlight(tone, format_args!("({outcome} transaction{name})")))
     }
 }
 
 impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
-    fn highlight_error(&self, text: impl Display) -> String {
-        self.highlighter.highlight(Emphasis::Error, text)
+    fn error(&self, text: impl Display) -> String {
+        self.highlighter.highlight(Tone::Error, text)
+    }
+
+    fn warning(&self, text: impl Display) -> String {
+        self.highlighter.highlight(Tone::Warning, text)
     }
 
     /// Whether to redact bytes outside any known field.
@@ -98,86 +98,56 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
         let key = frame.map(|frame| frame.api_key);
         let hides_bytes = self.hides_bytes(key);
         let hidden = !self.reveal && redaction::hides_value(self.context.batch.has_valid_crc(), key, value);
-        let label = type_name(self.context.batch.log().schemas(), frame);
         if !self.value_only {
-            f.write_str(&label)?;
+            f.write_str(&type_name(self.context.batch.log().schemas(), frame))?;
         }
-        match content {
-            Ok(_) | Err(ParseError::Leftover(..)) if hidden => write!(f, "  {REDACTED}"),
+        let (frame, error) = match content {
+            Ok(_) | Err(ParseError::Leftover(..)) if hidden => return write!(f, "  {REDACTED}"),
             Ok(parsed) => {
                 self.write_record(f, value, &parsed.record)?;
-                match parsed.unknown_tags {
-                    0 => Ok(()),
-                    _ => self.write_unknown_tags(f, value, hides_bytes),
-                }
+                let decoded = (parsed.unknown_tags > 0).then(|| dynamic::decode(Schemas::builtin(), value).ok());
+                return decoded.flatten().map_or(Ok(()), |decoded| self.write_tags(f, &decoded, hides_bytes));
             }
-            Err(ParseError::Leftover(_, record, left)) => {
+            Err(ParseError::Leftover(_, record, leftover)) => {
                 self.write_record(f, value, record)?;
-                let text = format!("{} bytes left over:", left.len());
-                match hides_bytes {
-                    true => write!(f, "  {} {REDACTED}", self.highlight_error(text)),
-                    false => write!(f, "  {} {}", self.highlight_error(text), HexBytes(left)),
-                }
+                return self.write_leftover(f, leftover, hides_bytes);
             }
-            Err(ParseError::Frame(fault)) => {
-                write!(f, "{}", self.highlight_error(format_args!("not a metadata record: {fault}")))?;
-                self.write_hex_value(f, hides_bytes)
+            Err(ParseError::Frame(error)) => (None, format!("not a metadata record: {error}")),
+            Err(ParseError::UnknownType(frame)) => (Some(frame), "unknown type".to_owned()),
+            Err(ParseError::UnknownVersion(frame)) => (Some(frame), "unknown version".to_owned()),
+            Err(ParseError::Body(frame, error)) => {
+                (Some(frame), format!("unreadable at byte {} of its value: {error}", error.position))
             }
-            Err(ParseError::UnknownType(frame)) => {
-                write!(f, " version {}: {}", frame.version, self.highlight_error("unknown type"))?;
-                self.write_hex_value(f, hides_bytes)
-            }
-            Err(ParseError::UnknownVersion(frame)) => {
-                write!(f, " version {}: {}", frame.version, self.highlight_error("unknown version"))?;
-                self.write_hex_value(f, hides_bytes)
-            }
-            Err(ParseError::Body(frame, fault)) => {
-                let text = format!("unreadable at byte {} of its value: {fault}", fault.position);
-                write!(f, " version {}: {}", frame.version, self.highlight_error(text))?;
-                self.write_hex_value(f, hides_bytes)
-            }
+        };
+        if let Some(frame) = frame {
+            write!(f, " version {}: ", frame.version)?;
         }
+        self.write_unreadable(f, error, hides_bytes)
     }
 
     /// Writes a record decoded with a user-supplied or assumed schema.
     fn write_external(&self, f: &mut fmt::Formatter<'_>, external: &DecodedRecord<'_>) -> fmt::Result {
-        let Some(decoded) = external.dynamic() else {
-            return Ok(());
-        };
+        let Some(decoded) = external.dynamic() else { return Ok(()) };
         if !self.value_only {
             f.write_str(&type_label(decoded.schema.name()))?;
         }
-        let has_valid_crc = self.context.batch.has_valid_crc();
-        if !self.reveal && redaction::hides_external(has_valid_crc, decoded) {
+        if !self.reveal && redaction::hides_external(self.context.batch.has_valid_crc(), decoded) {
             write!(f, "  {REDACTED}")?;
         } else {
             self.write_name(f)?;
-            let except = fields_in_name(&self.context.subject());
-            let fields = RecordFields { data: &decoded.data, except, reveal: self.reveal }.to_string();
-            if !fields.is_empty() {
-                write!(f, "  {fields}")?;
-            }
+            self.write_fields(f, decoded, fields_in_name(&self.context.subject()))?;
         }
-        let key = Some(decoded.frame.api_key);
+        let hides_bytes = self.hides_bytes(Some(decoded.frame.api_key));
         match external {
             DecodedRecord::Assumed(_, _, frame) => {
-                let (version, assumed_version) = (frame.version, decoded.frame.version);
-                let text = format!("of unknown version {version}, read as {assumed_version}");
-                write!(f, "  {}", self.highlighter.highlight(Emphasis::Warning, text))?;
+                let text = format!("of unknown version {}, read as {}", frame.version, decoded.frame.version);
+                write!(f, "  {}", self.warning(text))?;
             }
-            DecodedRecord::Incompatible(_, fault) => {
-                write!(f, "  {}", self.highlight_error(format_args!("not applied: {fault}")))?;
-            }
-            DecodedRecord::Leftover(_) => {
-                let text = format!("{} bytes left over:", decoded.leftover.len());
-                match self.hides_bytes(key) {
-                    true => write!(f, "  {} {REDACTED}", self.highlight_error(text))?,
-                    false => write!(f, "  {} {}", self.highlight_error(text), HexBytes(decoded.leftover))?,
-                }
-            }
+            DecodedRecord::Incompatible(_, error) => write!(f, "  {}", self.error(format!("not applied: {error}")))?,
+            DecodedRecord::Leftover(_) => self.write_leftover(f, decoded.leftover, hides_bytes)?,
             _ => {}
         }
-        self.write_tags(f, decoded, self.hides_bytes(key))
+        self.write_tags(f, decoded, hides_bytes)
     }
 
     /// Writes the subject's name. The record type already implies its kind.
@@ -188,12 +158,11 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
         }
     }
 
-    /// Writes the value in hex.
-    fn write_hex_value(&self, f: &mut fmt::Formatter<'_>, hidden: bool) -> fmt::Result {
+    /// Writes why the value cannot be read, and the value in hex.
+    fn write_unreadable(&self, f: &mut fmt::Formatter<'_>, error: String, hidden: bool) -> fmt::Result {
         match self.context.record.value() {
-            None => f.write_str("; null"),
-            Some(value) if hidden => write!(f, "; {} bytes: {REDACTED}", value.len()),
-            Some(value) => write!(f, "; {} bytes: {}", value.len(), HexBytes(value)),
+            None => write!(f, "{}; null", self.error(error)),
+            Some(value) => write!(f, "{}; {} bytes: {}", self.error(error), value.len(), hex(value, hidden)),
         }
     }
 
@@ -203,32 +172,20 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
         self.write_name(f)?;
         match record {
             R::Config(r) => {
-                let key = r.name.to_str();
-                f.write_str(" ")?;
-                let kind = ConfigResourceType(r.resource_type);
-                return match r.value {
-                    None => f.write_str("removed"),
-                    Some(value) if !self.reveal && secrets::is_secret_config(kind, &key, &value.to_str()) => {
-                        write!(f, "= {REDACTED}")
-                    }
-                    Some(value) => write!(f, "= {}", Quoted(&value.to_str())),
-                };
+                let Some(value) = r.value.map(Text::to_str) else { return f.write_str(" removed") };
+                if !self.reveal
+                    && secrets::is_secret_config(ConfigResourceType(r.resource_type), &r.name.to_str(), &value)
+                {
+                    return write!(f, " = {REDACTED}");
+                }
+                return write!(f, " = {}", Quoted(&value));
             }
-            R::ClientQuota(r) => {
-                f.write_str(" ")?;
-                return match r.remove {
-                    true => f.write_str("removed"),
-                    false => write!(f, "= {}", JavaDouble(r.value)),
-                };
-            }
+            R::ClientQuota(r) if r.remove => return f.write_str(" removed"),
+            R::ClientQuota(r) => return write!(f, " = {}", JavaDouble(r.value)),
             R::FeatureLevel(r) => {
                 write!(f, " = {}", r.feature_level)?;
-                if r.name == levels::METADATA_VERSION
-                    && let Some(level) = levels::level(r.feature_level)
-                {
-                    write!(f, " ({})", level.name)?;
-                }
-                return Ok(());
+                let level = levels::level(r.feature_level).filter(|_| r.name == levels::METADATA_VERSION);
+                return level.map_or(Ok(()), |level| write!(f, " ({})", level.name));
             }
             R::AccessControlEntry(r) => {
                 return write!(
@@ -246,7 +203,7 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
             R::RegisterController(r) => {
                 let names: Vec<_> = r.features.iter().map(|f| f.name.to_str()).collect();
                 if decommission::is_decommissioned(names.iter().map(AsRef::as_ref)) {
-                    write!(f, " {}", self.highlighter.highlight(Emphasis::Warning, "decommissioned"))?;
+                    write!(f, " {}", self.warning("decommissioned"))?;
                 }
             }
             R::ClearElr(r) if r.topic_name.is_empty() => return f.write_str("  all topics"),
@@ -266,68 +223,50 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
             }
             _ => {}
         }
-        let Ok(decoded) = dynamic::decode(Schemas::builtin(), value) else {
-            return Ok(());
-        };
-        let fields = RecordFields { data: &decoded.data, except, reveal: self.reveal }.to_string();
-        match fields.is_empty() {
-            true => Ok(()),
-            false => write!(f, "  {fields}"),
-        }
+        dynamic::decode(Schemas::builtin(), value).map_or(Ok(()), |decoded| self.write_fields(f, &decoded, except))
     }
 
-    fn write_unknown_tags(&self, f: &mut fmt::Formatter<'_>, value: &[u8], hidden: bool) -> fmt::Result {
-        match dynamic::decode(Schemas::builtin(), value) {
-            Ok(decoded) => self.write_tags(f, &decoded, hidden),
-            Err(_) => Ok(()),
-        }
+    fn write_fields(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>, except: &[&str]) -> fmt::Result {
+        let fields = RecordFields { data: &decoded.data, except, reveal: self.reveal }.to_string();
+        if fields.is_empty() { Ok(()) } else { write!(f, "  {fields}") }
+    }
+
+    fn write_leftover(&self, f: &mut fmt::Formatter<'_>, bytes: &[u8], hidden: bool) -> fmt::Result {
+        write!(f, "  {} {}", self.error(format_args!("{} bytes left over:", bytes.len())), hex(bytes, hidden))
     }
 
     fn write_tags(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>, hidden: bool) -> fmt::Result {
         let mut result = Ok(());
         super::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
-            if result.is_err() {
-                return;
-            }
             let location = if path.is_record() { String::new() } else { format!(" in {path}") };
-            let text = format!("unknown tag {tag}{location}:");
-            result = match hidden {
-                true => write!(f, "  {} {REDACTED}", self.highlighter.highlight(Emphasis::Warning, text)),
-                false => write!(f, "  {} {}", self.highlighter.highlight(Emphasis::Warning, text), HexBytes(bytes)),
-            };
+            let label = self.warning(format_args!("unknown tag {tag}{location}:"));
+            result = result.and_then(|()| write!(f, "  {label} {}", hex(bytes, hidden)));
         });
         result
     }
 
     fn write_control(&self, f: &mut fmt::Formatter<'_>, parsed: &ParsedControlRecord<'_>) -> fmt::Result {
-        let (label, gap) = match self.value_only {
-            true => ("", ""),
-            false => (control_name(&parsed.record), "  "),
-        };
+        let (label, gap) = if self.value_only { ("", "") } else { (control_name(&parsed.record), "  ") };
         f.write_str(label)?;
         match &parsed.record {
             ControlRecord::Abort { coordinator_epoch: n } | ControlRecord::Commit { coordinator_epoch: n } => {
                 write!(f, "{gap}coordinatorEpoch={n}")?
             }
             ControlRecord::Unknown { type_id } => {
-                let text = format!("unknown control record of type {type_id}");
-                write!(f, "{}", self.highlight_error(text))?;
-                self.write_hex_value(f, self.hides_control_bytes())?;
+                let error = format!("unknown control record of type {type_id}");
+                self.write_unreadable(f, error, self.hides_control_bytes())?;
             }
             ControlRecord::LeaderChange(change) => {
-                write!(f, "{gap}leader {}, voters ", change.leader_id)?;
-                write_ids(f, change.voters.iter().map(|v| v.voter_id))?;
-                f.write_str(", granted by ")?;
-                write_ids(f, change.granting_voters.iter().map(|v| v.voter_id))?;
+                let [voters, granting] = [change.voters, change.granting_voters].map(|list| {
+                    if list.is_empty() { "none".to_owned() } else { list.iter().map(|voter| voter.voter_id).join(", ") }
+                });
+                write!(f, "{gap}leader {}, voters {voters}, granted by {granting}", change.leader_id)?;
             }
             ControlRecord::SnapshotHeader(header) => {
-                let time = Timestamp(header.last_contained_log_timestamp);
-                write!(f, "{gap}last contained time {}", Rfc3339(time))?;
+                write!(f, "{gap}last contained time {}", Rfc3339(Timestamp(header.last_contained_log_timestamp)))?;
             }
             ControlRecord::SnapshotFooter(_) => {}
-            ControlRecord::KRaftVersion(version) => {
-                write!(f, "{gap}kraft.version = {}", version.kraft_version)?;
-            }
+            ControlRecord::KRaftVersion(version) => write!(f, "{gap}kraft.version = {}", version.kraft_version)?,
             ControlRecord::Voters(_) => {
                 let key = self.context.record.key().unwrap_or_default();
                 let value = self.context.record.value().unwrap_or_default();
@@ -337,15 +276,10 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
                 }
             }
         }
-        match parsed.leftover {
-            [] => Ok(()),
-            left => {
-                let text = format!("{} bytes left over:", left.len());
-                match self.hides_control_bytes() {
-                    true => write!(f, "  {} {}", self.highlight_error(text), super::redaction::REDACTED),
-                    false => write!(f, "  {} {}", self.highlight_error(text), HexBytes(left)),
-                }
-            }
+        if parsed.leftover.is_empty() {
+            Ok(())
+        } else {
+            self.write_leftover(f, parsed.leftover, self.hides_control_bytes())
         }
     }
 
@@ -353,24 +287,15 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
     fn write_envelope(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
-        if !self.context.batch.header().is_control()
-            && let Some(key) = record.key()
-        {
-            match hidden {
-                true => write!(f, "  key: {REDACTED}")?,
-                false => write!(f, "  key: {}", HexBytes(key))?,
-            }
+        if let Some(key) = record.key().filter(|_| !self.context.batch.header().is_control()) {
+            write!(f, "  key: {}", hex(key, hidden))?;
         }
         for (key, value) in record.headers() {
             if hidden {
                 write!(f, "  header: {REDACTED}")?;
-                continue;
-            }
-            let key = crate::record::Text::new(key).to_str();
-            write!(f, "  header {}: ", Quoted(&key))?;
-            match value {
-                Some(value) => write!(f, "{}", HexBytes(value))?,
-                None => f.write_str("null")?,
+            } else {
+                let value = value.map_or_else(|| "null".to_owned(), |value| hex(value, false));
+                write!(f, "  header {}: {value}", Quoted(&Text::new(key).to_str()))?;
             }
         }
         if record.attributes() != 0 {
@@ -383,36 +308,7 @@ impl<'l, P: Highlighter> RecordLine<'_, '_, 'l, P> {
     }
 }
 
-fn write_ids(f: &mut fmt::Formatter<'_>, write_ids: impl Iterator<Item = i32>) -> fmt::Result {
-    let mut comma = "";
-    for id in write_ids {
-        write!(f, "{comma}{id}")?;
-        comma = ", ";
-    }
-    match comma {
-        "" => f.write_str("none"),
-        _ => Ok(()),
-    }
-}
-
-fn write_transaction(
-    f: &mut fmt::Formatter<'_>,
-    transaction: &TransactionSpan,
-    highlighter: impl Highlighter,
-) -> fmt::Result {
-    let name = match &transaction.name {
-        Some(name) => format!(" \"{}\"", Escaped(name)),
-        None => String::new(),
-    };
-    let text = format!("({} transaction{name})", transaction.outcome.name());
-    let emphasis = match transaction.outcome {
-        Fate::Committed => Emphasis::Dim,
-        Fate::Aborted | Fate::Open => Emphasis::Warning,
-    };
-    write!(f, "  {}", highlighter.highlight(emphasis, text))
-}
-
-/// The type of a record in words: `partition change`, `leader change`; empty when it has none.
+/// The type of a record as text: `partition change`, `leader change`; empty when it has none.
 pub(crate) fn record_type_label(context: &RecordContext<'_, '_>) -> String {
     match context.content {
         RecordContent::Control(Ok(parsed)) => control_name(&parsed.record).to_owned(),
@@ -425,9 +321,7 @@ pub(crate) fn record_type_label(context: &RecordContext<'_, '_>) -> String {
 }
 
 fn type_name(schemas: &Schemas, frame: Option<Frame<'_>>) -> String {
-    let Some(frame) = frame else {
-        return String::new();
-    };
+    let Some(frame) = frame else { return String::new() };
     match schemas.metadata(frame.api_key) {
         Some(schema) => type_label(schema.name()),
         None => format!("type {}", frame.api_key),
@@ -471,17 +365,12 @@ fn fields_in_name(subject: &Subject<'_>) -> &'static [&'static str] {
     }
 }
 
-/// Displays bytes in hex, truncated if long.
-struct HexBytes<'a>(&'a [u8]);
-
-impl Display for HexBytes<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0.split_at_checked(MAX_HEX_BYTES) {
-            Some((first, rest)) if !rest.is_empty() => {
-                write!(f, "{} and {} more", Hex(first), Thousands(rest.len() as u64))
-            }
-            _ if self.0.is_empty() => f.write_str("empty"),
-            _ => Hex(self.0).fmt(f),
-        }
+/// Bytes in hex, truncated if long.
+fn hex(bytes: &[u8], hidden: bool) -> String {
+    match bytes.len() {
+        _ if hidden => REDACTED.to_owned(),
+        0 => "empty".to_owned(),
+        1..=MAX_HEX_BYTES => Hex(bytes).to_string(),
+        length => format!("{} and {} more", Hex(&bytes[..MAX_HEX_BYTES]), Thousands((length - MAX_HEX_BYTES) as u64)),
     }
 }

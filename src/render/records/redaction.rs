@@ -7,7 +7,6 @@ use crate::record::dynamic::{self, DynamicRecord, Struct, Value};
 use crate::record::json::RedactFn;
 use crate::record::schema::{Schemas, Type};
 use crate::record::{Field, Frame, control_type};
-use std::borrow::Cow;
 
 pub(crate) use secrets::REDACTED;
 
@@ -18,46 +17,27 @@ pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
 
 /// Whether to redact field `index` of `data`.
 pub(crate) fn hides_field(data: &Struct<'_>, index: usize) -> bool {
-    let Some(field) = data.layout().fields.get(index) else {
-        return true;
-    };
+    let Some(field) = data.layout().fields.get(index) else { return true };
+    let text = |name| if let Some(Value::Text(text)) = field_value(data, name) { Some(text.to_str()) } else { None };
+    let own = || text(&field.name).unwrap_or_default();
     match (data.name(), field.name.as_str()) {
         ("ConfigRecord", "Value") => {
-            let kind = match value(data, "ResourceType") {
-                Some(Value::Int(n)) => i8::try_from(n).ok(),
-                _ => None,
-            };
-            match (kind, value(data, "Name")) {
-                (Some(kind), Some(Value::Text(key))) => {
-                    secrets::is_secret_config(ConfigResourceType(kind), &key.to_str(), &text(data, "Value"))
-                }
-                _ => true,
-            }
+            let Some(Value::Int(kind)) = field_value(data, "ResourceType") else { return true };
+            let resource_and_key = i8::try_from(kind).ok().map(ConfigResourceType).zip(text("Name"));
+            resource_and_key.is_none_or(|(resource, key)| secrets::is_secret_config(resource, &key, &own()))
         }
-        ("BrokerStaticConfig", "Value") => match value(data, "Name") {
-            Some(Value::Text(key)) => secrets::is_secret_static_config(&key.to_str(), &text(data, "Value")),
-            _ => true,
-        },
+        ("BrokerStaticConfig", "Value") => {
+            text("Name").is_none_or(|key| secrets::is_secret_static_config(&key, &own()))
+        }
         (record, name) if secrets::is_builtin_field(record, name) => secrets::is_secret_field(record, name),
         (record, name) => {
-            let plain = matches!(
-                field.kind,
-                Type::Bool
-                    | Type::Int8
-                    | Type::Int16
-                    | Type::Uint16
-                    | Type::Int32
-                    | Type::Uint32
-                    | Type::Int64
-                    | Type::Float64
-                    | Type::Uuid
-            );
-            let key = ["Name", "Key"].into_iter().find_map(|name| match value(data, name) {
-                Some(Value::Text(key)) => Some(key.to_str()),
-                _ => None,
-            });
-            let text = text(data, name);
-            !plain && secrets::is_secret_supplied_field(record, name, key.as_deref(), Some(&text))
+            let can_hold_secret = match field.kind {
+                Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_) => true,
+                Type::Int8 | Type::Int16 | Type::Uint16 | Type::Int32 | Type::Uint32 | Type::Int64 => false,
+                Type::Bool | Type::Float64 | Type::Uuid => false,
+            };
+            let key = text("Name").or_else(|| text("Key"));
+            can_hold_secret && secrets::is_secret_supplied_field(record, name, key.as_deref(), Some(&own()))
         }
     }
 }
@@ -68,8 +48,7 @@ pub(crate) fn hides_by_schema(schemas: &Schemas, frame: &Frame<'_>) -> bool {
     schema.is_some_and(|schema| secrets::redacts_supplied_record(frame.api_key, schema.name()))
 }
 
-/// Whether to redact the whole value of a record decoded with a user-supplied schema. `trusted` means that the batch
-/// CRC is valid.
+/// Whether to redact the whole value of a record decoded with a user-supplied schema.
 pub(crate) fn hides_external(has_valid_crc: bool, record: &DynamicRecord<'_>) -> bool {
     let key = record.frame.api_key;
     let secret = secrets::carries_secrets(key);
@@ -78,15 +57,7 @@ pub(crate) fn hides_external(has_valid_crc: bool, record: &DynamicRecord<'_>) ->
         || secrets::redacts_supplied_record(key, record.schema.name())
 }
 
-/// The text of a field, empty when it holds none.
-fn text<'a>(data: &Struct<'a>, name: &str) -> Cow<'a, str> {
-    match value(data, name) {
-        Some(Value::Text(text)) => text.to_str(),
-        _ => Cow::default(),
-    }
-}
-
-fn value<'a>(data: &Struct<'a>, name: &str) -> Option<Value<'a>> {
+pub(super) fn field_value<'a>(data: &Struct<'a>, name: &str) -> Option<Value<'a>> {
     match data.get(name)?.value {
         Field::Present(value) => Some(value),
         _ => None,
@@ -94,7 +65,7 @@ fn value<'a>(data: &Struct<'a>, name: &str) -> Option<Value<'a>> {
 }
 
 /// Whether to redact a whole value because its fields cannot be identified reliably: its type may carry secrets or may
-/// itself be corrupt. `trusted` means that the batch CRC is valid.
+/// itself be corrupt.
 pub(crate) fn hides_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8]) -> bool {
     match (has_valid_crc, secrets::redacts_entire_value(api_key)) {
         (true, false) => false,

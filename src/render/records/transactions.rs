@@ -14,13 +14,13 @@ pub(crate) struct TransactionSpan {
     pub(crate) begin: RecordRef,
     /// The record that ends it.
     pub(crate) end: Option<RecordRef>,
-    pub(crate) outcome: Fate,
+    pub(crate) outcome: Outcome,
 }
 
 named! {
     /// How a transaction ends.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub(crate) enum Fate {
+    pub(crate) enum Outcome {
         Committed = "committed",
         Aborted = "aborted",
         Open = "open",
@@ -51,14 +51,14 @@ impl Transactions {
 
     /// Finds the transactions in subsequent batches, carrying over one that is still open.
     pub(crate) fn scan_more<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
-        let open = self.all.last().filter(|last| last.outcome == Fate::Open);
+        let open = self.all.last().filter(|last| last.outcome == Outcome::Open);
         Self::scan_batches(open.cloned(), batches)
     }
 
     fn scan_batches<'l>(before: Option<TransactionSpan>, batches: impl Iterator<Item = Batch<'l>>) -> Self {
         let begins_open = before.is_some();
         let mut spans = Vec::from_iter(before);
-        let mut open = begins_open;
+
         let batches =
             batches.filter(|batch| batch.is_applicable() && !batch.in_snapshot() && !batch.header().is_control());
         for (log, record) in
@@ -68,26 +68,20 @@ impl Transactions {
             if !Frame::parse(value).is_ok_and(|frame| matches!(frame.api_key, 23..=25)) {
                 continue;
             }
-            let handle = record.reference();
-            let outcome = match DecodedRecord::decode(log, &record).parsed().map(|reading| &reading.record) {
-                Some(MetadataRecord::BeginTransaction(begin)) if !open => {
-                    open = true;
-                    spans.push(TransactionSpan {
-                        name: begin.name.value().map(|name| name.to_str().into_owned()),
-                        begin: handle,
-                        end: None,
-                        outcome: Fate::Open,
-                    });
-                    continue;
+            let open = spans.last_mut().filter(|last| last.outcome == Outcome::Open);
+            let end = Some(record.reference());
+            match (DecodedRecord::decode(log, &record).parsed().map(|parsed| &parsed.record), open) {
+                (Some(MetadataRecord::BeginTransaction(begin)), None) => {
+                    let name = begin.name.value().map(|name| name.to_str().into_owned());
+                    spans.push(TransactionSpan { name, begin: record.reference(), end: None, outcome: Outcome::Open });
                 }
-                Some(MetadataRecord::EndTransaction(_)) if open => Fate::Committed,
-                Some(MetadataRecord::AbortTransaction(_)) if open => Fate::Aborted,
-                _ => continue,
-            };
-            open = false;
-            if let Some(last) = spans.last_mut() {
-                last.end = Some(handle);
-                last.outcome = outcome;
+                (Some(MetadataRecord::EndTransaction(_)), Some(open)) => {
+                    (open.end, open.outcome) = (end, Outcome::Committed)
+                }
+                (Some(MetadataRecord::AbortTransaction(_)), Some(open)) => {
+                    (open.end, open.outcome) = (end, Outcome::Aborted)
+                }
+                _ => {}
             }
         }
         Self { all: spans, begins_open }

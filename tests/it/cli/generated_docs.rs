@@ -68,7 +68,7 @@ fn field_reference_is_current() {
     let is_origin = |field: &&Field| field.name.starts_with("origin") || field.name == "afterSnapshot";
     for kind in Kind::ALL {
         let fields = kind.fields().filter(|field| !is_origin(field)).map(line);
-        let _ = write!(page, "\n## {}\n\n{}\n{table}{}", kind.plural(), kind.about(), fields.collect::<String>());
+        let _ = write!(page, "\n## {}\n\n{}\n{table}{}", kind.plural(), kind.description(), fields.collect::<String>());
     }
     let origin = Kind::Topic.fields().filter(is_origin).map(line).collect::<String>();
     let _ = write!(
@@ -117,7 +117,7 @@ fn table_schema_is_current() {
             format!("    {:?}: {schema}", field.name)
         };
         let properties: Vec<String> = kind.fields().map(property).collect();
-        let about = json!(kind.about());
+        let about = json!(kind.description());
         format!(
             "  \"{kind}\": {{\"description\": {about}, \"type\": \"object\", \"additionalProperties\": false, \
              \"properties\": {{\n{}\n  }}}}",

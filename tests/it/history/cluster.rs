@@ -283,7 +283,7 @@ fn silence_and_missing_records_are_unknown_intervals() {
     let mut script =
         LogScript::new().elect(1, 7, &[7]).batch_at(2, &[no_op()]).elect(5, 8, &[7]).batch_at(6, &[no_op()]);
     script = script.elect(1006, 7, &[7]);
-    script.offset += 10;
+    script.log.end.0 += 10;
     let directory = script.batch_at(1100, &[no_op()]).write();
     assert_eq!(
         rows(directory.path(), &["--intervals", "--from", "8", "--only", "epoch-leaders"], &["interval", "durationMs"]),
@@ -312,8 +312,7 @@ fn last_healthy_precedes_final_problems() {
         || LogScript::new().batch_at(5, &[no_op()]).batch_at(10, &[partition_change(0).set("Isr", vec![1, 3])]);
     assert_eq!(last_healthy(slow_follower()), Some(7));
     assert_eq!(last_healthy(slow_follower().batch_at(9000, &[leader(1, -1), down(3)])), Some(8));
-    let never_up =
-        LogScript { bytes: Vec::new(), offset: 0, epoch: 1 }.batch_at(0, &[no_op(), registration(1, 1, &[])]);
+    let never_up = LogScript { log: LogBuilder::default() }.batch_at(0, &[no_op(), registration(1, 1, &[])]);
     assert_eq!(last_healthy(never_up), None);
 }
 

@@ -1,6 +1,6 @@
 //! The filter lexer.
 
-use super::error::ParseError;
+use super::error::FilterError;
 use std::ops::Range;
 
 /// A token and its byte range in the input.
@@ -25,50 +25,37 @@ pub(super) enum TokenKind {
 const SYMBOLS: [&str; 14] = ["==", "=~", "!=", "!~", "<=", ">=", "<>", "=", "<", ">", "~", "(", ")", ","];
 
 /// Splits `text` into tokens. The last one is always `End`.
-pub(super) fn tokenize(text: &str) -> Result<Vec<Token>, ParseError> {
+pub(super) fn tokenize(text: &str) -> Result<Vec<Token>, FilterError> {
     let mut tokens = Vec::new();
-    let mut position = 0usize;
-    while let Some(rest) = text.get(position..)
-        && let Some(first) = rest.chars().next()
-    {
-        let (kind, length) = if first.is_whitespace() {
-            position = position.saturating_add(first.len_utf8());
-            continue;
-        } else if let Some(symbol) = SYMBOLS.iter().find(|symbol| rest.starts_with(**symbol)) {
+    let mut rest = text.trim_start();
+    while let Some(first) = rest.chars().next() {
+        let start = text.len() - rest.len();
+        let (kind, length) = if let Some(symbol) = SYMBOLS.iter().find(|symbol| rest.starts_with(**symbol)) {
             (TokenKind::Symbol(symbol), symbol.len())
         } else if matches!(first, '"' | '\'') {
-            quoted(rest, first).ok_or_else(|| {
-                ParseError::new(position..text.len(), "unclosed quote").hint(format!("add the closing {first}"))
-            })?
+            let unclosed = || FilterError::new(&(start..text.len()), "unclosed quote");
+            quoted(rest, first).ok_or_else(|| unclosed().with_hint(format!("add the closing {first}")))?
+        } else if first == '!' {
+            return Err(FilterError::new(&(start..start + 1), "! is not an operator").with_hint("use not, != or !~"));
         } else {
-            // Commas inside braces belong to a glob: orders-{a,b}.
-            let mut is_in_braces = false;
-            let ends = |c: char| {
-                is_in_braces = c == '{' || is_in_braces && c != '}';
-                c.is_whitespace() || "()<>=!~,\"'".contains(c) && !(is_in_braces && c == ',')
-            };
-            match rest.find(ends) {
-                // A lone exclamation mark.
-                Some(0) => {
-                    let end = position.saturating_add(first.len_utf8());
-                    return Err(
-                        ParseError::new(position..end, format!("{first} is not an operator")).hint("use not, != or !~")
-                    );
-                }
-                Some(length) => (word(rest, length), length),
-                None => (word(rest, rest.len()), rest.len()),
-            }
+            let length = word_length(rest);
+            (TokenKind::Word(rest[..length].to_owned()), length)
         };
-        let end = position.saturating_add(length);
-        tokens.push(Token { kind, span: position..end });
-        position = end;
+        tokens.push(Token { kind, span: start..start + length });
+        rest = rest[length..].trim_start();
     }
     tokens.push(Token { kind: TokenKind::End, span: text.len()..text.len() });
     Ok(tokens)
 }
 
-fn word(rest: &str, length: usize) -> TokenKind {
-    TokenKind::Word(rest.get(..length).unwrap_or_default().to_owned())
+fn word_length(rest: &str) -> usize {
+    // Commas inside braces belong to a glob: orders-{a,b}.
+    let mut is_in_braces = false;
+    let ends = |c: char| {
+        is_in_braces = c == '{' || is_in_braces && c != '}';
+        c.is_whitespace() || "()<>=!~,\"'".contains(c) && !(is_in_braces && c == ',')
+    };
+    rest.find(ends).unwrap_or(rest.len())
 }
 
 /// Lexes a quoted value and returns it with its length, quotes included. In double quotes, `\"`, `\\`, `\n`, `\r` and
@@ -78,7 +65,7 @@ fn quoted(rest: &str, quote: char) -> Option<(TokenKind, usize)> {
     let mut chars = rest.char_indices().skip(1);
     while let Some((position, c)) = chars.next() {
         if c == quote {
-            return Some((TokenKind::Quoted(value), position.saturating_add(1)));
+            return Some((TokenKind::Quoted(value), position + 1));
         }
         if c != '\\' || quote == '\'' {
             value.push(c);
@@ -89,10 +76,7 @@ fn quoted(rest: &str, quote: char) -> Option<(TokenKind, usize)> {
             'n' => value.push('\n'),
             'r' => value.push('\r'),
             't' => value.push('\t'),
-            other => {
-                value.push('\\');
-                value.push(other);
-            }
+            other => value.extend(['\\', other]),
         }
     }
     None

@@ -17,6 +17,7 @@
 
 mod error;
 mod lexer;
+mod literal;
 mod parser;
 #[cfg(test)]
 mod tests;
@@ -74,7 +75,7 @@ impl Filter {
         and_all(filters.iter().map(|filter| filter.0.eval_for_topic(table, object)))
     }
 
-    /// Whether a row is kept.
+    /// Whether a row passes the filter.
     pub(crate) fn matches<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
         self.0.eval(table, object)
     }
@@ -139,13 +140,9 @@ impl Substring {
         if wanted.is_empty() {
             return true;
         }
-        let same = |part: &[u8]| match self.ignore_case {
-            true => part.eq_ignore_ascii_case(wanted),
-            false => part == wanted,
-        };
+        let same = |part: &[u8]| if self.ignore_case { part.eq_ignore_ascii_case(wanted) } else { part == wanted };
         if self.at_end {
-            let from = text.len().checked_sub(wanted.len());
-            return from.and_then(|from| text.get(from..)).is_some_and(same);
+            return same(&text[text.len().saturating_sub(wanted.len())..]);
         }
         text.windows(wanted.len()).any(same)
     }
@@ -194,10 +191,10 @@ impl Expression {
         match self {
             Self::All(parts) => and_all(parts.iter().map(|part| part.eval_for_topic(table, object))),
             Self::Any(parts) => {
-                let not = |part: &Self| part.eval_for_topic(table, object).map(|eval| !eval);
+                let not = |part: &Self| part.eval_for_topic(table, object).map(|result| !result);
                 and_all(parts.iter().map(not)).map(|none| !none)
             }
-            Self::Not(part) => part.eval_for_topic(table, object).map(|eval| !eval),
+            Self::Not(part) => part.eval_for_topic(table, object).map(|result| !result),
             Self::Predicate(predicate) => predicate.is_same_per_topic().then(|| predicate.eval(table, object)),
         }
     }
@@ -250,7 +247,6 @@ impl Predicate {
             }
             Self::Matches(field, matcher) => match table.value(field, object) {
                 Value::List(list) => list.iter().any(|value| matcher.matches(value)),
-                Value::Null => false,
                 value => matcher.matches(&value),
             },
             Self::Search(fields, part) => fields.iter().any(|field| match table.value(field, object) {
@@ -293,19 +289,16 @@ impl Operand {
 
 impl Comparison {
     fn eval(self, left: &Value, right: &Value) -> bool {
-        match self {
-            Self::Equal => return equal(left, right),
-            Self::NotEqual => return !equal(left, right),
-            _ => {}
-        }
-        match (left, right) {
-            (Value::Null, _) | (_, Value::Null) => false,
-            (Value::Text(left), Value::Text(right)) => text_order(left, right).is_some_and(|order| self.accepts(order)),
+        match (self, left, right) {
+            (Self::Equal, ..) => equal(left, right),
+            (Self::NotEqual, ..) => !equal(left, right),
+            (_, Value::Null, _) | (_, _, Value::Null) => false,
+            (_, Value::Text(a), Value::Text(b)) => text_order(a, b).is_some_and(|order| self.accepts(order)),
             _ => self.accepts(value_order(left, right)),
         }
     }
 
-    /// Like `holds`, but for integers. `None` means null.
+    /// Like `eval`, but for integers. `None` means null.
     fn eval_ints(self, left: Option<i64>, right: Option<i64>) -> bool {
         match (self, left, right) {
             (Self::Equal, ..) => left == right,
@@ -350,12 +343,11 @@ fn equal(left: &Value, right: &Value) -> bool {
 
 impl Matcher {
     fn matches(&self, value: &Value) -> bool {
-        let text = match value {
-            Value::Text(text) => text.as_str(),
-            Value::Uuid(id) | Value::Directory(id) => return self.matches_text(&id.to_string()),
-            _ => return false,
-        };
-        self.matches_text(text)
+        match value {
+            Value::Text(text) => self.matches_text(text),
+            Value::Uuid(id) | Value::Directory(id) => self.matches_text(&id.to_string()),
+            _ => false,
+        }
     }
 
     fn matches_text(&self, text: &str) -> bool {

@@ -1,11 +1,12 @@
 //! The filter parser and type checker.
 
-use super::error::{FilterError, ParseError};
+use super::error::FilterError;
 use super::lexer::{Token, TokenKind, tokenize};
+use super::literal::{canonical_enum_value, describe_type, filter_type, is_null, parse_literal};
 use super::{Comparison, Expression, Matcher, Operand, Predicate};
-use crate::base::ids::{Timestamp, Uuid};
-use crate::base::text::{Pattern, parse_time};
-use crate::model::{Field, FieldType, Kind, Value, directory_name};
+use crate::base::text::Pattern;
+use crate::model::{Field, FieldType, Kind, Value};
+use itertools::Itertools;
 use std::ops::Range;
 
 /// The maximum nesting depth. Parsing and evaluation are recursive.
@@ -13,18 +14,11 @@ const MAX_DEPTH: usize = 100;
 /// The maximum size of a compiled regular expression, in bytes.
 const MAX_REGEX_BYTES: usize = 1 << 20;
 
-pub(super) fn parse(text: &str, kind: Kind) -> Result<Expression, FilterError> {
-    let read = || {
-        let mut parser = Parser { kind, tokens: tokenize(text)?, position: 0, depth: 0 };
-        let expression = parser.parse_or()?;
-        let token = parser.peek();
-        match token.kind {
-            TokenKind::End => Ok(expression),
-            _ => Err(ParseError::new(token.span, "unexpected text after the condition")
-                .hint("join conditions with `and` or `or`; quote values that contain spaces or operators")),
-        }
-    };
-    read().map_err(|error: ParseError| error.into_filter_error(text))
+type Result<T> = std::result::Result<T, FilterError>;
+
+pub(super) fn parse(text: &str, kind: Kind) -> Result<Expression> {
+    let parsed = tokenize(text).and_then(|tokens| Parser { kind, tokens, position: 0, depth: 0 }.parse_all());
+    parsed.map_err(|error| FilterError { text: text.to_owned(), ..error })
 }
 
 struct Parser {
@@ -34,79 +28,103 @@ struct Parser {
     depth: usize,
 }
 
-/// One side of a test before its type is known.
-enum RawOperand {
+/// An operand whose type is not checked yet.
+struct Term {
+    kind: TermKind,
+    span: Range<usize>,
+}
+
+enum TermKind {
     Field(&'static Field),
     Length(&'static Field),
     Word(String),
     Quoted(String),
 }
 
-impl Parser {
-    fn peek(&self) -> Token {
-        self.peek_at(0)
+impl Term {
+    /// `None` for a literal, which takes the type of the other side.
+    fn value_type(&self) -> Option<FieldType> {
+        match self.kind {
+            TermKind::Field(field) => Some(filter_type(field)),
+            TermKind::Length(_) => Some(FieldType::Number),
+            TermKind::Word(_) | TermKind::Quoted(_) => None,
+        }
     }
+}
 
-    fn peek_at(&self, by: usize) -> Token {
-        let token = self.tokens.get(self.position.saturating_add(by));
-        token.or(self.tokens.last()).cloned().unwrap_or(Token { kind: TokenKind::End, span: 0..0 })
+impl Parser {
+    /// The next token. The last one, `End`, repeats.
+    fn peek(&self) -> &Token {
+        &self.tokens[self.position.min(self.tokens.len() - 1)]
     }
 
     fn next(&mut self) -> Token {
-        let token = self.peek();
-        self.position = self.position.saturating_add(1);
+        let token = self.peek().clone();
+        self.position += 1;
         token
     }
 
-    fn is_word(&self, by: usize, word: &str) -> bool {
-        matches!(self.peek_at(by).kind, TokenKind::Word(w) if w.eq_ignore_ascii_case(word))
+    fn is_word(&self, ahead: usize, word: &str) -> bool {
+        let kind = self.tokens.get(self.position + ahead).map(|token| &token.kind);
+        matches!(kind, Some(TokenKind::Word(found)) if found.eq_ignore_ascii_case(word))
+    }
+
+    fn is_symbol(&self, symbol: &'static str) -> bool {
+        self.peek().kind == TokenKind::Symbol(symbol)
     }
 
     fn eat_word(&mut self, word: &str) -> bool {
         let found = self.is_word(0, word);
-        self.position = self.position.saturating_add(usize::from(found));
+        self.position += usize::from(found);
         found
     }
 
-    fn eat_symbol(&mut self, symbol: &str) -> bool {
-        let found = self.peek().is_symbol(symbol);
-        self.position = self.position.saturating_add(usize::from(found));
+    fn eat_symbol(&mut self, symbol: &'static str) -> bool {
+        let found = self.is_symbol(symbol);
+        self.position += usize::from(found);
         found
     }
 
-    fn expect_close(&mut self, open: &Range<usize>) -> Result<(), ParseError> {
-        if self.eat_symbol(")") {
-            return Ok(());
+    /// Takes the `)` that matches `open`, and returns where it ends.
+    fn expect_close(&mut self, open: &Range<usize>) -> Result<usize> {
+        match self.next() {
+            Token { kind: TokenKind::Symbol(")"), span } => Ok(span.end),
+            Token { kind: TokenKind::End, .. } => Err(FilterError::new(open, "unclosed parenthesis")),
+            token => Err(expected(&token.span, "a closing parenthesis")),
         }
-        let token = self.peek();
-        Err(match token.kind {
-            TokenKind::End => ParseError::new(open.clone(), "unclosed parenthesis"),
-            _ => ParseError::new(token.span, "a closing parenthesis was expected here"),
-        })
     }
 
-    fn parse_or(&mut self) -> Result<Expression, ParseError> {
-        let mut parts = vec![self.parse_and()?];
-        while self.eat_word("or") {
-            parts.push(self.parse_and()?);
+    fn parse_all(mut self) -> Result<Expression> {
+        let expression = self.parse_or()?;
+        if self.peek().kind != TokenKind::End {
+            return Err(FilterError::new(&self.peek().span, "unexpected text after the condition")
+                .with_hint("join conditions with `and` or `or`; quote values that contain spaces or operators"));
         }
-        Ok(joined(parts, Expression::Any))
+        Ok(expression)
     }
 
-    fn parse_and(&mut self) -> Result<Expression, ParseError> {
-        let mut parts = vec![self.parse_not()?];
-        while self.eat_word("and") {
-            parts.push(self.parse_not()?);
-        }
-        Ok(joined(parts, Expression::All))
+    fn parse_or(&mut self) -> Result<Expression> {
+        self.parse_joined("or", Expression::Any, |parser| parser.parse_joined("and", Expression::All, Self::parse_not))
     }
 
-    fn parse_not(&mut self) -> Result<Expression, ParseError> {
-        let start = self.peek().span;
-        self.depth = self.depth.saturating_add(1);
+    fn parse_joined(
+        &mut self,
+        keyword: &str,
+        join: fn(Vec<Expression>) -> Expression,
+        parse_part: fn(&mut Self) -> Result<Expression>,
+    ) -> Result<Expression> {
+        let mut parts = vec![parse_part(self)?];
+        while self.eat_word(keyword) {
+            parts.push(parse_part(self)?);
+        }
+        Ok(if parts.len() == 1 { parts.remove(0) } else { join(parts) })
+    }
+
+    fn parse_not(&mut self) -> Result<Expression> {
+        let start = self.peek().span.clone();
+        self.depth += 1;
         if self.depth > MAX_DEPTH {
-            let message = format!("nested more than {MAX_DEPTH} deep");
-            return Err(ParseError::new(start, message));
+            return Err(FilterError::new(&start, format!("nested more than {MAX_DEPTH} deep")));
         }
         let expression = if self.eat_word("not") {
             Expression::Not(Box::new(self.parse_not()?))
@@ -117,278 +135,209 @@ impl Parser {
         } else {
             self.parse_predicate()?
         };
-        self.depth = self.depth.saturating_sub(1);
+        self.depth -= 1;
         Ok(expression)
     }
 
-    fn parse_predicate(&mut self) -> Result<Expression, ParseError> {
-        let (left, span) = self.parse_operand()?;
-        let operator = self.peek();
-        let negated = self.is_word(0, "not") && (self.is_word(1, "in") || self.is_word(1, "contains"));
-        if negated {
-            self.next();
-        }
-        let test = match operator.kind {
-            TokenKind::Symbol("~" | "!~" | "=~") => self.parse_match(left, &span)?,
-            TokenKind::Symbol("=" | "==" | "!=" | "<>" | "<" | "<=" | ">" | ">=") => {
-                self.parse_comparison(left, &span)?
-            }
-            _ if self.eat_word("in") => self.parse_in(left, &span)?,
-            _ if self.eat_word("contains") => self.parse_contains(left, &span)?,
-            _ if self.eat_word("is") => self.parse_is_null(left, &span)?,
-            _ => return self.parse_bare_field(left, span),
-        };
-        let negated = negated || operator.kind == TokenKind::Symbol("!~");
-        Ok(if negated { Expression::Not(Box::new(test)) } else { test })
+    fn parse_predicate(&mut self) -> Result<Expression> {
+        let left = self.parse_term()?;
+        let is_negated =
+            (self.is_word(1, "in") || self.is_word(1, "contains")) && self.eat_word("not") || self.is_symbol("!~");
+        let operator = self.peek().kind.clone();
+        let predicate = Expression::Predicate(match operator {
+            TokenKind::Symbol("~" | "!~" | "=~") => self.parse_match(&left)?,
+            TokenKind::Symbol("=" | "==") => self.parse_comparison(&left, Comparison::Equal)?,
+            TokenKind::Symbol("!=" | "<>") => self.parse_comparison(&left, Comparison::NotEqual)?,
+            TokenKind::Symbol("<") => self.parse_comparison(&left, Comparison::Less)?,
+            TokenKind::Symbol("<=") => self.parse_comparison(&left, Comparison::LessOrEqual)?,
+            TokenKind::Symbol(">") => self.parse_comparison(&left, Comparison::Greater)?,
+            TokenKind::Symbol(">=") => self.parse_comparison(&left, Comparison::GreaterOrEqual)?,
+            _ if self.eat_word("in") => self.parse_in(&left)?,
+            _ if self.eat_word("contains") => self.parse_contains(&left)?,
+            _ if self.eat_word("is") => self.parse_is_null(&left)?,
+            _ => self.parse_bare_field(&left)?,
+        });
+        Ok(if is_negated { Expression::Not(Box::new(predicate)) } else { predicate })
     }
 
     /// Handles an operand without an operator, which is valid only for a boolean field.
-    fn parse_bare_field(&self, left: RawOperand, span: Range<usize>) -> Result<Expression, ParseError> {
-        let after = self.peek();
-        match left {
-            RawOperand::Field(field) if filter_type(field) == FieldType::Bool => match after.kind {
-                TokenKind::Word(w) if !["and", "or"].iter().any(|k| w.eq_ignore_ascii_case(k)) => {
-                    Err(missing_operator(after.span))
-                }
-                TokenKind::Quoted(_) => Err(missing_operator(after.span)),
-                _ => Ok(Expression::Predicate(Predicate::IsTrue(field))),
-            },
-            RawOperand::Word(word) => Err(self.unknown_field(&word, span)),
-            RawOperand::Field(field) => {
-                let message =
-                    format!("{} is {}: a comparison is missing", field.name, describe_type(filter_type(field)));
-                Err(match after.kind {
-                    TokenKind::Word(_) | TokenKind::Quoted(_) => missing_operator(after.span),
-                    _ if is_number(field.value_type) => {
-                        ParseError::new(span, message).hint(format!("{} > 0", field.name))
-                    }
-                    _ => ParseError::new(span, message).hint(format!("for example {} != null", field.name)),
-                })
-            }
-            RawOperand::Length(_) | RawOperand::Quoted(_) => Err(ParseError::new(span, "a comparison is missing")),
+    fn parse_bare_field(&self, left: &Term) -> Result<Predicate> {
+        if matches!(left.kind, TermKind::Length(_) | TermKind::Quoted(_)) {
+            return Err(FilterError::new(&left.span, "a comparison is missing"));
         }
+        let field = self.expect_field(left)?;
+        let is_flag = field.value_type == FieldType::Bool;
+        let is_joined = is_flag && (self.is_word(0, "and") || self.is_word(0, "or"));
+        if matches!(self.peek().kind, TokenKind::Word(_) | TokenKind::Quoted(_)) && !is_joined {
+            return Err(expected(&self.peek().span, "an operator").with_hint(
+                "= != < <= > >= ~ !~ =~ in, not in, contains, is null; join conditions with `and` or `or`; quote \
+                 values with spaces",
+            ));
+        }
+        if is_flag {
+            return Ok(Predicate::IsTrue(field));
+        }
+        let name = field.name;
+        let hint =
+            if field.value_type.is_numeric() { format!("{name} > 0") } else { format!("for example {name} != null") };
+        Err(wrong_type(field, &left.span, ": a comparison is missing").with_hint(hint))
     }
 
-    fn parse_operand(&mut self) -> Result<(RawOperand, Range<usize>), ParseError> {
-        let token = self.next();
-        let side = match token.kind {
-            TokenKind::Quoted(value) => RawOperand::Quoted(value),
-            TokenKind::Word(word) if word.eq_ignore_ascii_case("len") && self.peek().is_symbol("(") => {
-                let open = self.next().span;
-                let name = self.next();
+    fn parse_term(&mut self) -> Result<Term> {
+        let Token { kind, mut span } = self.next();
+        let kind = match kind {
+            TokenKind::Word(word) if word.eq_ignore_ascii_case("len") && self.is_symbol("(") => {
+                let (open, name) = (self.next().span, self.next());
                 let TokenKind::Word(word) = name.kind else {
-                    return Err(ParseError::new(name.span, "len() needs a list field"));
+                    return Err(FilterError::new(&name.span, "len() needs a list field"));
                 };
-                let field = self.field(&word, name.span.clone())?;
-                if filter_type(field).element().is_none() {
-                    let message = format!("{} is {}, not a list", field.name, describe_type(filter_type(field)));
-                    return Err(ParseError::new(name.span, message).hint(self.list_fields_hint()));
-                }
-                self.expect_close(&open)?;
-                let end = self.tokens.get(self.position.saturating_sub(1));
-                let end = end.map_or(open.end, |t| t.span.end);
-                return Ok((RawOperand::Length(field), token.span.start..end));
+                let (field, _) = self.expect_list(&Term { kind: self.field_or_word(word), span: name.span })?;
+                span.end = self.expect_close(&open)?;
+                TermKind::Length(field)
             }
-            TokenKind::Word(word) => match self.kind.field(&word) {
-                Ok(field) => RawOperand::Field(field),
-                Err(_) => RawOperand::Word(word),
-            },
-            TokenKind::End => {
-                return Err(ParseError::new(token.span, "a field or value was expected here"));
-            }
+            TokenKind::Word(word) => self.field_or_word(word),
+            TokenKind::Quoted(value) => TermKind::Quoted(value),
+            TokenKind::End => return Err(expected(&span, "a field or value")),
             TokenKind::Symbol(symbol) => {
-                let message = format!("a field or value was expected here, not {symbol}");
-                return Err(ParseError::new(token.span, message));
+                return Err(FilterError::new(&span, format!("a field or value was expected here, not {symbol}")));
             }
         };
-        Ok((side, token.span))
+        Ok(Term { kind, span })
     }
 
-    fn field(&self, name: &str, span: Range<usize>) -> Result<&'static Field, ParseError> {
-        self.kind.field(name).map_err(|_| self.unknown_field(name, span))
-    }
-
-    fn unknown_field(&self, name: &str, span: Range<usize>) -> ParseError {
-        let nearest = self.kind.field(name).err().and_then(|e| e.nearest);
-        let error = ParseError::new(span, format!("{} have no field {name}", self.kind.plural()));
-        match nearest {
-            Some(name) => error.hint(format!("did you mean {name}")),
-            None => {
-                let names: Vec<_> = self.kind.fields().map(|c| c.name).collect();
-                error.hint(format!("they have {}", names.join(", ")))
-            }
+    /// Parses the right-hand side. For text and ids a bare word is always a literal, so `status = fenced` works even
+    /// though there is a `fenced` field.
+    fn parse_right_term(&mut self, left_type: Option<FieldType>) -> Result<Term> {
+        if let (TokenKind::Word(word), Some(FieldType::Text | FieldType::Id)) = (&self.peek().kind, left_type) {
+            return Ok(Term { kind: TermKind::Word(word.clone()), span: self.next().span });
         }
+        self.parse_term()
     }
 
-    fn list_fields_hint(&self) -> String {
-        let lists = self.kind.fields().filter(|c| c.value_type.element().is_some());
-        let names: Vec<_> = lists.map(|c| c.name).collect();
-        if names.is_empty() {
-            format!("{} have no list fields", self.kind.plural())
-        } else {
-            format!("the list fields are {}", names.join(", "))
-        }
+    fn field_or_word(&self, word: String) -> TermKind {
+        self.kind.field(&word).map_or(TermKind::Word(word), TermKind::Field)
     }
 
-    fn expect_field(&self, side: RawOperand, span: &Range<usize>) -> Result<&'static Field, ParseError> {
-        match side {
-            RawOperand::Field(field) => Ok(field),
-            RawOperand::Word(word) => Err(self.unknown_field(&word, span.clone())),
-            _ => Err(ParseError::new(span.clone(), "a field was expected here")),
-        }
+    fn expect_field(&self, term: &Term) -> Result<&'static Field> {
+        if let TermKind::Field(field) = term.kind { Ok(field) } else { Err(self.not_a_field(term)) }
     }
 
-    fn parse_match(&mut self, left: RawOperand, span: &Range<usize>) -> Result<Expression, ParseError> {
-        let field = self.expect_field(left, span)?;
-        let operator = self.next();
-        let textual = |kind| matches!(kind, FieldType::Text | FieldType::Id);
-        if !textual(filter_type(field).element().unwrap_or(filter_type(field))) {
-            let message =
-                format!("{} is {}, but patterns match only text", field.name, describe_type(filter_type(field)));
-            return Err(ParseError::new(operator.span, message));
+    fn not_a_field(&self, term: &Term) -> FilterError {
+        let TermKind::Word(word) = &term.kind else { return expected(&term.span, "a field") };
+        let all = || format!("they have {}", self.kind.fields().map(|field| field.name).format(", "));
+        FilterError::new(&term.span, format!("{} have no field {word}", self.kind.plural()))
+            .with_hint(self.suggest_field(word).unwrap_or_else(all))
+    }
+
+    fn suggest_field(&self, word: &str) -> Option<String> {
+        Some(format!("did you mean {}", self.kind.field(word).err()?.nearest?))
+    }
+
+    /// A list field, and the type of its elements.
+    fn expect_list(&self, term: &Term) -> Result<(&'static Field, FieldType)> {
+        let field = self.expect_field(term)?;
+        field.value_type.element().map(|element| (field, element)).ok_or_else(|| {
+            let lists = self.kind.fields().filter(|field| field.value_type.element().is_some());
+            let hint = match lists.map(|field| field.name).join(", ").as_str() {
+                "" => format!("{} have no list fields", self.kind.plural()),
+                names => format!("the list fields are {names}"),
+            };
+            wrong_type(field, &term.span, ", not a list").with_hint(hint)
+        })
+    }
+
+    fn parse_match(&mut self, left: &Term) -> Result<Predicate> {
+        let (field, operator) = (self.expect_field(left)?, self.next());
+        if !matches!(field.value_type.element().unwrap_or(filter_type(field)), FieldType::Text | FieldType::Id) {
+            return Err(wrong_type(field, &operator.span, ", but patterns match only text"));
         }
-        let token = self.next();
-        let (TokenKind::Word(pattern) | TokenKind::Quoted(pattern)) = token.kind else {
-            return Err(ParseError::new(token.span, "a pattern was expected here"));
+        let Token { kind, span } = self.next();
+        let (TokenKind::Word(pattern) | TokenKind::Quoted(pattern)) = kind else {
+            return Err(expected(&span, "a pattern"));
         };
         let matcher = if operator.kind == TokenKind::Symbol("=~") {
-            let built = regex::RegexBuilder::new(&pattern).size_limit(MAX_REGEX_BYTES).build();
-            match built {
-                Ok(regex) => Matcher::Regex(regex),
-                Err(regex::Error::CompiledTooBig(_)) => {
-                    return Err(ParseError::new(token.span, "the regular expression is too large"));
-                }
-                Err(error) => {
-                    // The last line is the message; earlier lines point at the position.
-                    let error = error.to_string();
-                    let what = error.lines().last().unwrap_or_default();
-                    let what = what.trim().trim_start_matches("error: ");
-                    let message = format!("not a regular expression: {what}");
-                    return Err(ParseError::new(token.span, message).hint("~ matches with ? * and {a,b} instead"));
-                }
-            }
+            Matcher::Regex(compile_regex(&pattern, &span)?)
+        } else if let Some(glob) = Pattern::new(&pattern) {
+            Matcher::Glob(glob)
         } else {
-            match Pattern::new(&pattern) {
-                Some(glob) => Matcher::Glob(glob),
-                None => Matcher::Exact(canonical_enum_value(field, pattern, &token.span)?),
-            }
+            Matcher::Exact(canonical_enum_value(field, pattern, &span)?)
         };
-        Ok(Expression::Predicate(Predicate::Matches(field, matcher)))
+        Ok(Predicate::Matches(field, matcher))
     }
 
-    fn parse_comparison(&mut self, left: RawOperand, left_span: &Range<usize>) -> Result<Expression, ParseError> {
+    fn parse_comparison(&mut self, left: &Term, comparison: Comparison) -> Result<Predicate> {
         let operator = self.next();
-        let comparison = match operator.kind {
-            TokenKind::Symbol("!=" | "<>") => Comparison::NotEqual,
-            TokenKind::Symbol("<") => Comparison::Less,
-            TokenKind::Symbol("<=") => Comparison::LessOrEqual,
-            TokenKind::Symbol(">") => Comparison::Greater,
-            TokenKind::Symbol(">=") => Comparison::GreaterOrEqual,
-            _ => Comparison::Equal,
+        let check_order = |value_type: FieldType| {
+            let is_ordered = value_type != FieldType::Bool && value_type.element().is_none();
+            if is_ordered || matches!(comparison, Comparison::Equal | Comparison::NotEqual) {
+                return Ok(());
+            }
+            Err(FilterError::new(&operator.span, format!("{} has no order", describe_type(value_type)))
+                .with_hint("= and != compare it; len() gives the length of a list"))
         };
-        let is_ordering = !matches!(comparison, Comparison::Equal | Comparison::NotEqual);
-        if let Some(kind) = operand_type(&left)
-            && is_ordering
-            && (kind == FieldType::Bool || kind.element().is_some())
-        {
-            return Err(unordered_type(&operator, kind));
-        }
+        left.value_type().map_or(Ok(()), check_order)?;
         // A list of values: replicas = (1, 2, 3).
-        if let RawOperand::Field(field) = left
-            && let Some(element) = filter_type(field).element()
-            && self.peek().is_symbol("(")
+        if let TermKind::Field(field) = left.kind
+            && let Some(element) = field.value_type.element()
+            && self.is_symbol("(")
         {
-            let values = self.parse_values(element)?;
-            let list = Operand::Literal(Value::List(values));
-            let test = Predicate::Compare(Operand::Field(field), comparison, list);
-            return Ok(Expression::Predicate(test));
+            let list = Operand::Literal(Value::List(self.parse_values(element)?));
+            return Ok(Predicate::Compare(Operand::Field(field), comparison, list));
         }
-        let (right, right_span) = match operand_type(&left) {
-            Some(kind) => self.parse_right_operand(kind)?,
-            None => self.parse_operand()?,
-        };
-        let (kind, left, right) = match (operand_type(&left), operand_type(&right)) {
-            (Some(kind), _) => {
-                let right = self.typed_operand(right, &right_span, kind)?;
-                (kind, self.typed_operand(left, left_span, kind)?, right)
-            }
-            (None, Some(kind)) if !self.is_unknown_field(&left, kind) => {
-                let right = self.typed_operand(right, &right_span, kind)?;
-                (kind, self.typed_operand(left, left_span, kind)?, right)
-            }
-            _ => {
-                return Err(self
-                    .expect_field(left, left_span)
-                    .map_or_else(|w| w, |_| ParseError::new(left_span.clone(), "a field was expected here")));
-            }
-        };
-        if is_ordering && (kind == FieldType::Bool || kind.element().is_some()) {
-            return Err(unordered_type(&operator, kind));
-        }
-        let left = left.normalized_for(&right, left_span)?;
-        let right = right.normalized_for(&left, &right_span)?;
-        Ok(Expression::Predicate(Predicate::Compare(left, comparison, right)))
+        let right = self.parse_right_term(left.value_type())?;
+        // A word on the left that is no literal of the right side's type is probably a misspelled field.
+        let fits = |value_type: &FieldType| !matches!(&left.kind, TermKind::Word(word) if parse_literal(word, *value_type).is_none());
+        let value_type = left.value_type().or(right.value_type().filter(fits)).ok_or_else(|| self.not_a_field(left))?;
+        let (b, a) = (self.operand(&right, value_type)?, self.operand(left, value_type)?);
+        check_order(value_type)?;
+        let a = a.normalized_for(&b, &left.span)?;
+        let b = b.normalized_for(&a, &right.span)?;
+        Ok(Predicate::Compare(a, comparison, b))
     }
 
-    /// Whether `left` is a bare word that is not a valid literal of type `kind`.
-    fn is_unknown_field(&self, left: &RawOperand, kind: FieldType) -> bool {
-        matches!(left, RawOperand::Word(word) if parse_literal(word, kind).is_none())
-    }
-
-    /// Converts `side` to an operand of type `kind`.
-    fn typed_operand(&self, side: RawOperand, span: &Range<usize>, kind: FieldType) -> Result<Operand, ParseError> {
-        match side {
-            RawOperand::Length(field) => {
-                check_types(FieldType::Number, kind, span, "len() gives a number")?;
-                Ok(Operand::Length(field))
+    /// Checks that a term has type `wanted`, or parses it as a literal of that type.
+    fn operand(&self, term: &Term, wanted: FieldType) -> Result<Operand> {
+        let fits = term.value_type().is_some_and(|own| own == wanted || own.is_numeric() && wanted.is_numeric());
+        let mismatch = format!(", but the other side is {}", describe_type(wanted));
+        match &term.kind {
+            TermKind::Field(field) if fits => Ok(Operand::Field(field)),
+            TermKind::Field(field) => Err(wrong_type(field, &term.span, &mismatch)),
+            TermKind::Length(field) if fits => Ok(Operand::Length(field)),
+            TermKind::Length(_) => Err(FilterError::new(&term.span, format!("len() gives a number{mismatch}"))),
+            TermKind::Word(word) if is_null(word, wanted) => Ok(Operand::Literal(Value::Null)),
+            TermKind::Word(word) | TermKind::Quoted(word) => {
+                self.literal(word, &term.span, wanted).map(Operand::Literal)
             }
-            RawOperand::Field(field) => {
-                let message = format!("{} is {}", field.name, describe_type(filter_type(field)));
-                check_types(filter_type(field), kind, span, &message)?;
-                Ok(Operand::Field(field))
-            }
-            RawOperand::Word(word) if is_null(&word, kind) => Ok(Operand::Literal(Value::Null)),
-            RawOperand::Word(word) | RawOperand::Quoted(word) => match parse_literal(&word, kind) {
-                Some(value) => Ok(Operand::Literal(value)),
-                None => Err(self.invalid_value(&word, span, kind)),
-            },
         }
     }
 
-    fn invalid_value(&self, word: &str, span: &Range<usize>, kind: FieldType) -> ParseError {
-        let error = ParseError::new(span.clone(), format!("{word} is not {}", describe_type(kind)));
-        match kind {
-            FieldType::Time => error.hint("write times as 2026-01-01T00:00:00Z"),
-            FieldType::Size => error.hint("write sizes as 1467392, 10K, 1.4M or 2GiB; units are powers of 1024"),
-            FieldType::Bool => error.hint("use true, false, yes or no"),
-            FieldType::Id => error.hint("ids have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are ids too"),
-            FieldType::Numbers | FieldType::Texts | FieldType::Ids => {
-                error.hint("write a list as (1, 2, 3); `contains` searches one")
-            }
-            _ => match self.kind.field(word).err().and_then(|e| e.nearest) {
-                Some(name) => error.hint(format!("did you mean {name}")),
-                None => error,
-            },
-        }
+    fn literal(&self, word: &str, span: &Range<usize>, wanted: FieldType) -> Result<Value> {
+        parse_literal(word, wanted).ok_or_else(|| {
+            let hint = match wanted {
+                FieldType::Time => Some("write times as 2026-01-01T00:00:00Z"),
+                FieldType::Size => Some("write sizes as 1467392, 10K, 1.4M or 2GiB; units are powers of 1024"),
+                FieldType::Bool => Some("use true, false, yes or no"),
+                FieldType::Id => Some("ids have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are ids too"),
+                _ => wanted.element().map(|_| "write a list as (1, 2, 3); `contains` searches one"),
+            };
+            let hint = hint.map(str::to_owned).or_else(|| self.suggest_field(word));
+            FilterError { hint, ..FilterError::new(span, format!("{word} is not {}", describe_type(wanted))) }
+        })
     }
 
     /// Parses `(value, ...)`.
-    fn parse_values(&mut self, kind: FieldType) -> Result<Vec<Value>, ParseError> {
-        let open = self.next().span;
-        let mut values = Vec::new();
-        while !self.peek().is_symbol(")") {
-            let token = self.next();
-            match token.kind {
-                TokenKind::Word(word) if is_null(&word, kind) => values.push(Value::Null),
-                TokenKind::Word(word) | TokenKind::Quoted(word) => match parse_literal(&word, kind) {
-                    Some(value) => values.push(value),
-                    None => return Err(self.invalid_value(&word, &token.span, kind)),
-                },
-                TokenKind::End => return Err(ParseError::new(open, "unclosed list")),
+    fn parse_values(&mut self, wanted: FieldType) -> Result<Vec<Value>> {
+        let (open, mut values) = (self.next().span, Vec::new());
+        while !self.is_symbol(")") {
+            let Token { kind, span } = self.next();
+            values.push(match kind {
+                TokenKind::Word(word) if is_null(&word, wanted) => Value::Null,
+                TokenKind::Word(word) | TokenKind::Quoted(word) => self.literal(&word, &span, wanted)?,
+                TokenKind::End => return Err(FilterError::new(&open, "unclosed list")),
                 TokenKind::Symbol(symbol) => {
-                    return Err(ParseError::new(token.span, format!("a value was expected here, not {symbol}")));
+                    return Err(FilterError::new(&span, format!("a value was expected here, not {symbol}")));
                 }
-            }
+            });
             if !self.eat_symbol(",") {
                 break;
             }
@@ -397,153 +346,47 @@ impl Parser {
         Ok(values)
     }
 
-    fn parse_in(&mut self, left: RawOperand, left_span: &Range<usize>) -> Result<Expression, ParseError> {
-        if self.peek().is_symbol("(") {
-            let kind = match operand_type(&left) {
-                Some(kind) if kind.element().is_none() => kind,
-                Some(kind) => {
-                    let message = format!("this is {}", describe_type(kind));
-                    return Err(ParseError::new(left_span.clone(), message)
-                        .hint("`contains` searches a list; `=` compares two lists"));
-                }
-                None => {
-                    let field = self.expect_field(left, left_span)?;
-                    return Err(self.unknown_field(field.name, left_span.clone()));
-                }
-            };
-            let span = self.peek().span;
-            let values = self.parse_values(kind)?.into_iter();
-            let operand = self.typed_operand(left, left_span, kind)?;
-            let values = values.map(|value| operand.normalize(value, &span)).collect::<Result<_, _>>()?;
-            return Ok(Expression::Predicate(Predicate::OneOf(operand, values)));
+    fn parse_in(&mut self, left: &Term) -> Result<Predicate> {
+        if !self.is_symbol("(") {
+            let list = self.parse_term()?;
+            let (field, element) = self.expect_list(&list)?;
+            return Ok(Predicate::Contains(field, self.operand(left, element)?));
         }
-        let (right, span) = self.parse_operand()?;
-        let field = self.expect_field(right, &span)?;
-        let Some(element) = filter_type(field).element() else {
-            let message = format!("{} is {}, not a list", field.name, describe_type(filter_type(field)));
-            return Err(ParseError::new(span, message).hint(self.list_fields_hint()));
-        };
-        let operand = self.typed_operand(left, left_span, element)?;
-        Ok(Expression::Predicate(Predicate::Contains(field, operand)))
-    }
-
-    fn parse_contains(&mut self, left: RawOperand, left_span: &Range<usize>) -> Result<Expression, ParseError> {
-        let field = self.expect_field(left, left_span)?;
-        let element = match filter_type(field) {
-            FieldType::Text => FieldType::Text,
-            kind => kind.element().ok_or_else(|| {
-                let message = format!("{} is {}, neither list nor text", field.name, describe_type(kind));
-                ParseError::new(left_span.clone(), message)
-            })?,
-        };
-        let (right, span) = self.parse_right_operand(element)?;
-        let operand = self.typed_operand(right, &span, element)?;
-        Ok(Expression::Predicate(Predicate::Contains(field, operand)))
-    }
-
-    /// Parses the right-hand side. For text and ids a bare word is always a literal, so `status = fenced` works even
-    /// though there is a `fenced` field.
-    fn parse_right_operand(&mut self, kind: FieldType) -> Result<(RawOperand, Range<usize>), ParseError> {
-        let token = self.peek();
-        if let TokenKind::Word(word) = &token.kind
-            && matches!(kind, FieldType::Text | FieldType::Id)
-        {
-            self.next();
-            return Ok((RawOperand::Word(word.clone()), token.span));
+        let value_type = left.value_type().ok_or_else(|| self.not_a_field(left))?;
+        if value_type.element().is_some() {
+            return Err(FilterError::new(&left.span, format!("this is {}", describe_type(value_type)))
+                .with_hint("`contains` searches a list; `=` compares two lists"));
         }
-        self.parse_operand()
+        let (span, operand) = (self.peek().span.clone(), self.operand(left, value_type)?);
+        let values = self.parse_values(value_type)?.into_iter().map(|value| operand.normalize(value, &span));
+        let values = values.collect::<Result<_>>()?;
+        Ok(Predicate::OneOf(operand, values))
     }
 
-    fn parse_is_null(&mut self, left: RawOperand, span: &Range<usize>) -> Result<Expression, ParseError> {
-        let field = self.expect_field(left, span)?;
+    fn parse_contains(&mut self, left: &Term) -> Result<Predicate> {
+        let field = self.expect_field(left)?;
+        let element = field.value_type.element().or(left.value_type().filter(|own| *own == FieldType::Text));
+        let element = element.ok_or_else(|| wrong_type(field, &left.span, ", neither list nor text"))?;
+        let right = self.parse_right_term(Some(element))?;
+        Ok(Predicate::Contains(field, self.operand(&right, element)?))
+    }
+
+    fn parse_is_null(&mut self, left: &Term) -> Result<Predicate> {
+        let field = self.expect_field(left)?;
         let comparison = if self.eat_word("not") { Comparison::NotEqual } else { Comparison::Equal };
         if !["null", "none", "-"].iter().any(|null| self.eat_word(null)) {
-            let token = self.peek();
-            return Err(ParseError::new(token.span, "null was expected here")
-                .hint("`is null`, `is not null`; values are compared with ="));
+            return Err(
+                expected(&self.peek().span, "null").with_hint("`is null`, `is not null`; values are compared with =")
+            );
         }
-        let null = Operand::Literal(Value::Null);
-        let test = Predicate::Compare(Operand::Field(field), comparison, null);
-        Ok(Expression::Predicate(test))
-    }
-}
-
-impl Token {
-    fn is_symbol(&self, symbol: &str) -> bool {
-        matches!(self.kind, TokenKind::Symbol(m) if m == symbol)
-    }
-}
-
-fn joined(mut parts: Vec<Expression>, join: fn(Vec<Expression>) -> Expression) -> Expression {
-    match parts.pop() {
-        Some(only) if parts.is_empty() => only,
-        Some(last) => {
-            parts.push(last);
-            join(parts)
-        }
-        None => join(parts),
-    }
-}
-
-fn operand_type(side: &RawOperand) -> Option<FieldType> {
-    match side {
-        RawOperand::Field(field) => Some(filter_type(field)),
-        RawOperand::Length(_) => Some(FieldType::Number),
-        RawOperand::Word(_) | RawOperand::Quoted(_) => None,
-    }
-}
-
-fn is_number(kind: FieldType) -> bool {
-    matches!(kind, FieldType::Number | FieldType::Real | FieldType::Size)
-}
-
-fn check_types(found: FieldType, wanted: FieldType, span: &Range<usize>, what: &str) -> Result<(), ParseError> {
-    if found == wanted || is_number(found) && is_number(wanted) {
-        return Ok(());
-    }
-    let message = format!("{what}, but the other side is {}", describe_type(wanted));
-    Err(ParseError::new(span.clone(), message))
-}
-
-fn unordered_type(operator: &Token, kind: FieldType) -> ParseError {
-    ParseError::new(operator.span.clone(), format!("{} has no order", describe_type(kind)))
-        .hint("= and != compare it; len() gives the length of a list")
-}
-
-fn missing_operator(span: Range<usize>) -> ParseError {
-    ParseError::new(span, "an operator was expected here").hint(
-        "= != < <= > >= ~ !~ =~ in, not in, contains, is null; join conditions with `and` or `or`; quote values \
-               with spaces",
-    )
-}
-
-/// The type that a field has in filters.
-fn filter_type(field: &Field) -> FieldType {
-    match field.value_type {
-        FieldType::Range | FieldType::Fields => FieldType::Text,
-        FieldType::Endpoints | FieldType::Ranges => FieldType::Texts,
-        kind => kind,
-    }
-}
-
-fn describe_type(kind: FieldType) -> &'static str {
-    match kind {
-        FieldType::Number | FieldType::Real => "a number",
-        FieldType::Size => "a size",
-        FieldType::Text | FieldType::Range | FieldType::Fields => "text",
-        FieldType::Bool => "yes or no",
-        FieldType::Time => "a time",
-        FieldType::Id => "an id",
-        FieldType::Numbers => "a list of numbers",
-        FieldType::Texts | FieldType::Endpoints | FieldType::Ranges => "a list of texts",
-        FieldType::Ids => "a list of ids",
+        Ok(Predicate::Compare(Operand::Field(field), comparison, Operand::Literal(Value::Null)))
     }
 }
 
 impl Operand {
     /// Normalizes a literal compared with this operand: Kafka's id -1 becomes null, and the value of an enumeration gets
-    /// its usual case. Fails for a value that the field can never have.
-    fn normalize(&self, value: Value, span: &Range<usize>) -> Result<Value, ParseError> {
+    /// its usual case.
+    fn normalize(&self, value: Value, span: &Range<usize>) -> Result<Value> {
         match (self, value) {
             (Self::Field(field), Value::Int(-1)) if field.unit.ends_with(" id") => Ok(Value::Null),
             (Self::Field(field), Value::Text(text)) => canonical_enum_value(field, text, span).map(Value::Text),
@@ -552,82 +395,28 @@ impl Operand {
     }
 
     /// This operand, normalized for comparison with `other`.
-    fn normalized_for(self, other: &Self, span: &Range<usize>) -> Result<Self, ParseError> {
-        match self {
-            Self::Literal(value) => other.normalize(value, span).map(Self::Literal),
-            operand => Ok(operand),
-        }
+    fn normalized_for(self, other: &Self, span: &Range<usize>) -> Result<Self> {
+        if let Self::Literal(value) = self { other.normalize(value, span).map(Self::Literal) } else { Ok(self) }
     }
 }
 
-fn canonical_enum_value(field: &Field, text: String, span: &Range<usize>) -> Result<String, ParseError> {
-    let values = field.values();
-    match values.iter().find(|value| value.eq_ignore_ascii_case(&text)) {
-        Some(value) => Ok((*value).to_owned()),
-        None if values.is_empty() || text.starts_with("unknown (") => Ok(text),
-        None => Err(ParseError::new(span.clone(), format!("{} is never {text}", field.name))
-            .hint(format!("it is one of {}", values.join(", ")))),
-    }
+fn compile_regex(pattern: &str, span: &Range<usize>) -> Result<regex::Regex> {
+    regex::RegexBuilder::new(pattern).size_limit(MAX_REGEX_BYTES).build().map_err(|error| {
+        let regex::Error::Syntax(report) = error else {
+            return FilterError::new(span, "the regular expression is too large");
+        };
+        // The last line is the message; earlier lines point at the position.
+        let reason = report.lines().last().unwrap_or_default().trim().trim_start_matches("error: ");
+        FilterError::new(span, format!("not a regular expression: {reason}"))
+            .with_hint("~ matches with ? * and {a,b} instead")
+    })
 }
 
-/// Whether a word means null. The displayed forms `none` and `-` also do, except for text.
-fn is_null(word: &str, kind: FieldType) -> bool {
-    let is_text = kind == FieldType::Text;
-    word.eq_ignore_ascii_case("null") || !is_text && (word.eq_ignore_ascii_case("none") || word == "-")
+fn expected(span: &Range<usize>, what: &str) -> FilterError {
+    FilterError::new(span, format!("{what} was expected here"))
 }
 
-/// Parses a literal of type `kind`.
-fn parse_literal(word: &str, kind: FieldType) -> Option<Value> {
-    match kind {
-        FieldType::Number | FieldType::Real => parse_number(word),
-        FieldType::Size => parse_number(word).or_else(|| parse_size(word)),
-        FieldType::Text => Some(word.into()),
-        FieldType::Bool => match word.to_ascii_lowercase().as_str() {
-            "true" | "yes" => Some(true.into()),
-            "false" | "no" => Some(false.into()),
-            _ => None,
-        },
-        FieldType::Time => match word.parse::<i64>() {
-            Ok(ms) => Some(Timestamp(ms).into()),
-            Err(_) => parse_time(word).ok().map(Value::Time),
-        },
-        FieldType::Id => match word.parse::<Uuid>() {
-            Ok(id) => Some(id.into()),
-            Err(_) => [Uuid::ZERO, Uuid::UNASSIGNED, Uuid::LOST]
-                .into_iter()
-                .find(|id| directory_name(*id) == Some(word))
-                .map(Value::Uuid),
-        },
-        _ => None,
-    }
-}
-
-fn parse_number(word: &str) -> Option<Value> {
-    if let Ok(integer) = word.parse::<i64>() {
-        return Some(integer.into());
-    }
-    if let Ok(count) = word.parse::<u64>() {
-        return Some(count.into());
-    }
-    let begins = |c: char| c.is_ascii_digit() || matches!(c, '-' | '+' | '.');
-    let named = matches!(word, "NaN" | "Infinity" | "-Infinity");
-    if word.starts_with(begins) || named {
-        return word.parse::<f64>().ok().map(Value::Real);
-    }
-    None
-}
-
-/// Digits, then K, M, G or T, each 1024 times the one before: `1.5M`, `2GiB`.
-fn parse_size(word: &str) -> Option<Value> {
-    let digits = word.trim_end_matches(|c: char| !c.is_ascii_digit());
-    let factor = match word.strip_prefix(digits)?.to_ascii_lowercase().as_str() {
-        "b" => 1.0,
-        "k" | "kb" | "kib" => 1024.0,
-        "m" | "mb" | "mib" => 1_048_576.0,
-        "g" | "gb" | "gib" => 1_073_741_824.0,
-        "t" | "tb" | "tib" => 1_099_511_627_776.0,
-        _ => return None,
-    };
-    let count: f64 = digits.parse().ok().filter(|n: &f64| *n >= 0.0)?;
-    Some(Value::Real(count * factor))
+/// `leader is a number`, followed by `complaint`.
+fn wrong_type(field: &Field, span: &Range<usize>, complaint: &str) -> FilterError {
+    FilterError::new(span, format!("{} is {}{complaint}", field.name, describe_type(filter_type(field))))
 }

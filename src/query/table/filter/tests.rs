@@ -171,7 +171,6 @@ fn errors_have_message_and_span() {
     assert_eq!(carets, "            ^^^^^^");
 }
 
-/// The carets line up with the error even after wide or escaped characters.
 #[test]
 fn unknown_enum_value_is_rejected() {
     for filter in ["status = down", "status != down", "status in (fenced, down)", "status ~ down"] {
@@ -182,6 +181,7 @@ fn unknown_enum_value_is_rejected() {
     }
 }
 
+/// The carets line up with the error even after wide or escaped characters.
 #[test]
 fn carets_align_by_display_width() {
     let error = Filter::parse("topic = '日本\u{1b}' and x = 1", Kind::Partition).unwrap_err();

@@ -3,7 +3,7 @@
 use crate::support::random_history::History;
 use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, audit};
 use kraftlens::internal::log::{Log, LogOptions};
-use kraftlens::internal::model::analysis::PartitionCounts;
+use kraftlens::internal::model::analysis::AvailabilityCounts;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ fn assert_matches_counts(audit: &Audit, path: &Path) {
         let problem = audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule);
         problem.and_then(|problem| problem.affected.as_ref()).map_or(0, |evidence| evidence.count)
     };
-    let counts = PartitionCounts::new(audit.effective_state().image());
+    let counts = AvailabilityCounts::new(audit.effective_state().image());
     let causes = audit.rule_problems.iter().flat_map(|problem| &problem.consequences);
     let caused: u64 = causes
         .filter(|consequence| consequence.kind.label() == "offline")

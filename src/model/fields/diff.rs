@@ -1,0 +1,70 @@
+//! The fields that differ between two versions of an object.
+
+use crate::model::{Kind, Object, Value};
+use std::borrow::Cow;
+use std::collections::{HashMap, HashSet};
+
+/// A field that differs.
+#[derive(Clone, Debug, PartialEq)]
+pub struct FieldChange {
+    /// The field name, dotted for a subfield: `features.metadata.version`.
+    pub name: Cow<'static, str>,
+    /// The old value, or `None` if the object or subfield did not exist.
+    pub before: Option<Value>,
+    /// The new value, or `None` if the object or subfield no longer exists.
+    pub after: Option<Value>,
+    /// Whether the field changes on its own in normal operation.
+    pub is_volatile: bool,
+}
+
+impl FieldChange {
+    /// Whether the field is empty on both sides.
+    pub(crate) fn is_empty(&self) -> bool {
+        [&self.before, &self.after].into_iter().flatten().all(Value::is_empty)
+    }
+}
+
+/// The fields that differ between two states of an object; all of them when it is in one state only.
+pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> Vec<FieldChange> {
+    let mut changes = Vec::new();
+    for field in kind.compared_fields() {
+        if before.zip(after).is_some_and(|(before, after)| field.is_same(before, after)) {
+            continue;
+        }
+        let value = |object: Option<&Object<'_>>| object.map(|object| field.value(object, None));
+        let (old, new) = (value(before), value(after));
+        if old == new {
+            continue;
+        }
+        let change = |name, before, after| FieldChange { name, before, after, is_volatile: field.volatile };
+        if !field.has_subfields() {
+            changes.push(change(field.name.into(), old, new));
+            continue;
+        }
+        let (old, new) = (subfields(field.name, old), subfields(field.name, new));
+        let old_values: HashMap<&str, &Value> = old.iter().map(|(name, value)| (&**name, value)).collect();
+        for (name, value) in &new {
+            let before = old_values.get(&**name).copied();
+            if before != Some(value) {
+                changes.push(change(name.clone().into(), before.cloned(), Some(value.clone())));
+            }
+        }
+        let new_names: HashSet<&String> = new.iter().map(|(name, _)| name).collect();
+        let removed = old.into_iter().filter(|(name, _)| !new_names.contains(name));
+        changes.extend(removed.map(|(name, value)| change(name.into(), Some(value), None)));
+    }
+    changes
+}
+
+/// Splits a field into named subfields. If a record repeats a name, the second becomes `NAME#2`.
+fn subfields(field: &str, value: Option<Value>) -> Vec<(String, Value)> {
+    let Some(Value::Fields(all)) = value else { return Vec::new() };
+    let mut occurrences: HashMap<String, usize> = HashMap::new();
+    let named = all.into_iter().map(|part| {
+        let name = format!("{field}.{}", part.name);
+        let occurrence = occurrences.entry(name.clone()).or_default();
+        *occurrence += 1;
+        (if *occurrence == 1 { name } else { format!("{name}#{occurrence}") }, part.value)
+    });
+    named.collect()
+}

@@ -1,0 +1,150 @@
+//! Fields of problems. Their JSON form is made from these too.
+
+use super::{Field, FieldType as T};
+use crate::base::error::Location;
+use crate::base::problem::{
+    AffectedObject, AffectedObjects, Code, Consequence, Defect, Fix, Problem, SalvageableBatch,
+};
+use crate::base::text::{ByteSize, Hex};
+use crate::kafka::secrets;
+use crate::model::{Fields, NamedValue, Object, ObjectData, Value, ValueSink};
+use crate::record::Frame;
+use serde::{Serialize, Serializer};
+
+pub(super) static PROBLEM: &[Field] = &[
+    Field::text("severity", "info, warning or error")
+        .one_of(|| vec!["info", "warning", "error"])
+        .usual()
+        .defect(|p, to| to.put(p.severity.to_string())),
+    Field::text("code", "its code, for `kraftlens explain`").usual().defect(|p, to| to.put(p.code.as_str())),
+    Field::text("summary", "what is wrong").usual().defect(|p, to| to.put(&*p.summary)),
+    Field::flag("damage", "bytes or records are damaged, missing or not understood")
+        .defect(|p, to| to.put(p.code.is_damage())),
+    Field::text("file", "where")
+        .usual()
+        .defect(|p, to| to.put(p.location.file.as_ref().map(|file| file.to_string_lossy()))),
+    Field::number("position", "byte", "where in the file").usual().defect(|p, to| to.put(p.location.position)),
+    Field::number("offset", "offset", "where in the log; in a snapshot, inside the file")
+        .usual()
+        .defect(|p, to| to.put(p.location.offset)),
+    Field::time("time", "the time of that record").read(|o, to| {
+        let record = problem(o).and_then(|p| o.log().locate(&p.location));
+        to.put(record.map(|(batch, record)| record.map_or(batch.header().max_timestamp, |r| batch.origin(&r).time)));
+    }),
+    Field::text("expected", "what should be there").defect(|p, to| to.put(p.expected.as_deref())),
+    Field::text("found", "what is there").defect(|p, to| to.put(p.found.as_deref())),
+    Field::new("against", T::Fields, "", "what it conflicts with, and where")
+        .defect(|p, to| to.put(p.conflict.as_ref().map(related_fields))),
+    Field::new("because", T::Fields, "", "the damage that caused it")
+        .defect(|p, to| to.put(p.because.as_ref().map(related_fields))),
+    Field::number("lostRecords", "records", "records lost by it")
+        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.records))),
+    Field::number("lostFrom", "offset", "first offset lost by it")
+        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(first, _)| first))),
+    Field::number("lostTo", "offset", "last offset lost by it")
+        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.offsets).map(|(_, last)| last))),
+    Field::new("lostBytes", T::Size, "bytes", "bytes lost by it")
+        .defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(ByteSize))),
+    Field::new("readable", T::Fields, "", "batches that are readable but not applied")
+        .defect(|p, to| to.all(p.salvageable.iter().map(salvageable_batch_fields))),
+    Field::text("kafka", "what Kafka does with it").defect(|p, to| to.put(p.kafka.as_deref())),
+    Field::text("effect", "the same as a fixed value, if it affects a node's start")
+        .defect(|p, to| to.put(p.effect.map(|effect| effect.name()))),
+    Field::new("details", T::Fields, "", "further facts for people").problem(|p, to| {
+        to.all(p.details.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)));
+    }),
+    Field::flag("restLoads", "whether the rest would load without this record").defect(|p, to| to.put(p.rest_loads)),
+    Field::new("evidence", T::Fields, "", "the affected objects")
+        .problem(|p, to| to.put(p.affected.as_ref().map(affected_objects_fields))),
+    Field::new("consequences", T::Fields, "", "counts of affected partitions")
+        .problem(|p, to| to.all(p.consequences.iter().map(consequence_fields))),
+    Field::new("fixes", T::Fields, "", "what to do and when, safest first")
+        .problem(|p, to| to.all(p.fixes.iter().map(fix_fields))),
+    Field::text("value", "the bytes of a record that was not understood").read(|o, to| {
+        if let Some(problem) = problem(o).filter(|p| p.code.is_undecodable_record() || p.code == Code::UnknownTag)
+            && let Some((batch, Some(record))) = o.log().locate(&problem.location)
+            && let Some(value) = record.value()
+        {
+            return write_raw_value(value, batch.has_valid_crc(), to);
+        }
+        to.null();
+    }),
+];
+
+/// The non-empty fields of a problem that can be computed without the log.
+pub(crate) fn problem_fields(defect: &Defect, problem: Option<&Problem>) -> Fields {
+    let fields = PROBLEM.iter().map(|field| {
+        let value = Value::build(|sink| field.write_problem(defect, problem, sink));
+        NamedValue { name: field.name.into(), value }
+    });
+    fields.filter(|field| !field.value.is_empty()).collect()
+}
+
+/// Gives problems the same shape in every output.
+impl Serialize for Problem {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        problem_fields(self, Some(self)).serialize(to)
+    }
+}
+
+fn problem<'a>(object: &Object<'a>) -> Option<&'a Defect> {
+    extract!(object.data(), ObjectData::Problem(defect, _) => defect)
+}
+
+fn location_fields(location: &Location) -> Fields {
+    let file = location.file.as_ref().map(|file| file.to_string_lossy());
+    let all = Fields::new().with("file", file).with("position", location.position).with("offset", location.offset);
+    all.into_iter().filter(|field| !field.value.is_empty()).collect()
+}
+
+fn related_fields((location, what): &(Location, String)) -> Fields {
+    Fields::new().with("what", &**what).chain(location_fields(location))
+}
+
+fn fix_fields(fix: &Fix) -> Fields {
+    let command = fix.command.as_ref().map(ToString::to_string);
+    Fields::new().with("when", fix.when).with("action", &*fix.action).with("command", command.as_deref())
+}
+
+fn affected_objects_fields(found: &AffectedObjects) -> Fields {
+    let object = |affected: &AffectedObject| {
+        Fields::new()
+            .with("object", &*affected.name)
+            .with("path", &*affected.path)
+            .with("what", &*affected.description)
+            .chain(location_fields(&affected.location))
+    };
+    Fields::new().with("count", found.count).with("objects", found.objects.iter().map(object).collect::<Vec<_>>())
+}
+
+fn consequence_fields(consequence: &Consequence) -> Fields {
+    Fields::new()
+        .with("what", consequence.kind.label())
+        .with("partitions", consequence.partitions)
+        .with("first", consequence.first.as_deref())
+}
+
+fn salvageable_batch_fields(batch: &SalvageableBatch) -> Fields {
+    let (first, last) = batch.offsets;
+    Fields::new()
+        .with("position", batch.position)
+        .with("bytes", ByteSize(batch.bytes))
+        .with("firstOffset", first)
+        .with("lastOffset", last)
+        .with("epoch", batch.epoch)
+        .with("records", batch.records)
+        .with("crc", batch.crc.map(i64::from))
+}
+
+/// Writes a record's value in hex, truncated if long. With a bad CRC the type may be corrupt too, so the value is
+/// always treated as secret.
+fn write_raw_value(value: &[u8], has_valid_crc: bool, to: &mut dyn ValueSink) {
+    /// Enough for all but the largest records.
+    const MAX_HEX_BYTES: usize = 1024;
+    let text = match value.get(..MAX_HEX_BYTES) {
+        Some(head) if head.len() < value.len() => format!("{}...", Hex(head)),
+        _ => Hex(value).to_string(),
+    };
+    let key = Frame::parse(value).ok().map(|frame| frame.api_key);
+    to.text_or_secret(&text, !has_valid_crc || secrets::redacts_entire_value(key));
+}

@@ -1,0 +1,86 @@
+//! The kinds of objects. To add one, start here: the compiler then asks for its id, its lookup and its fields.
+
+use std::fmt;
+
+macro_rules! kinds {
+    ($($kind:ident $name:literal $plural:literal $description:literal ;)*) => {
+        /// A kind of object. Each has a table in `list`, and a set of fields.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        pub enum Kind {
+            $(#[doc = $description] $kind,)*
+        }
+
+        impl Kind {
+            /// All kinds, in diff order.
+            pub const ALL: &'static [Self] = &[$(Self::$kind,)*];
+
+            /// The name used in every command and format: `static-config`.
+            pub fn name(self) -> &'static str {
+                match self { $(Self::$kind => $name,)* }
+            }
+
+            /// The plural name: `static-configs`.
+            pub fn plural(self) -> &'static str {
+                match self { $(Self::$kind => $plural,)* }
+            }
+
+            /// A one-line description.
+            pub fn description(self) -> &'static str {
+                match self { $(Self::$kind => $description,)* }
+            }
+        }
+    };
+}
+
+kinds! {
+    Provenance "provenance" "provenance" "where the state ends";
+    Feature "feature" "features" "finalized features";
+    Broker "broker" "brokers" "registered brokers";
+    Controller "controller" "controllers" "registered controllers, including decommissioned ones";
+    Topic "topic" "topics" "topics, including any whose name another topic has taken";
+    Partition "partition" "partitions" "partitions of all topics";
+    Config "config" "configs" "dynamic configs, one key per row";
+    Quota "quota" "quotas" "client quotas, one key per row";
+    ProducerIds "producer-ids" "producer-ids" "the next producer id";
+    Acl "acl" "acls" "access control entries";
+    Scram "scram" "scram" "SCRAM credentials";
+    Token "token" "tokens" "delegation tokens";
+    Voter "voter" "voters" "voters of the quorum, dynamic or static";
+    EpochLeader "epoch-leader" "epoch-leaders" "leaders of the metadata log by epoch";
+    ZkMigration "zk-migration" "zk-migration" "the state of the ZooKeeper migration";
+    StaticConfig "static-config" "static-configs" "static configs that brokers reported";
+    EffectiveConfig "effective-config" "effective-configs" "effective configs of each broker, and where they are set";
+    ConfigDifference "config-difference" "config-differences" "broker configs that differ between brokers";
+    Transaction "transaction" "transactions" "metadata transactions";
+    File "file" "files" "files that were read or ignored, or are beside the log";
+    Problem "problem" "problems" "what `audit` finds; in the tree, only what was found while reading";
+}
+
+impl Kind {
+    /// Looks up a kind by its singular or plural name.
+    pub(crate) fn from_name(name: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|kind| kind.name() == name || kind.plural() == name)
+    }
+
+    /// Whether objects of this kind appear in diffs and histories.
+    pub fn is_compared(self) -> bool {
+        !matches!(self, Self::EffectiveConfig | Self::ConfigDifference | Self::Transaction | Self::File | Self::Problem)
+    }
+
+    /// Whether objects of this kind change on their own in normal operation.
+    pub(crate) fn is_volatile(self) -> bool {
+        matches!(self, Self::Provenance | Self::EpochLeader)
+    }
+
+    /// Whether Kafka's image tree includes this kind.
+    pub(crate) fn is_in_kafka_tree(self) -> bool {
+        let is_ours = matches!(self, Self::Voter | Self::EpochLeader | Self::ZkMigration | Self::StaticConfig);
+        self.is_compared() && !is_ours && self != Self::Provenance
+    }
+}
+
+impl fmt::Display for Kind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.name())
+    }
+}

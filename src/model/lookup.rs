@@ -1,0 +1,158 @@
+//! Finds objects in a state: one by its id, or all ids of a kind.
+
+use super::analysis::{BrokerConfigs, ConfigAgreement};
+use super::{Id, Kind, Object, ObjectData, SideFile};
+use crate::base::ids::NodeId;
+use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
+use itertools::Itertools;
+
+impl<'a> Object<'a> {
+    /// Looks up an object in `state`.
+    pub(crate) fn find(state: &'a State, id: Id) -> Option<Self> {
+        let data = find_data(state, &id)?;
+        Some(Self::new(state.image().log(), id, data))
+    }
+}
+
+/// Looks up an object's data in `state`.
+pub(crate) fn find_data<'a>(state: &'a State, id: &Id) -> Option<ObjectData<'a>> {
+    let image = state.image();
+    Some(match id {
+        Id::Transaction(n) => ObjectData::Transaction(state.transactions().get(*n)?),
+        Id::File(n) => ObjectData::File(image.log().files().get(*n)?),
+        Id::IgnoredFile(n) => ObjectData::IgnoredFile(image.log().ignored_files().get(*n)?),
+        Id::SideFile(_) => ObjectData::Derived,
+        Id::Problem(n) => ObjectData::Problem(state.defects().stored().get(*n)?, state.diagnosed().get(*n)),
+        Id::Voter(id) if image.quorum().voters().is_none() => {
+            let leader_change = image.quorum().leaders().last().map(|leader| leader.record);
+            image.quorum().voter_ids().contains(&NodeId(*id)).then_some(ObjectData::StaticVoter(leader_change))?
+        }
+        _ => return find_data_in_image(image, id),
+    })
+}
+
+/// Looks up a cluster object's data in `image`.
+pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<ObjectData<'a>> {
+    let cluster = image.cluster();
+    Some(match id {
+        Id::Provenance => ObjectData::Provenance(image.provenance()),
+        Id::Feature(name) if **name == *METADATA_VERSION => {
+            let (level, record) = image.features().metadata_version().unzip();
+            ObjectData::Level(level, record)
+        }
+        Id::Feature(name) if **name == *KRAFT_VERSION => {
+            let record = image.quorum().kraft_version().map(|(_, record)| record);
+            ObjectData::Level(image.kraft_level(), record)
+        }
+        Id::Feature(name) => ObjectData::Level(Some(image.features().level(name)), image.features().record(name)),
+        Id::Broker(id) | Id::StaticConfig(id, _) => ObjectData::Broker(cluster.brokers().get(id)?),
+        Id::Controller(id) => ObjectData::Controller(cluster.controllers().get(id)?),
+        Id::Voter(id) => {
+            let set = image.quorum().voters()?;
+            // If an id appears twice, the last entry wins.
+            ObjectData::Voter(set.voters.iter().rfind(|voter| voter.id.0 == *id)?, set.record)
+        }
+        Id::EpochLeader(epoch) => ObjectData::EpochLeader(image.quorum().leader_of(*epoch)?),
+        Id::ZkMigration => image.migration().map(|(code, record)| ObjectData::ZkMigration(code, record))?,
+        Id::Topic(id) => ObjectData::Topic(image.topics().by_id(*id)?),
+        Id::Partition(id, number) => {
+            let topic = image.topics().by_id(*id)?;
+            ObjectData::Partition(Some(topic), topic.partition(*number)?)
+        }
+        Id::Config(resource, key) => ObjectData::Record(*image.configs().get(resource)?.get(key)?),
+        Id::EffectiveConfig(..) | Id::ConfigDifference(_) => ObjectData::Derived,
+        Id::Quota(entity, key) => {
+            let quota = image.quotas().get(entity)?.get(key)?;
+            ObjectData::Quota(quota.value, quota.record)
+        }
+        Id::ProducerIds => {
+            let (next, record) = image.producer_ids().unzip();
+            // Kafka: ProducerIdsImage.EMPTY is -1, and a record can also contain -1.
+            ObjectData::ProducerIds(next.filter(|next| *next != -1), record)
+        }
+        Id::Acl(id) => ObjectData::Record(image.acls().get(id)?),
+        Id::Scram(mechanism, user) => ObjectData::Record(image.scram().get(&(*mechanism, user.clone()))?),
+        Id::Token(id) => ObjectData::Record(image.tokens().get(id)?),
+        Id::Transaction(_) | Id::File(_) | Id::IgnoredFile(_) | Id::SideFile(_) | Id::Problem(_) => return None,
+    })
+}
+
+/// The ids of all objects of a kind, in order.
+pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
+    let image = state.image();
+    match kind {
+        Kind::Transaction => (0..state.transactions().len()).map(Id::Transaction).collect(),
+        Kind::Problem => (0..state.defects().stored().len()).map(Id::Problem).collect(),
+        Kind::File => {
+            let read = (0..image.log().files().len()).map(Id::File);
+            let side = SideFile::ALL.into_iter().filter(|file| file.content(image.log().side_files()).is_some());
+            let ignored = (0..image.log().ignored_files().len()).map(Id::IgnoredFile);
+            read.chain(ignored).chain(side.map(Id::SideFile)).collect()
+        }
+        Kind::EffectiveConfig => effective_config_ids(image, &BrokerConfigs::new(image, &[])),
+        Kind::ConfigDifference => config_difference_ids(&BrokerConfigs::new(image, &[])),
+        // Snapshots do not name static voters, so these are left out of diffs.
+        Kind::Voter if image.quorum().voters().is_none() => {
+            image.quorum().voter_ids().into_iter().map(|id| Id::Voter(id.0)).sorted().dedup().collect()
+        }
+        _ => ids_in_image(image, kind),
+    }
+}
+
+/// Like `ids`, but only for kinds that appear in diffs.
+pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
+    let cluster = image.cluster();
+    match kind {
+        Kind::Provenance => vec![Id::Provenance],
+        Kind::ProducerIds => vec![Id::ProducerIds],
+        Kind::Feature => {
+            let known = [METADATA_VERSION, KRAFT_VERSION].map(|name| Id::Feature(name.into()));
+            known.into_iter().chain(image.features().others().map(|(name, ..)| Id::Feature(name.clone()))).collect()
+        }
+        Kind::Broker => cluster.brokers().keys().copied().map(Id::Broker).collect(),
+        Kind::Controller => cluster.controllers().keys().copied().map(Id::Controller).collect(),
+        Kind::Voter => {
+            let voters = image.quorum().voters().into_iter().flat_map(|set| &set.voters);
+            voters.map(|voter| Id::Voter(voter.id.0)).sorted().dedup().collect()
+        }
+        Kind::EpochLeader => {
+            image.quorum().leaders().iter().map(|l| Id::EpochLeader(l.epoch)).sorted().dedup().collect()
+        }
+        Kind::ZkMigration => image.migration().map(|_| Id::ZkMigration).into_iter().collect(),
+        Kind::Topic => image.topics().sorted_by_name().map(|topic| Id::Topic(topic.id())).collect(),
+        Kind::Partition => {
+            let topics = image.topics().sorted_by_name();
+            topics.flat_map(|topic| topic.partitions().iter().map(|p| Id::Partition(topic.id(), p.id()))).collect()
+        }
+        Kind::Config => {
+            let all = image.configs().iter();
+            all.flat_map(|(resource, keys)| keys.keys().map(|key| Id::Config(resource.clone(), key.clone()))).collect()
+        }
+        Kind::StaticConfig => cluster.brokers().keys().flat_map(|&id| static_config_ids(image, id)).collect(),
+        Kind::Quota => {
+            let all = image.quotas().iter();
+            all.flat_map(|(entity, keys)| keys.keys().map(|key| Id::Quota(entity.clone(), key.clone()))).collect()
+        }
+        Kind::Acl => image.acls().iter().map(|(id, _)| Id::Acl(*id)).collect(),
+        Kind::Scram => image.scram().iter().map(|((mechanism, user), _)| Id::Scram(*mechanism, user.clone())).collect(),
+        Kind::Token => image.tokens().iter().map(|(id, _)| Id::Token(id.clone())).collect(),
+        Kind::EffectiveConfig | Kind::ConfigDifference | Kind::Transaction | Kind::File | Kind::Problem => Vec::new(),
+    }
+}
+
+/// The static configs that a broker reported, sorted by key.
+pub(crate) fn static_config_ids(image: &Image, broker: i32) -> Vec<Id> {
+    let record = image.cluster().brokers().get(&broker).and_then(|broker| image.records().broker(broker.registration));
+    let configs = record.and_then(|record| record.static_configs.present()).into_iter().flat_map(|all| all.iter());
+    configs.map(|config| Id::StaticConfig(broker, config.name.to_str().into())).sorted().dedup().collect()
+}
+
+pub(super) fn effective_config_ids(image: &Image, configs: &BrokerConfigs<'_>) -> Vec<Id> {
+    let ids = |&broker: &i32| configs.keys(broker).into_iter().map(move |key| Id::EffectiveConfig(broker, key));
+    image.cluster().brokers().keys().flat_map(ids).collect()
+}
+
+pub(super) fn config_difference_ids(configs: &BrokerConfigs<'_>) -> Vec<Id> {
+    let differing = configs.compare_all().into_iter().filter(|key| key.agreement <= ConfigAgreement::Overridden);
+    differing.map(|key| Id::ConfigDifference(key.key)).collect()
+}

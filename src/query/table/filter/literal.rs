@@ -1,0 +1,90 @@
+//! The types that fields have in filters, and the literals of each type.
+
+use super::error::FilterError;
+use crate::base::ids::{Timestamp, Uuid};
+use crate::base::text::parse_time;
+use crate::model::{Field, FieldType, Value, directory_name};
+use std::ops::Range;
+
+/// The type that a field has in filters.
+pub(super) fn filter_type(field: &Field) -> FieldType {
+    match field.value_type {
+        FieldType::Range | FieldType::Fields => FieldType::Text,
+        FieldType::Endpoints | FieldType::Ranges => FieldType::Texts,
+        kind => kind,
+    }
+}
+
+pub(super) fn describe_type(kind: FieldType) -> &'static str {
+    match kind {
+        FieldType::Number | FieldType::Real => "a number",
+        FieldType::Size => "a size",
+        FieldType::Text | FieldType::Range | FieldType::Fields => "text",
+        FieldType::Bool => "yes or no",
+        FieldType::Time => "a time",
+        FieldType::Id => "an id",
+        FieldType::Numbers => "a list of numbers",
+        FieldType::Texts | FieldType::Endpoints | FieldType::Ranges => "a list of texts",
+        FieldType::Ids => "a list of ids",
+    }
+}
+
+/// The value of an enumeration in its usual case. Fails for a value that the field can never have.
+pub(super) fn canonical_enum_value(field: &Field, text: String, span: &Range<usize>) -> Result<String, FilterError> {
+    let values = field.values();
+    match values.iter().find(|value| value.eq_ignore_ascii_case(&text)) {
+        Some(value) => Ok((*value).to_owned()),
+        None if values.is_empty() || text.starts_with("unknown (") => Ok(text),
+        None => Err(FilterError::new(span, format!("{} is never {text}", field.name))
+            .with_hint(format!("it is one of {}", values.join(", ")))),
+    }
+}
+
+/// Whether a word means null. The displayed forms `none` and `-` also do, except for text.
+pub(super) fn is_null(word: &str, kind: FieldType) -> bool {
+    let is_text = kind == FieldType::Text;
+    word.eq_ignore_ascii_case("null") || !is_text && (word.eq_ignore_ascii_case("none") || word == "-")
+}
+
+/// Parses a literal of type `kind`.
+pub(super) fn parse_literal(word: &str, kind: FieldType) -> Option<Value> {
+    match kind {
+        FieldType::Number | FieldType::Real => parse_number(word),
+        FieldType::Size => parse_number(word).or_else(|| parse_size(word)),
+        FieldType::Text => Some(word.into()),
+        FieldType::Bool => match word.to_ascii_lowercase().as_str() {
+            "true" | "yes" => Some(true.into()),
+            "false" | "no" => Some(false.into()),
+            _ => None,
+        },
+        FieldType::Time => word.parse().ok().map(Timestamp).or_else(|| parse_time(word).ok()).map(Value::Time),
+        FieldType::Id => {
+            let reserved =
+                || [Uuid::ZERO, Uuid::UNASSIGNED, Uuid::LOST].into_iter().find(|id| directory_name(*id) == Some(word));
+            word.parse().ok().or_else(reserved).map(Value::Uuid)
+        }
+        _ => None,
+    }
+}
+
+fn parse_number(word: &str) -> Option<Value> {
+    let is_numeric = word.starts_with(|c: char| c.is_ascii_digit() || matches!(c, '-' | '+' | '.'))
+        || matches!(word, "NaN" | "Infinity");
+    let real = || word.parse().ok().filter(|_| is_numeric).map(Value::Real);
+    word.parse().ok().map(Value::Int).or_else(|| word.parse().ok().map(Value::Count)).or_else(real)
+}
+
+/// Digits, then K, M, G or T, each 1024 times the one before: `1.5M`, `2GiB`.
+fn parse_size(word: &str) -> Option<Value> {
+    let digits = word.trim_end_matches(|c: char| !c.is_ascii_digit());
+    let factor = match word.strip_prefix(digits)?.to_ascii_lowercase().as_str() {
+        "b" => 1.0,
+        "k" | "kb" | "kib" => 1024.0,
+        "m" | "mb" | "mib" => 1_048_576.0,
+        "g" | "gb" | "gib" => 1_073_741_824.0,
+        "t" | "tb" | "tib" => 1_099_511_627_776.0,
+        _ => return None,
+    };
+    let count: f64 = digits.parse().ok().filter(|n: &f64| *n >= 0.0)?;
+    Some(Value::Real(count * factor))
+}
