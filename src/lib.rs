@@ -1,6 +1,7 @@
 //! Reads Apache Kafka KRaft metadata logs and snapshots, offline and read-only.
 
 #![cfg_attr(not(feature = "tui"), allow(dead_code, unused_imports, reason = "the screens and commands use the rest"))]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 // Read: every input byte, records, batches and directories.
 mod base;

@@ -2,7 +2,6 @@
 
 use super::cluster;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
-use kraftlens::internal::base::problem::Defects;
 use kraftlens::internal::base::text;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::diff::{Selection, diff};
@@ -35,7 +34,7 @@ pub const ALL: &[Target] = &[
     ("side_files", side_files),
     ("schema", schema),
     ("properties", properties),
-    ("folder", dir),
+    ("directory", directory),
     ("archive", archive),
     ("server_log", server_log),
     ("glob", glob),
@@ -94,7 +93,7 @@ pub fn update_crcs(bytes: &mut [u8]) {
 }
 
 thread_local! {
-    static FOLDER: tempfile::TempDir = tempfile::tempdir().expect("a temporary folder");
+    static TEMP_DIR: tempfile::TempDir = tempfile::tempdir().expect("a temporary directory");
     static STATE: Arc<State> = {
         let log = Log::open(&small_sample(), &LogOptions::default());
         Arc::new(State::read(Arc::new(log.expect("a sample reads"))))
@@ -110,7 +109,7 @@ fn small_sample() -> PathBuf {
 
 /// Files by name below a directory of their own, which is empty before.
 fn with_files(files: &[(String, Vec<u8>)], act: impl FnOnce(&Path)) {
-    FOLDER.with(|dir| {
+    TEMP_DIR.with(|dir| {
         let inside = dir.path().join("f");
         let _ = std::fs::remove_dir_all(&inside);
         for (name, bytes) in files {
@@ -459,9 +458,6 @@ pub fn side_files(data: &[u8]) {
     files.push(("00000000000000000000.log".into(), Vec::new()));
     with_files(&files, |dir| {
         assess(dir, &options(0));
-        let mut problems = Defects::default();
-        let _ = log::MetaProperties::read(&dir.join(names[0]), &mut problems);
-        let _ = log::PartitionMetadata::read(&dir.join(names[3]), &mut problems);
     });
 }
 
@@ -516,8 +512,8 @@ pub fn server_log(data: &[u8]) {
     }
 }
 
-/// Files in a folder: a choice, then name and content by turns, with separators between them.
-pub fn dir(data: &[u8]) {
+/// Files in a directory: a choice, then name and content by turns, with separators between them.
+pub fn directory(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
     };
@@ -648,7 +644,7 @@ pub fn browser(data: &[u8]) {
     use kraftlens::internal::tui::ScriptRunner;
     thread_local! {
         static STAGE: (ScriptRunner, tempfile::TempDir) = {
-            let dir = tempfile::tempdir().expect("a temporary folder");
+            let dir = tempfile::tempdir().expect("a temporary directory");
             for (name, bytes) in make_files(8, &parts(&cluster::full_history().join(SEPARATOR))) {
                 std::fs::write(dir.path().join(name), bytes).expect("a temporary file");
             }

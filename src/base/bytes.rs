@@ -7,72 +7,64 @@
 
 use crate::base::ids::Uuid;
 use crate::base::text::counted;
-use std::fmt;
 
 /// A decoding error and its position.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{kind}")]
 pub struct CursorError {
     /// The cursor position at which the invalid value starts.
     pub position: usize,
+    /// What is wrong with it.
     pub kind: CursorErrorKind,
 }
 
 /// The kind of decoding error.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CursorErrorKind {
     /// More bytes are needed than remain.
-    UnexpectedEnd { wanted: u64, left: u64 },
+    #[error("{} wanted, {left} left", counted(*.wanted, "byte", "bytes"))]
+    UnexpectedEnd {
+        /// The bytes needed.
+        wanted: u64,
+        /// The bytes that remain.
+        left: u64,
+    },
     /// A varint with more bytes than its type allows.
+    #[error("varint longer than its type")]
     LongVarint,
     /// A varint beyond the range of what it represents.
+    #[error("varint {0} is out of range")]
     BigVarint(u32),
     /// A length below the valid range.
+    #[error("invalid length {0}")]
     BadLength(i64),
     /// Null in a non-nullable field.
+    #[error("null in a non-nullable field")]
     Null,
     /// A string longer than 32767 bytes.
+    #[error("string of {0} bytes exceeds the limit of 32767")]
     LongString(u32),
     /// A tagged field whose value does not match its declared size.
+    #[error("tagged field {tag} declares {} but uses {used}", counted(*.size, "byte", "bytes"))]
     TagSize {
+        /// The field's tag.
         tag: u32,
+        /// The declared size in bytes.
         size: u32,
         /// The bytes that its value took.
         used: u64,
     },
     /// A tagged field that this record version does not have.
+    #[error("tagged field {0} does not exist in this record version")]
     TagNotInVersion(u32),
     /// Tags that are not in ascending order.
+    #[error("tagged field {0} is out of order")]
     TagOrder(u32),
     /// An unknown version of a nested struct.
+    #[error("version {0} is unknown")]
     Version(i16),
 }
-
-impl fmt::Display for CursorError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.kind {
-            CursorErrorKind::UnexpectedEnd { wanted, left } => {
-                write!(f, "{} wanted, {left} left", counted(wanted, "byte", "bytes"))
-            }
-            CursorErrorKind::LongVarint => f.write_str("varint longer than its type"),
-            CursorErrorKind::BigVarint(n) => write!(f, "varint {n} is out of range"),
-            CursorErrorKind::BadLength(n) => write!(f, "invalid length {n}"),
-            CursorErrorKind::Null => f.write_str("null in a non-nullable field"),
-            CursorErrorKind::LongString(n) => write!(f, "string of {n} bytes exceeds the limit of 32767"),
-            CursorErrorKind::TagSize { tag, size, used } => {
-                let size = counted(size, "byte", "bytes");
-                write!(f, "tagged field {tag} declares {size} but uses {used}")
-            }
-            CursorErrorKind::TagNotInVersion(tag) => {
-                write!(f, "tagged field {tag} does not exist in this record version")
-            }
-            CursorErrorKind::TagOrder(tag) => write!(f, "tagged field {tag} is out of order"),
-            CursorErrorKind::Version(v) => write!(f, "version {v} is unknown"),
-        }
-    }
-}
-
-impl std::error::Error for CursorError {}
 
 /// The result of a read.
 pub(crate) type CursorResult<T> = Result<T, CursorError>;
@@ -85,13 +77,24 @@ pub struct Cursor<'a> {
     rest: &'a [u8],
 }
 
+/// Defines a method named after each number type.
+macro_rules! read_big_endian {
+    ($($number:ident),*) => {$(
+        #[doc = concat!("A big-endian `", stringify!($number), "`. Fails when too few bytes remain.")]
+        #[inline]
+        pub(crate) fn $number(&mut self) -> CursorResult<$number> {
+            self.array().map($number::from_be_bytes)
+        }
+    )*};
+}
+
 impl<'a> Cursor<'a> {
     /// A cursor at the start of a slice.
     pub(crate) fn new(bytes: &'a [u8]) -> Self {
         Self { bytes, rest: bytes }
     }
 
-    /// A cursor at position `at`, clamped to the end of the slice.
+    /// A cursor at `position`, clamped to the end of the slice.
     #[inline]
     pub(crate) fn at(bytes: &'a [u8], at: usize) -> Self {
         Self { bytes, rest: bytes.get(at..).unwrap_or_default() }
@@ -156,77 +159,7 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// An unsigned byte.
-    ///
-    /// # Errors
-    /// At the end.
-    #[inline]
-    pub(crate) fn u8(&mut self) -> CursorResult<u8> {
-        self.array().map(u8::from_be_bytes)
-    }
-
-    /// A signed byte.
-    ///
-    /// # Errors
-    /// At the end.
-    #[inline]
-    pub(crate) fn i8(&mut self) -> CursorResult<i8> {
-        self.array().map(i8::from_be_bytes)
-    }
-
-    /// A big-endian 16-bit number.
-    ///
-    /// # Errors
-    /// When fewer than 2 bytes remain.
-    #[inline]
-    pub(crate) fn i16(&mut self) -> CursorResult<i16> {
-        self.array().map(i16::from_be_bytes)
-    }
-
-    /// A big-endian unsigned 16-bit number.
-    ///
-    /// # Errors
-    /// When fewer than 2 bytes remain.
-    #[inline]
-    pub(crate) fn u16(&mut self) -> CursorResult<u16> {
-        self.array().map(u16::from_be_bytes)
-    }
-
-    /// A big-endian 32-bit number.
-    ///
-    /// # Errors
-    /// When fewer than 4 bytes remain.
-    #[inline]
-    pub(crate) fn i32(&mut self) -> CursorResult<i32> {
-        self.array().map(i32::from_be_bytes)
-    }
-
-    /// A big-endian unsigned 32-bit number.
-    ///
-    /// # Errors
-    /// When fewer than 4 bytes remain.
-    #[inline]
-    pub(crate) fn u32(&mut self) -> CursorResult<u32> {
-        self.array().map(u32::from_be_bytes)
-    }
-
-    /// A big-endian 64-bit number.
-    ///
-    /// # Errors
-    /// When fewer than 8 bytes remain.
-    #[inline]
-    pub(crate) fn i64(&mut self) -> CursorResult<i64> {
-        self.array().map(i64::from_be_bytes)
-    }
-
-    /// A big-endian IEEE-754 double.
-    ///
-    /// # Errors
-    /// When fewer than 8 bytes remain.
-    #[inline]
-    pub(crate) fn f64(&mut self) -> CursorResult<f64> {
-        self.array().map(f64::from_be_bytes)
-    }
+    read_big_endian!(u8, i8, i16, u16, i32, u32, i64, f64);
 
     /// A 16-byte id.
     ///

@@ -18,7 +18,7 @@ macro_rules! number {
 }
 
 number!(
-    /// Offset of a record in the metadata log. Inside a checkpoint file offsets restart at 0 and mean
+    /// Offset of a record in the metadata log. Inside a snapshot, offsets restart at 0 and mean
     /// nothing for the log.
     #[derive(serde::Serialize)]
     #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -151,33 +151,21 @@ impl serde::Serialize for Uuid {
 }
 
 /// Text that is not a 22-character base64url id.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("not an id of 22 base64url characters")]
 pub struct ParseUuidError;
-
-impl fmt::Display for ParseUuidError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("not an id of 22 base64url characters")
-    }
-}
-
-impl std::error::Error for ParseUuidError {}
 
 impl std::str::FromStr for Uuid {
     type Err = ParseUuidError;
 
     fn from_str(text: &str) -> Result<Self, ParseUuidError> {
         use base64::Engine as _;
-        let mut bytes = [0; 16];
         // A 22-character text decodes into an estimate of 18 bytes, so decode through a Vec.
         let decoded = base64::engine::general_purpose::URL_SAFE_NO_PAD
             // Kafka: Uuid.fromString accepts padding.
             .decode(text.strip_suffix("==").unwrap_or(text))
             .map_err(|_| ParseUuidError)?;
-        if decoded.len() != bytes.len() {
-            return Err(ParseUuidError);
-        }
-        bytes.copy_from_slice(&decoded);
-        Ok(Self(bytes))
+        decoded.try_into().map(Self).map_err(|_| ParseUuidError)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::commands::shell::tokens::expects_value;
 use crate::base::text::{edit_distance, shell_quote};
+use crate::source::Files;
 use clap::Command;
 use std::path::Path;
 
@@ -10,7 +11,7 @@ const MULTI_PATH_COMMANDS: &[&str] = &["audit", "compare", "diff", "info", "veri
 
 /// A hint, for arguments without the program's own name.
 pub(super) fn hint(program: &Command, args: &[String]) -> Option<String> {
-    hint_with(program, args, &|arg| Path::new(arg).exists())
+    hint_with(program, args, &|arg| Files::Disk.size(Path::new(arg)).is_some())
 }
 
 fn hint_with(program: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) -> Option<String> {

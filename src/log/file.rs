@@ -2,9 +2,14 @@
 
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
 use crate::source::BufferId;
+use std::borrow::Cow;
 use std::path::Path;
 use std::sync::Arc;
 
+/// The name that Kafka gives the metadata directory.
+pub(crate) const METADATA_DIR: &str = "__cluster_metadata-0";
+
+/// What a file of a log is, usually according to its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum FileKind {
@@ -59,6 +64,11 @@ impl FileKind {
         !matches!(self, Self::Segment { .. })
     }
 
+    /// The base offset of a segment.
+    pub(crate) fn base(self) -> Option<Offset> {
+        if let Self::Segment { base } = self { Some(base) } else { None }
+    }
+
     /// Where a snapshot ends: the offset from which the log continues it.
     pub(crate) fn end(self) -> Option<Offset> {
         match self {
@@ -100,6 +110,51 @@ fn split_digits(text: &str, count: usize) -> Option<(i64, &str)> {
     Some((number.parse().ok()?, rest))
 }
 
+/// The file name of a segment.
+pub fn segment_name(base: Offset) -> String {
+    format!("{:020}.log", base.0)
+}
+
+/// The file name of a snapshot.
+pub fn snapshot_name(end: Offset, epoch: Epoch) -> String {
+    format!("{:020}-{:010}.checkpoint", end.0, epoch.0)
+}
+
+/// The last component of a path, as text.
+pub(crate) fn file_name(path: &Path) -> Cow<'_, str> {
+    path.file_name().unwrap_or_default().to_string_lossy()
+}
+
+/// Whether a directory is named like the metadata directory, or a renamed copy of it.
+pub(crate) fn has_metadata_name(dir: &Path) -> bool {
+    file_name(dir).starts_with("__cluster_metadata-")
+}
+
+/// Whether a directory is named like `TOPIC-PARTITION`.
+pub(crate) fn has_partition_name(dir: &Path) -> bool {
+    file_name(dir).rsplit_once('-').is_some_and(|(_, number)| number.parse::<u32>().is_ok())
+}
+
+/// Parses the offset in a log file's name, as leniently as Kafka does. Returns `Err` if it is invalid, and `None` for
+/// other file types.
+// Kafka: LogLoader, ProducerStateManager.
+pub(crate) fn parse_log_file_offset(name: &str) -> Option<Result<Offset, ()>> {
+    const SUFFIXES: [&str; 7] = [".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"];
+    let digits = name.split('.').next().filter(|_| SUFFIXES.iter().any(|suffix| name.ends_with(suffix)))?;
+    Some(digits.parse().map(Offset).map_err(|_| ()))
+}
+
+/// Parses the end offset and epoch in the name of a snapshot, finished or not, as leniently as Kafka does. Returns
+/// `Err` if they are invalid, and `None` for other file types.
+// Kafka: Snapshots.parse.
+pub(crate) fn parse_snapshot_id(name: &str) -> Option<Result<(Offset, Epoch), ()>> {
+    [".checkpoint", ".checkpoint.part", ".checkpoint.deleted"].iter().find(|suffix| name.ends_with(*suffix))?;
+    let end = name.get(..20).and_then(|digits| digits.parse().ok());
+    let epoch = name.get(21..31).and_then(|digits| digits.parse().ok());
+    Some(end.zip(epoch).map(|(end, epoch)| (Offset(end), Epoch(epoch))).ok_or(()))
+}
+
+/// A segment or snapshot of a [`Log`](super::Log).
 #[derive(Clone, Debug)]
 pub struct LogFile {
     pub(crate) path: Arc<Path>,
@@ -109,7 +164,7 @@ pub struct LogFile {
     pub(crate) batches: std::ops::Range<usize>,
     pub(crate) scanned_to: Position,
     pub(crate) header_time: Option<Timestamp>,
-    pub(crate) has_header: bool,
+
     pub(crate) has_footer: bool,
 }
 
@@ -119,6 +174,7 @@ impl LogFile {
         &self.path
     }
 
+    /// Whether it is a segment or a snapshot, and its offsets.
     pub fn kind(&self) -> FileKind {
         self.kind
     }
@@ -151,10 +207,10 @@ impl LogFile {
 
     /// Whether it begins with a snapshot header.
     pub fn has_header(&self) -> bool {
-        self.has_header
+        self.header_time.is_some()
     }
 
-    /// Whether it ends with a snapshot footer and nothing after it.
+    /// Whether it ends with a snapshot footer.
     pub fn has_footer(&self) -> bool {
         self.has_footer
     }

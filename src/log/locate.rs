@@ -39,7 +39,7 @@ impl Log {
     /// Returns the batch at a defect's location, and the record if the location points to one.
     pub fn locate(&self, location: &Location) -> Option<(Batch<'_>, Option<Record<'_>>)> {
         let (path, position) = (location.file.as_ref()?, location.position?);
-        let file = self.files.iter().find(|f| f.path == *path)?;
+        let file = self.file(path)?;
         let batch = self.batch(self.batch_index_at(file, position)?)?;
         let is_batch_start = position == batch.position();
         let record = match (batch.is_decompressed(), is_batch_start) {

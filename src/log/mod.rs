@@ -4,19 +4,18 @@
 //! defects found. Reading continues past damage: untrusted batches are flagged in the table, and unreachable data is
 //! reported as a defect.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
-
 mod available_offsets;
-pub(crate) mod batch;
-pub(crate) mod checks;
-pub(crate) mod directory;
+mod batch;
+mod checks;
+mod directory;
 mod file;
 mod follow;
 mod locate;
 mod moment;
+mod open;
 mod recovery;
 mod reencoded;
-pub(crate) mod salvage;
+mod salvage;
 pub mod writer;
 
 #[cfg(test)]
@@ -29,13 +28,14 @@ pub use batch::header::{BatchHeader, Codec};
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::control_type;
 pub(crate) use batch::table::{Batch, Origin};
-pub(crate) use checks::file_names::parse_log_file_offset;
-pub(crate) use directory::discovery::{DiscoveredDirs, METADATA_DIR, discover};
+pub(crate) use directory::discovery::{DiscoveredDirs, discover};
+pub use directory::listing::IgnoredFile;
 pub(crate) use directory::server_properties::STATIC_VOTERS;
 pub use directory::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use directory::side_files::{EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SideFileError, SideFiles};
 pub use directory::side_files::{MetaProperties, PartitionMetadata};
 pub use file::{FileKind, LogFile};
+pub(crate) use file::{METADATA_DIR, parse_log_file_offset};
 pub use follow::Divergence;
 pub(crate) use follow::{Follower, LogUpdate};
 pub use moment::Moment;
@@ -47,7 +47,7 @@ use crate::base::error::Result;
 use crate::base::ids::{Offset, Position};
 use crate::base::problem::{Defects, Severity};
 use crate::record::schema::Schemas;
-use crate::source::{ArchiveCache, BudgetLease, BufferId, Files, LoadOptions, Overlay, RecordRef, Source};
+use crate::source::{ArchiveCache, ArchiveOptions, BudgetLease, BufferId, Files, Overlay, RecordRef, Source};
 use batch::chunked_list::ChunkedList;
 use batch::table::BatchEntry;
 use std::path::{Path, PathBuf};
@@ -56,8 +56,9 @@ use std::sync::Arc;
 /// How a log is opened.
 #[derive(Clone, Debug)]
 pub struct LogOptions {
-    /// Whether files are mapped or read into memory.
-    pub load_options: LoadOptions,
+    /// Whether to map files of at least 1 MiB. Truncating a mapped file kills the process with SIGBUS, even with a
+    /// private map; reading it into memory is safe.
+    pub mmap: bool,
     /// The archives that were opened already.
     pub archives: ArchiveCache,
     /// Maximum decompressed size of one batch's records, in bytes.
@@ -102,15 +103,12 @@ pub enum BaseSnapshot {
 impl LogOptions {
     /// Resolves a path to the disk or an archive.
     pub(crate) fn storage(&self, path: &Path) -> Result<Files> {
-        let resolve = |path| {
-            Files::for_path(
-                path,
-                &self.archives,
-                self.load_options,
-                self.max_expanded,
-                directory::content::retain_policy,
-            )
+        let options = ArchiveOptions {
+            mmap: self.mmap,
+            budget: self.max_expanded,
+            classifier: directory::content::retain_policy,
         };
+        let resolve = |path| Files::for_path(path, &self.archives, options);
         let Some(overlay) = &self.overlay else { return resolve(path) };
         // The path may exist only in the overlay.
         let base = path.ancestors().find_map(|path| resolve(path).ok()).unwrap_or_default();
@@ -121,7 +119,7 @@ impl LogOptions {
 impl Default for LogOptions {
     fn default() -> Self {
         Self {
-            load_options: LoadOptions::default(),
+            mmap: true,
             archives: ArchiveCache::default(),
             max_batch: 32 << 20,
             max_expanded: 40 << 20,
@@ -133,34 +131,6 @@ impl Default for LogOptions {
             follow: false,
             overlay: None,
         }
-    }
-}
-
-/// A file of the directory that is not part of the state.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct IgnoredFile {
-    pub path: Arc<Path>,
-    /// The kind of file, for display.
-    pub kind: String,
-    /// Why it is ignored, for display.
-    pub reason: String,
-}
-
-impl IgnoredFile {
-    /// The reason for ignoring a snapshot that ends after the requested offset or time.
-    const REASON_LATER: &str = "later than the requested time or offset";
-    /// Replaces [`Self::REASON_LATER`] once the requested offset reaches the snapshot.
-    const REASON_COVERED: &str = "an older one and the log give the same state";
-
-    /// Updates the reason for a new `until`.
-    fn update_reason(&mut self, until: Option<Offset>) {
-        if self.reason != Self::REASON_LATER && self.reason != Self::REASON_COVERED {
-            return;
-        }
-        let name = self.path.file_name().unwrap_or_default().to_string_lossy();
-        let end = FileKind::from_name(&name).and_then(FileKind::end);
-        let is_later = until.is_some_and(|until| end > Some(until.plus(1)));
-        self.reason = if is_later { Self::REASON_LATER } else { Self::REASON_COVERED }.to_owned();
     }
 }
 
@@ -180,12 +150,13 @@ pub struct Log {
     source: Arc<Source>,
     /// Reserves the budget for its decompressed data until dropped.
     _lease: Arc<BudgetLease>,
+    /// The snapshot, if any, then the segments.
     files: Vec<LogFile>,
     entries: ChunkedList<BatchEntry>,
     /// Sorted by buffer id.
     owners: ChunkedList<(BufferId, BufferOwner)>,
     ignored_files: Vec<IgnoredFile>,
-    snapshot: Option<usize>,
+
     apply_from: Offset,
     until: Option<Offset>,
     /// How it was opened.
@@ -201,24 +172,6 @@ pub struct Log {
 }
 
 impl Log {
-    /// Opens a metadata directory, a directory or archive that contains one, or a single segment or snapshot. Files are
-    /// classified by content first and name second.
-    ///
-    /// # Errors
-    /// On an I/O error, or when the file is not metadata, there is not exactly one metadata directory, or the directory
-    /// keeps changing.
-    pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
-        directory::open::open(path, options)
-    }
-
-    /// Opens a log directory that has no metadata directory. The log is empty, or has what formatting wrote.
-    ///
-    /// # Errors
-    /// When the path does not exist.
-    pub(crate) fn open_log_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {
-        directory::open::open_log_dir(log_dir, &options.storage(log_dir)?, options)
-    }
-
     /// Reopens the same path with a different last offset or base.
     ///
     /// # Errors
@@ -229,9 +182,6 @@ impl Log {
     }
 
     /// Reads the same files as Kafka does at its next start.
-    ///
-    /// # Errors
-    /// As [`Log::open`].
     pub(crate) fn reopen_as_kafka(&self) -> Result<Self> {
         let at = self.until.map(Moment::Offset);
         let options =
@@ -266,6 +216,7 @@ impl Log {
         &self.unreadable_dirs
     }
 
+    /// The bytes of all its files.
     pub fn source(&self) -> &Arc<Source> {
         &self.source
     }
@@ -274,6 +225,27 @@ impl Log {
     /// included for their history; [`Log::apply_from`] gives the first offset to apply.
     pub fn files(&self) -> &[LogFile] {
         &self.files
+    }
+
+    /// The index of a path in [`Log::files`]. It is a binary search, since an archive can hold very many segments.
+    pub(crate) fn file_index(&self, path: &Path) -> Option<usize> {
+        match self.snapshot() {
+            Some(snapshot) if *snapshot.path == *path => Some(0),
+            snapshot => {
+                let index = self.segments().binary_search_by(|file| (*file.path).cmp(path)).ok()?;
+                Some(index + usize::from(snapshot.is_some()))
+            }
+        }
+    }
+
+    /// The snapshot or segment at a path, if it is used.
+    pub(crate) fn file(&self, path: &Path) -> Option<&LogFile> {
+        self.files.get(self.file_index(path)?)
+    }
+
+    /// Whether a path is one of [`Log::segments`].
+    pub(crate) fn has_segment(&self, path: &Path) -> bool {
+        self.file(path).is_some_and(|file| !file.kind.is_snapshot())
     }
 
     /// Segments and snapshots that were found but ignored.
@@ -290,25 +262,24 @@ impl Log {
 
     /// Whether the directory has snapshots other than the base.
     pub(crate) fn has_other_snapshots(&self) -> bool {
-        self.ignored_files.iter().any(|p| p.kind == "checkpoint")
+        self.ignored_files.iter().any(IgnoredFile::is_snapshot)
     }
 
     /// Whether [`BaseSnapshot::Earliest`] is certain to select the same base.
     pub(crate) fn has_earliest_base(&self) -> bool {
         let from_start = FileKind::Segment { base: Offset(0) };
         let first = self.segments().first().map(LogFile::kind);
-        self.snapshot.is_none() || (!self.has_other_snapshots() && first != Some(from_start))
+        self.snapshot().is_none() || (!self.has_other_snapshots() && first != Some(from_start))
     }
 
     /// The base snapshot.
     pub fn snapshot(&self) -> Option<&LogFile> {
-        self.files.get(self.snapshot?)
+        self.files.first().filter(|file| file.kind.is_snapshot())
     }
 
     /// The segments, in order.
     pub fn segments(&self) -> &[LogFile] {
-        let first = usize::from(self.snapshot.is_some());
-        self.files.get(first..).unwrap_or_default()
+        &self.files[usize::from(self.snapshot().is_some())..]
     }
 
     /// The first log offset to apply on top of the snapshot. Without a snapshot this is the log start. If Kafka would
@@ -357,12 +328,6 @@ impl Log {
         self.truncation.as_ref()
     }
 
-    /// The number of untrusted batches that are applied.
-    pub(crate) fn applied_untrusted_count(&self) -> usize {
-        let untrusted = |e: &&BatchEntry| e.is_applicable() && (!e.is_trusted() || e.has_flag(BatchEntry::SALVAGED));
-        self.entries.iter().filter(untrusted).count()
-    }
-
     /// Whether the offset is at or before [`Log::until`], even if the snapshot covers it.
     pub(crate) fn includes_offset(&self, offset: Offset) -> bool {
         self.until.is_none_or(|until| offset <= until)
@@ -384,28 +349,25 @@ impl Log {
         let first = self.segments().first().map(|file| file.batches().start);
         let all = first.unwrap_or(self.entries.len())..self.entries.len();
         let is_included = |entry: &BatchEntry| entry.next_offset() <= offset.plus(1);
-        let first_later = match self.defects.max_severity() {
-            Some(Severity::Error) => {
-                let first_later = self.entries.range(all.clone()).position(|e| !is_included(e));
-                first_later.map_or(all.end, |index| all.start.saturating_add(index))
-            }
-            _ => self.entries.partition_point(all.clone(), is_included),
-        };
-        let rest = self.entries.range(first_later..all.end).enumerate();
-        let straddles = |(index, entry): (usize, &BatchEntry)| {
-            (entry.base_offset <= offset).then_some(first_later.saturating_add(index))
-        };
-        let straddling = match self.defects.max_severity() {
-            Some(Severity::Error) => rest.filter_map(straddles).collect(),
-            _ => rest.map_while(straddles).collect(),
-        };
-        (first_later, straddling)
+        let straddles = |index: &usize| self.entries.get(*index).is_some_and(|entry| entry.base_offset <= offset);
+        // After an error the offsets may be out of order, which rules out a binary search.
+        if self.defects.max_severity() == Some(Severity::Error) {
+            let first_later =
+                all.start + self.entries.range(all.clone()).take_while(|entry| is_included(entry)).count();
+            return (first_later, (first_later..all.end).filter(straddles).collect());
+        }
+        let first_later = self.entries.partition_point(all.clone(), is_included);
+        (first_later, (first_later..all.end).take_while(straddles).collect())
+    }
+
+    /// The batches of the segments, in reverse order.
+    fn newest_batches(&self) -> impl Iterator<Item = Batch<'_>> {
+        self.batches().rev().take_while(|batch| !batch.in_snapshot())
     }
 
     /// Resolves the moment to a log offset. Returns `None` for a time before all batches.
     pub(crate) fn offset_at(&self, moment: Moment) -> Option<Offset> {
-        let newest_first = self.batches().rev().take_while(|b| !b.in_snapshot());
-        moment.last_offset_in(newest_first.filter(Batch::is_applicable).map(|b| b.header))
+        moment.last_offset_in(self.newest_batches().filter(Batch::is_applicable).map(|b| b.header))
     }
 
     /// How many batches there are in all files.
@@ -426,6 +388,7 @@ impl Log {
         (0..self.entries.len()).filter_map(|index| self.batch(index))
     }
 
+    /// The batches of one of its files.
     pub fn file_batches(&self, file: &LogFile) -> impl DoubleEndedIterator<Item = Batch<'_>> {
         file.batches().filter_map(|index| self.batch(index))
     }
@@ -433,11 +396,7 @@ impl Log {
     /// The exclusive end offset of the log, or of a snapshot ahead of it. `None` for a standalone snapshot whose end is
     /// unknown.
     pub fn end(&self) -> Option<Offset> {
-        let snapshot = self.snapshot().map(|file| file.kind.end());
-        match (snapshot, self.log_end()) {
-            (Some(end), log) => end.max(log),
-            (None, log) => log,
-        }
+        self.snapshot().and_then(|file| file.kind.end()).max(self.log_end())
     }
 
     /// The offset after the last applicable batch of the segments, or the last segment's base offset if there is no
@@ -446,11 +405,7 @@ impl Log {
         let segments = self.segments();
         let last =
             segments.iter().rev().find_map(|file| self.entries.range(file.batches()).rev().find(|e| e.is_applicable()));
-        let base = segments.last().and_then(|file| match file.kind {
-            FileKind::Segment { base } => Some(base),
-            _ => None,
-        });
-        last.map(BatchEntry::next_offset).or(base)
+        last.map(BatchEntry::next_offset).or_else(|| segments.last()?.kind.base())
     }
 
     fn buffer_owner(&self, buffer: BufferId) -> Option<BufferOwner> {
@@ -495,8 +450,8 @@ impl Log {
         let position = usize::try_from(reference.position().0).ok()?;
         let bytes = self.source.bytes(reference.buffer());
         batch::records::typical_value(bytes, position).or_else(|| {
-            let frame = batch::records::RecordParser::without_header(reference.buffer());
-            let read = frame.read(bytes, position, 0);
+            let parser = batch::records::RecordParser::without_header(reference.buffer());
+            let read = parser.read(bytes, position, 0);
             read.ok().and_then(|(record, _)| record.value())
         })
     }
@@ -504,13 +459,13 @@ impl Log {
     /// Rereads a record. Returns `None` if it is unreadable.
     pub fn record(&self, reference: RecordRef) -> Option<Record<'_>> {
         let batch = self.record_batch(reference)?;
-        let frame = batch::records::RecordParser::new(&batch.header, batch.entry.record_buffer);
-        if frame.buffer != reference.buffer() {
+        let parser = batch::records::RecordParser::new(&batch.header, batch.entry.record_buffer);
+        if parser.buffer != reference.buffer() {
             return None;
         }
         let (bytes, start) = batch.entry.record_bytes(&self.source);
         let position = usize::try_from(reference.position().0).ok().filter(|position| *position >= start)?;
-        frame.read(bytes, position, 0).ok().map(|(record, _)| record)
+        parser.read(bytes, position, 0).ok().map(|(record, _)| record)
     }
 
     /// Where a record comes from.
@@ -552,14 +507,5 @@ impl Log {
     /// The small files beside the log.
     pub fn side_files(&self) -> &SideFiles {
         &self.side_files
-    }
-
-    /// Checks the frames of all records. This rereads every byte, so it is not done at opening.
-    pub fn check_records(&self) -> Defects {
-        let mut defects = Defects::default();
-        for batch in self.batches() {
-            batch.check_records(&mut defects);
-        }
-        defects
     }
 }

@@ -1,13 +1,10 @@
 //! A point in a log, given as an offset or a time.
 
 use super::batch::header::BatchHeader;
-use super::checks::files::ScannedFile;
-use crate::base::error::{Error, ErrorKind, Location};
+use super::batch::scan::ScannedFile;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::Rfc3339;
-use crate::source::Source;
 use std::fmt;
-use std::path::Path;
 
 /// How far to read a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,20 +26,7 @@ impl fmt::Display for Moment {
 }
 
 impl Moment {
-    /// Resolves the moment to a log offset. Returns `None` for a time before all batches.
-    pub(super) fn last_offset(self, segments: &[ScannedFile], source: &Source) -> Option<Offset> {
-        let headers = segments.iter().rev().flat_map(|file| {
-            let bytes = source.bytes(file.buffer);
-            let applicable = file.scan.entries.iter().rev().filter(|e| e.is_applicable());
-            applicable.filter_map(|entry| {
-                let position = usize::try_from(entry.position.0).ok()?;
-                BatchHeader::parse(bytes.get(position..)?).ok()
-            })
-        });
-        self.last_offset_in(headers)
-    }
-
-    /// Resolves the moment to an offset, given batch headers in reverse order.
+    /// Resolves the moment to an offset, given batch headers in reverse order. `None` for a time before all of them.
     pub(super) fn last_offset_in(self, mut newest_first: impl Iterator<Item = BatchHeader>) -> Option<Offset> {
         match self {
             Self::Offset(offset) => Some(offset),
@@ -52,21 +36,27 @@ impl Moment {
         }
     }
 
-    /// Whether the snapshot is at or before this moment. `last` is the result of [`Moment::last_offset`].
+    /// Whether the snapshot is at or before this moment. `last` is the result of [`Moment::last_offset_in`].
     pub(super) fn includes_snapshot(self, snapshot: &ScannedFile, last: Option<Offset>) -> bool {
         match (self, last, snapshot.kind.end()) {
             (_, Some(last), Some(end)) => end <= last.plus(1),
-            (Self::Time(time), None, _) => snapshot.markers.header_time.is_some_and(|h| h <= time),
+            (Self::Time(time), None, _) => snapshot.header_time.is_some_and(|h| h <= time),
             _ => false,
         }
     }
 
-    /// The error for a moment before the earliest available state.
-    pub(super) fn too_early_error(self, path: &Path, earliest: Option<Offset>) -> Error {
-        let available = match earliest {
-            Some(offset) => format!("the earliest available state is at offset {offset}"),
-            None => "no state is available".to_owned(),
+    /// Returns the last offset to apply, or a message if the moment is before the earliest available state.
+    pub(super) fn resolve(self, snapshot: Option<&ScannedFile>, segments: &[ScannedFile]) -> Result<Offset, String> {
+        let last = self.last_offset_in(ScannedFile::headers(segments).rev());
+        let first = segments.iter().find_map(|file| file.entries.first()).map(|entry| entry.base_offset);
+        let (earliest, is_available) = match snapshot {
+            Some(file) => (file.kind.end().map(|end| end.plus(-1)), self.includes_snapshot(file, last)),
+            None => (first, last.is_some() && last >= first),
         };
-        Error::new(ErrorKind::MomentUnavailable(format!("{self} is not available: {available}")), Location::file(path))
+        match earliest {
+            _ if is_available => Ok(last.or(earliest).unwrap_or(Offset(-1))),
+            Some(offset) => Err(format!("{self} is not available: the earliest available state is at offset {offset}")),
+            None => Err(format!("{self} is not available: no state is available")),
+        }
     }
 }

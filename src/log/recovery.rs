@@ -4,20 +4,16 @@
 // Kafka: LogLoader, LogSegment.recover, LeaderEpochFileCache, KafkaRaftLog.createLog.
 
 use super::batch::limits::DecompressionLimits;
-use super::batch::scan::scan;
+use super::batch::scan::ScannedFile;
 use super::batch::table::BatchEntry;
-use super::checks::file_names::{parse_log_file_offset, parse_snapshot_id};
 use super::directory::side_files::{LeaderEpochs, SideFileError};
-use super::file::FileKind;
-use super::salvage::trust::Truncation;
-use super::writer::segment_name;
+use super::file::{FileKind, file_name, parse_log_file_offset, parse_snapshot_id, segment_name};
 use super::{Log, LogOptions};
-use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::Defects;
 use crate::source::{Files, Source};
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::Arc;
 
 /// The log that a node has after recovery.
@@ -31,25 +27,24 @@ pub struct RecoveredLog {
     pub epoch: Epoch,
     /// The newest snapshot, by its name: end and epoch.
     pub snapshot: Option<(Offset, Epoch)>,
-    /// The truncations, in order.
-    pub truncations: Vec<Truncation>,
+
     /// Whether all segments are deleted because the snapshot is ahead of them.
     pub drops_log: bool,
 }
 
 /// Why Kafka refuses to open the directory.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RecoveryFailure {
     /// A file name has no valid offset.
-    InvalidFileName(PathBuf),
+    InvalidFileName,
     /// `leader-epoch-checkpoint` cannot be parsed.
     InvalidEpochFile,
     /// A batch is too far from the offset in the name of its segment.
-    OffsetTooFar(Location),
+    OffsetTooFar,
     /// Offsets decrease in a segment that has no index.
-    OffsetDecreases(Location),
-    /// No snapshot covers the log start at this offset.
-    StartNotCovered(Offset),
+    OffsetDecreases,
+    /// No snapshot covers the log start.
+    StartNotCovered,
     /// There is a snapshot, but the log's epoch is unknown.
     UnknownEpoch,
 }
@@ -58,10 +53,8 @@ pub enum RecoveryFailure {
 const INDEX_INTERVAL: u64 = 4096;
 
 /// What recovery needs to know about a segment.
-#[derive(Clone, Debug)]
-pub(super) struct SegmentSummary {
-    path: Arc<Path>,
-    base: Offset,
+#[derive(Clone, Debug, Default)]
+struct SegmentSummary {
     size: u64,
     /// The length of the valid prefix, in bytes.
     valid_bytes: u64,
@@ -69,85 +62,55 @@ pub(super) struct SegmentSummary {
     next_offset: Option<Offset>,
     /// Each new highest epoch and its start offset.
     epochs: Vec<(Epoch, Offset)>,
-    stop: Option<StopReason>,
-}
-
-/// Why recovery stops at an otherwise valid batch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum StopReason {
-    OffsetTooFar,
-    OffsetDecreases,
+    /// Why recovery stops at an otherwise valid batch.
+    failure: Option<RecoveryFailure>,
 }
 
 impl SegmentSummary {
     /// Walks the batches of a segment.
-    pub(super) fn from_entries<'e>(
-        path: &Arc<Path>,
-        base: Offset,
-        size: u64,
-        entries: impl Iterator<Item = &'e BatchEntry>,
-    ) -> Self {
-        let mut summary = Self {
-            path: Arc::clone(path),
-            base,
-            size,
-            valid_bytes: 0,
-            next_offset: None,
-            epochs: Vec::new(),
-            stop: None,
-        };
+    fn from_entries<'e>(base: Offset, size: u64, entries: impl Iterator<Item = &'e BatchEntry>) -> Self {
+        let mut summary = Self { size, ..Self::default() };
         let kind = FileKind::Segment { base };
         // The state before the first batch that is too far.
         let mut before_overflow = None;
-        let (mut indexed, mut indexed_position) = (None, 0u64);
-        for entry in
-            entries.take_while(|entry| entry.has_flag(BatchEntry::VALID_CRC) && !entry.has_flag(BatchEntry::SALVAGED))
-        {
-            let last = entry.next_offset().plus(-1);
+        let (mut indexed, mut indexed_position) = (None, 0);
+        for entry in entries.take_while(|e| e.has_flag(BatchEntry::VALID_CRC) && !e.has_flag(BatchEntry::SALVAGED)) {
+            let last = entry.last_offset();
             if before_overflow.is_none() && !kind.can_hold_offset(last) {
                 before_overflow = Some(summary.clone());
             }
-            if summary.valid_bytes.saturating_sub(indexed_position) > INDEX_INTERVAL {
-                if indexed.is_some_and(|before| last <= before) {
-                    summary.stop = Some(StopReason::OffsetDecreases);
+            if summary.valid_bytes - indexed_position > INDEX_INTERVAL {
+                if Some(last) <= indexed {
+                    summary.failure = Some(RecoveryFailure::OffsetDecreases);
                     break;
                 }
                 (indexed, indexed_position) = (Some(last), summary.valid_bytes);
             }
-            summary.valid_bytes = summary.valid_bytes.saturating_add(entry.length.into());
+            summary.valid_bytes += u64::from(entry.length);
             summary.next_offset = Some(entry.next_offset());
             if entry.epoch.0 >= 0 && summary.epochs.last().is_none_or(|(epoch, _)| entry.epoch > *epoch) {
                 summary.epochs.push((entry.epoch, entry.base_offset));
             }
         }
         // Kafka splits a segment whose last offset is too great, and keeps all of it.
-        let splits = summary
-            .next_offset
-            .is_some_and(|next_offset| next_offset > base && !kind.can_hold_offset(next_offset.plus(-1)));
+        let splits = summary.next_offset.is_some_and(|next| next > base && !kind.can_hold_offset(next.plus(-1)));
         match before_overflow {
-            Some(before_overflow) if !splits => Self { stop: Some(StopReason::OffsetTooFar), ..before_overflow },
+            Some(before_overflow) if !splits => {
+                Self { failure: Some(RecoveryFailure::OffsetTooFar), ..before_overflow }
+            }
             _ => summary,
         }
     }
 
-    fn location(&self) -> Location {
-        Location::file(Arc::clone(&self.path))
-            .with_position(Position(self.valid_bytes))
-            .with_offset(self.next_offset.unwrap_or(self.base))
-    }
-
-    /// Truncates to the valid prefix. Returns `None` if the segment is intact.
-    fn truncate(&mut self, later: usize) -> Option<Truncation> {
-        if self.valid_bytes >= self.size {
-            return None;
-        }
-        self.size = self.valid_bytes;
-        Some(Truncation { location: self.location(), deleted_segments: later })
-    }
-
-    /// Marks the whole segment for truncation.
-    fn invalidate(&mut self) {
-        (self.valid_bytes, self.next_offset) = (0, None);
+    /// Walks a file that was not read as part of the log.
+    fn from_file(storage: &Files, path: &Path, base: Offset) -> Self {
+        /// Exceeds the maximum size of a metadata segment.
+        const MAX_BATCH_BYTES: u64 = 2 << 30;
+        let source = Arc::<Source>::default();
+        let Ok(buffer) = storage.open(&source, path, true, &mut Defects::default()) else { return Self::default() };
+        let limits = &mut DecompressionLimits::for_probe(MAX_BATCH_BYTES);
+        let file = ScannedFile::scan(&source, buffer, path, limits, (Position(0), None));
+        Self::from_entries(base, file.size, file.entries.iter())
     }
 }
 
@@ -174,102 +137,73 @@ impl EpochCache {
     }
 }
 
-/// The files that matter for recovery.
-#[derive(Default)]
-struct RecoveryFiles {
-    segments: BTreeMap<Offset, Option<PathBuf>>,
-    indexes: Vec<Offset>,
-    snapshots: Vec<(Epoch, Offset)>,
-}
-
-impl RecoveryFiles {
-    fn list(storage: &Files, dir: &Path) -> Result<Self, RecoveryFailure> {
-        let mut names = Self::default();
-        for path in storage.list(dir).unwrap_or_default() {
-            let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            if let Some(id) = parse_snapshot_id(&name) {
-                let (end, epoch) = id.map_err(|()| RecoveryFailure::InvalidFileName(path))?;
-                if name.ends_with(".checkpoint") {
-                    names.snapshots.push((epoch, end));
-                }
-                continue;
-            }
-            let Some(offset) = parse_log_file_offset(&name).filter(|_| storage.is_file(&path)) else {
-                continue;
-            };
-            let base = offset.map_err(|()| RecoveryFailure::InvalidFileName(path.clone()))?;
-            if name.ends_with(".index") {
-                names.indexes.push(base);
-            } else if name == segment_name(base) {
-                names.segments.insert(base, Some(path));
-            } else if name.ends_with(".log") {
-                // Kafka opens the correctly formatted name instead, creating that file.
-                names.segments.entry(base).or_default();
-            }
-        }
-        Ok(names)
-    }
-}
-
 impl RecoveredLog {
-    /// Recovers a directory. `known` supplies segments that were already scanned.
-    pub(super) fn from_dir(
+    /// Recovers a directory. `summarize` is called for each segment, with its base offset.
+    fn from_dir(
         storage: &Files,
         dir: &Path,
-        epochs: Option<Vec<(Epoch, Offset)>>,
-        known: impl Fn(&Path, Offset) -> Option<SegmentSummary>,
+        summarize: impl Fn(&Path, Offset) -> SegmentSummary,
     ) -> Result<Self, RecoveryFailure> {
-        let names = RecoveryFiles::list(storage, dir)?;
-        let epochs = epochs.ok_or(RecoveryFailure::InvalidEpochFile)?;
-        let segments = names.segments.iter().map(|(base, path)| {
-            let summary =
-                path.as_ref().map(|path| known(path, *base).unwrap_or_else(|| summarize_file(storage, path, *base)));
-            let empty =
-                || SegmentSummary::from_entries(&dir.join(segment_name(*base)).into(), *base, 0, std::iter::empty());
-            (names.indexes.contains(base), summary.unwrap_or_else(empty))
-        });
-        let mut recovery = Self::from_segments(segments.collect(), &mut EpochCache(epochs))?;
-        recovery.select_snapshot(names.snapshots)?;
+        let (mut segments, mut indexes, mut snapshots) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        for path in storage.list(dir).unwrap_or_default() {
+            let name = file_name(&path);
+            if let Some(id) = parse_snapshot_id(&name) {
+                let (end, epoch) = id.map_err(|()| RecoveryFailure::InvalidFileName)?;
+                snapshots.extend(name.ends_with(".checkpoint").then_some((epoch, end)));
+            } else if let Some(offset) = parse_log_file_offset(&name).filter(|_| storage.is_file(&path)) {
+                let base = offset.map_err(|()| RecoveryFailure::InvalidFileName)?;
+                if name.ends_with(".index") {
+                    indexes.insert(base);
+                } else if name == segment_name(base) {
+                    segments.insert(base, summarize(&path, base));
+                } else if name.ends_with(".log") {
+                    // Kafka opens the correctly formatted name instead, creating that file.
+                    segments.entry(base).or_default();
+                }
+            }
+        }
+        let epochs = match LeaderEpochs::load(storage, dir) {
+            Ok(file) => file.map(|file| file.entries).unwrap_or_default(),
+            // Kafka may have access even if this user does not.
+            Err(SideFileError::Denied(_)) => Vec::new(),
+            Err(SideFileError::Invalid(_)) => return Err(RecoveryFailure::InvalidEpochFile),
+        };
+        let mut recovery = Self::from_segments(segments, &indexes, EpochCache(epochs))?;
+        recovery.select_snapshot(snapshots)?;
         Ok(recovery)
     }
 
-    /// Recovers segments, each paired with whether its index exists.
-    fn from_segments(segments: Vec<(bool, SegmentSummary)>, epochs: &mut EpochCache) -> Result<Self, RecoveryFailure> {
-        let mut recovery = Self::default();
-        let mut loaded = Vec::new();
+    /// Recovers the segments. `indexes` are the base offsets of those that have an index.
+    fn from_segments(
+        mut segments: BTreeMap<Offset, SegmentSummary>,
+        indexes: &BTreeSet<Offset>,
+        mut epochs: EpochCache,
+    ) -> Result<Self, RecoveryFailure> {
         // A segment without an index is recovered on load, and truncating it does not delete later ones.
-        for (indexed, mut segment) in segments {
-            match segment.stop {
-                Some(StopReason::OffsetTooFar) => return Err(RecoveryFailure::OffsetTooFar(segment.location())),
-                Some(StopReason::OffsetDecreases) if !indexed => {
-                    return Err(RecoveryFailure::OffsetDecreases(segment.location()));
-                }
-                _ => {}
+        for (base, segment) in &mut segments {
+            let has_index = indexes.contains(base);
+            if let Some(failure) =
+                segment.failure.filter(|failure| !has_index || *failure == RecoveryFailure::OffsetTooFar)
+            {
+                return Err(failure);
             }
-            if !indexed {
-                epochs.add_segment(&segment);
-                recovery.truncations.extend(segment.truncate(0));
+            if !has_index {
+                epochs.add_segment(segment);
+                segment.size = segment.valid_bytes;
             }
-            loaded.push(segment);
         }
-        let count = loaded.len();
-        for (index, segment) in loaded.iter_mut().enumerate() {
-            epochs.add_segment(segment);
-            if segment.stop.is_some() {
-                segment.invalidate();
-            }
-            let later = count.saturating_sub(index).saturating_sub(1);
-            if let Some(truncation) = segment.truncate(later) {
-                recovery.truncations.push(truncation);
-                loaded.truncate(index.saturating_add(1));
+        let start = segments.keys().next().copied().unwrap_or_default();
+        let mut end = start;
+        for (base, segment) in segments {
+            epochs.add_segment(&segment);
+            // After a failure all of the segment is truncated.
+            end = segment.next_offset.filter(|_| segment.failure.is_none()).unwrap_or(base);
+            if segment.failure.is_some() || segment.valid_bytes < segment.size {
                 break;
             }
         }
-        recovery.start = loaded.first().map_or(Offset(0), |first| first.base);
-        recovery.end = loaded.last().map_or(Offset(0), |last| last.next_offset.unwrap_or(last.base));
-        epochs.truncate_from(recovery.end);
-        recovery.epoch = epochs.latest().unwrap_or(Epoch(-1));
-        Ok(recovery)
+        epochs.truncate_from(end);
+        Ok(Self { start, end, epoch: epochs.latest().unwrap_or(Epoch(-1)), ..Self::default() })
     }
 
     /// Chooses the snapshot, which may take the place of the log.
@@ -277,7 +211,7 @@ impl RecoveredLog {
         snapshots.retain(|(_, end)| *end >= self.start);
         let newest = snapshots.into_iter().max();
         if self.start > Offset(0) && newest.is_none() {
-            return Err(RecoveryFailure::StartNotCovered(self.start));
+            return Err(RecoveryFailure::StartNotCovered);
         }
         self.snapshot = newest.map(|(epoch, end)| (end, epoch));
         let Some((end, epoch)) = self.snapshot else {
@@ -298,23 +232,9 @@ impl RecoveredLog {
     }
 }
 
-/// The offset after the last sound batch of a segment that is not part of the log.
+/// The offset after the last valid batch of a segment that is not part of the log.
 pub(super) fn segment_end(storage: &Files, path: &Path, base: Offset) -> Option<Offset> {
-    summarize_file(storage, path, base).next_offset
-}
-
-/// Walks a file that was not read as part of the log.
-fn summarize_file(storage: &Files, path: &Path, base: Offset) -> SegmentSummary {
-    /// Exceeds the maximum size of a metadata segment.
-    const MAX_SEGMENT_BYTES: u64 = 2 << 30;
-    let shared: Arc<Path> = path.into();
-    let source = Source::new();
-    let Ok(buffer) = storage.open(&source, path, LogOptions::default().load_options, &mut Defects::default()) else {
-        return SegmentSummary::from_entries(&shared, base, 0, std::iter::empty());
-    };
-    let size = source.bytes(buffer).len() as u64;
-    let scan = scan(&source, buffer, &shared, &mut DecompressionLimits::for_probe(MAX_SEGMENT_BYTES));
-    SegmentSummary::from_entries(&shared, base, size, scan.entries.iter())
+    SegmentSummary::from_file(storage, path, base).next_offset
 }
 
 /// Simulates recovery of a directory in which no log was found.
@@ -323,28 +243,16 @@ fn summarize_file(storage: &Files, path: &Path, base: Offset) -> SegmentSummary 
 /// The outer error if the path cannot be opened; the inner one if the node would not start.
 pub fn recover(dir: &Path, options: &LogOptions) -> crate::base::error::Result<Result<RecoveredLog, RecoveryFailure>> {
     let storage = options.storage(dir)?;
-    let epochs = read_leader_epochs(&storage, dir);
-    Ok(RecoveredLog::from_dir(&storage, dir, epochs, |_, _| None))
-}
-
-/// The entries of `leader-epoch-checkpoint`; `None` if it cannot be parsed.
-pub(super) fn read_leader_epochs(storage: &Files, dir: &Path) -> Option<Vec<(Epoch, Offset)>> {
-    match LeaderEpochs::load(storage, dir) {
-        Ok(file) => Some(file.map(|file| file.entries).unwrap_or_default()),
-        // Kafka may have access even if this user does not.
-        Err(SideFileError::Denied(_)) => Some(Vec::new()),
-        Err(SideFileError::Invalid(_)) => None,
-    }
+    Ok(RecoveredLog::from_dir(&storage, dir, |path, base| SegmentSummary::from_file(&storage, path, base)))
 }
 
 impl Log {
     /// Simulates recovery of its directory; `None` if a single file was opened.
     pub fn recovery(&self) -> Option<Result<RecoveredLog, RecoveryFailure>> {
-        let dir = self.dir()?;
-        let epochs = read_leader_epochs(&self.storage, dir);
-        Some(RecoveredLog::from_dir(&self.storage, dir, epochs, |path, base| {
-            let file = self.segments().iter().find(|file| **file.path() == *path)?;
-            Some(SegmentSummary::from_entries(file.path(), base, file.size(), self.entries.range(file.batches())))
-        }))
+        let summarize = |path: &Path, base| match self.file(path) {
+            Some(file) => SegmentSummary::from_entries(base, file.size, self.entries.range(file.batches())),
+            None => SegmentSummary::from_file(&self.storage, path, base),
+        };
+        Some(RecoveredLog::from_dir(&self.storage, self.dir()?, summarize))
     }
 }

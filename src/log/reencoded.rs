@@ -30,7 +30,7 @@ impl Log {
     pub(crate) fn set_reencoded_value(&self, reference: RecordRef, value: Vec<u8>) -> &[u8] {
         let by_record = self.reencoded.by_record.write();
         let mut by_record = by_record.unwrap_or_else(PoisonError::into_inner);
-        let buffer = *by_record.entry(reference).or_insert_with(|| self.source.add(value, None));
+        let buffer = *by_record.entry(reference).or_insert_with(|| self.source.add(value));
         self.reencoded.has_values.store(true, Ordering::Release);
         self.source.bytes(buffer)
     }

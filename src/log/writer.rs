@@ -4,11 +4,8 @@ use super::batch::header::{CRC_START, HEADER_SIZE, LOG_OVERHEAD};
 use crate::base::bytes::{crc32c, put_varlong};
 use crate::base::ids::{Epoch, Offset, Timestamp};
 
-/// Key of a control record: version 0, then its type.
-pub fn control_key(kind: i16) -> [u8; 4] {
-    let [high, low] = kind.to_be_bytes();
-    [0, 0, high, low]
-}
+pub use super::file::{segment_name, snapshot_name};
+pub use crate::record::control_key;
 
 /// Builds one batch, with consecutive offsets from the base offset.
 #[derive(Clone, Debug)]
@@ -63,7 +60,7 @@ impl BatchWriter {
         }
         put_varlong(&mut self.records, body.len() as i64);
         self.records.extend(body);
-        self.count = self.count.saturating_add(1);
+        self.count += 1;
         self
     }
 
@@ -80,14 +77,14 @@ impl BatchWriter {
     /// Appends the batch. The records are taken as they are, compressed already or not.
     pub fn write(&self, out: &mut Vec<u8>) {
         let start = out.len();
-        let size = (self.records.len() as u64).saturating_add(HEADER_SIZE).saturating_sub(LOG_OVERHEAD);
+        let size = self.records.len() + HEADER_SIZE - LOG_OVERHEAD;
         out.extend(self.base_offset.0.to_be_bytes());
         out.extend((size as i32).to_be_bytes());
         out.extend(self.epoch.0.to_be_bytes());
         out.push(2); // magic
         out.extend([0; 4]); // CRC, known at the end
         out.extend(self.attributes.to_be_bytes());
-        out.extend(self.count.saturating_sub(1).to_be_bytes());
+        out.extend((self.count - 1).to_be_bytes());
         out.extend(self.timestamp.0.to_be_bytes()); // base
         out.extend(self.timestamp.0.to_be_bytes()); // max
         out.extend((-1i64).to_be_bytes()); // producer id
@@ -95,10 +92,10 @@ impl BatchWriter {
         out.extend((-1i32).to_be_bytes()); // base sequence
         out.extend(self.count.to_be_bytes());
         out.extend(&self.records);
-        update_crc(out.get_mut(start..).unwrap_or_default());
+        update_crc(&mut out[start..]);
     }
 
-    /// Compresses the records using `with`, and sets the codec attribute.
+    /// Compresses the records using `compress`, and sets the codec attribute.
     pub fn compressed(mut self, codec: i16, compress: impl FnOnce(&[u8]) -> Vec<u8>) -> Self {
         self.records = compress(&self.records);
         self.attributes(codec)
@@ -107,7 +104,7 @@ impl BatchWriter {
 
 /// Computes and stores the CRC of a magic 2 batch.
 pub fn update_crc(batch: &mut [u8]) {
-    let crc = crc32c(batch.get(CRC_START as usize..).unwrap_or_default());
+    let crc = crc32c(batch.get(CRC_START..).unwrap_or_default());
     if let Some(field) = batch.get_mut(17..21) {
         field.copy_from_slice(&crc.to_be_bytes());
     }
@@ -139,7 +136,7 @@ impl SnapshotWriter {
     const MAX_BATCH_BYTES: usize = (8 << 20) - 61;
 
     /// A snapshot with its header batch. `last_contained` is the append time of the last log record
-    /// in it, `written` the time that its batches get. `control` are further control records of the
+    /// in it, `write_time` the time that its batches get. `control` are further control records of the
     /// header batch as (type, value): the kraft.version and the voters.
     pub fn new(epoch: Epoch, last_contained: Timestamp, write_time: Timestamp, control: &[(i16, &[u8])]) -> Self {
         let mut value = vec![0, 0]; // version
@@ -162,7 +159,7 @@ impl SnapshotWriter {
         let batch = self.batch.take().unwrap_or_else(|| BatchWriter::new(base, epoch, write_time));
         let batch = batch.record(None, Some(value));
         self.next = batch.next_offset();
-        let full = batch.size().0.saturating_add(value.len()) > Self::MAX_BATCH_BYTES;
+        let full = batch.size().0 + value.len() > Self::MAX_BATCH_BYTES;
         self.batch = Some(batch);
         if full {
             self.flush();
@@ -191,16 +188,6 @@ impl SnapshotWriter {
         self.flush();
         self.out
     }
-}
-
-/// The file name of a segment.
-pub fn segment_name(base: Offset) -> String {
-    format!("{:020}.log", base.0)
-}
-
-/// The file name of a snapshot.
-pub fn snapshot_name(end: Offset, epoch: Epoch) -> String {
-    format!("{:020}-{:010}.checkpoint", end.0, epoch.0)
 }
 
 #[cfg(test)]

@@ -169,7 +169,7 @@ impl Loss {
 
 /// The ranges of offsets that a node once had, and that cannot be read there any more.
 fn unread_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = (Offset, Offset)> {
-    let is_segment = |file: &std::path::Path| node.log.segments().iter().any(|segment| **segment.path() == *file);
+    let is_segment = |file: &std::path::Path| node.log.has_segment(file);
     let defects = node.defects().stored().iter().filter(move |defect| {
         let is_in_log = defect.code == Code::MissingEnd || defect.location.file.as_deref().is_some_and(is_segment);
         let is_apparent = has_damaged_header && defect.code == Code::OffsetGap;

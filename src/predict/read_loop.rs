@@ -4,7 +4,7 @@
 use super::StartupEvent;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, StartupEffect};
-use crate::log::{Batch, FileKind, Log, LogFile};
+use crate::log::{Batch, Log};
 
 /// Finds the first such segment, which prevents the node from starting.
 // Kafka: KRaftControlRecordStateMachine.handleLog reads on from the end of the last batch, and gets the rest of the
@@ -12,11 +12,7 @@ use crate::log::{Batch, FileKind, Log, LogFile};
 pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
     let truncation = log.truncation().and_then(|truncation| truncation.location.file.as_ref());
     let later = log.segments().iter().skip(1);
-    let base = |file: &LogFile| match file.kind() {
-        FileKind::Segment { base } => Some(base),
-        _ => None,
-    };
-    let mut pairs = log.segments().iter().zip(later.filter_map(base));
+    let mut pairs = log.segments().iter().zip(later.filter_map(|file| file.kind().base()));
     pairs.find_map(|(file, next)| {
         if next <= log.apply_from() || truncation.is_some_and(|truncation| file.path() >= truncation) {
             return None;

@@ -6,9 +6,10 @@ use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
 use crate::evidence::{LogEnd, Node};
 use crate::image::State;
-use crate::log::{Batch, FileKind, Log, LogFile};
+use crate::log::{Batch, FileKind, Log};
 use serde::Serialize;
 use std::borrow::Borrow;
+use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -28,6 +29,7 @@ pub struct StartupEvent {
     pub effect: StartupEffect,
     /// The kind of defect that leads to it.
     pub code: Code,
+    /// Where it happens.
     #[serde(skip)]
     pub location: Location,
     /// Completes the sentence "Kafka ...".
@@ -57,10 +59,12 @@ impl StartupEvent {
 }
 
 impl Startup {
+    /// Predicts the next start of a node from its files.
     pub fn predict(node: &Node) -> Self {
-        let events = startup_events(&node.log, node.defects());
-        let (epoch, mut end) = match node.log.recovery() {
-            Some(Ok(recovery)) if node.log.until().is_none() => (recovery.epoch, recovery.end),
+        let recovery = node.log.recovery().and_then(Result::ok);
+        let events = startup_events(&node.log, node.defects(), recovery.as_ref().is_some_and(|log| log.drops_log));
+        let (epoch, mut end) = match recovery {
+            Some(recovery) if node.log.until().is_none() => (recovery.epoch, recovery.end),
             _ => node.log_end(),
         };
         // Without an index Kafka keeps the segments after a truncated one, but cannot read past the missing records.
@@ -112,9 +116,9 @@ impl Startup {
     }
 }
 
-/// Returns what Kafka would do with a log that has these defects, in order.
+/// Returns what Kafka would do with a log that has these defects, in order. `drops_log` is from [`Log::recovery`].
 // Kafka: KafkaRaftLog.createLog and recoverSnapshots, then RecordsSnapshotReader and RecordsIterator.
-pub(crate) fn startup_events(log: &Log, defects: &Defects) -> Vec<StartupEvent> {
+fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupEvent> {
     // A single segment cannot predict a start: the earlier files may still be on the node.
     if defects.is_empty() || defects.counts().any(|(code, ..)| code == Code::HistoryMissing) {
         return Vec::new();
@@ -128,9 +132,10 @@ pub(crate) fn startup_events(log: &Log, defects: &Defects) -> Vec<StartupEvent> 
             StartupEvent { lost: defect.lost.clone(), ..StartupEvent::new(effect, defect, description) }
         }));
     }
-    let remaining = predict_truncation(log, defects, &mut events);
+    events.extend(predict_truncation(log, defects));
     let latest = latest_snapshot(log);
-    let is_dropped = latest.as_ref().is_some_and(|latest| predict_dropped_log(latest, remaining, log, &mut events));
+    let is_dropped = drops_log && !log.segments().is_empty();
+    events.extend(latest.as_ref().filter(|_| is_dropped).map(|(_, end, path)| dropped_log_event(log, *end, path)));
     if let Some((_, _, path)) = &latest {
         events.extend(predict_snapshot_load(log, path, defects));
     }
@@ -174,101 +179,53 @@ fn is_refused(log: &Log, defect: &Defect) -> bool {
     }
 }
 
-/// Adds the truncation event, if any. Returns the end offset and last epoch of the log after a start.
-fn predict_truncation(log: &Log, defects: &Defects, events: &mut Vec<StartupEvent>) -> (Option<Offset>, Option<Epoch>) {
-    let last = |before: Option<&Location>| {
-        let is_cut = |file: &LogFile| before.is_some_and(|truncation| truncation.file.as_ref() == Some(file.path()));
-        // Take all batches before the truncation point.
-        let is_later = |file: &&LogFile| before.is_some_and(|truncation| Some(file.path()) > truncation.file.as_ref());
-        let files = log.segments().iter().take_while(|file| !is_later(file));
-        // Kafka: LeaderEpochFileCache keeps the latest epoch, also when a batch of an earlier one follows.
-        let mut epoch = None;
-        files
-            .flat_map(|file| {
-                let to = before.filter(|_| is_cut(file)).and_then(|truncation| truncation.position);
-                log.file_batches(file).take_while(move |batch| to.is_none_or(|to| batch.position() < to))
-            })
-            .filter(Batch::has_valid_crc)
-            .inspect(|batch| epoch = epoch.max(Some(batch.header().epoch)))
-            .last()
-            .map(|batch| batch.header().last_offset().plus(1))
-            .zip(epoch)
-    };
-    let all = last(None);
-    let Some(truncation) = log.truncation() else {
-        // An empty last segment ends the log at the offset in its name.
-        let named = log.segments().last().and_then(|file| match file.kind() {
-            FileKind::Segment { base } => Some(base),
-            _ => None,
-        });
-        return (all.map(|a| a.0).or(log.log_end()).max(named), all.map(|a| a.1));
-    };
-    let remaining = last(Some(&truncation.location));
-    let begin = remaining.map(|l| l.0).or(truncation.location.offset);
-    // Records covered by a snapshot are not lost.
-    let kept = latest_snapshot(log).map_or(Offset(0), |(_, end, _)| end);
-    // Batches found only by scanning damaged bytes are lost too.
-    let (first, end) = salvageable_range(log, defects).unzip();
-    let lost =
-        begin.or(first).map(|begin| begin.max(kept)).zip(all.map(|a| a.0).max(end)).filter(|(from, end)| from < end);
-    let lost = lost.map(|(from, end)| DataLoss {
-        records: u64::try_from(end.0.saturating_sub(from.0)).ok(),
-        offsets: Some((from, end.plus(-1))),
-        bytes: None,
-    });
-    let later = match truncation.deleted_segments {
-        0 => String::new(),
-        1 => " and deletes the later segment".to_owned(),
-        n => format!(" and deletes {n} later segments"),
-    };
-    let loss_text = match &lost {
-        Some(DataLoss { offsets: Some((from, to)), .. }) if from == to => {
-            format!(": offset {from} is lost")
-        }
-        Some(DataLoss { offsets: Some((from, to)), .. }) => {
-            format!(": offsets {from} to {to} are lost")
-        }
-        _ if leaves_nothing(log, remaining.is_none()) => ": the log is then empty, as on a new node".to_owned(),
-        _ => ", and loses no whole batch".to_owned(),
+/// The event for the first damage in the segments, at which Kafka truncates the log.
+fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
+    let truncation = log.truncation()?;
+    let location = &truncation.location;
+    let position = location.position.unwrap_or_default();
+    let last = log.segments().iter().flat_map(|file| log.file_batches(file)).rfind(Batch::has_valid_crc);
+    // Batches found only by scanning damaged bytes are lost too, but records that a snapshot covers are not.
+    let (first_salvageable, salvageable_end) = salvageable_range(log, defects).unzip();
+    let snapshot_end = latest_snapshot(log).map_or(Offset(0), |(_, end, _)| end);
+    let from = location.offset.or(first_salvageable).map(|from| from.max(snapshot_end));
+    let lost = from.zip(last.map(|batch| batch.header().next_offset()).max(salvageable_end));
+    let lost = lost.filter(|(from, end)| from < end).map(|(from, end)| DataLoss::from_offsets(from..end));
+    let leaves_nothing = position == Position(0) && log.snapshot().is_none() && log.segments().len() == 1;
+    let loss = match lost.as_ref().and_then(|lost| lost.offsets) {
+        Some((first, last)) if first == last => format!(": offset {first} is lost"),
+        Some((first, last)) => format!(": offsets {first} to {last} are lost"),
+        None if leaves_nothing => ": the log is then empty, as on a new node".to_owned(),
+        None => ", and loses no whole batch".to_owned(),
     };
     // Kafka: LogLoader recovers a segment that has no index separately, before it recovers the whole log.
-    let index = truncation.location.file.as_ref().map(|file| file.with_extension("index"));
-    let kept = match index.filter(|index| truncation.deleted_segments > 0 && !log.storage().is_file(index)) {
-        Some(index) => {
-            format!(
-                " (without {}, as here, it keeps the later segments, after missing records)",
-                file_name(&Location::file(index))
-            )
-        }
-        None => String::new(),
-    };
-    let position = truncation.location.position.unwrap_or_default();
-    events.push(StartupEvent {
+    let index = location.file.as_ref().map(|file| file.with_extension("index"));
+    let index = index.filter(|index| truncation.deleted_segments > 0 && !log.storage().is_file(index));
+    let exception = index.map_or_else(String::new, |index| {
+        format!(
+            " (without {}, as here, it keeps the later segments, after missing records)",
+            file_name(&Location::file(index))
+        )
+    });
+    let deletions = truncation.describe_deletions();
+    let description = format!("truncates {} at byte {position}{deletions}{loss}{exception}", file_name(location));
+    Some(StartupEvent {
         effect: StartupEffect::Truncates,
         code: Code::CrcMismatch,
-        location: truncation.location.clone(),
-        description: format!(
-            "truncates {} at byte {position}{later}{loss_text}{kept}",
-            file_name(&truncation.location)
-        ),
+        location: location.clone(),
+        description,
         lost,
-    });
-    (begin, remaining.map(|l| l.1))
-}
-
-/// Whether truncating before the first batch leaves nothing.
-fn leaves_nothing(log: &Log, before_all: bool) -> bool {
-    before_all && log.snapshot().is_none() && log.segments().len() == 1
+    })
 }
 
 /// The offset range, end exclusive, of the batches found only by scanning damaged bytes.
 fn salvageable_range(log: &Log, defects: &Defects) -> Option<(Offset, Offset)> {
-    let in_log = |f: &&Defect| {
-        let file = f.location.file.as_ref();
-        file.is_some_and(|file| log.segments().iter().any(|s| s.path() == file))
+    let in_log = |defect: &&Defect| {
+        let file = defect.location.file.as_ref();
+        file.is_some_and(|file| log.has_segment(file))
     };
-    let damaged = defects.stored().iter().filter(|f| f.code == Code::NotABatch);
-    let salvageable = damaged.filter(in_log).flat_map(|f| &f.salvageable);
+    let damaged = defects.stored().iter().filter(|defect| defect.code == Code::NotABatch);
+    let salvageable = damaged.filter(in_log).flat_map(|defect| &defect.salvageable);
     let spans = salvageable.filter(|o| o.crc.is_some()).map(|o| o.offsets);
     spans.map(|(first, last)| (first, last.plus(1))).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
 }
@@ -280,10 +237,7 @@ fn file_name(location: &Location) -> String {
 
 /// The snapshot that Kafka would load. It chooses by name and does not check for a footer.
 fn latest_snapshot(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
-    let start = log.segments().first().and_then(|file| match file.kind() {
-        FileKind::Segment { base } => Some(base),
-        _ => None,
-    });
+    let start = log.segments().first().and_then(|file| file.kind().base());
     log.snapshot_paths()
         .cloned()
         .filter_map(|path| match FileKind::from_finished_snapshot_path(&path)? {
@@ -295,39 +249,14 @@ fn latest_snapshot(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
         .max_by_key(|(epoch, end, _)| (*epoch, *end))
 }
 
-fn predict_dropped_log(
-    (epoch, end, path): &(Epoch, Offset, Arc<Path>),
-    (log_end, last): (Option<Offset>, Option<Epoch>),
-    log: &Log,
-    events: &mut Vec<StartupEvent>,
-) -> bool {
-    if log.segments().is_empty() || end.0 == 0 {
-        return false;
-    }
-    let is_ahead = match last {
-        Some(last) => epoch > &last || (*epoch == last && log_end.is_some_and(|e| *end > e)),
-        None => true,
-    };
-    if !is_ahead {
-        return false;
-    }
-    let lost = log.log_end().filter(|log_end| log_end > end).map(|log_end| DataLoss {
-        records: u64::try_from(log_end.0.saturating_sub(end.0)).ok(),
-        offsets: Some((*end, log_end.plus(-1))),
-        bytes: None,
-    });
-    let location = Location::file(Arc::clone(path));
-    events.push(StartupEvent {
-        effect: StartupEffect::DropsLog,
-        code: Code::SnapshotAhead,
-        description: format!(
-            "deletes the whole log and begins it again at offset {end}: {} is ahead of what is left",
-            file_name(&location)
-        ),
-        location,
-        lost,
-    });
-    true
+/// The event for a snapshot that ends at `end`, and is ahead of what recovery leaves of the log.
+fn dropped_log_event(log: &Log, end: Offset, snapshot: &Path) -> StartupEvent {
+    let lost = log.log_end().filter(|log_end| *log_end > end).map(|log_end| DataLoss::from_offsets(end..log_end));
+    let location = Location::file(snapshot);
+    let name = file_name(&location);
+    let description =
+        format!("deletes the whole log and begins it again at offset {end}: {name} is ahead of what is left");
+    StartupEvent { effect: StartupEffect::DropsLog, code: Code::SnapshotAhead, location, description, lost }
 }
 
 /// The event for a snapshot that fails to load, or loads only in part.
@@ -364,11 +293,11 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
 /// Kafka deletes the whole log.
 fn predict_replay(log: &Log, defects: &Defects, is_dropped: bool) -> Vec<StartupEvent> {
     let truncation = log.truncation().map(|truncation| &truncation.location);
-    let is_segment = |file: &Arc<Path>| log.segments().iter().any(|segment| segment.path() == file);
+    let is_segment = |file: &Arc<Path>| log.has_segment(file);
     let latest = latest_snapshot(log).map(|(.., path)| path);
     // Kafka loads only the newest snapshot.
-    let is_unread =
-        |file: &Arc<Path>| Some(file) != latest.as_ref() && log.ignored_files().iter().any(|p| p.path == *file);
+    let ignored: HashSet<_> = log.ignored_files().iter().map(|file| &file.path).collect();
+    let is_unread = |file: &Arc<Path>| Some(file) != latest.as_ref() && ignored.contains(file);
     // Recovery truncates one segment and deletes those after it. Their names sort by offset.
     let is_reached = |defect: &&Defect| {
         let is_cut_off = truncation.is_some_and(|truncation| {

@@ -1,10 +1,11 @@
-//! Uniform access to files on disk and in archives.
+//! Uniform access to files on disk, in archives, and with changes that exist only in memory.
 
-use super::archive::{Archive, MemberClassifier, is_archive};
-use super::overlay::{Overlay, ResolvedPath};
-use super::{BudgetLease, Buffer, BufferId, Bytes, LoadOptions, MemoryBudget, STDIN, Source, is_device};
+use super::archive::{Archive, ArchiveOptions, FilePermissions, is_archive};
+use super::{BudgetLease, BufferId, Bytes, MemoryBudget, STDIN, Source, is_device, read_or_map};
 use crate::base::error::{Error, Location, Result};
 use crate::base::problem::{Code, Defect, Defects};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
@@ -23,54 +24,33 @@ pub(crate) enum Files {
     Overlay(Arc<Files>, Arc<Overlay>),
 }
 
-/// Who owns a file, and its Unix permission bits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct FilePermissions {
-    pub uid: u32,
-    pub gid: u32,
-    pub mode: u32,
+/// Where the content of a path is, once overlays are resolved.
+enum Target<'a> {
+    Disk(Cow<'a, Path>),
+    Member(&'a Archive, Cow<'a, Path>),
+    Memory(&'a [u8]),
+    Missing,
 }
 
 impl Files {
-    /// Selects the disk, unless the path is an archive or a pipe, or is inside one.
-    ///
-    /// # Errors
-    /// When the path does not exist, or on another I/O error.
-    pub(crate) fn for_path(
-        path: &Path,
-        archives: &ArchiveCache,
-        options: LoadOptions,
-        budget: u64,
-        classifier: MemberClassifier,
-    ) -> Result<Self> {
-        let metadata = match path.starts_with(STDIN) {
-            true => Err(io::ErrorKind::NotADirectory.into()),
-            false => std::fs::metadata(path),
+    /// Selects the disk, unless the path is an archive or a pipe, or is inside one. Fails if the path does not exist.
+    pub(crate) fn for_path(path: &Path, archives: &ArchiveCache, options: ArchiveOptions) -> Result<Self> {
+        let is_container = |path: &Path| {
+            path == Path::new(STDIN) || path.metadata().is_ok_and(|m| is_pipe(&m) || (m.is_file() && is_archive(path)))
         };
-        let error = match metadata {
-            Ok(metadata) if is_pipe(&metadata) || (metadata.is_file() && is_archive(path)) => {
-                return Ok(Self::Archive(archives.load(path, options, budget, classifier)?));
-            }
+        let container = match path.metadata() {
+            _ if path.starts_with(STDIN) => Path::new(STDIN),
+            Ok(_) if is_container(path) => path,
             Ok(_) => return Ok(Self::Disk),
-            Err(error) => error,
+            Err(error) => {
+                let is_absent = matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory);
+                let container = path.ancestors().find(|ancestor| is_absent && is_container(ancestor));
+                container.ok_or_else(|| Error::io(error, path))?
+            }
         };
-        let absent = [io::ErrorKind::NotFound, io::ErrorKind::NotADirectory];
-        let is_container = |ancestor: &&Path| match ancestor.metadata() {
-            _ if *ancestor == Path::new(STDIN) => true,
-            Ok(metadata) => is_pipe(&metadata) || (metadata.is_file() && is_archive(ancestor)),
-            Err(_) => false,
-        };
-        let ancestor = || path.ancestors().find(is_container);
-        let file = absent.contains(&error.kind()).then(ancestor).flatten();
-        let Some(file) = file else {
-            return Err(Error::io(error, path));
-        };
-        let archive = archives.load(file, options, budget, classifier)?;
-        let files = Self::Archive(archive);
-        if !files.is_file(path) && !files.is_dir(path) {
-            let message = "the archive has no such member";
-            let error = io::Error::new(io::ErrorKind::NotFound, message);
-            return Err(Error::io(error, path));
+        let files = Self::Archive(archives.load(container, options).map_err(|error| Error::io(error, container))?);
+        if files.stat(path).is_none() {
+            return Err(Error::io(io::Error::new(io::ErrorKind::NotFound, "the archive has no such member"), path));
         }
         Ok(files)
     }
@@ -84,18 +64,19 @@ impl Files {
         }
     }
 
-    /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of `own` bytes.
+    /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of `own_budget` bytes.
     pub(crate) fn lease(&self, own_budget: u64) -> BudgetLease {
         BudgetLease::new(
             self.archive().map_or_else(|| MemoryBudget::new(own_budget), |archive| archive.budget().clone()),
         )
     }
 
-    /// Where the content of a path is. Only an overlay sends it elsewhere.
-    fn resolve(&self, path: &Path) -> Option<ResolvedPath<'_>> {
+    fn resolve<'a>(&'a self, path: impl Into<Cow<'a, Path>>) -> Target<'a> {
+        let path = path.into();
         match self {
-            Self::Overlay(base, overlay) => Some(overlay.resolve(base, path)),
-            _ => None,
+            Self::Disk => Target::Disk(path),
+            Self::Archive(archive) => Target::Member(archive, path),
+            Self::Overlay(base, overlay) => overlay.resolve(base, path),
         }
     }
 
@@ -110,84 +91,55 @@ impl Files {
         archive.map_or_else(Defects::default, |archive| archive.defects(path))
     }
 
-    /// Loads a file into `source`. Damage to an archive member is reported as a defect.
-    ///
-    /// # Errors
-    /// On an I/O error, or when the member cannot be read.
-    pub(crate) fn open(
-        &self,
-        source: &Source,
-        path: &Path,
-        options: LoadOptions,
-        defects: &mut Defects,
-    ) -> Result<BufferId> {
-        let (bytes, damage) = match (self.resolve(path), self) {
-            (Some(ResolvedPath::Path(files, path)), _) => return files.open(source, &path, options, defects),
-            (Some(ResolvedPath::Content(content)), _) => (Bytes::Owned(content.into()), None),
-            (Some(ResolvedPath::Missing), _) => return Err(Error::io(io::ErrorKind::NotFound.into(), path)),
-            (None, Self::Archive(archive)) => archive.bytes(path, None).map_err(|e| Error::io(e, path))?,
-            (None, _) => return source.open(path, options),
+    /// Loads a file into `source`, mapping a large one if `mmap` is set. Damage to an archive member is a defect.
+    pub(crate) fn open(&self, source: &Source, path: &Path, mmap: bool, defects: &mut Defects) -> Result<BufferId> {
+        let content = match self.resolve(path) {
+            Target::Disk(path) => read_or_map(&path, mmap).map(|bytes| (bytes, None)),
+            Target::Member(archive, path) => archive.bytes(&path, None),
+            Target::Memory(content) => Ok((Bytes::Owned(content.into()), None)),
+            Target::Missing => Err(io::ErrorKind::NotFound.into()),
         };
-        if let Some(what) = damage {
-            defects.push(damaged_member_defect(path, &what));
+        let (bytes, damage) = content.map_err(|error| Error::io(error, path))?;
+        if let Some(damage) = damage {
+            let message = format!("the file is incomplete in the archive: {damage}");
+            defects.push(Defect::new(Code::BadArchive, Location::file(path), message));
         }
-        Ok(source.push(Buffer { bytes, file: Some(path.into()) }))
+        Ok(source.push(bytes))
     }
 
-    /// Returns the first bytes of a regular file, and its total size.
-    ///
-    /// # Errors
-    /// On an I/O error, or when the member cannot be read.
+    /// Returns at most `limit` bytes from the start of a regular file, and its total size.
     pub(crate) fn head(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
-        match (self.resolve(path), self) {
-            (Some(ResolvedPath::Path(files, path)), _) => files.head(&path, limit),
-            (Some(ResolvedPath::Content(content)), _) => Ok((prefix(content, limit).to_vec(), content.len() as u64)),
-            (Some(ResolvedPath::Missing), _) => Err(io::ErrorKind::NotFound.into()),
-            (None, Self::Archive(archive)) => {
-                let (bytes, _) = archive.bytes(path, Some(limit))?;
-                Ok((prefix(&bytes, limit).to_vec(), archive.size(path).unwrap_or(0)))
+        let prefix = |bytes: &[u8]| bytes[..limit.min(bytes.len() as u64) as usize].to_vec();
+        match self.resolve(path) {
+            Target::Disk(path) => read_range(&path, |_| 0, limit),
+            Target::Member(archive, path) => {
+                Ok((prefix(&archive.bytes(&path, Some(limit))?.0), archive.size(&path).unwrap_or(0)))
             }
-            (None, _) => {
-                let file = open_regular(path)?;
-                let size = file.metadata()?.len();
-                let mut bytes = Vec::new();
-                file.take(limit).read_to_end(&mut bytes)?;
-                Ok((bytes, size))
-            }
+            Target::Memory(content) => Ok((prefix(content), content.len() as u64)),
+            Target::Missing => Err(io::ErrorKind::NotFound.into()),
         }
     }
 
-    /// The last bytes of a file.
-    ///
-    /// # Errors
-    /// On an I/O error, or when the member cannot be read.
-    pub(crate) fn tail(&self, path: &Path, limit: u64) -> io::Result<Vec<u8>> {
-        match (self.resolve(path), self) {
-            (Some(ResolvedPath::Path(files, path)), _) => files.tail(&path, limit),
-            (Some(_), _) => Err(io::ErrorKind::NotFound.into()),
-            (None, Self::Archive(archive)) => archive.tail(path, usize::try_from(limit).unwrap_or(usize::MAX)),
-            (None, _) => {
-                let mut file = open_regular(path)?;
-                let size = file.seek(SeekFrom::End(0))?;
-                file.seek(SeekFrom::Start(size.saturating_sub(limit)))?;
-                let mut bytes = Vec::new();
-                file.take(limit).read_to_end(&mut bytes)?;
-                Ok(bytes)
-            }
+    /// Returns at most `limit` bytes from the end of a regular file.
+    pub(crate) fn tail(&self, path: &Path, limit: usize) -> io::Result<Vec<u8>> {
+        match self.resolve(path) {
+            Target::Disk(path) => Ok(read_range(&path, |size| size.saturating_sub(limit as u64), limit as u64)?.0),
+            Target::Member(archive, path) => archive.tail(&path, limit),
+            Target::Memory(content) => Ok(content[content.len().saturating_sub(limit)..].to_vec()),
+            Target::Missing => Err(io::ErrorKind::NotFound.into()),
         }
     }
 
     /// What is at a path, following links, and its size in bytes. `None` if nothing is.
     fn stat(&self, path: &Path) -> Option<(EntryKind, u64)> {
-        match (self.resolve(path), self) {
-            (Some(ResolvedPath::Path(files, path)), _) => files.stat(&path),
-            (Some(ResolvedPath::Content(content)), _) => Some((EntryKind::File, content.len() as u64)),
-            (Some(ResolvedPath::Missing), _) => None,
-            (None, Self::Archive(archive)) => match archive.size(path) {
+        match self.resolve(path) {
+            Target::Disk(path) => path.metadata().ok().map(|m| (EntryKind::new(m.file_type()), m.len())),
+            Target::Member(archive, path) => match archive.size(&path) {
                 Some(size) => Some((EntryKind::File, size)),
-                None => archive.is_dir(path).then_some((EntryKind::Dir, 0)),
+                None => archive.is_dir(&path).then_some((EntryKind::Dir, 0)),
             },
-            (None, _) => path.metadata().ok().map(|metadata| (EntryKind::new(metadata.file_type()), metadata.len())),
+            Target::Memory(content) => Some((EntryKind::File, content.len() as u64)),
+            Target::Missing => None,
         }
     }
 
@@ -213,10 +165,7 @@ impl Files {
 
     /// Whether the path is a symlink on disk. Those in an archive are resolved when it is opened.
     pub(crate) fn is_link(&self, path: &Path) -> bool {
-        match self.resolve(path) {
-            Some(ResolvedPath::Path(files, path)) => files.is_link(&path),
-            _ => matches!(self, Self::Disk) && path.is_symlink(),
-        }
+        matches!(self.resolve(path), Target::Disk(path) if path.is_symlink())
     }
 
     /// Whether the path no longer exists, even as a dangling symlink.
@@ -231,52 +180,43 @@ impl Files {
 
     /// The owner and mode of a file or directory, on Unix or in a tar archive.
     pub(crate) fn permissions(&self, path: &Path) -> Option<FilePermissions> {
-        match (self.resolve(path), self) {
-            (Some(ResolvedPath::Path(files, path)), _) => files.permissions(&path),
-            (None, Self::Archive(archive)) => archive.access(path),
+        match self.resolve(path) {
             #[cfg(unix)]
-            (None, _) => {
+            Target::Disk(path) => {
                 use std::os::unix::fs::MetadataExt as _;
                 path.metadata().ok().map(|m| FilePermissions { uid: m.uid(), gid: m.gid(), mode: m.mode() & 0o7777 })
             }
+            Target::Member(archive, path) => archive.permissions(&path),
             _ => None,
         }
     }
 
-    /// The paths directly in a directory, in no order.
-    ///
-    /// # Errors
-    /// On an I/O error.
+    /// The paths directly in a directory, unordered.
     pub(crate) fn list(&self, dir: &Path) -> io::Result<Vec<PathBuf>> {
         Ok(self.entries(dir)?.into_iter().map(|entry| entry.path).collect())
     }
 
     /// Lists a directory's entries, unordered. Symlinks are not followed.
-    ///
-    /// # Errors
-    /// On an I/O error.
     pub(crate) fn entries(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
         let entry = |path: PathBuf| Some(DirEntry { kind: self.stat(&path)?.0, path });
         match self {
-            Self::Disk => {
-                let entries = std::fs::read_dir(dir)?;
-                entries
-                    .map(|entry| {
-                        entry.and_then(|e| Ok(DirEntry { kind: EntryKind::new(e.file_type()?), path: e.path() }))
-                    })
-                    .collect()
-            }
+            Self::Disk => std::fs::read_dir(dir)?
+                .map(|entry| entry.and_then(|e| Ok(DirEntry { kind: EntryKind::new(e.file_type()?), path: e.path() })))
+                .collect(),
             Self::Archive(archive) => {
                 Ok(archive.list(dir).ok_or(io::ErrorKind::NotFound)?.into_iter().filter_map(entry).collect())
             }
             Self::Overlay(base, overlay) => {
-                let ResolvedPath::Path(files, real) = overlay.resolve(base, dir) else {
-                    return Err(io::ErrorKind::NotFound.into());
+                let mut entries = match overlay.find(dir) {
+                    None => base.entries(dir)?,
+                    Some((Change::Link(files, original), rest)) => {
+                        files.entries(&original.iter().chain(rest).collect::<PathBuf>())?
+                    }
+                    Some(_) => return Err(io::ErrorKind::NotFound.into()),
                 };
-                let mut entries = files.entries(&real)?;
                 entries.iter_mut().for_each(|entry| entry.path = dir.join(entry.path.file_name().unwrap_or_default()));
-                entries.retain(|entry| overlay.children(dir).all(|changed| *changed != entry.path));
-                entries.extend(overlay.children(dir).cloned().filter_map(entry));
+                entries.retain(|entry| !overlay.0.contains_key(&entry.path));
+                entries.extend(overlay.0.keys().filter(|path| path.parent() == Some(dir)).cloned().filter_map(entry));
                 Ok(entries)
             }
         }
@@ -328,72 +268,100 @@ fn is_pipe(metadata: &std::fs::Metadata) -> bool {
     !metadata.is_file() && !metadata.is_dir() && !is_device(metadata)
 }
 
-/// Opening a pipe could block forever.
-fn open_regular(path: &Path) -> io::Result<File> {
+/// Reads at most `limit` bytes, from the position that `start` computes from the size. Also returns the size.
+fn read_range(path: &Path, start: impl FnOnce(u64) -> u64, limit: u64) -> io::Result<(Vec<u8>, u64)> {
+    // Opening a pipe could block forever.
     if !path.metadata()?.is_file() {
         return Err(io::Error::other("not a regular file"));
     }
-    File::open(path)
+    let mut file = File::open(path)?;
+    let size = file.metadata()?.len();
+    file.seek(SeekFrom::Start(start(size)))?;
+    let mut bytes = Vec::new();
+    file.take(limit).read_to_end(&mut bytes)?;
+    Ok((bytes, size))
 }
 
-fn prefix(bytes: &[u8], limit: u64) -> &[u8] {
-    let end = bytes.len().min(usize::try_from(limit).unwrap_or(usize::MAX));
-    bytes.get(..end).unwrap_or_default()
+/// Changes that exist only in memory, so that a plan can be tried without touching a disk. A change to a directory
+/// covers everything in it.
+#[derive(Clone, Debug, Default)]
+pub struct Overlay(BTreeMap<PathBuf, Change>);
+
+#[derive(Clone, Debug)]
+enum Change {
+    Removed,
+    Link(Files, PathBuf),
+    Content(Arc<[u8]>),
 }
 
-fn damaged_member_defect(path: &Path, what: &str) -> Defect {
-    let message = format!("the file is incomplete in the archive: {what}");
-    Defect::new(Code::BadArchive, Location::file(path), message)
+impl Overlay {
+    pub(crate) fn remove(&mut self, path: &Path) {
+        self.set(path, Change::Removed);
+    }
+
+    /// Makes `path` a copy of the file or directory `original` in `files`.
+    pub(crate) fn link(&mut self, path: &Path, files: Files, original: &Path) {
+        self.set(path, Change::Link(files, original.into()));
+    }
+
+    pub(crate) fn write(&mut self, path: &Path, content: Vec<u8>) {
+        self.set(path, Change::Content(content.into()));
+    }
+
+    fn set(&mut self, path: &Path, change: Change) {
+        self.0.retain(|other, _| !other.starts_with(path));
+        self.0.insert(path.into(), change);
+    }
+
+    /// The change that covers a path, and the rest of the path below it.
+    fn find<'p>(&self, path: &'p Path) -> Option<(&Change, &'p Path)> {
+        path.ancestors().find_map(|ancestor| Some((self.0.get(ancestor)?, path.strip_prefix(ancestor).ok()?)))
+    }
+
+    fn resolve<'a>(&'a self, base: &'a Files, path: Cow<'a, Path>) -> Target<'a> {
+        match self.find(&path) {
+            None => base.resolve(path),
+            Some((Change::Link(files, original), rest)) => {
+                files.resolve(original.iter().chain(rest).collect::<PathBuf>())
+            }
+            Some((Change::Content(content), rest)) if rest == Path::new("") => Target::Memory(content),
+            Some(_) => Target::Missing,
+        }
+    }
 }
 
 /// The archives that were opened, so that each is read once while a command runs.
 #[derive(Clone, Debug, Default)]
 pub struct ArchiveCache(Arc<Mutex<CachedArchives>>);
 
-type CachedArchives = Vec<(CacheKey, Arc<Archive>)>;
+type CachedArchives = BTreeMap<PathBuf, (Version, Arc<Archive>)>;
+
+/// What makes a cached archive stale: its size and modification time, and the mapping and budget it was read with.
+type Version = (u64, Option<SystemTime>, bool, u64);
 
 /// Piped input can be read only once, so it is cached for the whole process.
 static PIPE_CACHE: Mutex<Vec<Arc<Archive>>> = Mutex::new(Vec::new());
 
-/// An archive's cache key, which changes when the file does.
-#[derive(Debug, PartialEq, Eq)]
-struct CacheKey {
-    path: PathBuf,
-    size: u64,
-    modified: Option<SystemTime>,
-    options: LoadOptions,
-    budget: u64,
-}
-
 impl ArchiveCache {
-    fn load(
-        &self,
-        path: &Path,
-        options: LoadOptions,
-        budget: u64,
-        classifier: MemberClassifier,
-    ) -> Result<Arc<Archive>> {
-        let io = |error| Error::io(error, path);
+    fn load(&self, path: &Path, options: ArchiveOptions) -> io::Result<Arc<Archive>> {
         if path == Path::new(STDIN) || path.metadata().is_ok_and(|metadata| is_pipe(&metadata)) {
             let mut piped = PIPE_CACHE.lock().unwrap_or_else(PoisonError::into_inner);
             if let Some(archive) = piped.iter().find(|archive| **archive.path() == *path) {
                 return Ok(Arc::clone(archive));
             }
-            let archive = Arc::new(Archive::read_pipe(path, budget, classifier).map_err(io)?);
+            let archive = Arc::new(Archive::read_pipe(path, options)?);
             piped.push(Arc::clone(&archive));
             return Ok(archive);
         }
-        let metadata = path.metadata().map_err(io)?;
-        let key =
-            CacheKey { path: path.into(), size: metadata.len(), modified: metadata.modified().ok(), options, budget };
+        let metadata = path.metadata()?;
+        let version = (metadata.len(), metadata.modified().ok(), options.mmap, options.budget);
         let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, archive)) = cached.iter().find(|(cached, _)| *cached == key) {
-            return Ok(Arc::clone(archive));
-        }
-        // Evict stale versions.
-        cached.retain(|(cached, _)| cached.path != key.path);
-        let archive = Arc::new(Archive::load(path, options, budget, classifier).map_err(io)?);
-        cached.push((key, Arc::clone(&archive)));
+        // A stale version is dropped before the new one is read.
+        let archive = match cached.remove(path).filter(|(cached, _)| *cached == version) {
+            Some((_, archive)) => archive,
+            None => Arc::new(Archive::load(path, options)?),
+        };
+        cached.insert(path.into(), (version, Arc::clone(&archive)));
         Ok(archive)
     }
 }

@@ -1,8 +1,59 @@
 //! An append-only buffer for a file that grows while it is read. Existing bytes never move.
 
-use std::io;
+use super::{BufferId, Bytes, MAX_SEGMENT_SIZE, Source, fill};
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
+
+/// A file on disk that a running node appends to. It is never mapped, since the node may also truncate it.
+pub(crate) struct GrowingFile {
+    file: File,
+    /// Its size when it was opened.
+    pub(crate) size: u64,
+}
+
+impl GrowingFile {
+    pub(crate) fn open(path: &Path) -> io::Result<Self> {
+        let file = File::open(path)?;
+        Ok(Self { size: file.metadata()?.len(), file })
+    }
+
+    /// Whether the file still has these bytes at `position`.
+    pub(crate) fn has_bytes_at(&mut self, position: u64, expected: &[u8]) -> io::Result<bool> {
+        let mut found = Vec::new();
+        self.file.seek(SeekFrom::Start(position))?;
+        (&self.file).take(expected.len() as u64).read_to_end(&mut found)?;
+        Ok(found == expected)
+    }
+
+    /// Creates an empty buffer for [`Self::append_to`].
+    pub(crate) fn new_buffer(&self, source: &Source) -> io::Result<BufferId> {
+        let size = usize::try_from(self.size).unwrap_or(usize::MAX);
+        Ok(source.push(Bytes::Growing(GrowingBuffer::new(MAX_SEGMENT_SIZE, size)?)))
+    }
+
+    /// Reads the bytes that `buffer` lacks, and adds as many of them as `ready` returns. Fails with `StorageFull` if
+    /// the buffer has no room.
+    pub(crate) fn append_to(
+        &mut self,
+        source: &Source,
+        buffer: BufferId,
+        ready: impl FnOnce(&[u8]) -> usize,
+    ) -> io::Result<usize> {
+        let from = source.bytes(buffer).len() as u64;
+        let missing = usize::try_from(self.size.saturating_sub(from)).unwrap_or(usize::MAX);
+        self.file.seek(SeekFrom::Start(from))?;
+        match source.buffers.get(buffer.0 as usize) {
+            Some(Bytes::Growing(growing)) if growing.remaining() >= missing => growing.append(missing, |spare| {
+                let read = fill(&mut self.file, spare)?;
+                Ok(ready(&spare[..read]))
+            }),
+            _ => Err(io::ErrorKind::StorageFull.into()),
+        }
+    }
+}
 
 pub(crate) struct GrowingBuffer {
     /// Address space reserved for the maximum size. Only written pages use memory.
@@ -14,7 +65,7 @@ pub(crate) struct GrowingBuffer {
 }
 
 impl GrowingBuffer {
-    /// Reserves address space for `most` bytes, retrying with less on failure, down to `least`.
+    /// Reserves address space for `max_size` bytes, retrying with less on failure, down to `min_size`.
     pub(super) fn new(max_size: usize, min_size: usize) -> io::Result<Self> {
         let mut bytes = max_size.max(min_size).max(1);
         let memory = loop {
@@ -32,11 +83,11 @@ impl GrowingBuffer {
     pub(super) fn bytes(&self) -> &[u8] {
         let filled = self.filled.load(Ordering::Acquire);
         // SAFETY: `filled` never exceeds the mapping, which lives as long as `self`. Bytes below it were written before
-        // it was raised, and are never written again (see `add`).
+        // it was raised, and are never written again (see `append`).
         unsafe { std::slice::from_raw_parts(self.memory.as_ptr(), filled) }
     }
 
-    /// Appends up to `most` bytes and returns the number added. `write` fills unpublished memory and returns how many
+    /// Appends up to `max_size` bytes and returns the number added. `write` fills unpublished memory and returns how many
     /// bytes to keep.
     #[expect(unsafe_code, reason = "as for `bytes`")]
     pub(super) fn append(
@@ -46,7 +97,7 @@ impl GrowingBuffer {
     ) -> io::Result<usize> {
         let _guard = self.write_lock.lock().unwrap_or_else(PoisonError::into_inner);
         let filled = self.filled.load(Ordering::Relaxed);
-        let free = self.memory.len().saturating_sub(filled).min(max_size);
+        let free = self.remaining().min(max_size);
         // SAFETY: the range is inside the mapping and starts at `filled`, so no slice from `bytes` overlaps it. The
         // lock excludes other writers, and the memory is zero-initialized.
         let spare = unsafe {
@@ -54,14 +105,13 @@ impl GrowingBuffer {
             std::slice::from_raw_parts_mut(start, free)
         };
         let added = write(spare)?.min(free);
-        self.filled.store(filled.saturating_add(added), Ordering::Release);
+        self.filled.store(filled + added, Ordering::Release);
         Ok(added)
     }
 
     /// How many bytes may still be added.
     pub(super) fn remaining(&self) -> usize {
-        let filled = self.filled.load(Ordering::Acquire);
-        self.memory.len().saturating_sub(filled)
+        self.memory.len() - self.filled.load(Ordering::Acquire)
     }
 }
 

@@ -2,25 +2,26 @@
 //!
 //! It is append-only, so slices stay valid as more buffers are added, and higher layers can refer to records by 8-byte
 //! handles ([`RecordRef`]).
+//!
+//! All input goes through [`Files`]: `clippy.toml` forbids the file system calls elsewhere.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
+#![allow(clippy::disallowed_methods, reason = "this is the module that reads files")]
 
 mod archive;
 mod budget;
 mod files;
 mod growing;
-mod overlay;
+
 mod pipe;
 
-pub(crate) use archive::{Archive, RetainPolicy, TOPIC_DATA, over_limit_message};
+pub(crate) use archive::{Archive, ArchiveOptions, OVER_LIMIT, RetainPolicy, TOPIC_DATA};
 pub(crate) use budget::{BudgetLease, MemoryBudget};
-pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, FilePermissions, Files};
-pub(crate) use overlay::Overlay;
+pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, Files, Overlay};
+pub(crate) use growing::GrowingFile;
 
-use crate::base::error::{Error, Result};
 use crate::base::ids::Position;
 use std::fs::File;
-use std::io::Read as _;
+use std::io::{self, Read};
 use std::ops::{Deref, Range};
 use std::path::Path;
 use std::sync::{Arc, mpsc};
@@ -63,25 +64,6 @@ impl std::fmt::Debug for RecordRef {
     }
 }
 
-/// How files are loaded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LoadOptions {
-    /// Whether to map files of at least [`LoadOptions::MIN_MAPPED_SIZE`] bytes. Truncating a mapped file kills the process with
-    /// SIGBUS, even with a private map; reading it into memory is safe.
-    pub map: bool,
-}
-
-impl LoadOptions {
-    /// The minimum size of a mapped file: 1 MiB. Smaller files are read.
-    pub(crate) const MIN_MAPPED_SIZE: u64 = 1 << 20;
-}
-
-impl Default for LoadOptions {
-    fn default() -> Self {
-        Self { map: true }
-    }
-}
-
 pub(crate) enum Bytes {
     Mapped(memmap2::Mmap),
     Owned(Box<[u8]>),
@@ -111,111 +93,73 @@ impl std::fmt::Debug for Bytes {
     }
 }
 
-struct Buffer {
-    bytes: Bytes,
-    #[expect(dead_code)]
-    file: Option<Arc<Path>>,
-}
-
 /// All bytes read so far.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct Source {
-    buffers: boxcar::Vec<Buffer>,
-}
-
-impl std::fmt::Debug for Source {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Source({} buffers)", self.buffers.count())
-    }
+    buffers: boxcar::Vec<Bytes>,
 }
 
 impl Source {
-    pub(crate) fn new() -> Self {
-        Self::default()
+    /// Adds bytes that come from inside a file, such as decompressed records.
+    pub(crate) fn add(&self, bytes: Vec<u8>) -> BufferId {
+        self.push(Bytes::Owned(bytes.into()))
     }
 
-    /// Opens a file read-only, without locking. Its length is read once, here.
-    ///
-    /// # Errors
-    /// On an I/O error, or when the path is a directory or a device.
-    pub(crate) fn open(&self, path: &Path, options: LoadOptions) -> Result<BufferId> {
-        let bytes = read_or_map(path, options).map_err(|e| Error::io(e, path))?;
-        Ok(self.push(Buffer { bytes, file: Some(path.into()) }))
-    }
-
-    /// Adds bytes that come from inside a file: a member of an archive, decompressed records.
-    pub(crate) fn add(&self, bytes: Vec<u8>, file: Option<Arc<Path>>) -> BufferId {
-        self.push(Buffer { bytes: Bytes::Owned(bytes.into()), file })
-    }
-
-    /// Creates an empty buffer for a file that will be read as it grows.
-    ///
-    /// # Errors
-    /// When address space for `least` bytes cannot be reserved.
-    pub(crate) fn add_growing(&self, path: &Path, min_size: u64) -> Result<BufferId> {
-        let min_size = usize::try_from(min_size).unwrap_or(usize::MAX);
-        let max_size = usize::try_from(Self::MAX_GROWING_SIZE).unwrap_or(usize::MAX);
-        let growing = growing::GrowingBuffer::new(max_size, min_size).map_err(|e| Error::io(e, path))?;
-        Ok(self.push(Buffer { bytes: Bytes::Growing(growing), file: Some(path.into()) }))
-    }
-
-    /// Kafka's maximum segment size: 2 GiB.
-    const MAX_GROWING_SIZE: u64 = 2 << 30;
-
-    /// Appends up to `most` bytes to a buffer from [`Source::add_growing`]. `read` fills unpublished memory and returns how
-    /// many bytes to keep. Existing slices are unaffected.
-    ///
-    /// # Errors
-    /// When `read` fails, or the buffer lacks room or is not growable.
-    pub(crate) fn append(
-        &self,
-        buffer: BufferId,
-        max_size: u64,
-        read: impl FnOnce(&mut [u8]) -> std::io::Result<usize>,
-    ) -> std::io::Result<usize> {
-        let found = self.buffers.get(buffer.0 as usize);
-        let max_size = usize::try_from(max_size).unwrap_or(usize::MAX);
-        match found.map(|buffer| &buffer.bytes) {
-            Some(Bytes::Growing(growing)) if growing.remaining() >= max_size => growing.append(max_size, read),
-            _ => Err(std::io::ErrorKind::StorageFull.into()),
-        }
-    }
-
-    fn push(&self, buffer: Buffer) -> BufferId {
-        BufferId(u32::try_from(self.buffers.push(buffer)).unwrap_or(u32::MAX))
+    fn push(&self, bytes: Bytes) -> BufferId {
+        BufferId(u32::try_from(self.buffers.push(bytes)).unwrap_or(u32::MAX))
     }
 
     /// The bytes of a buffer; empty for an unknown id.
     #[inline]
     pub fn bytes(&self, buffer: BufferId) -> &[u8] {
-        let buffer = self.buffers.get(buffer.0 as usize);
-        buffer.map_or(&[], |buffer| &buffer.bytes)
+        self.buffers.get(buffer.0 as usize).map_or(&[], |bytes| bytes)
     }
 }
 
-fn read_or_map(path: &Path, options: LoadOptions) -> std::io::Result<Bytes> {
+/// Kafka's maximum segment size: 2 GiB.
+const MAX_SEGMENT_SIZE: usize = 2 << 30;
+
+/// The minimum size of a mapped file: 1 MiB. Smaller files are read.
+const MIN_MAPPED_SIZE: u64 = 1 << 20;
+
+/// Opens a file read-only, without locking. Its length is read once, here.
+fn read_or_map(path: &Path, mmap: bool) -> io::Result<Bytes> {
     let file = open(path)?;
     let metadata = file.metadata()?;
     if metadata.is_dir() {
-        return Err(std::io::ErrorKind::IsADirectory.into());
+        return Err(io::ErrorKind::IsADirectory.into());
     }
     if is_device(&metadata) {
-        let message = "a device, not a regular file";
-        return Err(std::io::Error::new(std::io::ErrorKind::InvalidInput, message));
+        return Err(io::Error::new(io::ErrorKind::InvalidInput, "a device, not a regular file"));
     }
     let length = metadata.len();
-    if options.map && metadata.is_file() && length >= LoadOptions::MIN_MAPPED_SIZE {
+    if mmap && metadata.is_file() && length >= MIN_MAPPED_SIZE {
         return map(&file).map(Bytes::Mapped);
     }
-    let mut bytes = Vec::new();
+    let mut bytes = Vec::with_capacity(usize::try_from(length).map_err(io::Error::other)?);
     // A file that grows meanwhile is read up to the length it had; a pipe up to its end.
-    if metadata.is_file() {
-        bytes.reserve_exact(usize::try_from(length).map_err(std::io::Error::other)?);
-        file.take(length).read_to_end(&mut bytes)?;
-    } else {
-        file.take(MAX_PIPED_BYTES).read_to_end(&mut bytes)?;
-    }
+    file.take(if metadata.is_file() { length } else { MAX_SEGMENT_SIZE as u64 }).read_to_end(&mut bytes)?;
     Ok(Bytes::Owned(bytes.into()))
+}
+
+/// Reads until a buffer is full or the stream ends.
+fn fill(stream: &mut impl Read, out: &mut [u8]) -> io::Result<usize> {
+    let (filled, error) = fill_until_error(stream, out);
+    error.map_or(Ok(filled), Err)
+}
+
+/// Like [`fill`], but also returns how much was read before an error.
+fn fill_until_error(stream: &mut impl Read, out: &mut [u8]) -> (usize, Option<io::Error>) {
+    let mut filled = 0;
+    while filled < out.len() {
+        match stream.read(&mut out[filled..]) {
+            Ok(0) => break,
+            Ok(read) => filled += read,
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => return (filled, Some(error)),
+        }
+    }
+    (filled, None)
 }
 
 /// The path that means standard input.
@@ -225,12 +169,12 @@ pub(crate) const STDIN: &str = "-";
 const PIPE_OPEN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Opens a file, with a timeout for named pipes, which block until there is a writer.
-fn open(path: &Path) -> std::io::Result<File> {
+fn open(path: &Path) -> io::Result<File> {
     if path == Path::new(STDIN) {
         #[cfg(unix)]
-        let stdin = std::os::fd::AsFd::as_fd(&std::io::stdin()).try_clone_to_owned();
+        let stdin = std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned();
         #[cfg(windows)]
-        let stdin = std::os::windows::io::AsHandle::as_handle(&std::io::stdin()).try_clone_to_owned();
+        let stdin = std::os::windows::io::AsHandle::as_handle(&io::stdin()).try_clone_to_owned();
         return stdin.map(File::from);
     }
     let metadata = path.metadata()?;
@@ -243,12 +187,9 @@ fn open(path: &Path) -> std::io::Result<File> {
     std::thread::spawn(move || sender.send(File::open(path)));
     receiver.recv_timeout(PIPE_OPEN_TIMEOUT).unwrap_or_else(|_| {
         let message = "a pipe that nobody writes to";
-        Err(std::io::Error::new(std::io::ErrorKind::TimedOut, message))
+        Err(io::Error::new(io::ErrorKind::TimedOut, message))
     })
 }
-
-/// The maximum read from a pipe: 2 GiB.
-const MAX_PIPED_BYTES: u64 = 2 << 30;
 
 #[cfg(unix)]
 fn is_device(metadata: &std::fs::Metadata) -> bool {
@@ -263,13 +204,12 @@ fn is_device(_: &std::fs::Metadata) -> bool {
 }
 
 #[expect(unsafe_code, reason = "mapping is the one way to show a file as a slice")]
-fn map(file: &File) -> std::io::Result<memmap2::Mmap> {
+fn map(file: &File) -> io::Result<memmap2::Mmap> {
     // SAFETY: we accept the risk that another process modifies the file: bytes may then change under a slice, and
     // truncation raises SIGBUS (the CLI installs a handler that reports it). Kafka only appends to segments and never
     // writes to finished snapshots. Memory safety does not depend on stable contents, since every length is checked
     // each time it is read.
-    let map = unsafe { memmap2::Mmap::map(file) }?;
-    Ok(map)
+    unsafe { memmap2::Mmap::map(file) }
 }
 
 #[cfg(test)]
@@ -289,17 +229,17 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn device_is_rejected() {
-        let error = Source::new().open(Path::new("/dev/zero"), LoadOptions::default()).unwrap_err();
+        let error = read_or_map(Path::new("/dev/zero"), true).unwrap_err();
         assert!(error.to_string().contains("a device"), "{error}");
     }
 
     #[test]
     fn slices_stay_valid_while_buffers_are_added() {
-        let source = Source::new();
-        let first = source.add(vec![1, 2, 3], None);
+        let source = Source::default();
+        let first = source.add(vec![1, 2, 3]);
         let slice = source.bytes(first);
         for n in 0..1000 {
-            source.add(vec![n as u8; 10], None);
+            source.add(vec![n as u8; 10]);
         }
         assert_eq!(slice, [1, 2, 3]);
     }

@@ -48,15 +48,16 @@ impl PipeReader {
         Ok(Self { chunks, chunk: Vec::new(), position: 0, has_begun: false, has_ended: false })
     }
 
-    /// The next part; an empty one at the end.
+    /// The next chunk; an empty one at the end.
     fn receive(&mut self) -> io::Result<Vec<u8>> {
         if self.has_ended {
             return Ok(Vec::new());
         }
         // No timeout before the first bytes: the user may still be typing a password.
-        let received = match self.has_begun {
-            true => self.chunks.recv_timeout(IDLE_TIMEOUT),
-            false => self.chunks.recv().map_err(Into::into),
+        let received = if self.has_begun {
+            self.chunks.recv_timeout(IDLE_TIMEOUT)
+        } else {
+            self.chunks.recv().map_err(Into::into)
         };
         self.has_begun = true;
         let chunk = received.unwrap_or_else(|error| match error {
@@ -70,16 +71,16 @@ impl PipeReader {
         chunk
     }
 
-    /// Peeks at `least` or more bytes, or fewer at the end of input.
+    /// Peeks at `min_bytes` or more bytes, or fewer at the end of input.
     pub(super) fn peek(&mut self, min_bytes: usize) -> io::Result<&[u8]> {
-        while self.chunk.len().saturating_sub(self.position) < min_bytes {
+        while self.chunk.len() - self.position < min_bytes {
             let more = self.receive()?;
             if more.is_empty() {
                 break;
             }
             self.chunk.extend(more);
         }
-        Ok(self.chunk.get(self.position..).unwrap_or_default())
+        Ok(&self.chunk[self.position..])
     }
 }
 
@@ -88,11 +89,11 @@ impl BufRead for PipeReader {
         if self.position >= self.chunk.len() {
             (self.chunk, self.position) = (self.receive()?, 0);
         }
-        Ok(self.chunk.get(self.position..).unwrap_or_default())
+        Ok(&self.chunk[self.position..])
     }
 
     fn consume(&mut self, bytes: usize) {
-        self.position = self.position.saturating_add(bytes);
+        self.position += bytes;
     }
 }
 

@@ -1,5 +1,10 @@
 //! Permission errors, with the owner and mode of the inaccessible path.
 
+#![allow(
+    clippy::disallowed_methods,
+    reason = "permission errors come from the disk, and `source` is above this module"
+)]
+
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
 

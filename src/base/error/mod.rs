@@ -25,18 +25,23 @@ pub struct Location {
 }
 
 impl Location {
+    /// A byte of a file, and the offset there.
+    pub(crate) fn new(path: &Arc<Path>, position: Position, offset: Offset) -> Self {
+        Self { file: Some(Arc::clone(path)), position: Some(position), offset: Some(offset) }
+    }
+
     /// A file as a whole.
     pub(crate) fn file(path: impl Into<Arc<Path>>) -> Self {
         Self { file: Some(path.into()), ..Self::default() }
     }
 
-    /// The same place, at this byte.
+    /// The same location, at this byte.
     pub(crate) fn with_position(mut self, position: Position) -> Self {
         self.position = Some(position);
         self
     }
 
-    /// The same place, at this offset.
+    /// The same location, at this offset.
     pub(crate) fn with_offset(mut self, with_offset: Offset) -> Self {
         self.offset = Some(with_offset);
         self
@@ -70,29 +75,36 @@ pub struct Error {
 }
 
 /// What stopped the reader.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ErrorKind {
     /// An I/O error.
+    #[error("{0}")]
     Io(std::io::Error),
     /// The current user lacks read permission.
+    #[error("{0}")]
     Denied(PermissionDenied),
     /// The input is not a metadata log or snapshot.
+    #[error("{what}, not a metadata log or snapshot")]
     NotMetadata {
         /// A description, such as "a producer state snapshot".
         what: String,
         /// What to open instead.
         hint: String,
     },
-    /// No metadata directory was found within the search depth.
+    /// No metadata directory was found.
+    #[error("no metadata log or snapshot here or in any subdirectory")]
     NoMetadata,
     /// Several metadata directories are available and the command takes one.
+    #[error("found {} metadata directories; choose one", .dirs.len())]
     SeveralMetadata {
+        /// The candidates.
         dirs: Vec<PathBuf>,
         /// Directories that the current user cannot list, which may contain more.
         unreadable_dirs: Vec<PathBuf>,
     },
     /// The command reads one log, but the copies found are not of the same log.
+    #[error("{reason}; choose one")]
     AmbiguousCopies {
         /// The reason, without a full stop.
         reason: String,
@@ -100,16 +112,22 @@ pub enum ErrorKind {
         choices: Vec<(PathBuf, String)>,
     },
     /// A record schema is invalid or unsupported.
+    #[error("record schema: {0}")]
     Schema(String),
     /// A path does not exist in the tree.
+    #[error("no such entry: {0}")]
     NoSuchNode(String),
     /// Invalid or conflicting command-line arguments.
+    #[error("{0}")]
     Usage(String),
     /// The requested offset or time precedes the earliest available state.
+    #[error("{0}")]
     MomentUnavailable(String),
     /// The log was truncated or replaced after it was read.
+    #[error("the log changed after it was read")]
     LogReplaced,
     /// Files were deleted or renamed during every attempt to read the directory.
+    #[error("the directory keeps changing while it is read: copy it first")]
     DirKeepsChanging,
 }
 
@@ -135,7 +153,7 @@ impl Error {
         }
     }
 
-    /// The same error at another place.
+    /// The same error at another location.
     pub(crate) fn with_location(mut self, location: Location) -> Self {
         self.location = location;
         self
@@ -150,11 +168,11 @@ impl Error {
     }
 
     /// Whether the error is that a path does not exist.
-    #[cfg(feature = "cli")]
     pub(crate) fn is_not_found(&self) -> bool {
         matches!(&self.kind, ErrorKind::Io(error) if error.kind() == std::io::ErrorKind::NotFound)
     }
 
+    /// What went wrong.
     pub fn kind(&self) -> &ErrorKind {
         &self.kind
     }
@@ -169,33 +187,8 @@ impl fmt::Display for Error {
         if self.location != Location::default() {
             write!(f, "{}: ", self.location)?;
         }
-        match &self.kind {
-            ErrorKind::Io(error) => error.fmt(f),
-            ErrorKind::Denied(denied) => denied.fmt(f),
-            ErrorKind::NotMetadata { what, .. } => {
-                write!(f, "{what}, not a metadata log or snapshot")
-            }
-            ErrorKind::NoMetadata => {
-                f.write_str("no metadata log or snapshot here or in log directories up to three levels down")
-            }
-            ErrorKind::SeveralMetadata { dirs, .. } => {
-                write!(f, "found {} metadata directories; choose one", dirs.len())
-            }
-            ErrorKind::AmbiguousCopies { reason, .. } => write!(f, "{reason}; choose one"),
-            ErrorKind::Schema(what) => write!(f, "record schema: {what}"),
-            ErrorKind::NoSuchNode(path) => write!(f, "no such entry: {path}"),
-            ErrorKind::Usage(what) | ErrorKind::MomentUnavailable(what) => f.write_str(what),
-            ErrorKind::LogReplaced => f.write_str("the log changed after it was read"),
-            ErrorKind::DirKeepsChanging => f.write_str("the directory keeps changing while it is read: copy it first"),
-        }
+        self.kind.fmt(f)
     }
 }
 
-impl std::error::Error for Error {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match &self.kind {
-            ErrorKind::Io(error) => Some(error),
-            _ => None,
-        }
-    }
-}
+impl std::error::Error for Error {}

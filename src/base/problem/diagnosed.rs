@@ -50,7 +50,7 @@ impl Problem {
     }
 
     /// Sets the expected and the actual value.
-    pub(crate) fn values(self, expected: impl Into<String>, found: impl Into<String>) -> Self {
+    pub(crate) fn values(self, expected: impl ToString, found: impl ToString) -> Self {
         Self { defect: self.defect.values(expected, found), ..self }
     }
 
@@ -127,7 +127,9 @@ impl BorrowMut<Defect> for Problem {
 /// A count of the partitions that a problem affects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Consequence {
+    /// What happens to them.
     pub kind: ConsequenceKind,
+    /// How many they are.
     pub partitions: u64,
     /// The first affected partition, if known.
     pub first: Option<String>,

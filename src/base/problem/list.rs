@@ -49,12 +49,12 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
 
     pub(crate) fn push(&mut self, problem: T) {
         let count = self.counts.entry(problem.borrow().kind()).or_default();
-        *count = count.saturating_add(1);
+        *count += 1;
         let bytes = problem.borrow().memory_size();
-        let fits = self.bytes.saturating_add(bytes) <= Self::MAX_STORED_BYTES;
+        let fits = self.bytes + bytes <= Self::MAX_STORED_BYTES;
         let is_guaranteed = *count <= Self::MIN_STORED && bytes <= Self::MAX_OVER_BUDGET_SIZE;
         if *count <= Self::MAX_STORED && (fits || is_guaranteed) {
-            self.bytes = self.bytes.saturating_add(bytes);
+            self.bytes += bytes;
             self.stored.push(problem);
         }
     }
@@ -68,11 +68,8 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
             }
             self.push(problem);
         }
-        for ((code, severity), count) in uncounted {
-            if count > 0 {
-                let all = self.counts.entry((code, severity)).or_default();
-                *all = all.saturating_add(count);
-            }
+        for (kind, count) in uncounted.into_iter().filter(|(_, count)| *count > 0) {
+            *self.counts.entry(kind).or_default() += count;
         }
     }
 
@@ -118,8 +115,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
                 if let Some(count) = self.counts.get_mut(&before) {
                     *count = count.saturating_sub(1);
                 }
-                let count = self.counts.entry(after).or_default();
-                *count = count.saturating_add(1);
+                *self.counts.entry(after).or_default() += 1;
             }
         }
         self.counts.retain(|_, count| *count > 0);
@@ -130,16 +126,13 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
         for problem in self.stored.iter_mut().map(T::borrow_mut).filter(|problem| codes.contains(&problem.code)) {
             problem.severity = Severity::Info;
         }
-        let mut counts = std::collections::BTreeMap::new();
         for ((code, severity), count) in std::mem::take(&mut self.counts) {
             let severity = if codes.contains(&code) { Severity::Info } else { severity };
-            let all: &mut u64 = counts.entry((code, severity)).or_default();
-            *all = all.saturating_add(count);
+            *self.counts.entry((code, severity)).or_default() += count;
         }
-        self.counts = counts;
     }
 
-    /// Drops the stored problems that `wanted` rejects.
+    /// Drops the stored problems that `predicate` rejects.
     pub(crate) fn retain(&mut self, mut predicate: impl FnMut(&T) -> bool) {
         self.stored.retain(|problem| {
             let keep = predicate(problem);
@@ -151,20 +144,20 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
         self.counts.retain(|_, count| *count > 0);
     }
 
-    /// Drops all problems whose code `wanted` rejects, whether stored or only counted.
+    /// Drops all problems whose code `predicate` rejects, whether stored or only counted.
     pub(crate) fn retain_codes(&mut self, mut predicate: impl FnMut(Code) -> bool) {
         self.stored.retain(|problem| predicate(problem.borrow().code));
         self.counts.retain(|(code, _), _| predicate(*code));
     }
 
-    /// How many there are of each code and severity, kept or not.
+    /// How many there are of each code and severity, stored or not.
     pub fn counts(&self) -> impl Iterator<Item = (Code, Severity, u64)> {
         self.counts.iter().map(|(&(code, severity), &count)| (code, severity, count))
     }
 
     /// How many there are of a severity.
     pub fn count(&self, severity: Severity) -> u64 {
-        self.counts().filter(|c| c.1 == severity).map(|c| c.2).fold(0, u64::saturating_add)
+        self.counts().filter(|c| c.1 == severity).map(|c| c.2).sum()
     }
 
     /// Whether there is an error about damaged or lost data, as opposed to a readable state that breaks a rule.
@@ -172,6 +165,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedList<T> {
         self.counts.keys().any(|(code, severity)| *severity == Severity::Error && code.is_damage())
     }
 
+    /// Whether nothing was found.
     pub fn is_empty(&self) -> bool {
         self.counts.is_empty()
     }

@@ -17,6 +17,7 @@ use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::text::named;
 use serde::Serialize;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 named! {
@@ -65,18 +66,23 @@ named! {
     }
 }
 
-/// Something wrong or unusual that a reader found: a fact, without advice. Text fields are plain text and contain unescaped names from the input, so escape them
-/// when printing.
+/// Something wrong or unusual that a reader found: a fact, without advice. Text fields contain unescaped names from
+/// the input, so escape them when printing.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Defect {
+    /// The kind of defect.
     pub code: Code,
+    /// How serious it is. This may differ from the default of its code.
     pub severity: Severity,
+    /// Where it is.
     pub location: Location,
     /// One sentence: what is wrong.
     pub summary: String,
+    /// The value that should be there.
     pub expected: Option<String>,
     /// The actual value.
     pub found: Option<String>,
+    /// The data that is lost to it.
     pub lost: Option<DataLoss>,
     /// Batches at or after this location that are readable but not applied.
     pub salvageable: Vec<SalvageableBatch>,
@@ -116,13 +122,27 @@ pub enum Circumstance {
 }
 
 /// The data lost to a defect.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DataLoss {
     /// The number of records, if known.
     pub records: Option<u64>,
     /// First and last offset, when known.
     pub offsets: Option<(Offset, Offset)>,
+    /// The size on disk, if known.
     pub bytes: Option<u64>,
+}
+
+impl DataLoss {
+    /// The loss of one record for each offset in the range.
+    pub(crate) fn from_offsets(Range { start, end }: Range<Offset>) -> Self {
+        let records = u64::try_from(end.0.saturating_sub(start.0)).ok();
+        Self { records, offsets: Some((start, end.plus(-1))), bytes: None }
+    }
+
+    /// The loss of bytes whose records are unknown.
+    pub(crate) fn from_bytes(bytes: u64) -> Self {
+        Self { bytes: Some(bytes), ..Self::default() }
+    }
 }
 
 /// A complete or partial batch that is readable, but is not reachable through a trusted length or lacks a valid CRC. It
@@ -144,7 +164,7 @@ pub struct SalvageableBatch {
 }
 
 impl Defect {
-    /// How many offered batches one defect lists.
+    /// How many salvageable batches one defect lists.
     pub(crate) const MAX_SALVAGEABLE: usize = 100;
 
     /// Creates the defect for a file that the current user may not read. Kafka itself may be unaffected.
@@ -182,9 +202,9 @@ impl Defect {
     }
 
     /// Sets the expected and the actual value.
-    pub(crate) fn values(mut self, expected: impl Into<String>, found: impl Into<String>) -> Self {
-        self.expected = Some(expected.into());
-        self.found = Some(found.into());
+    pub(crate) fn values(mut self, expected: impl ToString, found: impl ToString) -> Self {
+        self.expected = Some(expected.to_string());
+        self.found = Some(found.to_string());
         self
     }
 

@@ -7,7 +7,7 @@ use crate::cli::output::messages::MessageQueue;
 use crate::log::{LogOptions, Moment, Trust};
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SkippedFile, SuppliedSchemas};
-use crate::source::{ArchiveCache, LoadOptions};
+use crate::source::ArchiveCache;
 use clap::Args;
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -110,7 +110,7 @@ impl GlobalArgs {
     pub(crate) fn options(&self) -> LogOptions {
         let defaults = LogOptions::default();
         LogOptions {
-            load_options: LoadOptions { map: !self.no_mmap },
+            mmap: !self.no_mmap,
             archives: self.archives.clone(),
             max_batch: self.max_batch,
             max_expanded: if self.max_batch > defaults.max_batch {

@@ -16,6 +16,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, common: &GlobalArgs, console: &mut Consol
 
     let is_dumb_terminal = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
     // With the files on stdin, keys come from the terminal itself, as in less.
+    #[allow(clippy::disallowed_methods, reason = "the terminal is not an input file")]
     let has_keyboard = std::io::stdin().is_terminal()
         || paths.iter().any(|path| path.as_os_str() == STDIN) && std::fs::File::open("/dev/tty").is_ok();
     if is_dumb_terminal || !console.is_terminal || !has_keyboard {

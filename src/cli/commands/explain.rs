@@ -7,7 +7,7 @@ use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::audit::{Explanation, KnownMessage, codes, find_known_messages, rule};
 use crate::render::formats::json;
 use crate::render::{Page, Row};
-use crate::source::STDIN;
+use crate::source::{Files, STDIN};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use std::path::Path;
@@ -164,7 +164,7 @@ fn find_messages(subject: &str) -> Result<Vec<KnownMessage>, Failure> {
     if found.is_empty() {
         return Err(usage(match subject {
             STDIN => "the cause is not known: no line is an error that kraftlens knows. `kraftlens audit DIR` checks the files".to_owned(),
-            _ if Path::new(subject).is_file() => format!("give a server log on standard input: kraftlens explain - < {}", shell_quote(subject)),
+            _ if Files::Disk.is_file(Path::new(subject)) => format!("give a server log on standard input: kraftlens explain - < {}", shell_quote(subject)),
             _ => "this message is not known. Try the whole log (`kraftlens explain - < server.log`), or check the files with `kraftlens audit DIR`".to_owned(),
         }));
     }

@@ -82,7 +82,7 @@ type ReadPosition = (usize, Position);
 
 fn read_position(log: &Log, location: &Location) -> Option<ReadPosition> {
     let path = location.file.as_ref()?;
-    let file = log.files().iter().position(|file| file.path() == path)?;
+    let file = log.file_index(path)?;
     Some((file, location.position.unwrap_or_default()))
 }
 
@@ -384,7 +384,7 @@ fn untrusted_objects(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, 
 /// The undecoded record that a defect names.
 fn raw_record_at<'a>(log: &'a Log, location: &Location) -> Option<Record<'a>> {
     let path = location.file.as_ref()?;
-    let file = log.files().iter().find(|file| file.path() == path)?;
+    let file = log.file(path)?;
     let direct = RecordRef::new(file.buffer(), location.position?).and_then(|r| log.record(r));
     // The records of a compressed batch are in a buffer of their own.
     let record = direct.or_else(|| log.locate(location)?.1)?;

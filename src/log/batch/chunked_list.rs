@@ -3,37 +3,22 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Items in immutable runs. Each run is at least twice as long as the next, so there are few runs and appending copies
+/// Items in immutable chunks. Each chunk is at least twice as long as the next, so there are few chunks and appending copies
 /// little.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct ChunkedList<T>(Vec<Chunk<T>>);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Chunk<T> {
     start: usize,
     items: Arc<Vec<T>>,
 }
 
-// Deriving would require T: Clone.
-impl<T> Clone for Chunk<T> {
-    fn clone(&self) -> Self {
-        Self { start: self.start, items: Arc::clone(&self.items) }
+impl<T: Clone> ChunkedList<T> {
+    pub(crate) fn new() -> Self {
+        Self(Vec::new())
     }
-}
 
-impl<T> Clone for ChunkedList<T> {
-    fn clone(&self) -> Self {
-        Self(self.0.clone())
-    }
-}
-
-impl<T> From<Vec<T>> for ChunkedList<T> {
-    fn from(items: Vec<T>) -> Self {
-        Self(vec![Chunk { start: 0, items: Arc::new(items) }])
-    }
-}
-
-impl<T> ChunkedList<T> {
     pub(crate) fn len(&self) -> usize {
         self.0.last().map_or(0, Chunk::end)
     }
@@ -48,10 +33,6 @@ impl<T> ChunkedList<T> {
             }
         };
         chunk.items.get(index.checked_sub(chunk.start)?)
-    }
-
-    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = &T> {
-        self.0.iter().flat_map(|chunk| chunk.items.iter())
     }
 
     /// The items in `range`, clamped to the list.
@@ -71,7 +52,7 @@ impl<T> ChunkedList<T> {
         end
     }
 
-    /// The parts of the runs within `range`, each with the index of its first item.
+    /// The parts of the chunks within `range`, each with the index of its first item.
     fn slices(&self, range: Range<usize>) -> impl DoubleEndedIterator<Item = (usize, &[T])> {
         self.0.iter().filter_map(move |chunk| {
             let from = range.start.max(chunk.start);
@@ -81,25 +62,16 @@ impl<T> ChunkedList<T> {
             (!items.is_empty()).then_some((from, items))
         })
     }
-}
 
-impl<T: Clone> ChunkedList<T> {
-    /// The same list with more items at its end.
-    pub(crate) fn appended(&self, more: Vec<T>) -> Self {
-        if more.is_empty() {
-            return self.clone();
+    /// Adds items at the end. Clones of the list are not affected.
+    pub(crate) fn append(&mut self, mut items: Vec<T>) {
+        if items.is_empty() {
+            return;
         }
-        let mut chunks = self.0.clone();
-        let mut items = more;
-        while let Some(last) = chunks.pop_if(|last| last.items.len() < items.len().saturating_mul(2)) {
-            let mut joined = Vec::with_capacity(last.items.len().saturating_add(items.len()));
-            joined.extend_from_slice(&last.items);
-            joined.append(&mut items);
-            items = joined;
+        while let Some(last) = self.0.pop_if(|last| last.items.len() < items.len().saturating_mul(2)) {
+            items = [last.items.as_slice(), &items].concat();
         }
-        let start = chunks.last().map_or(0, Chunk::end);
-        chunks.push(Chunk { start, items: Arc::new(items) });
-        Self(chunks)
+        self.0.push(Chunk { start: self.len(), items: Arc::new(items) });
     }
 }
 
@@ -115,15 +87,16 @@ mod tests {
 
     #[test]
     fn chunked_list_behaves_like_vec() {
-        let mut chunks = ChunkedList::from((0..5).collect::<Vec<usize>>());
+        let mut chunks = ChunkedList::<usize>::new();
+        chunks.append((0..5).collect());
         let first = chunks.clone();
         for n in 5..200 {
-            chunks = chunks.appended(vec![n]);
-            assert!(chunks.0.len() <= 9, "{} runs for {n}", chunks.0.len());
+            chunks.append(vec![n]);
+            assert!(chunks.0.len() <= 9, "{} chunks for {n}", chunks.0.len());
         }
-        chunks = chunks.appended((200..300).collect());
+        chunks.append((200..300).collect());
         assert_eq!((first.len(), chunks.len()), (5, 300));
-        assert!(chunks.iter().copied().eq(0..300));
+        assert!(chunks.range(0..300).copied().eq(0..300));
         assert!((0..300).all(|n| chunks.get(n) == Some(&n)));
         assert_eq!(chunks.get(300), None);
         assert!(chunks.range(3..260).copied().eq(3..260));

@@ -10,24 +10,17 @@ use std::io::{self, Read};
 const ZSTD_WINDOW_LOG: u32 = 23;
 
 /// Why records could not be decompressed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecompressError {
     /// The output would exceed this many bytes.
+    #[error("more than {0} bytes when decompressed")]
     TooLarge(u64),
     /// The codec id is undefined.
+    #[error("codec {0} is unknown")]
     UnknownCodec(u8),
     /// The decompressor's error message.
+    #[error("{0}")]
     Corrupt(String),
-}
-
-impl fmt::Display for DecompressError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TooLarge(limit) => write!(f, "more than {limit} bytes when decompressed"),
-            Self::UnknownCodec(id) => write!(f, "codec {id} is unknown"),
-            Self::Corrupt(message) => f.write_str(message),
-        }
-    }
 }
 
 /// Decompresses `bytes` into at most `limit` bytes.

@@ -1,18 +1,19 @@
-//! The header of a record batch (magic 2).
+//! The header of a record batch (magic 2). Messages of magic 0 and 1 never occur in metadata logs, so only
+//! enough of them is parsed to report them.
 
-use crate::base::bytes::{Cursor, CursorError};
+use crate::base::bytes::{Cursor, CursorError, crc32c};
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::text::named;
 use std::fmt;
 
 /// Bytes not counted by the size field: the base offset and the size itself.
-pub(crate) const LOG_OVERHEAD: u64 = 12;
+pub(crate) const LOG_OVERHEAD: usize = 12;
 /// Position of the magic byte, in every format version.
 pub(crate) const MAGIC_POSITION: usize = 16;
 /// Bytes of a header of magic 2; the records follow.
-pub(crate) const HEADER_SIZE: u64 = 61;
+pub(crate) const HEADER_SIZE: usize = 61;
 /// The first byte that the CRC of magic 2 covers.
-pub(crate) const CRC_START: u64 = 21;
+pub(crate) const CRC_START: usize = 21;
 /// The minimum value of the size field for any magic.
 pub(crate) const MIN_SIZE: i32 = 14;
 /// The minimum value of the size field for magic 2.
@@ -74,7 +75,7 @@ named! {
     }
 }
 
-/// The on-disk batch header. Magic 0 and 1 provide only some of the fields; see [`super::legacy`].
+/// The on-disk batch header. Magic 0 and 1 provide only some of the fields.
 // Kafka: DefaultRecordBatch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchHeader {
@@ -131,6 +132,44 @@ impl BatchHeader {
             base_sequence: cursor.i32()?,
             count: cursor.i32()?,
         })
+    }
+
+    /// Like [`Self::parse`], but also for a message of magic 0 or 1. Fields that such a message lacks default as in
+    /// Kafka's dump tool: one record, no producer, no epoch.
+    // Kafka: LegacyRecord.
+    pub(crate) fn parse_any_magic(bytes: &[u8]) -> Result<Self, CursorError> {
+        if bytes.get(MAGIC_POSITION).is_none_or(|magic| *magic as i8 >= 2) {
+            return Self::parse(bytes);
+        }
+        let mut cursor = Cursor::new(bytes);
+        let (base_offset, size, crc) = (Offset(cursor.i64()?), cursor.i32()?, cursor.u32()?);
+        let (magic, attributes) = (cursor.i8()?, cursor.i8()?);
+        let time = Timestamp(if magic == 1 { cursor.i64()? } else { -1 });
+        Ok(Self {
+            base_offset,
+            length: total_length(size),
+            epoch: Epoch(-1),
+            magic,
+            crc,
+            attributes: attributes.into(),
+            last_offset_delta: 0,
+            base_timestamp: time,
+            max_timestamp: time,
+            producer_id: -1,
+            producer_epoch: -1,
+            base_sequence: -1,
+            count: 1,
+        })
+    }
+
+    /// Computes the CRC of this header's batch, as its magic defines it.
+    pub(crate) fn compute_crc(&self, batch: &[u8]) -> u32 {
+        if self.magic >= 2 {
+            return crc32c(batch.get(CRC_START..).unwrap_or_default());
+        }
+        let mut crc = flate2::Crc::new();
+        crc.update(batch.get(MAGIC_POSITION..).unwrap_or_default());
+        crc.sum()
     }
 
     /// Offset of the last record.
@@ -196,4 +235,15 @@ impl BatchHeader {
 /// Bytes on disk of a batch with this size field; 12 when the field is negative.
 pub(crate) fn total_length(size: i32) -> u32 {
     u32::try_from(size).unwrap_or(0).saturating_add(LOG_OVERHEAD as u32)
+}
+
+/// Parses the base offset, size and magic, which every format has at the same positions.
+pub(crate) fn parse_prefix(bytes: &[u8]) -> Option<(Offset, i32, i8)> {
+    let mut cursor = Cursor::new(bytes);
+    Some((Offset(cursor.i64().ok()?), cursor.i32().ok()?, *bytes.get(MAGIC_POSITION)? as i8))
+}
+
+/// Whether the bytes are a batch whose stored CRC matches them.
+pub(crate) fn has_valid_crc(batch: &[u8]) -> bool {
+    BatchHeader::parse_any_magic(batch).is_ok_and(|header| header.crc == header.compute_crc(batch))
 }

@@ -2,14 +2,11 @@
 //! memory.
 
 use super::codec::{DecompressError, decompress};
-use super::header::{CRC_START, Codec, HEADER_SIZE};
+use super::header::BatchHeader;
 use super::table::BatchEntry;
-use crate::base::bytes::Cursor;
-use crate::base::error::Location;
-use crate::base::problem::{Code, DataLoss, Defect, Defects};
+use crate::base::problem::Code;
 use crate::log::LogOptions;
-use crate::source::{BudgetLease, Files, MemoryBudget, Source};
-use std::path::Path;
+use crate::source::{BudgetLease, Files};
 use std::sync::Arc;
 
 /// How much may still be decompressed.
@@ -18,11 +15,11 @@ pub(crate) struct DecompressionLimits {
     /// Maximum decompressed bytes per batch.
     max_batch_bytes: u64,
     /// The memory budget and the share of it in use.
-    lease: Arc<BudgetLease>,
+    pub(crate) lease: Arc<BudgetLease>,
     /// Whether the budget was derived from an archive's size and must not grow.
     is_budget_fixed: bool,
     /// Whether the file itself was decompressed, so that all its contents are charged to the budget.
-    is_file_compressed: bool,
+    pub(crate) is_file_compressed: bool,
     /// On-disk bytes of the compressed batches seen so far.
     compressed_bytes_seen: u64,
     /// The number of batches rejected after a decompression attempt.
@@ -61,25 +58,7 @@ impl DecompressionLimits {
 
     /// Limits for probing a file: no batch may expand beyond `bytes`.
     pub(crate) fn for_probe(bytes: u64) -> Self {
-        let options = LogOptions::default();
-        Self {
-            max_batch_bytes: bytes,
-            lease: Arc::new(BudgetLease::new(MemoryBudget::new(options.max_expanded))),
-            is_budget_fixed: false,
-            is_file_compressed: false,
-            compressed_bytes_seen: 0,
-            rejected_count: 0,
-        }
-    }
-
-    /// Sets whether the next file is larger in memory than on disk.
-    pub(crate) fn set_file_compressed(&mut self, set_file_compressed: bool) {
-        self.is_file_compressed = set_file_compressed;
-    }
-
-    /// Returns the lease, which must be held while the memory is in use.
-    pub(crate) fn into_lease(self) -> Arc<BudgetLease> {
-        self.lease
+        Self { max_batch_bytes: bytes, ..Self::new(&Files::Disk, &LogOptions::default()) }
     }
 
     /// Charges the fixed cost of the next file if it was decompressed. Returns false if over budget.
@@ -112,11 +91,25 @@ impl DecompressionLimits {
         limit.min(bytes.saturating_mul(MAX_RATIO_AFTER_REJECTIONS))
     }
 
-    /// Charges for decompressed records. Returns false if over budget.
-    fn charge_decompressed(&mut self, bytes: u64, declared_count: i32) -> bool {
-        let records = u64::try_from(declared_count).unwrap_or(0);
-        let records = records.min(bytes.checked_div(MIN_RECORD_SIZE).unwrap_or(0));
-        self.lease.try_take(bytes.saturating_add(image_cost(records, bytes)))
+    /// Decompresses the records of a batch and charges for them. The error is the code and reason of a defect.
+    pub(crate) fn decompress(&mut self, header: &BatchHeader, records: &[u8]) -> Result<Vec<u8>, (Code, String)> {
+        let error = match decompress(header.codec(), records, self.next_batch_limit(records.len() as u64)) {
+            Ok(bytes) => {
+                let size = bytes.len() as u64;
+                let count = u64::try_from(header.count).unwrap_or(0).min(size / MIN_RECORD_SIZE);
+                if self.lease.try_take(size.saturating_add(image_cost(count, size))) {
+                    return Ok(bytes);
+                }
+                (Code::BatchTooLarge, OVER_TOTAL_LIMIT.to_owned())
+            }
+            Err(error @ DecompressError::TooLarge(limit)) if limit == self.max_batch_bytes => {
+                (Code::BatchTooLarge, format!("{error}; --max-batch SIZE allows more"))
+            }
+            Err(DecompressError::TooLarge(_)) => (Code::BatchTooLarge, OVER_TOTAL_LIMIT.to_owned()),
+            Err(error) => (Code::BadCompression, error.to_string()),
+        };
+        self.rejected_count = self.rejected_count.saturating_add(1);
+        Err(error)
     }
 }
 
@@ -124,54 +117,6 @@ impl DecompressionLimits {
 fn image_cost(records: u64, bytes: u64) -> u64 {
     let copied = bytes.saturating_mul(2);
     records.saturating_mul(RECORD_COST).max(copied)
-}
-
-/// Decompresses the records of a batch, if they are compressed, into a buffer of their own.
-pub(crate) fn decompress_batch(
-    source: &Source,
-    entry: &mut BatchEntry,
-    batch: &[u8],
-    path: &Arc<Path>,
-    location: &impl Fn() -> Location,
-    limits: &mut DecompressionLimits,
-    defects: &mut Defects,
-) {
-    let codec = Cursor::at(batch, CRC_START as usize).i16().map_or(Codec::None, Codec::from_attributes);
-    if codec == Codec::None || entry.has_flag(BatchEntry::OTHER_MAGIC) {
-        return;
-    }
-    let records = batch.get(HEADER_SIZE as usize..).unwrap_or_default();
-    let declared_count = Cursor::at(batch, 57).i32().unwrap_or(0);
-    let limit = limits.next_batch_limit(records.len() as u64);
-    let (code, reason) = match decompress(codec, records, limit) {
-        Ok(bytes) if limits.charge_decompressed(bytes.len() as u64, declared_count) => {
-            entry.record_buffer = source.add(bytes, Some(Arc::clone(path)));
-            entry.flags |= BatchEntry::DECOMPRESSED;
-            return;
-        }
-        Ok(_) => (Code::BatchTooLarge, OVER_TOTAL_LIMIT.to_owned()),
-        Err(DecompressError::TooLarge(limit)) if limit == limits.max_batch_bytes => {
-            (Code::BatchTooLarge, format!("more than {limit} bytes when decompressed; --max-batch SIZE allows more"))
-        }
-        Err(DecompressError::TooLarge(_)) => (Code::BatchTooLarge, OVER_TOTAL_LIMIT.to_owned()),
-        Err(error) => (Code::BadCompression, error.to_string()),
-    };
-    limits.rejected_count = limits.rejected_count.saturating_add(1);
-    entry.flags |= BatchEntry::UNDECODABLE;
-    // A bad CRC is already reported.
-    if entry.is_trusted() {
-        let lost = DataLoss {
-            records: u64::try_from(declared_count).ok(),
-            offsets: Some((entry.base_offset, entry.next_offset().plus(-1))),
-            bytes: Some(records.len() as u64),
-        };
-        let summary = format!("the records of the batch ({codec}): {reason}");
-        let kafka_behavior =
-            if code == Code::BatchTooLarge { "has no such limit" } else { "its Raft reader stops at this batch" };
-        defects.push(
-            Defect::new(code, location().with_offset(entry.base_offset), summary).lost(lost).kafka(kafka_behavior),
-        );
-    }
 }
 
 const OVER_TOTAL_LIMIT: &str =

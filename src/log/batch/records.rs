@@ -19,8 +19,7 @@ pub struct Record<'a> {
     timestamp_delta: i64,
     key: Option<&'a [u8]>,
     value: Option<&'a [u8]>,
-    #[cfg_attr(not(test), expect(dead_code))]
-    value_position: Position,
+
     headers: &'a [u8],
     header_count: u32,
     length: u32,
@@ -62,44 +61,20 @@ impl<'a> Record<'a> {
         self.key
     }
 
+    /// The value; `None` if it is null.
     pub fn value(&self) -> Option<&'a [u8]> {
         self.value
     }
 
-    /// The value's position in the record's buffer, or where it would be if it is null.
-    #[cfg(test)]
-    pub(crate) fn value_position(&self) -> Position {
-        self.value_position
-    }
-
     /// The headers: key, and value or null.
-    pub fn headers(&self) -> Headers<'a> {
-        Headers { cursor: Cursor::new(self.headers), remaining: self.header_count }
+    pub fn headers(&self) -> impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)> + use<'a> {
+        let mut cursor = Cursor::new(self.headers);
+        (0..self.header_count).map_while(move |_| read_header(&mut cursor).ok())
     }
 
     /// Bytes of the whole frame, its length field included.
     pub(crate) fn length(&self) -> u32 {
         self.length
-    }
-}
-
-/// The headers of a record, checked when the record was read.
-#[derive(Clone, Debug)]
-pub struct Headers<'a> {
-    cursor: Cursor<'a>,
-    remaining: u32,
-}
-
-impl<'a> Iterator for Headers<'a> {
-    type Item = (&'a [u8], Option<&'a [u8]>);
-
-    fn next(&mut self) -> Option<Self::Item> {
-        self.remaining = self.remaining.checked_sub(1)?;
-        read_header(&mut self.cursor).ok()
-    }
-
-    fn size_hint(&self) -> (usize, Option<usize>) {
-        (self.remaining as usize, Some(self.remaining as usize))
     }
 }
 
@@ -129,6 +104,7 @@ pub struct RecordError {
     pub index: u32,
     /// The frame's size, if its length is readable and in bounds.
     pub length: Option<u32>,
+    /// What is wrong.
     pub kind: RecordErrorKind,
 }
 
@@ -139,11 +115,14 @@ pub enum RecordErrorKind {
     /// A record length that cannot be read, is negative, or goes beyond the batch.
     Length(CursorError),
     /// A record whose fields cannot be parsed within its length.
-    RecordParser(CursorError),
+    Frame(CursorError),
     /// Bytes inside a record's length that belong to no field.
     FrameLeftover(u64),
     /// Fewer records than the header declares.
-    TooFew { declared: i32 },
+    TooFew {
+        /// The count in the header.
+        declared: i32,
+    },
     /// Bytes after the last declared record.
     Leftover(u64),
     /// A record count below zero.
@@ -157,7 +136,7 @@ impl fmt::Display for RecordError {
         let index = self.index;
         match self.kind {
             RecordErrorKind::Length(error) => write!(f, "length of record {index}: {error}"),
-            RecordErrorKind::RecordParser(error) => write!(f, "record {index}, byte {}: {error}", error.position),
+            RecordErrorKind::Frame(error) => write!(f, "record {index}, byte {}: {error}", error.position),
             RecordErrorKind::FrameLeftover(n) => {
                 let n = counted(n, "byte", "bytes");
                 write!(f, "record {index} has {n} beyond its last field")
@@ -184,8 +163,8 @@ fn short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
     let (raw, rest) = match bytes {
         [a, rest @ ..] if *a < 0x80 => (u32::from(*a), rest),
         [a, b, rest @ ..] if *b < 0x80 => (u32::from(*a & 0x7f) | u32::from(*b) << 7, rest),
-        [a, b, cursor, rest @ ..] if *cursor < 0x80 => {
-            (u32::from(*a & 0x7f) | u32::from(*b & 0x7f) << 7 | u32::from(*cursor) << 14, rest)
+        [a, b, c, rest @ ..] if *c < 0x80 => {
+            (u32::from(*a & 0x7f) | u32::from(*b & 0x7f) << 7 | u32::from(*c) << 14, rest)
         }
         _ => return None,
     };
@@ -233,7 +212,7 @@ impl RecordParser {
         Self { buffer, base_offset: Offset(0), base_timestamp: Timestamp(-1), append_time: None }
     }
 
-    /// Reads the record at `at`, and returns it with its end position. `bytes` must end where the batch ends.
+    /// Reads the record at `position`, and returns it with its end position. `bytes` must end where the batch ends.
     #[inline]
     pub(crate) fn read<'a>(
         &self,
@@ -266,7 +245,6 @@ impl RecordParser {
             return None;
         };
         let end = position.checked_add(length)?;
-        let value_position = end.checked_sub(value.len())?.checked_sub(1)?;
         let record = Record {
             reference: RecordRef::new(self.buffer, Position(position as u64))?,
             offset: self.base_offset.plus(i64::from(offset_delta)),
@@ -276,7 +254,6 @@ impl RecordParser {
             timestamp_delta: 0,
             key: None,
             value: Some(value),
-            value_position: Position(value_position as u64),
             headers: &[],
             header_count: 0,
             length: length as u32,
@@ -293,17 +270,17 @@ impl RecordParser {
         let start = Position(position as u64);
         let error = |kind, length| RecordError { position: start, index, length, kind };
         let mut cursor = Cursor::at(bytes, position);
-        let size = cursor.varint().map_err(|m| error(RecordErrorKind::Length(m), None))?;
+        let size = cursor.varint().map_err(|cause| error(RecordErrorKind::Length(cause), None))?;
         let body = usize::try_from(size)
             .map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(size))))
             .and_then(|n| cursor.take(n))
-            .map_err(|m| error(RecordErrorKind::Length(m), None))?;
+            .map_err(|cause| error(RecordErrorKind::Length(cause), None))?;
         let end = cursor.position();
         let length = u32::try_from(end.saturating_sub(position)).unwrap_or(u32::MAX);
         // Keep positions relative to the whole buffer.
         let mut cursor = Cursor::at(bytes.get(..end).unwrap_or_default(), end.saturating_sub(body.len()));
         self.read_body(&mut cursor, start, length)
-            .map_err(|m| error(RecordErrorKind::RecordParser(m), Some(length)))
+            .map_err(|cause| error(RecordErrorKind::Frame(cause), Some(length)))
             .and_then(|record| match cursor.remaining() {
                 0 => Ok((record, end)),
                 n => Err(error(RecordErrorKind::FrameLeftover(n as u64), Some(length))),
@@ -316,7 +293,7 @@ impl RecordParser {
         let offset_delta = cursor.varint()?;
         let key = read_nullable_bytes(cursor)?;
         let value = read_nullable_bytes(cursor)?;
-        let value_end = cursor.position();
+
         let header_count = cursor.varint()?;
         let header_count = u32::try_from(header_count)
             .map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(header_count))))?;
@@ -331,9 +308,8 @@ impl RecordParser {
         for _ in 0..header_count {
             read_header(cursor)?;
         }
-        let value_position = value_end.saturating_sub(value.map_or(0, <[u8]>::len));
-        let reference = RecordRef::new(self.buffer, start)
-            .ok_or(CursorError { position: value_end, kind: CursorErrorKind::BadLength(start.0 as i64) })?;
+        let reference =
+            RecordRef::new(self.buffer, start).ok_or(cursor.error(CursorErrorKind::BadLength(start.0 as i64)))?;
         Ok(Record {
             reference,
             offset: self.base_offset.plus(i64::from(offset_delta)),
@@ -343,7 +319,6 @@ impl RecordParser {
             timestamp_delta,
             key,
             value,
-            value_position: Position(value_position as u64),
             headers,
             header_count,
             length,
@@ -368,7 +343,7 @@ pub struct Records<'a> {
 }
 
 impl<'a> Records<'a> {
-    /// The records in `bytes` from `at` to their end.
+    /// The records in `bytes` from `position` to their end.
     pub(crate) fn new(parser: RecordParser, bytes: &'a [u8], position: usize, count: i32) -> Self {
         Self { parser, bytes, position, index: 0, count, is_done: false, is_unavailable: false }
     }
@@ -378,7 +353,7 @@ impl<'a> Records<'a> {
         Self { parser, bytes: &[], position, index: 0, count: 0, is_done: false, is_unavailable: true }
     }
 
-    /// Resumes at record number `index`, which starts at position `at`.
+    /// Resumes at record number `index`, which starts at position `position`.
     pub(crate) fn resume_at(self, position: usize, index: u32) -> Self {
         Self { position, index, ..self }
     }

@@ -1,12 +1,9 @@
 //! The batch table: a compact entry per batch, and a full view that is reparsed on demand.
 
-use super::header::{BatchHeader, CRC_START, HEADER_SIZE};
-use super::legacy;
-use super::records::{Record, RecordError, RecordErrorKind, RecordParser, Records};
-use crate::base::bytes::crc32c;
+use super::header::{BatchHeader, HEADER_SIZE};
+use super::records::{Record, RecordParser, Records};
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
-use crate::base::problem::{Code, DataLoss, Defect, Defects};
 use crate::log::Log;
 use crate::log::file::LogFile;
 use crate::source::{BufferId, Source};
@@ -44,6 +41,14 @@ impl BatchEntry {
     /// Truncated.
     pub(crate) const TRUNCATED: u8 = 128;
 
+    /// Creates the entry for a batch at `position` of a file's buffer. Only the flags that the header implies are set.
+    pub(crate) fn new(header: &BatchHeader, record_buffer: BufferId, position: Position) -> Self {
+        let &BatchHeader { base_offset, length, last_offset_delta, epoch, .. } = header;
+        let flags = if header.is_control() { Self::CONTROL } else { 0 };
+        Self { base_offset, position, file: 0, length, last_offset_delta, epoch, record_buffer, flags }
+    }
+
+    /// Whether any of these flags is set.
     pub(crate) fn has_flag(&self, flag: u8) -> bool {
         self.flags & flag != 0
     }
@@ -52,13 +57,22 @@ impl BatchEntry {
         self.has_flag(Self::VALID_CRC) && !self.has_flag(Self::OTHER_MAGIC)
     }
 
+    /// Whether Kafka's Raft reader accepts it. Other magics and bad compression pass recovery, but stop the reader.
+    pub(crate) fn is_readable(&self) -> bool {
+        self.is_trusted() && !self.has_flag(Self::UNDECODABLE)
+    }
+
     /// Whether it may be applied, regardless of whether the snapshot covers it.
     pub(crate) fn is_applicable(&self) -> bool {
         self.has_flag(Self::APPLICABLE)
     }
 
+    pub(crate) fn last_offset(&self) -> Offset {
+        self.base_offset.plus(i64::from(self.last_offset_delta))
+    }
+
     pub(crate) fn next_offset(&self) -> Offset {
-        self.base_offset.plus(i64::from(self.last_offset_delta)).plus(1)
+        self.last_offset().plus(1)
     }
 
     pub(crate) fn end(&self) -> Position {
@@ -66,11 +80,7 @@ impl BatchEntry {
     }
 
     pub(crate) fn header(&self, file: &[u8]) -> Option<BatchHeader> {
-        let bytes = slice(file, self.position.0, self.end().0);
-        if self.has_flag(Self::OTHER_MAGIC) && bytes.get(16).is_some_and(|m| (*m as i8) < 2) {
-            return legacy::parse(bytes).ok();
-        }
-        BatchHeader::parse(bytes).ok()
+        BatchHeader::parse_any_magic(slice(file, self.position.0, self.end().0)).ok()
     }
 
     /// Returns the record buffer up to the end of the batch, and the position of the first record.
@@ -79,38 +89,28 @@ impl BatchEntry {
         if self.has_flag(Self::DECOMPRESSED) {
             return (bytes, 0);
         }
-        let start = self.position.0.saturating_add(HEADER_SIZE);
+        let start = self.position.0.saturating_add(HEADER_SIZE as u64);
         (slice(bytes, 0, self.end().0), usize::try_from(start).unwrap_or(usize::MAX))
+    }
+
+    /// Iterates over the records of the batch that has this header.
+    pub(crate) fn records<'a>(&self, source: &'a Source, header: &BatchHeader) -> Records<'a> {
+        let parser = RecordParser::new(header, self.record_buffer);
+        let (bytes, start) = self.record_bytes(source);
+        if self.has_flag(Self::UNDECODABLE) || header.magic < 2 {
+            return Records::unavailable(parser, start);
+        }
+        Records::new(parser, bytes, start, header.count)
     }
 }
 
-fn slice(bytes: &[u8], from: u64, to: u64) -> &[u8] {
+/// The bytes `from..to`; empty if they are out of bounds.
+pub(crate) fn slice(bytes: &[u8], from: u64, to: u64) -> &[u8] {
     let range = usize::try_from(from).ok().zip(usize::try_from(to).ok());
     range.and_then(|(from, to)| bytes.get(from..to)).unwrap_or_default()
 }
 
-/// Returns the stored and the computed CRC, using the format of `magic`.
-pub(crate) fn stored_and_computed_crc(batch: &[u8], magic: i8) -> Option<(u32, u32)> {
-    if magic < 2 {
-        return Some((legacy::parse(batch).ok()?.crc, legacy::crc(batch)));
-    }
-    let header = BatchHeader::parse(batch).ok()?;
-    Some((header.crc, crc32c(batch.get(CRC_START as usize..)?)))
-}
-
-/// The records of a batch in the table.
-pub(crate) fn entry_records<'a>(source: &'a Source, file: &[u8], entry: &BatchEntry) -> Records<'a> {
-    let Some(header) = entry.header(file) else {
-        return Records::unavailable(RecordParser::without_header(entry.record_buffer), 0);
-    };
-    let frame = RecordParser::new(&header, entry.record_buffer);
-    let (bytes, start) = entry.record_bytes(source);
-    if entry.has_flag(BatchEntry::UNDECODABLE) || header.magic < 2 {
-        return Records::unavailable(frame, start);
-    }
-    Records::new(frame, bytes, start, header.count)
-}
-
+/// A record batch of a segment or snapshot.
 #[derive(Clone, Copy, Debug)]
 pub struct Batch<'a> {
     pub(crate) log: &'a Log,
@@ -121,6 +121,7 @@ pub struct Batch<'a> {
 }
 
 impl<'a> Batch<'a> {
+    /// Its header.
     pub fn header(&self) -> &BatchHeader {
         &self.header
     }
@@ -145,15 +146,12 @@ impl<'a> Batch<'a> {
 
     /// Its bytes as they are in the file.
     pub fn bytes(&self) -> &'a [u8] {
-        let bytes = self.log.source.bytes(self.file.buffer);
-        let from = usize::try_from(self.entry.position.0).unwrap_or(usize::MAX);
-        let to = usize::try_from(self.entry.end().0).unwrap_or(usize::MAX);
-        bytes.get(from..to).unwrap_or_default()
+        slice(self.log.source.bytes(self.file.buffer), self.entry.position.0, self.entry.end().0)
     }
 
     /// Recomputes the CRC.
     pub(crate) fn computed_crc(&self) -> u32 {
-        stored_and_computed_crc(self.bytes(), self.header.magic).map_or(0, |(_, computed)| computed)
+        self.header.compute_crc(self.bytes())
     }
 
     /// Whether the stored CRC matches its bytes.
@@ -167,7 +165,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Whether its records may be applied: by default when it is trusted, see
-    /// [`Trust`](super::Trust).
+    /// [`Trust`](crate::log::Trust).
     pub fn is_applicable(&self) -> bool {
         self.entry.is_applicable()
     }
@@ -200,21 +198,18 @@ impl<'a> Batch<'a> {
 
     /// A record's bytes in [`Batch::record_buffer`], including the length prefix.
     pub fn record_bytes(&self, record: &Record<'_>) -> &'a [u8] {
-        let (bytes, _) = self.entry.record_bytes(&self.log.source);
-        let from = usize::try_from(record.reference().position().0).unwrap_or(usize::MAX);
-        let to = from.saturating_add(record.length() as usize);
-        bytes.get(from..to).unwrap_or_default()
+        let from = record.reference().position().0;
+        slice(self.entry.record_bytes(&self.log.source).0, from, from.saturating_add(record.length().into()))
     }
 
     /// Iterates over the records. See [`Records`] for how errors are handled.
     pub fn records(&self) -> Records<'a> {
-        entry_records(&self.log.source, self.log.source.bytes(self.file.buffer), self.entry)
+        self.entry.records(&self.log.source, &self.header)
     }
 
+    /// Its file, position and base offset.
     pub fn location(&self) -> Location {
-        Location::file(Arc::clone(&self.file.path))
-            .with_position(self.entry.position)
-            .with_offset(self.header.base_offset)
+        Location::new(&self.file.path, self.entry.position, self.header.base_offset)
     }
 
     /// The origin of one of its records.
@@ -234,141 +229,15 @@ impl<'a> Batch<'a> {
         Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_snapshot }
     }
 
-    /// Returns a defect if the batch is empty, which no metadata writer produces.
-    // Kafka: RecordsIterator, "Batch must contain at least one record".
-    pub(crate) fn check_not_empty(&self) -> Option<Defect> {
-        let is_empty = self.header.count == 0 && self.bytes().len() as u64 == HEADER_SIZE;
-        is_empty.then(|| {
-            let lost = DataLoss { records: Some(0), offsets: None, bytes: None };
-            let message = "a batch without records";
-            Defect::new(Code::RecordCountMismatch, self.location(), message)
-                .lost(lost)
-                .kafka("its Raft reader stops at this batch")
-        })
-    }
-
-    /// Converts a record fault to a defect.
-    pub(crate) fn record_error_defect(&self, record_error_defect: &RecordError) -> Defect {
-        let code = match record_error_defect.kind {
-            RecordErrorKind::TooFew { .. } | RecordErrorKind::Leftover(_) | RecordErrorKind::NegativeCount(_) => {
-                Code::RecordCountMismatch
-            }
-            RecordErrorKind::NotDecompressed => Code::BadCompression,
-            _ => Code::BadRecordFrame,
-        };
-        let position = if self.is_decompressed() { self.entry.position } else { record_error_defect.position };
-        let leftover = matches!(record_error_defect.kind, RecordErrorKind::Leftover(_));
-        let index = if leftover { 0 } else { record_error_defect.index };
-        let offset = self.header.base_offset.plus(i64::from(index));
-        let location = Location::file(Arc::clone(&self.file.path)).with_position(position).with_offset(offset);
-        let records = match record_error_defect.kind {
-            RecordErrorKind::RecordParser(_) | RecordErrorKind::FrameLeftover(_) => Some(1),
-            RecordErrorKind::Leftover(_) => None,
-            _ => u64::try_from(i64::from(self.header.count).saturating_sub(record_error_defect.index.into())).ok(),
-        };
-        let bytes = match record_error_defect.kind {
-            RecordErrorKind::Leftover(bytes) => Some(bytes),
-            _ => record_error_defect.length.map(u64::from),
-        };
-        let lost = DataLoss { records, offsets: None, bytes };
-        let message = format!("in the batch at byte {}: {record_error_defect}", self.entry.position);
-        let defect = Defect::new(code, location, message);
-        // Kafka: RecordsIterator reads the declared number of records, and requires at least one.
-        if leftover && record_error_defect.index > 0 {
-            return defect.kafka("reads only the declared number of records");
-        }
-        defect.lost(lost).kafka("its Raft reader stops at this batch")
-    }
-
-    /// Checks the frames of all records.
-    pub(crate) fn check_records(&self, defects: &mut Defects) {
-        // These batches cannot be fully parsed, and are already reported.
-        if self.entry.has_flag(BatchEntry::OTHER_MAGIC)
-            || self.entry.has_flag(BatchEntry::UNDECODABLE)
-            || self.entry.has_flag(BatchEntry::TRUNCATED)
-        {
-            return;
-        }
-        let mut index = 0i64;
-        for record in self.records() {
-            match record {
-                Ok(record) => self.check_record(index, &record, defects),
-                Err(error) => defects.push(self.record_error_defect(&error)),
-            }
-            index = index.saturating_add(1);
-        }
-        self.check_offset_span(defects);
-    }
-
-    /// Checks the offset delta and form of the batch's `index`th record.
-    pub(crate) fn check_record(&self, index: i64, record: &Record<'_>, defects: &mut Defects) {
-        if i64::from(record.offset_delta()) != index {
-            let found = record.offset_delta().to_string();
-            defects.push(
-                Defect::new(
-                    Code::BadRecordFrame,
-                    self.record_location(record),
-                    format!("record {index} of the batch has offset delta {found}"),
-                )
-                .values(index.to_string(), found)
-                .kafka("counts the records and ignores the delta"),
-            );
-        }
-        if let Some(form) = self.unexpected_form(record) {
-            defects.push(
-                Defect::new(Code::UnexpectedRecordForm, self.record_location(record), format!("a record with {form}"))
-                    .kafka("its Raft reader stops here"),
-            );
-        }
-    }
-
-    /// Checks that the header's offset range matches its record count.
-    pub(crate) fn check_offset_span(&self, defects: &mut Defects) {
-        // A batch without records may span offsets only in a compacted topic.
-        let spanned = i64::from(self.header.last_offset_delta).saturating_add(1);
-        if spanned != i64::from(self.header.count) {
-            defects.push(
-                Defect::new(
-                    Code::RecordCountMismatch,
-                    self.location(),
-                    format!("{} records declared for {spanned} offsets", self.header.count),
-                )
-                .values(spanned.to_string(), self.header.count.to_string())
-                .kafka("opens the log without an error, and uses the header"),
-            );
-        }
-    }
-
     pub(crate) fn record_location(&self, record: &Record<'_>) -> Location {
-        let origin = self.origin(record);
-        Location::file(origin.file).with_position(origin.position).with_offset(record.offset())
-    }
-
-    // Kafka: RecordsIterator.
-    fn unexpected_form(&self, record: &Record<'_>) -> Option<&'static str> {
-        if record.timestamp_delta() != 0 {
-            Some("a timestamp delta")
-        } else if record.headers().next().is_some() {
-            Some("headers")
-        } else if self.header.is_control() {
-            match (record.key(), record.value()) {
-                (None | Some([]), _) => Some("no key in a control batch"),
-                (_, None | Some([])) => Some("no value in a control batch"),
-                _ => None,
-            }
-        } else {
-            match (record.key(), record.value()) {
-                (Some(_), _) => Some("a key in a data batch"),
-                // The decoder reports a missing value.
-                _ => None,
-            }
-        }
+        Location::new(&self.file.path, self.origin(record).position, record.offset())
     }
 }
 
 /// Where a record comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
+    /// The segment or snapshot.
     pub file: Arc<Path>,
     /// The record's position in the file, or the batch's if it is compressed.
     pub position: Position,

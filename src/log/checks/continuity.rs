@@ -3,12 +3,12 @@
 //! The CRC does not cover a batch's base offset, epoch, length or magic, and a bad CRC makes the other fields
 //! unreliable. Neighboring batches are therefore used to infer what a batch contained and which one is wrong.
 
-use super::files::ScannedFile;
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
-use crate::log::FileKind;
-use crate::log::batch::scan::{Tail, tail_defect};
+
+use crate::log::batch::scan::{ScannedFile, Tail};
 use crate::log::batch::table::BatchEntry;
+use crate::log::salvage::tail::tail_defect;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -49,12 +49,8 @@ struct MisplacedBatch<'a> {
 }
 
 /// Reports continuity defects. Returns the files whose first batch has a wrong base offset.
-pub(crate) fn check_continuity<'a>(files: &'a [ScannedFile], defects: &mut Defects) -> BTreeSet<&'a Path> {
-    check_continuity_after(None, files, defects)
-}
-
-/// Like [`check_continuity()`], for files that continue from the batch `after`.
-pub(crate) fn check_continuity_after<'a>(
+/// `after` is the batch that the files continue from, if any.
+pub(crate) fn check_continuity<'a>(
     after: Option<&BatchEntry>,
     files: &'a [ScannedFile],
     defects: &mut Defects,
@@ -66,34 +62,29 @@ pub(crate) fn check_continuity_after<'a>(
         ..ContinuityChecker::default()
     };
     for (index, file) in files.iter().enumerate() {
-        defects.extend(file.scan.defects.clone());
+        defects.extend(file.defects.clone());
         // Batches found after damage are covered by the defect for that damage.
-        let reached = file.scan.entries.iter();
+        let reached = file.entries.iter();
         for entry in reached.take_while(|e| !e.has_flag(BatchEntry::SALVAGED)) {
             checker.check_batch((file, entry), defects);
         }
-        let is_contiguous = matches!(file.kind, FileKind::Segment { base } if checker.next_offset == Some(base) && checker.pending_gap.is_none());
-        if let FileKind::Segment { base } = file.kind
-            && file.scan.entries.is_empty()
-            && checker.next_offset.is_none()
-            && checker.pending_gap.is_none()
-        {
-            checker.next_offset = Some(base);
+        let has_no_gap = checker.pending_gap.is_none();
+        let is_contiguous = has_no_gap && checker.next_offset.is_some() && checker.next_offset == file.kind.base();
+        if has_no_gap && file.entries.is_empty() {
+            checker.next_offset = checker.next_offset.or(file.kind.base());
         }
-        let last = index.saturating_add(1) == files.len();
-        let may_grow = last && !file.kind.is_snapshot();
-        let tail = tail_defect(&file.scan, &file.path, file.size, (last, may_grow), checker.next_offset);
-        match tail {
+        let is_last = index + 1 == files.len();
+        match tail_defect(file, is_last, checker.next_offset) {
             // The first write after a roll never reached the disk, so the node never acknowledged it.
             Some(mut defect)
-                if file.scan.tail == Tail::Zeros && may_grow && is_contiguous && file.size <= DISK_BLOCK_SIZE =>
+                if file.tail == Tail::Zeros && is_last && is_contiguous && file.size <= DISK_BLOCK_SIZE =>
             {
                 defect.summary =
                     format!("the newest segment has only {} zero bytes, from one unfinished write", file.size);
                 defects.push(defect.severity(Severity::Info));
             }
             // Zero bytes represent no offsets.
-            Some(defect) if file.scan.tail == Tail::Zeros => defects.push(defect),
+            Some(defect) if file.tail == Tail::Zeros => defects.push(defect),
             Some(defect) => checker.pending_gap = Some(defect),
             None => {}
         }
@@ -108,21 +99,12 @@ pub(crate) fn check_continuity_after<'a>(
     checker.misnumbered
 }
 
-/// The loss of offsets `first..end`.
-fn lost(first: Offset, end: Offset) -> DataLoss {
-    DataLoss {
-        records: u64::try_from(end.0.saturating_sub(first.0)).ok(),
-        offsets: Some((first, end.plus(-1))),
-        bytes: None,
-    }
-}
-
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
 // Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset is too great.
 pub(crate) const REFUSES_DISTANT_OFFSET: &str = "refuses to start: the offset is too far from those of its segment";
 
 impl<'a> ContinuityChecker<'a> {
-    /// Maximum number of entries in `held`.
+    /// Maximum number of entries in `inferred_ranges`.
     const MAX_INFERRED_RANGES: usize = Defects::MAX_STORED as usize;
 
     fn check_batch(&mut self, (file, entry): FileBatch<'a>, defects: &mut Defects) {
@@ -146,7 +128,7 @@ impl<'a> ContinuityChecker<'a> {
         self.check_epoch((file, entry), defects);
     }
 
-    /// Resolves a pending `astray` batch: only its base offset is wrong if `entry` starts where it should have ended.
+    /// Resolves a pending misplaced batch: only its base offset is wrong if `entry` starts where it should have ended.
     fn resolve_misplaced(&mut self, entry: &BatchEntry, defects: &mut Defects) {
         let Some(MisplacedBatch { batch, expected_offset, defect }) = self.misplaced.take() else {
             return;
@@ -160,15 +142,14 @@ impl<'a> ContinuityChecker<'a> {
             return;
         }
         self.next_offset = Some(entry.base_offset);
-        let first = file.scan.entries.first();
-        if first.is_some_and(|first| std::ptr::eq(first, before)) {
+        if before.position == Position(0) {
             self.misnumbered.insert(&file.path);
         }
         let found = before.base_offset;
         let summary = format!("the batch has base offset {found}, but its neighbors imply {expected_offset}");
-        let defect = Defect::new(Code::MisnumberedBatch, file.location(before), summary)
-            .values(expected_offset.0.to_string(), found.0.to_string());
-        defects.push(if file.kind.can_hold_offset(before.next_offset().plus(-1)) {
+        let defect =
+            Defect::new(Code::MisnumberedBatch, file.batch_location(before), summary).values(expected_offset, found);
+        defects.push(if file.kind.can_hold_offset(before.last_offset()) {
             defect.kafka("opens the log without an error, and reads these records at the wrong offsets")
         } else {
             defect.startup_effect(StartupEffect::Refuses, REFUSES_DISTANT_OFFSET)
@@ -195,7 +176,7 @@ impl<'a> ContinuityChecker<'a> {
         let key = defect.location.file.as_deref().zip(defect.location.position);
         if let Some(&(first, end)) = key.and_then(|key| self.inferred_ranges.get(&key)) {
             let bytes = defect.lost.take().and_then(|lost| lost.bytes);
-            defect.lost = Some(DataLoss { bytes, ..lost(first, end) });
+            defect.lost = Some(DataLoss { bytes, ..DataLoss::from_offsets(first..end) });
         }
     }
 
@@ -205,25 +186,18 @@ impl<'a> ContinuityChecker<'a> {
         let base = entry.base_offset;
         let Some(next) = self.next_offset else {
             // Only the file name gives an expected offset, and a name mismatch is reported separately.
-            let first = file.scan.entries.first();
-            let first = first.is_some_and(|first| std::ptr::eq(first, entry));
-            return match file.kind {
-                FileKind::Segment { base: expected_offset }
-                    if first && expected_offset != base && self.pending_gap.is_none() =>
-                {
-                    Some(MisplacedBatch { batch, expected_offset, defect: None })
-                }
-                _ => None,
-            };
+            let is_first = entry.position == Position(0) && self.pending_gap.is_none();
+            let expected_offset = file.kind.base().filter(|named| is_first && *named != base)?;
+            return Some(MisplacedBatch { batch, expected_offset, defect: None });
         };
         if let Some(gap) = &mut self.pending_gap {
             if base > next {
                 let bytes = gap.lost.take().and_then(|l| l.bytes);
-                gap.lost = Some(DataLoss { bytes, ..lost(next, base) });
+                gap.lost = Some(DataLoss { bytes, ..DataLoss::from_offsets(next..base) });
             }
             return None;
         }
-        let fits_segment = file.kind.can_hold_offset(entry.next_offset().plus(-1));
+        let fits_segment = file.kind.can_hold_offset(entry.last_offset());
         let defect = match base.cmp(&next) {
             Ordering::Equal => return None,
             Ordering::Greater => {
@@ -233,17 +207,14 @@ impl<'a> ContinuityChecker<'a> {
                 } else {
                     format!("offsets {next} to {last} are missing")
                 };
-                Defect::new(Code::OffsetGap, file.location(entry), missing).lost(lost(next, base)).kafka(
-                    if fits_segment {
-                        "opens the log without an error and continues after the missing records"
-                    } else {
-                        "begins a new segment here and continues after the missing records"
-                    },
-                )
+                let action = if fits_segment { "opens the log without an error" } else { "begins a new segment here" };
+                Defect::new(Code::OffsetGap, file.batch_location(entry), missing)
+                    .lost(DataLoss::from_offsets(next..base))
+                    .kafka(format!("{action} and continues after the missing records"))
             }
             Ordering::Less => {
                 let message = format!("the batch begins at offset {base}, but {next} was expected");
-                let defect = Defect::new(Code::OffsetOverlap, file.location(entry), message);
+                let defect = Defect::new(Code::OffsetOverlap, file.batch_location(entry), message);
                 if fits_segment {
                     defect.kafka("opens the log without an error and reads these offsets again")
                 } else {
@@ -251,11 +222,7 @@ impl<'a> ContinuityChecker<'a> {
                 }
             }
         };
-        Some(MisplacedBatch {
-            batch,
-            expected_offset: next,
-            defect: Some(defect.values(next.0.to_string(), base.0.to_string())),
-        })
+        Some(MisplacedBatch { batch, expected_offset: next, defect: Some(defect.values(next, base)) })
     }
 
     /// Reports a decreasing epoch. If it rose for just one batch, that batch is blamed.
@@ -272,21 +239,21 @@ impl<'a> ContinuityChecker<'a> {
             return;
         }
         // An epoch begins with its leader's control batch.
-        let outlier = self.epoch_increase.take().filter(|((_, risen), before)| {
-            *before == epoch && !risen.has_flag(BatchEntry::CONTROL) && risen.next_offset() == entry.base_offset
+        let outlier = self.epoch_increase.take().filter(|((_, raised), before)| {
+            *before == epoch && !raised.has_flag(BatchEntry::CONTROL) && raised.next_offset() == entry.base_offset
         });
         let defect = match outlier {
             Some(((file, outlier), _)) => {
                 let message = format!("a batch of epoch {last} between others of epoch {epoch}");
                 let kafka_behavior = format!("opens the log without an error, and treats {last} as its last epoch");
-                Defect::new(Code::EpochDecreases, file.location(outlier), message)
-                    .values(epoch.0.to_string(), last.0.to_string())
+                Defect::new(Code::EpochDecreases, file.batch_location(outlier), message)
+                    .values(epoch, last)
                     .kafka(kafka_behavior)
             }
             None => {
                 let message = format!("epoch {epoch} after epoch {last}");
-                Defect::new(Code::EpochDecreases, file.location(entry), message)
-                    .values(format!("at least {last}"), epoch.0.to_string())
+                Defect::new(Code::EpochDecreases, file.batch_location(entry), message)
+                    .values(format!("at least {last}"), epoch)
                     .kafka("opens the log without an error")
             }
         };

@@ -1,38 +1,31 @@
-//! Detects file names in a metadata directory that Kafka cannot parse or will not find.
+//! Detects files that Kafka does not find, or whose names it cannot parse.
 
 use crate::base::bytes::Cursor;
 use crate::base::error::Location;
-use crate::base::ids::{Epoch, Offset};
+use crate::base::ids::Offset;
 use crate::base::problem::{Code, Defect, Defects, Severity, StartupEffect};
-use crate::log::batch::header::HEADER_SIZE;
-use crate::log::directory::content::FileContent;
-use crate::log::directory::discovery::METADATA_DIR;
-use crate::log::directory::open::sniff_content;
+use crate::log::directory::content::{FileContent, sniff_content};
+use crate::log::directory::discovery::contains_metadata;
+use crate::log::file::{
+    METADATA_DIR, file_name, has_partition_name, parse_log_file_offset, parse_snapshot_id, segment_name, snapshot_name,
+};
 use crate::log::recovery::segment_end;
-use crate::log::writer::{segment_name, snapshot_name};
 use crate::source::Files;
 use std::path::{Path, PathBuf};
 
-/// Suffixes of the names that Kafka parses as an offset, up to the first dot.
-// Kafka: LogLoader, ProducerStateManager.
-const LOG_SUFFIXES: [&str; 7] = [".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"];
-
-/// Suffixes of the names that Kafka parses as an offset and an epoch.
-// Kafka: Snapshots.parse.
-const SNAPSHOT_SUFFIXES: [&str; 3] = [".checkpoint", ".checkpoint.part", ".checkpoint.deleted"];
-
-/// Parses the offset in a log file's name. Returns `Err` if it is invalid, and `None` for other file types.
-pub(crate) fn parse_log_file_offset(name: &str) -> Option<Result<Offset, ()>> {
-    let is_log_file = LOG_SUFFIXES.iter().any(|end| name.ends_with(end));
-    let digits = name.split('.').next().filter(|_| is_log_file)?;
-    Some(digits.parse().map(Offset).map_err(|_| ()))
+/// Checks the name of a metadata directory, and those of its files.
+pub(crate) fn check_names(storage: &Files, dir: &Path, paths: &[PathBuf], defects: &mut Defects) {
+    if dir.ends_with(METADATA_DIR) {
+        paths.iter().filter_map(|path| check_file_name(storage, path)).for_each(|defect| defects.push(defect));
+        check_swap_files(paths, defects);
+    } else if let Some(defect) = check_dir_name(storage, dir) {
+        defects.push(defect);
+    }
 }
 
 /// Reports a name that does not follow Kafka's conventions.
-pub(crate) fn check_file_name(storage: &Files, dir: &Path, path: &Path, name: &str) -> Option<Defect> {
-    if dir.file_name().is_none_or(|dir| dir != METADATA_DIR) {
-        return None;
-    }
+fn check_file_name(storage: &Files, path: &Path) -> Option<Defect> {
+    let name = &*file_name(path);
     let correct_name = if let Some(id) = parse_snapshot_id(name) {
         id.ok().map(|(end, epoch)| snapshot_name(end, epoch))
     } else {
@@ -46,9 +39,7 @@ pub(crate) fn check_file_name(storage: &Files, dir: &Path, path: &Path, name: &s
     };
     let Some(correct_name) = correct_name else {
         let message = format!("{name} is not named after its offset, as Kafka requires");
-        let segment = Some(path)
-            .filter(|_| name.ends_with(".log"))
-            .and_then(|path| identify_misnamed_segment(storage, dir, path));
+        let segment = name.ends_with(".log").then(|| identify_misnamed_segment(storage, path)).flatten();
         let defect = Defect::new(Code::MisnamedFile, Location::file(path), message).kafka("refuses to start");
         return Some(match segment {
             Some((_, correct_name)) => defect.misnamed(path, &correct_name),
@@ -56,7 +47,7 @@ pub(crate) fn check_file_name(storage: &Files, dir: &Path, path: &Path, name: &s
         });
     };
     let is_live_file = name.ends_with(".log") || name.ends_with(".checkpoint");
-    (is_live_file && name != correct_name && !storage.is_file(&dir.join(&correct_name))).then(|| {
+    (is_live_file && name != correct_name && !storage.is_file(&path.with_file_name(&correct_name))).then(|| {
         let message = format!("{name} should be named {correct_name}, so Kafka does not find it");
         Defect::new(Code::MisnamedFile, Location::file(path), message)
             .severity(Severity::Warning)
@@ -66,22 +57,25 @@ pub(crate) fn check_file_name(storage: &Files, dir: &Path, path: &Path, name: &s
 }
 
 /// Returns the base offset and correct name of a misnamed segment; `None` if that name is taken.
-fn identify_misnamed_segment(storage: &Files, dir: &Path, path: &Path) -> Option<(Offset, String)> {
+fn identify_misnamed_segment(storage: &Files, path: &Path) -> Option<(Offset, String)> {
     if !storage.is_file(path) || !matches!(sniff_content(storage, path), Ok(FileContent::Segment)) {
         return None;
     }
-    let (head, _) = storage.head(path, HEADER_SIZE).ok()?;
+    let (head, _) = storage.head(path, 8).ok()?;
     let base = Offset(Cursor::new(&head).i64().ok()?);
     let correct_name = segment_name(base);
-    (!storage.is_file(&dir.join(&correct_name))).then_some((base, correct_name))
+    (!storage.is_file(&path.with_file_name(&correct_name))).then_some((base, correct_name))
 }
 
 /// A misnamed segment that continues the log past `end`, and its right name.
-pub(crate) fn find_misnamed_continuation(storage: &Files, dir: &Path, end: Offset) -> Option<(PathBuf, String)> {
-    let files = storage.list(dir).ok()?.into_iter();
-    let ends = files.filter_map(|path| {
-        let (base, correct_name) = identify_misnamed_segment(storage, dir, &path).filter(|(base, _)| *base <= end)?;
-        let next = segment_end(storage, &path, base)?;
+pub(super) fn find_misnamed_continuation<'a>(
+    storage: &Files,
+    paths: &'a [PathBuf],
+    end: Offset,
+) -> Option<(&'a PathBuf, String)> {
+    let ends = paths.iter().filter_map(|path| {
+        let (base, correct_name) = identify_misnamed_segment(storage, path).filter(|(base, _)| *base <= end)?;
+        let next = segment_end(storage, path, base)?;
         (next > end).then_some((next, path, correct_name))
     });
     ends.max().map(|(_, path, correct_name)| (path, correct_name))
@@ -89,55 +83,57 @@ pub(crate) fn find_misnamed_continuation(storage: &Files, dir: &Path, end: Offse
 
 /// Reports a metadata directory that does not have the name Kafka expects.
 // Kafka: KafkaRaftLog recreates the directory; LogManager throws on one that is not named like a partition.
-pub(crate) fn check_dir_name(storage: &Files, dir: &Path) -> Option<Defect> {
-    let name = dir.file_name().filter(|name| *name != METADATA_DIR)?;
-    let log_dir = dir.parent()?;
+fn check_dir_name(storage: &Files, dir: &Path) -> Option<Defect> {
+    let (name, log_dir) = (dir.file_name()?, dir.parent()?);
     if !storage.is_file(&log_dir.join("meta.properties")) || storage.is_dir(&log_dir.join(METADATA_DIR)) {
         return None;
     }
     let message = format!("the metadata directory is named {}, but Kafka looks for {METADATA_DIR}", name.display());
-    let defect = Defect::new(Code::MisnamedFile, Location::file(dir), message);
-    Some(
-        defect
-            .kafka("refuses to start as a broker, and as a controller begins an empty log")
-            .misnamed(dir, METADATA_DIR),
-    )
+    let kafka = "refuses to start as a broker, and as a controller begins an empty log";
+    Some(Defect::new(Code::MisnamedFile, Location::file(dir), message).kafka(kafka).misnamed(dir, METADATA_DIR))
 }
 
 /// Reports `.swap` segments that Kafka will swap in at start.
 // Kafka: LogLoader.load deletes those that start at or after a `.cleaned` file.
-pub(crate) fn check_swap_files<'p>(dir: &Path, paths: impl Iterator<Item = &'p Path> + Clone) -> Defects {
-    let mut defects = Defects::default();
-    if dir.file_name().is_none_or(|name| name != METADATA_DIR) {
-        return defects;
-    }
-    let offset_with_suffix = |path: &Path, end: &str| {
-        let name = path.file_name()?.to_str()?;
-        parse_log_file_offset(name.strip_suffix(end)?)?.ok()
+fn check_swap_files(paths: &[PathBuf], defects: &mut Defects) {
+    let with_suffix = |suffix: &'static str| {
+        let segments = paths.iter().filter(|path| file_name(path).contains(".log"));
+        segments
+            .filter_map(move |path| Some((parse_log_file_offset(file_name(path).strip_suffix(suffix)?)?.ok()?, path)))
     };
-    let cleaned = paths.clone().filter_map(|path| offset_with_suffix(path, ".cleaned")).min();
-    for path in paths {
-        let Some(base) = offset_with_suffix(path, ".swap").filter(|base| cleaned.is_none_or(|c| *base < c)) else {
-            continue;
-        };
+    let cleaned = with_suffix(".cleaned").min();
+    for (base, path) in with_suffix(".swap").filter(|(base, _)| cleaned.is_none_or(|(cleaned, _)| *base < cleaned)) {
         let message = format!("a swap segment from offset {base} is pending, which only happens in data topics");
-        defects.push(
-            Defect::new(Code::MisnamedFile, Location::file(path), message).severity(Severity::Warning).startup_effect(
-                StartupEffect::SwapsSegment,
-                "swaps it in at start, and deletes the segments that it covers",
-            ),
-        );
+        let kafka = "swaps it in at start, and deletes the segments that it covers";
+        let defect = Defect::new(Code::MisnamedFile, Location::file(&**path), message).severity(Severity::Warning);
+        defects.push(defect.startup_effect(StartupEffect::SwapsSegment, kafka));
     }
-    defects
 }
 
-/// Parses the end offset and epoch in the name of a snapshot, finished or not, as Kafka does. Returns `Err` if they are
-/// invalid, and `None` for other file types.
-pub(crate) fn parse_snapshot_id(name: &str) -> Option<Result<(Offset, Epoch), ()>> {
-    if !SNAPSHOT_SUFFIXES.iter().any(|end| name.ends_with(end)) {
+/// Reports a missing `meta.properties` if other files show that a metadata directory is in a complete log directory.
+// Kafka: KafkaRaftServer.initializeLogDirs: "No readable meta.properties files found".
+pub(crate) fn check_missing_meta_properties(storage: &Files, dir: &Path) -> Option<Defect> {
+    /// Files that a log directory has but a metadata-only copy would not.
+    const MARKERS: [&str; 4] =
+        [".lock", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "bootstrap.checkpoint"];
+    let log_dir = storage.parent(dir)?;
+    let has = |dir: &Path, name: &str| storage.is_file(&dir.join(name));
+    if has(&log_dir, "meta.properties") || has(dir, "meta.properties") {
         return None;
     }
-    let end = name.get(..20).and_then(|digits| digits.parse().ok());
-    let epoch = name.get(21..31).and_then(|digits| digits.parse().ok());
-    Some(end.zip(epoch).map(|(end, epoch)| (Offset(end), Epoch(epoch))).ok_or(()))
+    // The name comes first, since a copy can have thousands of unrelated siblings.
+    let is_partition = |sibling: &PathBuf| {
+        has_partition_name(sibling)
+            && sibling != dir
+            && !has(sibling, "quorum-state")
+            && (has(sibling, "partition.metadata")
+                || has(sibling, &segment_name(Offset(0))) && !contains_metadata(storage, sibling))
+    };
+    let partitions = || storage.list(&log_dir).ok()?.iter().any(is_partition).then_some("partitions of topics");
+    let found = MARKERS.into_iter().find(|name| has(&log_dir, name)).or_else(partitions)?;
+    let message = format!("the log directory has no meta.properties, but it has {found}");
+    Some(
+        Defect::new(Code::NoIdentity, Location::file(log_dir.join("meta.properties")), message)
+            .kafka("refuses to start"),
+    )
 }

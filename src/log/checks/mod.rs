@@ -2,6 +2,8 @@
 
 pub(crate) mod continuity;
 pub(crate) mod file_names;
-pub(crate) mod files;
 pub(crate) mod missing_end;
-pub(crate) mod missing_records;
+mod missing_records;
+mod records;
+pub(crate) mod segments;
+pub(crate) mod snapshot;

@@ -1,27 +1,26 @@
 //! Classifies files by content first and name second.
 
-use super::discovery;
+use super::side_files::is_data_partition;
 use crate::base::bytes::{Cursor, crc32c};
-use crate::base::text::shell_quote;
+use crate::base::error::{Error, Result};
 use crate::log::batch::header::HEADER_SIZE;
-use crate::log::batch::limits::DecompressionLimits;
 use crate::log::batch::records::Record;
-use crate::log::batch::scan::{FileScan, SnapshotMarkers, control_type, scan};
-use crate::log::batch::table::{BatchEntry, entry_records};
-use crate::log::file::FileKind;
-use crate::source::{Archive, Files, RetainPolicy, Source};
-use std::path::{Path, PathBuf};
+use crate::log::batch::scan::{ScannedFile, control_type};
+use crate::log::batch::table::BatchEntry;
+use crate::log::file::{FileKind, file_name, has_metadata_name};
+use crate::source::{Files, RetainPolicy};
+use std::path::Path;
 
-const ZIP: &str = "a zip archive";
-const XZ: &str = "an xz archive";
-const BZIP2: &str = "a bzip2 archive";
+pub(crate) const ZIP: &str = "a zip archive";
+pub(crate) const XZ: &str = "an xz archive";
+pub(crate) const BZIP2: &str = "a bzip2 archive";
 
 /// What a file turned out to be.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FileContent {
     /// Batches of a metadata log, possibly damaged.
     Segment,
-    /// A snapshot, whole or not.
+    /// A snapshot, complete or not.
     Snapshot,
     /// An empty file, such as the segment of a new log.
     Empty,
@@ -35,7 +34,7 @@ pub(crate) enum FileContent {
 
 impl FileContent {
     /// A description, with an article.
-    pub(crate) fn description(&self) -> String {
+    pub(crate) fn description(self) -> &'static str {
         match self {
             Self::Segment => "a segment of a metadata log",
             Self::Snapshot => "a metadata checkpoint",
@@ -44,102 +43,92 @@ impl FileContent {
             Self::Other(what) | Self::Archive(what) => what,
             Self::Unknown => "not a Kafka file",
         }
-        .into()
     }
 }
 
 /// Classifies a scanned file.
-pub(crate) fn classify(
-    storage: &Files,
-    path: &Path,
-    source: &Source,
-    bytes: &[u8],
-    scan: &FileScan,
-    markers: SnapshotMarkers,
-) -> FileContent {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let named = FileKind::from_name(&name);
-    let by_name = if named.is_some_and(FileKind::is_snapshot) || name.ends_with(".checkpoint") {
-        FileContent::Snapshot
-    } else {
-        FileContent::Segment
-    };
+pub(crate) fn classify(storage: &Files, file: &ScannedFile) -> FileContent {
+    let (name, bytes) = (file_name(&file.path), file.bytes());
+    let is_named = FileKind::from_name(&name).is_some();
+    let is_snapshot = file.kind.is_snapshot() || name.ends_with(".checkpoint");
+    let by_name = if is_snapshot { FileContent::Snapshot } else { FileContent::Segment };
     if bytes.is_empty() {
         return FileContent::Empty;
     }
-    if markers.header_time.is_some() {
+    if file.header_time.is_some() {
         return FileContent::Snapshot;
     }
-    if scan.entries.iter().any(BatchEntry::is_trusted) {
-        return match has_metadata_records(source, bytes, scan) {
-            Some(false) if !in_metadata_dir(path) => FileContent::DataLog,
-            None if path.parent().is_some_and(|dir| discovery::is_data_partition(storage, dir)) => FileContent::DataLog,
+    if file.entries.iter().any(BatchEntry::is_trusted) {
+        return match has_metadata_records(file) {
+            Some(false) if !file.path.parent().is_some_and(has_metadata_name) => FileContent::DataLog,
+            None if file.path.parent().is_some_and(|dir| is_data_partition(storage, dir)) => FileContent::DataLog,
             _ => by_name,
         };
     }
-    if let Some(content) = classify_by_signature(bytes).or_else(|| classify_text(bytes)).or_else(|| {
-        // Indexes have no signature, so prefer anything that may be a batch, and trust the name of a file that is
-        // truncated inside its first header.
-        let is_truncated_header = named.is_some() && bytes.len() < usize::try_from(HEADER_SIZE).unwrap_or(usize::MAX);
-        if scan.entries.is_empty() && !is_truncated_header { classify_index(bytes) } else { None }
-    }) {
-        return content;
-    }
-    if !scan.entries.is_empty() || named.is_some() {
-        return by_name;
-    }
-    match describe_extension(&name) {
-        Some(what) => FileContent::Other(what),
-        None => FileContent::Unknown,
-    }
+    // Indexes have no signature, so prefer anything that may be a batch, and trust the name of a file that is truncated
+    // inside its first header.
+    let may_be_batch = !file.entries.is_empty() || (is_named && bytes.len() < HEADER_SIZE);
+    classify_by_signature(bytes)
+        .or_else(|| classify_text(bytes))
+        .or_else(|| if may_be_batch { Some(by_name) } else { classify_index(bytes) })
+        .or(is_named.then_some(by_name))
+        .unwrap_or_else(|| describe_extension(&name).map_or(FileContent::Unknown, FileContent::Other))
 }
 
-fn in_metadata_dir(path: &Path) -> bool {
-    path.parent().and_then(Path::file_name).is_some_and(discovery::is_metadata_name)
+/// Classifies a file by its first bytes.
+pub(crate) fn sniff_content(storage: &Files, path: &Path) -> Result<FileContent> {
+    /// Enough for the first batches of any log.
+    const SNIFF_BYTES: u64 = 256 << 10;
+    let (bytes, _) = storage.head(path, SNIFF_BYTES).map_err(|error| Error::io(error, path))?;
+    Ok(classify(storage, &ScannedFile::probe(path, bytes, SNIFF_BYTES)))
 }
 
 /// Decides from its name and first bytes whether to keep a file that can be read only once.
 pub(crate) fn retain_policy(path: &Path, head: &[u8]) -> RetainPolicy {
     /// Decompression limit for classifying the first batch.
     const MAX_BATCH_BYTES: u64 = 32 << 20;
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    if in_metadata_dir(path) || describe_extension(&name).is_some() || name == "server.properties" {
+    let name = file_name(path);
+    if path.parent().is_some_and(has_metadata_name)
+        || describe_extension(&name).is_some()
+        || name == "server.properties"
+    {
         return RetainPolicy::Retain;
     }
-    let source = Source::new();
-    let buffer = source.add(head.to_vec(), None);
-    let scan = scan(&source, buffer, &path.into(), &mut DecompressionLimits::for_probe(MAX_BATCH_BYTES));
-    match has_metadata_records(&source, head, &scan) {
+    let file = ScannedFile::probe(path, head.to_vec(), MAX_BATCH_BYTES);
+    match has_metadata_records(&file) {
         Some(true) => RetainPolicy::Retain,
         Some(false) => RetainPolicy::TopicData,
-        None if name.contains(".log") || name.contains(".checkpoint") || !scan.entries.is_empty() => {
-            RetainPolicy::Undecided
-        }
+        None if may_be_log_file(path) || !file.entries.is_empty() => RetainPolicy::Undecided,
         None => RetainPolicy::Discard,
     }
 }
 
+/// Whether the name suggests a segment or snapshot, even a renamed one.
+pub(crate) fn may_be_log_file(path: &Path) -> bool {
+    [".log", ".checkpoint"].iter().any(|part| file_name(path).contains(part))
+}
+
 /// Whether the records indicate a metadata log (Raft control records, or values in the metadata frame). Returns `None`
 /// if there are no records to judge by.
-fn has_metadata_records(source: &Source, bytes: &[u8], scan: &FileScan) -> Option<bool> {
+fn has_metadata_records(file: &ScannedFile) -> Option<bool> {
     const MAX_BATCHES: usize = 256;
     const MAX_RECORDS: usize = 64;
-    let mut seen = None;
-    for entry in scan.entries.iter().filter(|e| e.is_trusted()).take(MAX_BATCHES) {
-        for record in entry_records(source, bytes, entry).take(MAX_RECORDS).filter_map(Result::ok) {
-            seen = seen.or((!entry.has_flag(BatchEntry::CONTROL)).then_some(false));
-            let is_metadata = is_metadata_record(entry.has_flag(BatchEntry::CONTROL), &record);
-            if is_metadata {
+    let mut has_data = false;
+    for entry in file.entries.iter().filter(|entry| entry.is_trusted()).take(MAX_BATCHES) {
+        let is_control = entry.has_flag(BatchEntry::CONTROL);
+        for record in file.records(entry).into_iter().flatten().take(MAX_RECORDS).flatten() {
+            if is_metadata_record(is_control, &record) {
                 return Some(true);
             }
+            has_data |= !is_control;
         }
     }
-    seen
+    has_data.then_some(false)
 }
 
 /// Whether a record is one that a metadata log has: a control record that only Raft writes, or a
 /// value in the metadata frame without a key.
-pub(crate) fn is_metadata_record(is_control: bool, record: &Record<'_>) -> bool {
+fn is_metadata_record(is_control: bool, record: &Record<'_>) -> bool {
     if is_control {
         matches!(record.key().and_then(control_type), Some(2..=6))
     } else {
@@ -156,28 +145,22 @@ fn is_metadata_frame(value: &[u8]) -> bool {
 }
 
 fn classify_by_signature(bytes: &[u8]) -> Option<FileContent> {
-    const SIGNATURES: &[(&[u8], &str)] = &[
-        (b"\x89PNG\r\n\x1a\n", "a PNG picture"),
-        (b"\xff\xd8\xff", "a JPEG picture"),
-        (b"GIF8", "a GIF picture"),
-        (b"%PDF-", "a PDF document"),
-        (b"\x7fELF", "a program"),
-        (b"SQLite format 3\0", "an SQLite database"),
+    use FileContent::{Archive, Other};
+    const SIGNATURES: &[(&[u8], FileContent)] = &[
+        (b"\x89PNG\r\n\x1a\n", Other("a PNG picture")),
+        (b"\xff\xd8\xff", Other("a JPEG picture")),
+        (b"GIF8", Other("a GIF picture")),
+        (b"%PDF-", Other("a PDF document")),
+        (b"\x7fELF", Other("a program")),
+        (b"SQLite format 3\0", Other("an SQLite database")),
+        (b"\x1f\x8b", Archive("a gzip archive")),
+        (b"PK\x03\x04", Archive(ZIP)),
+        (b"\xfd7zXZ\0", Archive(XZ)),
+        (b"\x28\xb5\x2f\xfd", Archive("a zstd archive")),
+        (b"BZh", Archive(BZIP2)),
     ];
-    const ARCHIVES: &[(&[u8], &str)] = &[
-        (b"\x1f\x8b", "a gzip archive"),
-        (b"PK\x03\x04", ZIP),
-        (b"\xfd7zXZ\0", XZ),
-        (b"\x28\xb5\x2f\xfd", "a zstd archive"),
-        (b"BZh", BZIP2),
-    ];
-    let found =
-        |list: &[(&[u8], &'static str)]| list.iter().find(|(magic, _)| bytes.starts_with(magic)).map(|(_, what)| *what);
-    if let Some(what) = found(SIGNATURES) {
-        return Some(FileContent::Other(what));
-    }
-    if let Some(what) = found(ARCHIVES) {
-        return Some(FileContent::Archive(what));
+    if let Some((_, content)) = SIGNATURES.iter().find(|(magic, _)| bytes.starts_with(magic)) {
+        return Some(*content);
     }
     if bytes.get(257..262) == Some(b"ustar") {
         return Some(FileContent::Archive("a tar archive"));
@@ -263,73 +246,4 @@ fn describe_extension(name: &str) -> Option<&'static str> {
         "snapshot" => "a producer state snapshot",
         _ => return None,
     })
-}
-
-/// What to open instead.
-pub(crate) fn open_hint(storage: &Files, path: &Path, content: &FileContent) -> String {
-    if storage.archive().is_some_and(Archive::is_single_stream) && matches!(content, FileContent::Archive(ZIP)) {
-        return "a zip cannot be read from a pipe: save it to a file first".into();
-    }
-    if let FileContent::Archive(format) = content {
-        let tool = match *format {
-            XZ => "xz",
-            BZIP2 => "bzip2",
-            _ => return "unpack it and open the metadata directory in it".into(),
-        };
-        let name = path.to_string_lossy();
-        let file = if storage.archive().is_some() { "FILE".into() } else { shell_quote(&name) };
-        return format!("decompress it on the way in: {tool} -dc {file} | kraftlens info -");
-    }
-    /// Larger archives are not searched for a suggestion, since the search repeats for each file that fails to open.
-    const MAX_SEARCHED_FILES: usize = 1000;
-    if let Some(archive) = storage.archive()
-        && archive.files().nth(MAX_SEARCHED_FILES).is_some()
-    {
-        return format!(
-            "name a metadata directory ({}) in the archive, a segment (.log) or a snapshot",
-            discovery::METADATA_DIR
-        );
-    }
-    let is_dir = storage.is_dir(path);
-    let parents = path.ancestors().skip(usize::from(!is_dir)).take(3);
-    for parent in parents {
-        // The path "x" has the parent "".
-        let parent = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };
-        let child = parent.join(discovery::METADATA_DIR);
-        for dir in [parent, &child] {
-            if dir != path && discovery::contains_metadata(storage, dir) {
-                return format!("open the metadata directory {}", dir.display());
-            }
-        }
-    }
-    format!("open a metadata directory ({}), a segment (.log) or a snapshot of it", discovery::METADATA_DIR)
-}
-
-/// Suggests what to open in an archive without a metadata directory: a metadata file or a nested archive.
-pub(crate) fn archive_open_hint(files: &[PathBuf], with_metadata: &[&PathBuf]) -> String {
-    const MAX_LISTED: usize = 5;
-    const ARCHIVES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
-    let list = |paths: &mut dyn Iterator<Item = &PathBuf>| {
-        let mut names: Vec<_> =
-            paths.take(MAX_LISTED.saturating_add(1)).map(|path| path.display().to_string()).collect();
-        if names.len() > MAX_LISTED {
-            names.truncate(MAX_LISTED);
-            names.push("...".to_owned());
-        }
-        names.join(", ")
-    };
-    if !with_metadata.is_empty() {
-        let names = list(&mut with_metadata.iter().copied());
-        return format!("name one of the files in it: {names}");
-    }
-    let is_archive = |file: &&PathBuf| {
-        let name = file.to_string_lossy();
-        ARCHIVES.iter().any(|end| name.ends_with(end))
-    };
-    let nested = list(&mut files.iter().filter(is_archive));
-    if nested.is_empty() {
-        format!("the archive must contain a metadata directory ({}), a segment or a snapshot", discovery::METADATA_DIR)
-    } else {
-        format!("archives inside archives are not read: unpack {nested}")
-    }
 }

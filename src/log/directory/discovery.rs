@@ -1,19 +1,14 @@
 //! Finds metadata directories, log directories and what belongs to them, on disk and in archives alike.
 
-use super::content::FileContent;
+use super::content::{FileContent, sniff_content};
 use super::listing::DirListing;
-use super::open::sniff_content;
-use super::side_files::{METADATA_TOPIC_ID, read_topic_id};
+use super::side_files::is_data_partition;
 use crate::base::error::{Error, Result};
-use crate::log::FileKind;
+use crate::log::file::{FileKind, METADATA_DIR, file_name, has_metadata_name, has_partition_name};
 use crate::source::{DirEntry, EntryKind, Files};
 use std::collections::{BTreeSet, VecDeque};
-use std::ffi::OsStr;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-
-/// The name that Kafka gives the directory.
-pub(crate) const METADATA_DIR: &str = "__cluster_metadata-0";
 
 /// Files that only a log directory has.
 // Kafka: MetaPropertiesEnsemble, LogManager, ReplicaManager, CleanShutdownFileHandler.
@@ -33,16 +28,6 @@ const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zi
 const MAX_DIRECTORIES: usize = 50_000;
 const MAX_DEPTH: u32 = 32;
 
-pub(crate) fn is_metadata_name(name: &OsStr) -> bool {
-    name.as_encoded_bytes().starts_with(b"__cluster_metadata-")
-}
-
-/// Whether a directory belongs to a data topic, judging by its name and the id in `partition.metadata`.
-pub(crate) fn is_data_partition(storage: &Files, dir: &Path) -> bool {
-    !dir.file_name().is_some_and(is_metadata_name)
-        && read_topic_id(storage, dir).is_some_and(|id| id != METADATA_TOPIC_ID)
-}
-
 /// Whether a directory directly contains metadata segments or snapshots, by its name or by the content of one of them.
 /// A file that the user may not read counts, so that opening the directory reports it.
 pub(crate) fn contains_metadata(storage: &Files, dir: &Path) -> bool {
@@ -50,8 +35,13 @@ pub(crate) fn contains_metadata(storage: &Files, dir: &Path) -> bool {
     if !listing.has_log_files() || is_data_partition(storage, dir) {
         return false;
     }
-    let mut first = listing.snapshots.iter().map(|c| &c.2).take(1).chain(listing.segments.iter().map(|s| &s.1).take(1));
-    dir.file_name().is_some_and(is_metadata_name)
+    let mut first = listing
+        .snapshots
+        .first()
+        .map(|(.., path)| path)
+        .into_iter()
+        .chain(listing.segments.first().map(|(_, path)| path));
+    has_metadata_name(dir)
         || first.any(|path| match sniff_content(storage, path) {
             Ok(content) => matches!(content, FileContent::Segment | FileContent::Snapshot),
             Err(error) => error.denied().is_some(),
@@ -94,9 +84,10 @@ impl DiscoveredDirs {
 
     /// Records what a directory is, and returns those of its subdirectories that may hold more.
     fn classify(&mut self, storage: &Files, dir: &Path, entries: Vec<DirEntry>) -> Vec<DirEntry> {
-        let name = |entry: &DirEntry| entry.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let has = |wanted: &str| entries.iter().any(|entry| entry.path.ends_with(wanted));
-        if entries.iter().any(|entry| FileKind::from_name(&name(entry)).is_some()) && contains_metadata(storage, dir) {
+        if entries.iter().any(|entry| FileKind::from_name(&file_name(&entry.path)).is_some())
+            && contains_metadata(storage, dir)
+        {
             self.metadata_dirs.push(dir.into());
             return Vec::new();
         }
@@ -115,9 +106,7 @@ impl DiscoveredDirs {
         let count = dirs.len();
         dirs.retain(|entry| {
             // A broker has thousands of partitions, so the name and one lookup have to do.
-            let name = name(entry);
-            let is_named = name.rsplit_once('-').is_some_and(|(_, number)| number.parse::<u32>().is_ok());
-            let is_partition = is_named && !is_metadata_name(name.as_ref()) && {
+            let is_partition = has_partition_name(&entry.path) && !has_metadata_name(&entry.path) && {
                 let has = |file| storage.is_file(&entry.path.join(file));
                 if has_own_files {
                     !has("quorum-state") && !has("meta.properties") && !storage.is_dir(&entry.path.join(METADATA_DIR))
@@ -130,7 +119,7 @@ impl DiscoveredDirs {
         let is_log_dir = has_own_files || is_new_disk || dirs.len() < count;
         self.log_dirs.extend(is_log_dir.then(|| dir.to_owned()));
         for entry in files {
-            let name = name(&entry);
+            let name = file_name(&entry.path);
             if name == "server.properties" {
                 self.configs.push(entry.path);
             } else if !is_log_dir
@@ -172,7 +161,7 @@ pub(crate) fn discover(storage: &Files, path: &Path) -> Result<DiscoveredDirs> {
             }
             Err(error) if depth == 0 => return Err(Error::io(error, path)),
             // Opening it will report the error.
-            Err(_) if dir.file_name().is_some_and(is_metadata_name) => found.metadata_dirs.push(dir),
+            Err(_) if has_metadata_name(&dir) => found.metadata_dirs.push(dir),
             Err(error) if error.kind() == ErrorKind::PermissionDenied => found.unreadable_dirs.push(dir),
             // It was deleted in the meantime.
             Err(_) => {}

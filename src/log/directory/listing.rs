@@ -2,80 +2,90 @@
 
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset};
-use crate::base::problem::Defects;
-use crate::log::checks::file_names;
-use crate::log::checks::missing_end::LogEndEvidence;
-use crate::log::{FileKind, IgnoredFile};
+use crate::log::file::{FileKind, file_name};
 use crate::source::Files;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-/// The relevant files of a directory.
+/// A segment or snapshot of the directory that is not part of the state.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IgnoredFile {
+    /// Where it is.
+    pub path: Arc<Path>,
+    /// `segment` or `checkpoint`, by its name.
+    pub kind: String,
+    /// Why it is ignored, for display.
+    pub reason: String,
+}
+
+impl IgnoredFile {
+    /// The reason for ignoring a snapshot that ends after the requested offset or time.
+    pub(crate) const REASON_LATER: &str = "later than the requested time or offset";
+    /// Replaces [`Self::REASON_LATER`] once the requested offset reaches the snapshot.
+    const REASON_COVERED: &str = "an older one and the log give the same state";
+
+    pub(crate) fn new(path: &Path, reason: &str) -> Self {
+        let kind = if file_name(path).contains(".checkpoint") { "checkpoint" } else { "segment" };
+        Self { path: path.into(), kind: kind.into(), reason: reason.into() }
+    }
+
+    pub(crate) fn is_snapshot(&self) -> bool {
+        self.kind == "checkpoint"
+    }
+
+    /// Updates the reason for a new last offset of the state.
+    pub(crate) fn update_reason(&mut self, until: Option<Offset>) {
+        if self.reason == Self::REASON_LATER || self.reason == Self::REASON_COVERED {
+            let end = FileKind::from_name(&file_name(&self.path)).and_then(FileKind::end);
+            let is_later = until.is_some_and(|until| end > Some(until.plus(1)));
+            self.reason = if is_later { Self::REASON_LATER } else { Self::REASON_COVERED }.to_owned();
+        }
+    }
+}
+
+/// The files of a directory.
 #[derive(Debug, Default)]
 pub(crate) struct DirListing {
+    /// All of them, sorted.
+    pub(crate) paths: Vec<PathBuf>,
     /// By base offset.
     pub(crate) segments: Vec<(Offset, PathBuf)>,
     /// The greatest (epoch, end offset) first.
     pub(crate) snapshots: Vec<(Epoch, Offset, PathBuf)>,
     pub(crate) ignored_files: Vec<IgnoredFile>,
-    /// Other evidence of a log in the directory.
-    pub(crate) end_evidence: LogEndEvidence,
-    /// Defects with file names that Kafka mishandles.
-    pub(crate) defects: Defects,
 }
 
 impl DirListing {
     pub(crate) fn load(storage: &Files, dir: &Path) -> Result<Self> {
+        let mut paths = storage.list(dir).map_err(|error| Error::io(error, dir))?;
+        paths.sort_unstable_by(|a, b| a.as_os_str().cmp(b.as_os_str()));
         let mut listing = Self::default();
-        for path in storage.list(dir).map_err(|e| Error::io(e, dir))? {
-            listing.add_file(storage, dir, path);
-        }
-        listing.segments.sort();
-        listing.snapshots.sort_by(|a, b| b.cmp(a));
-        listing.ignored_files.sort_by(|a, b| a.path.cmp(&b.path));
-        let paths = listing.ignored_files.iter().map(|ignored| &*ignored.path);
-        listing.defects.extend(file_names::check_swap_files(dir, paths));
-        Ok(listing)
+        paths.iter().for_each(|path| listing.add_file(storage, path));
+        listing.snapshots.sort_unstable_by(|a, b| b.cmp(a));
+        Ok(Self { paths, ..listing })
     }
 
-    fn add_file(&mut self, storage: &Files, dir: &Path, path: PathBuf) {
-        let name = path.file_name().unwrap_or_default();
-        let name = &*name.to_string_lossy().into_owned();
-        self.end_evidence.observe(name, &path);
-        if let Some(defect) = file_names::check_file_name(storage, dir, &path, name) {
-            self.defects.push(defect);
-        }
-        let reason = if name.ends_with(".deleted") {
-            "to be deleted"
-        } else if name.ends_with(".part") || name == "bootstrap.checkpoint.tmp" {
-            "being written when the node stopped"
-        } else if name.ends_with(".swap") || name.ends_with(".cleaned") {
-            "left over from a compaction, which metadata logs never have"
-        } else if name == "bootstrap.checkpoint" {
-            "bootstrap records for the first leader, not cluster state"
-        } else {
-            match FileKind::from_name(name) {
-                // Opening a pipe could block forever.
-                Some(_) if storage.is_irregular(&path) => "it is not a regular file",
-                Some(FileKind::Segment { base }) if name.ends_with(".log") => {
-                    return self.segments.push((base, path));
-                }
-                Some(FileKind::Snapshot { end, epoch }) if name.ends_with(".checkpoint") => {
-                    return self.snapshots.push((epoch, end, path));
-                }
-                _ if name.ends_with(".log") || name.ends_with(".checkpoint") => {
-                    "it is not named like a segment or snapshot; open it directly"
-                }
-                _ => return,
-            }
-        };
-        let kind = if name.contains(".checkpoint") {
-            "checkpoint"
-        } else if name.contains(".log") {
-            "segment"
-        } else {
+    fn add_file(&mut self, storage: &Files, path: &Path) {
+        let name = file_name(path);
+        if !name.contains(".log") && !name.contains(".checkpoint") {
             return;
+        }
+        let extension = name.rsplit('.').next().unwrap_or_default();
+        let reason = match (FileKind::from_name(&name), extension) {
+            (_, "deleted") => "to be deleted",
+            _ if extension == "part" || name == "bootstrap.checkpoint.tmp" => "being written when the node stopped",
+            (_, "swap" | "cleaned") => "left over from a compaction, which metadata logs never have",
+            (Some(FileKind::Bootstrap), _) => "bootstrap records for the first leader, not cluster state",
+            // Opening a pipe could block forever.
+            (Some(_), _) if storage.is_irregular(path) => "it is not a regular file",
+            (Some(FileKind::Segment { base }), "log") => return self.segments.push((base, path.into())),
+            (Some(FileKind::Snapshot { end, epoch }), "checkpoint") => {
+                return self.snapshots.push((epoch, end, path.into()));
+            }
+            (_, "log" | "checkpoint") => "it is not named like a segment or snapshot; open it directly",
+            _ => return,
         };
-        self.ignored_files.push(IgnoredFile { path: path.into(), kind: kind.into(), reason: reason.into() });
+        self.ignored_files.push(IgnoredFile::new(path, reason));
     }
 
     /// Whether the directory directly holds segments or snapshots.

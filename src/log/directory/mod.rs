@@ -1,11 +1,10 @@
-//! The files of a metadata directory: finding them, telling what they are, and choosing those that give the state.
+//! What is in a directory: its segments and snapshots, the small files beside them, and the directories below it.
+
+#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
 pub(crate) mod content;
-pub(crate) mod deleted;
 pub(crate) mod discovery;
 pub(crate) mod listing;
-pub(crate) mod open;
 pub(crate) mod server_properties;
 pub(crate) mod side_files;
 pub(crate) mod snapshot_probe;
-pub(crate) mod snapshot_selection;

@@ -16,6 +16,7 @@ const MAX_FILE_SIZE: u64 = 16 << 20;
 /// A `server.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerProperties {
+    /// Where the file is.
     pub path: Arc<Path>,
     properties: BTreeMap<String, String>,
 }
@@ -30,9 +31,6 @@ impl ServerProperties {
     }
 
     /// Like [`Self::read`], also from an archive.
-    ///
-    /// # Errors
-    /// When it cannot be read, or is not a properties file.
     pub(crate) fn load(files: &Files, path: &Path) -> Result<Self> {
         let io = |error| Error::new(ErrorKind::Io(error), Location::file(path));
         let (bytes, _) = files.head(path, MAX_FILE_SIZE.saturating_add(1)).map_err(io)?;

@@ -3,58 +3,26 @@
 
 use super::span_crc::SpanCrc;
 use crate::base::ids::Position;
-use crate::base::problem::SalvageableBatch;
+
 use crate::log::batch::header::{
     BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MIN_SIZE_V2, total_length,
 };
 
-/// What a search found.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct ResyncResult {
-    /// Batches with a valid CRC, in file order; at most [`MAX_STORED`].
-    pub(crate) batches: Vec<SalvageableBatch>,
-    /// How many there are, kept or not.
-    pub(crate) count: u64,
-}
-
-/// How many batches of a file are kept, so that hostile input cannot fill the memory.
-const MAX_STORED: usize = 1000;
-
-/// Searches a file starting at position `from`.
-pub(crate) fn search(file: &[u8], from: usize) -> ResyncResult {
-    search_up_to(file, from, MAX_STORED)
-}
-
-/// Searches as [`search`] does and keeps all that it finds.
-pub(crate) fn search_all(file: &[u8], from: usize) -> ResyncResult {
-    search_up_to(file, from, usize::MAX)
-}
-
-/// Resumes after an intact batch, and otherwise at the next byte. Time is linear for any input: a candidate's CRC has a
-/// bounded cost, whatever its declared length (see [`SpanCrc`]).
-fn search_up_to(file: &[u8], from: usize, max_stored: usize) -> ResyncResult {
-    let (mut found, mut crcs, mut next) = (ResyncResult::default(), SpanCrc::new(file), from);
-    while let Some(position) = next_magic(file, next) {
+/// Finds the intact batches of a file from position `from` on. The search resumes after an intact batch, and otherwise
+/// at the next byte. Time is linear for any input: a candidate's CRC has a bounded cost (see [`SpanCrc`]).
+pub(super) fn search(file: &[u8], from: usize) -> impl Iterator<Item = (Position, BatchHeader)> {
+    let (mut crcs, mut next) = (SpanCrc::new(file), from);
+    let candidates = std::iter::from_fn(move || {
+        let position = next_magic(file, next)?;
         let intact = intact_batch(file, position, &mut crcs);
         next = position.saturating_add(intact.map_or(1, |header| header.length as usize));
-        // Metadata logs are never compacted, so there is a record for each offset.
-        let Some(header) = intact.filter(|h| i64::from(h.count) > i64::from(h.last_offset_delta)) else { continue };
-        found.count = found.count.saturating_add(1);
-        if found.batches.len() < max_stored {
-            found.batches.push(SalvageableBatch {
-                position: Position(position as u64),
-                bytes: header.length.into(),
-                offsets: (header.base_offset, header.last_offset()),
-                epoch: header.epoch,
-                records: u64::try_from(header.count).unwrap_or(0),
-                crc: Some(header.crc),
-            });
-        }
-    }
-    found
+        Some(intact.map(|header| (Position(position as u64), header)))
+    });
+    // Metadata logs are never compacted, so there is a record for each offset.
+    candidates.flatten().filter(|(_, header)| header.count > header.last_offset_delta)
 }
 
-/// The first position at or after `at` where a batch would have magic 2.
+/// The first position at or after `position` where a batch would have magic 2.
 fn next_magic(file: &[u8], position: usize) -> Option<usize> {
     let magics = file.get(position.checked_add(MAGIC_POSITION)?..)?;
     position.checked_add(memchr::memchr(2, magics)?)
@@ -64,7 +32,7 @@ fn next_magic(file: &[u8], position: usize) -> Option<usize> {
 fn intact_batch(file: &[u8], position: usize, crcs: &mut SpanCrc<'_>) -> Option<BatchHeader> {
     let header = parse_plausible_header(file.get(position..)?)?;
     let end = position.checked_add(header.length as usize).filter(|end| *end <= file.len())?;
-    (crcs.checksum(position.checked_add(CRC_START as usize)?..end)? == header.crc).then_some(header)
+    (crcs.checksum(position.checked_add(CRC_START)?..end)? == header.crc).then_some(header)
 }
 
 /// Parses a header if its fields are plausible.
@@ -74,7 +42,7 @@ fn parse_plausible_header(rest: &[u8]) -> Option<BatchHeader> {
     let header = BatchHeader::parse(rest).ok()?;
     let min_length = total_length(MIN_SIZE_V2);
     let last = i64::from(header.last_offset_delta);
-    let body = u64::from(header.length).saturating_sub(HEADER_SIZE);
+    let body = u64::from(header.length).saturating_sub(HEADER_SIZE as u64);
     let count = u64::try_from(header.count).ok()?;
     let is_plausible = header.magic == 2
         && header.length >= min_length
@@ -113,11 +81,8 @@ mod tests {
         let mut wrong = batch(10);
         wrong[40] ^= 1;
         file.extend(wrong);
-        let found = search(&file, 0);
-        let offsets: Vec<_> = found.batches.iter().map(|b| b.offsets.0.0).collect();
-        assert_eq!(offsets, [7, 9]);
-        assert_eq!(found.batches.first().map(|b| b.position.0), Some(100));
-        assert_eq!(found.count, 2);
+        let found: Vec<_> = search(&file, 0).map(|(position, header)| (position.0, header.base_offset.0)).collect();
+        assert_eq!(found, [(100, 7), (150 + truncated.len() as u64, 9)]);
     }
 
     /// Overlapping headers that each declare a large body: naive checksumming would cover 50 GB.
@@ -133,8 +98,7 @@ mod tests {
         }
         let position = file.len();
         file.extend(batch(3));
-        let found = search(&file, 0);
-        let positions: Vec<_> = found.batches.iter().map(|b| b.position.0).collect();
+        let positions: Vec<_> = search(&file, 0).map(|(position, _)| position.0).collect();
         assert_eq!(positions, [position as u64]);
     }
 }

@@ -1,20 +1,12 @@
 //! Decides which batches are applied: by default those reached through lengths and with a valid CRC; optionally
 //! everything readable, or only what Kafka would keep.
 
-use crate::log::batch::header::{BatchHeader, Codec};
-use crate::log::{FileKind, Log};
-
-use super::resync;
 use crate::base::error::Location;
-use crate::base::ids::{Offset, Position};
+use crate::base::ids::Position;
 use crate::base::problem::Code;
-use crate::log::batch::limits::DecompressionLimits;
-use crate::log::batch::scan::{FileScan, Tail, salvaged_entry};
+use crate::log::Log;
+use crate::log::batch::scan::{ScannedFile, Tail};
 use crate::log::batch::table::BatchEntry;
-use crate::log::checks::files::ScannedFile;
-use crate::source::{BufferId, Source};
-use std::path::Path;
-use std::sync::Arc;
 
 /// Which parts of a damaged log are applied. The same defects are reported in every mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -39,139 +31,72 @@ pub struct Truncation {
     pub deleted_segments: usize,
 }
 
-/// Adds the salvageable batches in a file's tail to its scan.
-pub(crate) fn salvage_tail(
-    source: &Source,
-    buffer: BufferId,
-    path: &Arc<Path>,
-    limits: &mut DecompressionLimits,
-    scan: &mut FileScan,
-) {
-    let bytes = source.bytes(buffer);
-    match scan.tail {
-        Tail::None | Tail::Zeros => {}
-        Tail::Truncated { complete_records, .. } => {
-            scan.entries.extend(truncated_entry(bytes, buffer, scan.scanned_to, complete_records))
-        }
-        Tail::Garbage(_) => {
-            let from = usize::try_from(scan.scanned_to.0).unwrap_or(usize::MAX);
-            let stored = scan.resync.batches.len() as u64;
-            let found = if scan.resync.count > stored {
-                resync::search_all(bytes, from.saturating_add(1)).batches
-            } else {
-                scan.resync.batches.clone()
-            };
-            for salvageable in found {
-                let range = (salvageable.position, salvageable.bytes);
-                let defects = &mut scan.defects;
-                if let Some(mut entry) = salvaged_entry(source, buffer, path, range, limits, defects) {
-                    entry.flags |= BatchEntry::SALVAGED;
-                    scan.entries.push(entry);
-                }
-            }
+impl Truncation {
+    /// Completes "truncates ...": empty, or such as " and deletes 2 later segments".
+    pub(crate) fn describe_deletions(&self) -> String {
+        match self.deleted_segments {
+            0 => String::new(),
+            1 => " and deletes the later segment".to_owned(),
+            n => format!(" and deletes {n} later segments"),
         }
     }
 }
 
-/// The entry for a truncated batch, if it has complete records.
-fn truncated_entry(file: &[u8], buffer: BufferId, position: Position, complete_records: u64) -> Option<BatchEntry> {
-    let rest = file.get(usize::try_from(position.0).ok()?..)?;
-    let header = BatchHeader::parse(rest).ok()?;
-    if header.codec() != Codec::None {
-        return None;
-    }
-    let control = if header.is_control() { BatchEntry::CONTROL } else { 0 };
-    Some(BatchEntry {
-        base_offset: header.base_offset,
-        position,
-        file: 0,
-        length: u32::try_from(rest.len()).ok()?,
-        last_offset_delta: i32::try_from(complete_records.checked_sub(1)?).ok()?,
-        epoch: header.epoch,
-        record_buffer: buffer,
-        flags: BatchEntry::SALVAGED | BatchEntry::TRUNCATED | control,
-    })
-}
-
-/// Marks the snapshot batches that may be applied.
-pub(crate) fn mark_snapshot(file: &mut ScannedFile, trust: Trust) {
-    let mut stopped = false;
-    for entry in &mut file.scan.entries {
+/// Marks the batches of a file that may be applied. `has_stopped` means that Kafka does not get this far; the result
+/// means that it gets no further.
+pub(crate) fn mark_file(file: &mut ScannedFile, trust: Trust, mut has_stopped: bool) -> bool {
+    for entry in &mut file.entries {
+        let is_reached = !entry.has_flag(BatchEntry::SALVAGED);
         // Kafka: RecordsIterator, which checks every CRC, and throws.
-        stopped |= trust == Trust::AsKafka && !is_readable_by_kafka(entry);
-        mark(entry, trust, stopped);
+        has_stopped |= !entry.is_readable();
+        let is_applicable = match trust {
+            Trust::Checked => entry.is_trusted() && is_reached,
+            Trust::Untrusted => {
+                entry.is_trusted() || !entry.has_flag(BatchEntry::OTHER_MAGIC | BatchEntry::UNDECODABLE)
+            }
+            Trust::AsKafka => is_reached && !has_stopped,
+        };
+        entry.flags = entry.flags & !BatchEntry::APPLICABLE | if is_applicable { BatchEntry::APPLICABLE } else { 0 };
     }
+    has_stopped || file.tail != Tail::None
 }
 
-/// Marks the log batches that may be applied, and returns where Kafka would truncate. `none` is the first file that is
-/// named like a segment but is not one, with the number of segments before it.
+/// Marks the log batches that may be applied, and returns where Kafka would truncate. `invalid` is the first file that
+/// is named like a segment but is not one, with the number of segments before it.
 pub(crate) fn mark_segments(
     segments: &mut [ScannedFile],
-    invalid_segment: Option<(usize, Location)>,
+    invalid: Option<(usize, Location)>,
     trust: Trust,
 ) -> Option<Truncation> {
-    let mut truncation: Option<Truncation> = None;
-    let mut stopped = false;
-    let mut next: Option<Offset> = None;
-    let (invalid_index, invalid_segment) = invalid_segment.unzip();
-    let truncate_at = |location: Location| Truncation { location, deleted_segments: 0 };
+    let mut has_stopped = false;
     for (index, file) in segments.iter_mut().enumerate() {
-        if truncation.is_none() && invalid_index == Some(index) {
-            truncation = invalid_segment.clone().map(truncate_at);
-            stopped |= trust == Trust::AsKafka;
-        }
-        if let Some(truncation) = &mut truncation {
-            truncation.deleted_segments = truncation.deleted_segments.saturating_add(1);
-        }
-        for entry in &mut file.scan.entries {
-            if entry.has_flag(BatchEntry::SALVAGED) {
-                mark(entry, trust, stopped);
-                continue;
+        has_stopped |= invalid.as_ref().is_some_and(|(before, _)| *before == index);
+        has_stopped = mark_file(file, trust, has_stopped);
+    }
+    let (kept, location) = find_first_damage(segments).into_iter().chain(invalid).min_by_key(|(kept, _)| *kept)?;
+    Some(Truncation { location, deleted_segments: segments.len().saturating_sub(kept) })
+}
+
+/// The first batch with a bad CRC or the first tail, and the number of segments up to and including its own.
+fn find_first_damage(segments: &[ScannedFile]) -> Option<(usize, Location)> {
+    let mut next_offset = None;
+    for (count, file) in (1..).zip(segments) {
+        for entry in file.entries.iter().filter(|entry| !entry.has_flag(BatchEntry::SALVAGED)) {
+            if !entry.has_flag(BatchEntry::VALID_CRC) {
+                return Some((
+                    count,
+                    Location::new(&file.path, entry.position, next_offset.unwrap_or(entry.base_offset)),
+                ));
             }
-            if truncation.is_none() && !entry.has_flag(BatchEntry::VALID_CRC) {
-                let location = Location::file(Arc::clone(&file.path)).with_position(entry.position);
-                truncation = Some(Truncation {
-                    location: location.with_offset(next.unwrap_or(entry.base_offset)),
-                    deleted_segments: 0,
-                });
-            }
-            stopped |= trust == Trust::AsKafka && !is_readable_by_kafka(entry);
-            mark(entry, trust, stopped);
-            next = Some(entry.next_offset());
+            next_offset = Some(entry.next_offset());
         }
-        if truncation.is_none() && file.scan.tail != Tail::None {
-            let location = Location::file(Arc::clone(&file.path)).with_position(file.scan.scanned_to);
+        if file.tail != Tail::None {
             // Before the first batch, only the file name gives the offset.
-            let named = match file.kind {
-                FileKind::Segment { base } if file.scan.scanned_to.0 == 0 => Some(base),
-                _ => None,
-            };
-            truncation =
-                Some(Truncation { location: Location { offset: next.or(named), ..location }, deleted_segments: 0 });
+            let offset = next_offset.or(file.kind.base().filter(|_| file.scanned_to == Position(0)));
+            return Some((count, Location { offset, ..file.location().with_position(file.scanned_to) }));
         }
-        stopped |= trust == Trust::AsKafka && truncation.is_some();
     }
-    truncation.or(invalid_segment.map(truncate_at))
-}
-
-/// Unsupported magics and bad compression pass Kafka's recovery, but stop its Raft reader.
-fn is_readable_by_kafka(entry: &BatchEntry) -> bool {
-    entry.is_trusted() && !entry.has_flag(BatchEntry::UNDECODABLE)
-}
-
-fn mark(entry: &mut BatchEntry, trust: Trust, stopped: bool) {
-    let is_applicable = match trust {
-        Trust::Checked => entry.is_trusted() && !entry.has_flag(BatchEntry::SALVAGED),
-        Trust::Untrusted => {
-            entry.is_trusted() || !(entry.has_flag(BatchEntry::OTHER_MAGIC) || entry.has_flag(BatchEntry::UNDECODABLE))
-        }
-        Trust::AsKafka => entry.is_trusted() && !entry.has_flag(BatchEntry::SALVAGED) && !stopped,
-    };
-    if is_applicable {
-        entry.flags |= BatchEntry::APPLICABLE;
-    } else {
-        entry.flags &= !BatchEntry::APPLICABLE;
-    }
+    None
 }
 
 impl Log {
@@ -179,7 +104,7 @@ impl Log {
     pub fn trust_note(&self) -> Option<String> {
         match self.options.trust {
             Trust::Checked => self.snapshot_note.clone(),
-            Trust::Untrusted => Some(match self.applied_untrusted_count() {
+            Trust::Untrusted => Some(match self.batches().filter(|b| b.is_applicable() && !b.is_trusted()).count() {
                 0 => "untrusted: no damaged batch needed to be applied".to_owned(),
                 1 => "untrusted: 1 batch is applied although it failed its checks".to_owned(),
                 n => format!("untrusted: {n} batches are applied although they failed their checks"),
@@ -192,12 +117,7 @@ impl Log {
         let mut description = match &self.truncation {
             None => "it leaves the log intact".to_owned(),
             Some(truncation) => {
-                let later = match truncation.deleted_segments {
-                    0 => String::new(),
-                    1 => " and deletes the later segment".to_owned(),
-                    n => format!(" and deletes {n} later segments"),
-                };
-                format!("it truncates the log at {}{later}", truncation.location)
+                format!("it truncates the log at {}{}", truncation.location, truncation.describe_deletions())
             }
         };
         let is_ahead = |(code, ..): (Code, _, _)| code == Code::SnapshotAhead;

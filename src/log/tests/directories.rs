@@ -210,6 +210,20 @@ fn hint_names_nearby_metadata_dir() {
 }
 
 #[test]
+fn only_siblings_named_like_partitions_make_meta_properties_required() {
+    for (sibling, expected) in [("orders-0", &[Code::NoIdentity][..]), ("orders-backup", &[])] {
+        let log_dir = TestDir::new();
+        for dir in [sibling, "__cluster_metadata-0"] {
+            std::fs::create_dir(log_dir.path().join(dir)).unwrap();
+        }
+        let log_dir = log_dir
+            .put(&format!("{sibling}/partition.metadata"), "version: 0\ntopic_id: JuNTCrSqQd6HTANcqoMWag\n")
+            .put("__cluster_metadata-0/00000000000000000000.log", segment(0, 1));
+        assert_eq!(codes(&log_dir.open()), expected, "{sibling}");
+    }
+}
+
+#[test]
 fn bad_side_file_is_error() {
     let dir = TestDir::new().segment(0, segment(0, 1)).put("quorum-state", "?");
     let log = dir.open();

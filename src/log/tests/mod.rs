@@ -1,4 +1,4 @@
-#![allow(clippy::arithmetic_side_effects, reason = "tests compute what they expect")]
+//! Batches and records, with helpers for the tests below this module.
 
 /// The footer batch of a real snapshot.
 pub(super) const FOOTER: [u8; 75] = [
@@ -142,8 +142,6 @@ fn records_have_origin() {
     assert_eq!(record.value(), Some(NO_OP));
     assert_eq!(record.key(), None);
     assert_eq!(record.headers().count(), 0);
-    let position = record.value_position().0 as usize;
-    assert_eq!(&log.source().bytes(record.reference().buffer())[position..][..4], NO_OP);
     let origin = log.origin(record.reference()).unwrap();
     assert_eq!((origin.offset, origin.epoch, origin.time), (Offset(5), Epoch(7), TIME));
     assert_eq!(origin.position, record.reference().position());
@@ -353,8 +351,9 @@ fn magic_1_message_uses_legacy_crc() {
     message.extend(TIME.0.to_be_bytes());
     message.extend([0xff; 4]); // no key
     message.extend([0, 0, 0, 2, 7, 8]); // value
-    let crc = super::batch::legacy::crc(&message);
-    message[12..16].copy_from_slice(&crc.to_be_bytes());
+    let mut crc = flate2::Crc::new();
+    crc.update(&message[16..]);
+    message[12..16].copy_from_slice(&crc.sum().to_be_bytes());
     let log = open_segment([segment(0, 1), message].concat());
     assert_eq!(only_defect(&log).code, Code::UnsupportedMagic);
     let batch = log.batches().last().unwrap();
@@ -433,9 +432,10 @@ fn every_truncation_and_bit_flip_is_reported() {
     let file = metadata.join(segment_name(Offset(0)));
     let intact = bytes.len();
     let read = |bytes: &[u8]| {
-        // Some file systems wait for the disk when a file is written over.
-        let _ = std::fs::remove_file(&file);
-        std::fs::write(&file, bytes).unwrap();
+        // In place, since some file systems wait for the disk when a file is replaced.
+        let mut out = std::fs::File::options().write(true).create(true).truncate(false).open(&file).unwrap();
+        std::io::Write::write_all(&mut out, bytes).unwrap();
+        out.set_len(bytes.len() as u64).unwrap();
         let log = Log::open(&metadata, &LogOptions::default()).unwrap();
         let mut all = log.defects().clone();
         all.extend(log.check_records());

@@ -3,7 +3,7 @@
 use super::load::MAX_SCHEMA_BYTES;
 use super::{Record, SchemaFile, Schemas, load};
 use crate::base::error::{Error, ErrorKind, Location, Result};
-use crate::source::{ArchiveCache, Files, LoadOptions, RetainPolicy};
+use crate::source::{ArchiveCache, ArchiveOptions, Files, RetainPolicy};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -44,13 +44,8 @@ impl SuppliedSchemas {
     pub fn load(path: &Path) -> Result<Self> {
         let jar = find_metadata_jar(path);
         let path = jar.as_deref().unwrap_or(path);
-        let files = Files::for_path(
-            path,
-            &ArchiveCache::default(),
-            LoadOptions { map: false },
-            MAX_EXPANDED_BYTES,
-            retain_policy,
-        )?;
+        let options = ArchiveOptions { mmap: false, budget: MAX_EXPANDED_BYTES, classifier: retain_policy };
+        let files = Files::for_path(path, &ArchiveCache::default(), options)?;
         let in_jar = path.join(JAR_SCHEMA_DIR);
         let path = if files.archive().is_some() && files.is_dir(&in_jar) { &in_jar } else { path };
         let is_dir = files.is_dir(path);
@@ -109,7 +104,7 @@ fn retain_policy(file: &Path, _: &[u8]) -> RetainPolicy {
 /// The jar with the schemas in an installation of Kafka, or in its `libs`.
 fn find_metadata_jar(dir: &Path) -> Option<PathBuf> {
     let newest_jar = |dir: &Path| {
-        let paths = std::fs::read_dir(dir).into_iter().flatten().filter_map(|entry| Some(entry.ok()?.path()));
+        let paths = Files::Disk.list(dir).into_iter().flatten();
         let version = |path: &Path| {
             let name = path.file_name()?.to_str()?;
             let version = name.strip_prefix("kafka-metadata-")?.strip_suffix(".jar")?;

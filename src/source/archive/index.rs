@@ -1,13 +1,12 @@
 //! Indexes an archive's members when it is opened.
 
 use super::member::DeferredMember;
-use super::retain::{Chunk, RetainPolicy, RetainedFile, TOPIC_DATA};
-use super::tar::{self, ArchiveDamage, TarEntryKind, TarInput, TarReader, fill_until_error};
-use super::{Archive, Member, MemberData, zip};
-use crate::source::{Bytes, FilePermissions};
-use std::collections::btree_map::Entry;
+use super::retain::{Chunk, RetainPolicy, TOPIC_DATA};
+use super::tar::{self, TarEntryKind, TarInput, TarReader};
+use super::{Archive, ArchiveDamage, FilePermissions, Member, MemberData, resolve_inside, zip};
+use crate::source::{Bytes, fill_until_error};
 use std::ops::Bound;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The memory cost of a member, in the index and as a potential log file.
@@ -16,32 +15,22 @@ const MEMBER_COST: u64 = 1200;
 const NAME_COPIES: u64 = 4;
 /// Files up to this size are kept even for data topics, since one contains the topic id.
 const MAX_ALWAYS_RETAINED_SIZE: u64 = 4 << 10;
-/// Only the first 64 MiB of a pipe add to the budget, which caps it at 8 GiB.
-const MAX_CREDITED_PIPE_BYTES: u64 = 64 << 20;
 
 impl Archive {
     /// Adds a member; false when there is no budget for more of them.
     fn add_member(&mut self, name: PathBuf, size: u64, data: MemberData, permissions: Option<FilePermissions>) -> bool {
         if !self.budget.try_take(member_cost(&name)) {
             let count = self.members.len();
-            let what = format!("more than {count} members; the rest are ignored");
-            self.report(ArchiveDamage { position: 0, message: what });
+            let message = format!("more than {count} members; the rest are ignored");
+            self.report(ArchiveDamage { position: 0, message });
             return false;
         }
-        let member = Member { size, data, access: permissions, duplicates: 0 };
-        match self.members.entry(name) {
-            Entry::Vacant(free) => {
-                free.insert(member);
-            }
-            Entry::Occupied(mut taken) => {
-                let duplicates = taken.get().duplicates.saturating_add(1);
-                taken.insert(Member { duplicates, ..member });
-            }
-        }
+        let duplicates = self.members.get(&name).map_or(0, |earlier| earlier.duplicates.saturating_add(1));
+        self.members.insert(name, Member { size, data, permissions, duplicates });
         true
     }
 
-    /// Indexes a tar. Members are borrowed from `held` if given; otherwise the relevant ones are copied from the
+    /// Indexes a tar. Members are borrowed from `contents` if given; otherwise the relevant ones are copied from the
     /// stream.
     pub(super) fn index_tar<S: TarInput>(&mut self, mut tar: TarReader<S>, contents: Option<&Arc<Bytes>>) {
         let mut links = Vec::new();
@@ -49,7 +38,7 @@ impl Archive {
         // The data partition directory currently being read.
         let mut data_partition: Option<PathBuf> = None;
         while let Some(entry) = tar.next(&mut |damage| damages.push(damage)) {
-            self.grow_budgets(tar.position().min(MAX_CREDITED_PIPE_BYTES));
+            self.credit_stream(tar.position());
             let dir = entry.name.parent().unwrap_or(Path::new(""));
             let data = match entry.kind {
                 TarEntryKind::Ignored => continue,
@@ -79,7 +68,7 @@ impl Archive {
                 }
                 TarEntryKind::File => match contents.filter(|_| entry.regions.is_none()) {
                     Some(contents) => borrow_member(contents, &entry),
-                    None => match self.read_member(&mut tar, &entry) {
+                    None => match self.retain(&entry.name, entry.size, |consume| tar.read_content(&entry, consume)) {
                         Ok(retained) if retained.policy == RetainPolicy::TopicData => {
                             self.budget.add(retained.charged);
                             self.drop_data_partition(dir);
@@ -116,25 +105,15 @@ impl Archive {
         self.resolve_links(links);
     }
 
-    fn read_member<S: TarInput>(
-        &mut self,
-        tar: &mut TarReader<S>,
-        entry: &tar::TarEntry,
-    ) -> Result<RetainedFile, Arc<str>> {
-        self.retain(&entry.name, entry.size, |consume| {
-            tar.read_content(entry, &mut |chunk| {
-                consume(Chunk { archive_position: chunk.archive_position.min(MAX_CREDITED_PIPE_BYTES), ..chunk })
-            })
-        })
+    /// The members directly in a directory.
+    fn members_in<'a>(&'a mut self, dir: &'a Path) -> impl Iterator<Item = (&'a PathBuf, &'a mut Member)> {
+        let from_dir = self.members.range_mut::<Path, _>((Bound::Included(dir), Bound::Unbounded));
+        from_dir.take_while(move |(name, _)| name.starts_with(dir)).filter(move |(name, _)| name.parent() == Some(dir))
     }
 
     /// Frees the files that were kept before the directory turned out to be a data partition.
     fn drop_data_partition(&mut self, dir: &Path) {
-        let from = (Bound::Included(dir), Bound::Unbounded);
-        let descendants = self.members.range_mut::<Path, _>(from).take_while(|(name, _)| name.starts_with(dir));
-        for (_, member) in
-            descendants.filter(|(name, member)| name.parent() == Some(dir) && member.size > MAX_ALWAYS_RETAINED_SIZE)
-        {
+        for (_, member) in self.members_in(dir).filter(|(_, member)| member.size > MAX_ALWAYS_RETAINED_SIZE) {
             member.data = MemberData::Unreadable(TOPIC_DATA.into());
         }
     }
@@ -147,11 +126,10 @@ impl Archive {
         let Some(dir) = name.parent().filter(|_| is_snapshot(name)) else {
             return;
         };
-        let from = (Bound::Included(dir), Bound::Unbounded);
-        let descendants = self.members.range_mut::<Path, _>(from).take_while(|(name, _)| name.starts_with(dir));
-        let plain = descendants.filter(|(name, member)| {
-            let is_plain = matches!(member.data, MemberData::Plain(_, _, None)) && member.size >= MIN_COMPRESSED_SIZE;
-            is_plain && name.parent() == Some(dir) && is_snapshot(name)
+        let plain = self.members_in(dir).filter(|(name, member)| {
+            matches!(member.data, MemberData::Plain(_, _, None))
+                && member.size >= MIN_COMPRESSED_SIZE
+                && is_snapshot(name)
         });
         // Their names sort by offset.
         let mut plain: Vec<_> = plain.map(|(_, member)| member).collect();
@@ -199,7 +177,7 @@ impl Archive {
                 let (read, error) = fill_until_error(&mut stream, &mut buffer);
                 damage = error.map(|error| ArchiveDamage { position: stream.position(), message: error.to_string() });
                 let bytes = buffer.get(..read).unwrap_or_default();
-                let chunk = Chunk { bytes, position, archive_position: stream.position().min(MAX_CREDITED_PIPE_BYTES) };
+                let chunk = Chunk { bytes, position, archive_position: stream.position() };
                 if read == 0 || !consume(chunk) || damage.is_some() {
                     return None;
                 }
@@ -248,20 +226,4 @@ fn borrow_member(contents: &Arc<Bytes>, entry: &tar::TarEntry) -> MemberData {
 fn member_cost(name: &Path) -> u64 {
     let length = name.as_os_str().len() as u64;
     MEMBER_COST.saturating_add(length.saturating_mul(NAME_COPIES))
-}
-
-/// Resolves `path` against `folder` without escaping the archive. Returns `None` for the root.
-pub(super) fn resolve_inside(dir: &Path, path: &Path) -> Option<PathBuf> {
-    let mut resolved = dir.to_path_buf();
-    for component in path.components() {
-        match component {
-            Component::Normal(name) => resolved.push(name),
-            Component::ParentDir => {
-                resolved.pop();
-            }
-            Component::RootDir | Component::Prefix(_) => resolved = PathBuf::new(),
-            Component::CurDir => {}
-        }
-    }
-    (resolved != Path::new("")).then_some(resolved)
 }

@@ -1,6 +1,6 @@
 //! Access to member contents, decompressing on demand.
 
-use super::{Archive, MemberData, over_limit_message, zip};
+use super::{Archive, MemberData, OVER_LIMIT, zip};
 use crate::source::{Bytes, MemoryBudget};
 use std::io;
 use std::path::Path;
@@ -12,13 +12,13 @@ type MemberContent<B = Bytes> = Result<(B, Option<Arc<str>>), Arc<str>>;
 /// A zip member, or an old snapshot from a stream that was compressed to save memory.
 #[derive(Debug)]
 pub(super) struct DeferredMember {
-    pub(super) container: Arc<Bytes>,
-    pub(super) stored: zip::StoredData,
+    container: Arc<Bytes>,
+    stored: zip::StoredData,
     /// Decompressed size in bytes.
-    pub(super) size: u64,
+    size: u64,
     /// The last decompressed bytes, if known, so that checking an unused snapshot's footer needs no decompression.
-    pub(super) tail: Box<[u8]>,
-    pub(super) decompressed: OnceLock<MemberContent<Arc<Bytes>>>,
+    tail: Box<[u8]>,
+    decompressed: OnceLock<MemberContent<Arc<Bytes>>>,
 }
 
 impl DeferredMember {
@@ -30,9 +30,9 @@ impl DeferredMember {
     pub(super) fn compress(plain: &[u8]) -> Self {
         /// Trailing bytes to keep for the snapshot footer check.
         const TAIL_BYTES: usize = 256;
-        let (packed, stored) = zip::StoredData::deflate(plain);
+        let (deflated, stored) = zip::StoredData::deflate(plain);
         let tail = plain.get(plain.len().saturating_sub(TAIL_BYTES)..).unwrap_or_default();
-        let container = Arc::new(Bytes::Owned(packed.into()));
+        let container = Arc::new(Bytes::Owned(deflated.into()));
         Self { tail: tail.into(), ..Self::new(container, stored, plain.len() as u64) }
     }
 
@@ -44,7 +44,7 @@ impl DeferredMember {
     fn decompress_all(&self, budget: &MemoryBudget) -> MemberContent {
         let decompressed = self.decompressed.get_or_init(|| {
             if !budget.try_take(self.size) {
-                return Err(over_limit_message().into());
+                return Err(OVER_LIMIT.into());
             }
             let (bytes, damage) = self.stored.decompress(&self.container, self.size, self.size);
             budget.add(self.size.saturating_sub(bytes.len() as u64));
@@ -65,21 +65,21 @@ impl Archive {
             MemberData::Plain(bytes, range, damage) => {
                 Ok((Bytes::Slice(Arc::clone(bytes), range.clone()), damage.clone()))
             }
-            MemberData::Deferred(packed) if packed.is_stored() => {
-                let bytes = Bytes::Slice(Arc::clone(&packed.container), packed.stored.range.clone());
+            MemberData::Deferred(deferred) if deferred.is_stored() => {
+                let bytes = Bytes::Slice(Arc::clone(&deferred.container), deferred.stored.range.clone());
                 let damage = match limit {
-                    None => packed.stored.check_crc(&bytes).map(Into::into),
+                    None => deferred.stored.check_crc(&bytes).map(Into::into),
                     Some(_) => None,
                 };
                 Ok((bytes, damage))
             }
-            MemberData::Deferred(packed) => match limit.filter(|limit| *limit < member.size) {
-                Some(limit) if !self.probe_budget.try_take(limit) => Err(over_limit_message().into()),
+            MemberData::Deferred(deferred) => match limit.filter(|limit| *limit < member.size) {
+                Some(limit) if !self.probe_budget.try_take(limit) => Err(OVER_LIMIT.into()),
                 Some(limit) => {
-                    let (bytes, _) = packed.stored.decompress(&packed.container, member.size, limit);
+                    let (bytes, _) = deferred.stored.decompress(&deferred.container, member.size, limit);
                     Ok((Bytes::Owned(bytes.into()), None))
                 }
-                None => packed.decompress_all(&self.budget),
+                None => deferred.decompress_all(&self.budget),
             },
             MemberData::Unreadable(reason) => Err(Arc::clone(reason)),
         };
@@ -90,7 +90,7 @@ impl Archive {
     pub(crate) fn tail(&self, path: &Path, limit: usize) -> io::Result<Vec<u8>> {
         let last = |bytes: &[u8]| bytes.get(bytes.len().saturating_sub(limit)..).unwrap_or_default().to_vec();
         match self.member(path).map(|member| &member.data) {
-            Some(MemberData::Deferred(packed)) if packed.tail.len() >= limit => Ok(last(&packed.tail)),
+            Some(MemberData::Deferred(deferred)) if deferred.tail.len() >= limit => Ok(last(&deferred.tail)),
             _ => Ok(last(&self.bytes(path, None)?.0)),
         }
     }

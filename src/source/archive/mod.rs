@@ -4,6 +4,8 @@
 //! decompressed on demand. Everything else is streamed once, keeping only files relevant to metadata. Decompression
 //! draws on one [`MemoryBudget`] that scales with the archive's size, so a small file cannot exhaust memory.
 
+#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
+
 mod compressed;
 mod index;
 mod member;
@@ -13,7 +15,7 @@ mod zip;
 
 use super::budget::MemoryBudget;
 use super::pipe::PipeReader;
-use super::{Bytes, FilePermissions, LoadOptions, STDIN, read_or_map};
+use super::{Bytes, STDIN, read_or_map};
 use crate::base::error::Location;
 use crate::base::ids::Position;
 use crate::base::problem::{Code, Defect, Defects, Severity};
@@ -21,13 +23,13 @@ use compressed::{Compression, Decompressor};
 use member::DeferredMember;
 pub(crate) use retain::{RetainPolicy, TOPIC_DATA};
 use std::collections::BTreeMap;
-use std::io::{self, Read as _};
+use std::io::{self, BufRead, Read as _};
 use std::ops::{Bound, Range};
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
-use tar::{ArchiveDamage, CountingReader, TarReader};
+use tar::{CountingReader, TarReader};
 
-/// The archive bytes covered by the initial budget given to [`Archive::load`]: 1 MiB.
+/// The archive bytes covered by [`ArchiveOptions::budget`]: 1 MiB.
 const BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
 /// Budget added per further archive byte. Metadata compresses about tenfold.
 const BUDGET_PER_BYTE: u64 = 128;
@@ -55,18 +57,42 @@ pub(crate) struct Archive {
     /// The remaining budget for probing deflated members.
     probe_budget: MemoryBudget,
     /// Decides which streamed members to keep.
-    classifier: MemberClassifier,
+    classifier: fn(&Path, &[u8]) -> RetainPolicy,
 }
 
-/// Decides from its path and first bytes whether to keep a file.
-pub(crate) type MemberClassifier = fn(&Path, &[u8]) -> RetainPolicy;
+/// How an archive is read.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ArchiveOptions {
+    /// Whether a large archive is mapped instead of read.
+    pub(crate) mmap: bool,
+    /// The decompression budget in bytes for its first 1 MiB.
+    pub(crate) budget: u64,
+    /// Decides from its path and first bytes whether to keep a streamed member.
+    pub(crate) classifier: fn(&Path, &[u8]) -> RetainPolicy,
+}
+
+/// Who owns a file, and its Unix permission bits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct FilePermissions {
+    pub uid: u32,
+    pub gid: u32,
+    pub mode: u32,
+}
+
+/// Damage to the archive itself.
+#[derive(Debug)]
+struct ArchiveDamage {
+    /// The position in the archive file.
+    position: u64,
+    message: String,
+}
 
 #[derive(Clone, Debug)]
 struct Member {
     /// Size in bytes, as far as it is known without decompressing.
     size: u64,
     data: MemberData,
-    access: Option<FilePermissions>,
+    permissions: Option<FilePermissions>,
     /// The number of earlier members with the same name.
     duplicates: u64,
 }
@@ -126,7 +152,7 @@ pub(super) fn is_archive(path: &Path) -> bool {
 }
 
 impl Archive {
-    fn new(path: &Path, format: ArchiveFormat, budget: u64, classifier: MemberClassifier) -> Self {
+    fn new(path: &Path, format: ArchiveFormat, ArchiveOptions { budget, classifier, .. }: ArchiveOptions) -> Self {
         Self {
             path: path.into(),
             format,
@@ -140,38 +166,27 @@ impl Archive {
         }
     }
 
-    /// Indexes an archive. `budget` is the decompression budget in bytes for its first 1 MiB.
-    pub(super) fn load(
-        path: &Path,
-        options: LoadOptions,
-        budget: u64,
-        classifier: MemberClassifier,
-    ) -> io::Result<Self> {
-        let contents = Arc::new(read_or_map(path, options)?);
+    /// Indexes an archive file.
+    pub(super) fn load(path: &Path, options: ArchiveOptions) -> io::Result<Self> {
+        let contents = Arc::new(read_or_map(path, options.mmap)?);
         let bytes: &[u8] = &contents;
         let format = ArchiveFormat::detect(bytes).ok_or_else(|| io::Error::other("not an archive"))?;
-        let mut archive = Self::new(path, format, budget, classifier);
+        let mut archive = Self::new(path, format, options);
         archive.grow_budgets(bytes.len() as u64);
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let name = name.strip_suffix(".gz").or(name.strip_suffix(".zst")).unwrap_or("content");
         match format {
+            ArchiveFormat::Zip => archive.index_zip(&contents),
             ArchiveFormat::Tar => {
                 archive.index_tar(TarReader::new(CountingReader::new(bytes), u64::MAX), Some(&contents))
             }
-            ArchiveFormat::CompressedTar(compression) => {
-                archive.index_tar(TarReader::new(Decompressor::new(compression, bytes), u64::MAX), None)
-            }
-            ArchiveFormat::Compressed(compression) => {
-                let name = path.file_name().unwrap_or_default().to_string_lossy();
-                let name = name.strip_suffix(".gz").or(name.strip_suffix(".zst")).unwrap_or("content");
-                archive.index_single_file(Path::new(name), Decompressor::new(compression, bytes));
-            }
-            ArchiveFormat::Zip => archive.index_zip(&contents),
-            ArchiveFormat::File => {}
+            _ => archive.index_stream(bytes, Path::new(name), u64::MAX),
         }
         Ok(archive)
     }
 
     /// Reads piped input: a tar or a single file, optionally compressed.
-    pub(super) fn read_pipe(path: &Path, budget: u64, classifier: MemberClassifier) -> io::Result<Self> {
+    pub(super) fn read_pipe(path: &Path, options: ArchiveOptions) -> io::Result<Self> {
         let mut piped = PipeReader::open(path)?;
         let is_zstd = Compression::detect(piped.peek(SNIFF_BYTES)?) == Some(Compression::Zstd);
         let head = piped.peek(if is_zstd { ZSTD_SNIFF_BYTES } else { SNIFF_BYTES })?;
@@ -184,22 +199,20 @@ impl Archive {
         let is_empty_tar = head.len() >= 1024 && head.iter().all(|b| *b == 0);
         let format = if is_empty_tar { Some(ArchiveFormat::Tar) } else { ArchiveFormat::detect(head) };
         let format = format.filter(|format| *format != ArchiveFormat::Zip).unwrap_or(ArchiveFormat::File);
-        let mut archive = Self::new(path, format, budget, classifier);
-        match format {
-            ArchiveFormat::Tar => {
-                archive.index_tar(TarReader::new(CountingReader::new(piped), MAX_PIPED_TAR_BYTES), None)
-            }
-            ArchiveFormat::CompressedTar(compression) => {
-                archive.index_tar(TarReader::new(Decompressor::new(compression, piped), MAX_PIPED_TAR_BYTES), None)
-            }
-            ArchiveFormat::Compressed(compression) => {
-                archive.index_single_file(Path::new(""), Decompressor::new(compression, piped))
-            }
-            ArchiveFormat::Zip | ArchiveFormat::File => {
-                archive.index_single_file(Path::new(""), CountingReader::new(piped))
-            }
-        }
+        let mut archive = Self::new(path, format, options);
+        archive.index_stream(piped, Path::new(""), MAX_PIPED_TAR_BYTES);
         Ok(archive)
+    }
+
+    /// Reads the input once, copying the relevant members. A single file gets `name`.
+    fn index_stream(&mut self, input: impl BufRead, name: &Path, max_bytes: u64) {
+        use ArchiveFormat::{Compressed, CompressedTar, File, Tar, Zip};
+        match self.format {
+            Tar => self.index_tar(TarReader::new(CountingReader::new(input), max_bytes), None),
+            CompressedTar(codec) => self.index_tar(TarReader::new(Decompressor::new(codec, input), max_bytes), None),
+            Compressed(codec) => self.index_single_file(name, Decompressor::new(codec, input)),
+            Zip | File => self.index_single_file(name, CountingReader::new(input)),
+        }
     }
 
     /// Grows the budgets, given the total archive bytes read so far.
@@ -208,6 +221,11 @@ impl Archive {
         self.credited_bytes = self.credited_bytes.saturating_add(more);
         self.budget.add(more.saturating_mul(BUDGET_PER_BYTE));
         self.probe_budget.add(more.saturating_mul(BUDGET_PER_BYTE));
+    }
+
+    /// Like [`Self::grow_budgets`] for a stream, of which only the first 64 MiB count. That caps the budget at 8 GiB.
+    fn credit_stream(&mut self, read: u64) {
+        self.grow_budgets(read.min(64 << 20));
     }
 
     /// The archive file.
@@ -255,9 +273,12 @@ impl Archive {
         self.member(path).map(|member| member.size)
     }
 
-    pub(super) fn access(&self, path: &Path) -> Option<FilePermissions> {
+    pub(super) fn permissions(&self, path: &Path) -> Option<FilePermissions> {
         let relative = path.strip_prefix(&self.path).ok()?;
-        self.members.get(relative).map(|member| member.access).or_else(|| self.directories.get(relative).copied())?
+        self.members
+            .get(relative)
+            .map(|member| member.permissions)
+            .or_else(|| self.directories.get(relative).copied())?
     }
 
     /// Whether a member is compressed in the archive.
@@ -271,16 +292,15 @@ impl Archive {
         })
     }
 
-    /// The member at a path and those below it.
-    fn descendants<'a>(&'a self, relative: &'a Path) -> Descendants<'a> {
-        self.descendants_from(relative, relative)
-    }
-
-    /// Like [`Self::descendants`], starting at `from`. Paths sort by component, so descendants follow their parent.
-    fn descendants_from<'a>(&'a self, relative: &'a Path, from: &Path) -> Descendants<'a> {
-        let from = (Bound::Included(from), Bound::Unbounded);
-        let members = self.members.range::<Path, _>(from);
-        Descendants { members, relative }
+    /// The members at or below `relative`, starting at `from`. Paths sort by component, so descendants follow their
+    /// parent.
+    fn descendants<'a>(
+        &'a self,
+        relative: &'a Path,
+        from: &Path,
+    ) -> impl Iterator<Item = (&'a PathBuf, &'a Member)> + use<'a> {
+        let members = self.members.range::<Path, _>((Bound::Included(from), Bound::Unbounded));
+        members.take_while(move |(name, _)| name.starts_with(relative))
     }
 
     /// Whether anything is below a path.
@@ -288,32 +308,28 @@ impl Archive {
         let Ok(relative) = path.strip_prefix(&self.path) else {
             return false;
         };
-        let mut descendants = self.descendants(relative);
         // A single piped file has the empty name.
         (relative == Path::new("") && !self.members.contains_key(relative))
             || self.directories.contains_key(relative)
-            || descendants.any(|(name, _)| name != relative)
+            || self.descendants(relative, relative).any(|(name, _)| name != relative)
     }
 
     /// Lists the direct children of a directory.
     pub(super) fn list(&self, dir: &Path) -> Option<Vec<PathBuf>> {
         let relative = dir.strip_prefix(&self.path).ok()?;
         let mut found: Vec<PathBuf> = Vec::new();
-        let mut descendants = self.descendants(relative);
+        let mut descendants = self.descendants(relative, relative);
         while let Some((name, _)) = descendants.next() {
             let Some(child) = name.strip_prefix(relative).ok()?.components().next() else {
                 continue;
             };
-            let path = dir.join(child);
+            found.push(dir.join(child));
             // Skip the rest of a subdirectory by seeking to the smallest name that sorts after it.
             let child = relative.join(child);
-            if name != child {
+            if *name != child {
                 let mut next = child.into_os_string();
                 next.push("\0");
-                descendants = self.descendants_from(relative, Path::new(&next));
-            }
-            if found.last() != Some(&path) {
-                found.push(path);
+                descendants = self.descendants(relative, Path::new(&next));
             }
         }
         let directories = self.directories.range::<Path, _>((Bound::Excluded(relative), Bound::Unbounded));
@@ -328,7 +344,7 @@ impl Archive {
     pub(super) fn defects(&self, path: &Path) -> Defects {
         let mut defects = self.defects.clone();
         let relative = path.strip_prefix(&self.path).unwrap_or(path);
-        for (name, member) in self.descendants(relative) {
+        for (name, member) in self.descendants(relative, relative) {
             if member.duplicates > 0 {
                 let count = member.duplicates.saturating_add(1);
                 let message = format!("the archive has {count} members of this name; the last is read");
@@ -341,22 +357,21 @@ impl Archive {
     }
 }
 
-/// Members below a path.
-struct Descendants<'a> {
-    members: std::collections::btree_map::Range<'a, PathBuf, Member>,
-    relative: &'a Path,
-}
+/// Why a member that exceeds the memory budget cannot be read.
+pub(crate) const OVER_LIMIT: &str = "it exceeds the decompression limit; unpack the archive and open the directory";
 
-impl<'a> Iterator for Descendants<'a> {
-    type Item = (&'a Path, &'a Member);
-
-    fn next(&mut self) -> Option<Self::Item> {
-        let (name, member) = self.members.next()?;
-        name.starts_with(self.relative).then_some((name.as_path(), member))
+/// Resolves `path` against `dir` without escaping the archive. Returns `None` for the root.
+fn resolve_inside(dir: &Path, path: &Path) -> Option<PathBuf> {
+    let mut resolved = dir.to_path_buf();
+    for component in path.components() {
+        match component {
+            Component::Normal(name) => resolved.push(name),
+            Component::ParentDir => {
+                resolved.pop();
+            }
+            Component::RootDir | Component::Prefix(_) => resolved = PathBuf::new(),
+            Component::CurDir => {}
+        }
     }
-}
-
-/// The message for a member that exceeds the memory budget.
-pub(crate) fn over_limit_message() -> &'static str {
-    "it exceeds the decompression limit; unpack the archive and open the directory"
+    (resolved != Path::new("")).then_some(resolved)
 }

@@ -1,8 +1,8 @@
 //! Decides which streamed files to keep in memory: anything relevant to metadata, and no topic data.
 
-use super::{Archive, MemberData, over_limit_message};
-use crate::source::Bytes;
+use super::{Archive, MemberData, OVER_LIMIT};
 use crate::source::growing::GrowingBuffer;
+use crate::source::{Bytes, MAX_SEGMENT_SIZE};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ pub(super) struct Chunk<'a> {
     pub(super) archive_position: u64,
 }
 
-/// Takes the pieces of a file, and returns whether it wants more.
+/// Takes the chunks of a file, and returns whether it wants more.
 pub(super) type ChunkConsumer<'a> = dyn FnMut(Chunk<'_>) -> bool + 'a;
 
 /// What was read of a file.
@@ -43,7 +43,7 @@ pub(super) struct RetainedFile {
 }
 
 impl RetainedFile {
-    /// Converts the bytes read to member data, regardless of `worth`.
+    /// Converts the bytes read to member data, regardless of the policy.
     pub(super) fn into_data(self) -> MemberData {
         let all = 0..self.bytes.len();
         MemberData::Plain(Arc::new(self.bytes), all, self.damage)
@@ -51,7 +51,7 @@ impl RetainedFile {
 }
 
 impl Archive {
-    /// Buffers a file of at most `size` bytes, stopping if it is not worth keeping. `read` supplies the pieces and
+    /// Buffers a file of at most `size` bytes, stopping if it is not worth keeping. `read` supplies the chunks and
     /// returns a description of any damage.
     pub(super) fn retain(
         &mut self,
@@ -61,21 +61,21 @@ impl Archive {
     ) -> Result<RetainedFile, Arc<str>> {
         /// Bytes to read before first classifying the file.
         const FIRST_CLASSIFY_BYTES: usize = 64 << 10;
-        /// The maximum size of a first batch. A file still unclear beyond this is kept.
+        /// The maximum size of a first batch. A file still undecided beyond this is kept.
         const MAX_CLASSIFY_BYTES: usize = 32 << 20;
         /// Smaller files are copied to the heap instead of keeping their own mapping.
         const MAX_HEAP_COPY_BYTES: usize = 16 << 10;
-        let max_size = usize::try_from(size.min(crate::source::Source::MAX_GROWING_SIZE)).unwrap_or(usize::MAX);
+        let max_size = size.min(MAX_SEGMENT_SIZE as u64) as usize;
         let buffer = GrowingBuffer::new(max_size, max_size).map_err(|_| "it does not fit into memory")?;
         let (mut policy, mut next_check) = (RetainPolicy::Undecided, FIRST_CLASSIFY_BYTES);
         let (mut rejection, mut charged) = (None, 0u64);
         let damage = read(&mut |chunk| {
-            self.grow_budgets(chunk.archive_position);
+            self.credit_stream(chunk.archive_position);
             // The mapping is zero-filled, and untouched pages use no memory.
             let is_blank = chunk.bytes.iter().all(|b| *b == 0);
             let cost = if is_blank { 0 } else { chunk.bytes.len() as u64 };
             if !self.budget.try_take(cost) {
-                rejection = Some(over_limit_message());
+                rejection = Some(OVER_LIMIT);
                 return false;
             }
             charged = charged.saturating_add(cost);

@@ -1,8 +1,11 @@
 //! Reads tar members sequentially, from a file or a decompressing stream.
+//!
+//! The entry iterator of the `tar` crate ends at the first bad header and reads long names of any size into memory, so
+//! only its header types are used.
 
-use super::index::resolve_inside;
 use super::retain::{Chunk, ChunkConsumer};
-use crate::source::FilePermissions;
+use super::{ArchiveDamage, FilePermissions, resolve_inside};
+use crate::source::{fill, fill_until_error};
 use std::io::{self, BufRead, Read};
 use std::path::{Path, PathBuf};
 use tar::{EntryType, GnuExtSparseHeader, GnuSparseHeader, Header, PaxExtensions};
@@ -16,7 +19,7 @@ pub(super) const CHUNK_SIZE: usize = 64 << 10;
 const MAX_NAME_BYTES: usize = 4 << 10;
 /// The longest extended header that is read.
 const MAX_EXTENSION_BYTES: u64 = 64 << 10;
-/// The most pieces that a sparse member may have.
+/// The most regions that a sparse member may have.
 const MAX_SPARSE_REGIONS: usize = 10_000;
 
 /// The message for a tar that is truncated between members.
@@ -28,7 +31,7 @@ pub(super) trait TarInput: Read {
     fn skip(&mut self, bytes: u64) -> io::Result<u64>;
     /// The read position in the archive file.
     fn position(&self) -> u64;
-    /// Consumes the last record's `filling` bytes of padding and runs any end-of-stream checks.
+    /// Consumes the last record's `padding` bytes and runs any end-of-stream checks.
     fn finish(&mut self, padding: u64) -> io::Result<()>;
 }
 
@@ -61,14 +64,6 @@ pub(super) struct TarEntry {
     pub(super) regions: Option<Vec<(u64, u64)>>,
 }
 
-/// Something wrong with a tar.
-#[derive(Debug)]
-pub(super) struct ArchiveDamage {
-    /// The position in the archive file.
-    pub(super) position: u64,
-    pub(super) message: String,
-}
-
 /// Reads members.
 pub(super) struct TarReader<S> {
     stream: S,
@@ -89,7 +84,7 @@ struct ExtendedHeader {
     sparse_name: Option<Vec<u8>>,
     link: Option<Vec<u8>>,
     size: Option<u64>,
-    /// The real size of a sparse file. `sparse_form` is its format version.
+    /// The real size of a sparse file. `sparse_version` is its format version.
     sparse_size: Option<u64>,
     sparse_version: Option<(u64, u64)>,
 }
@@ -113,7 +108,7 @@ pub(super) fn is_header(block: &[u8; BLOCK_SIZE as usize]) -> bool {
 }
 
 impl<S: TarInput> TarReader<S> {
-    /// Creates a reader that consumes at most `most` bytes.
+    /// Creates a reader that consumes at most `max_bytes` bytes.
     pub(super) fn new(stream: S, max_bytes: u64) -> Self {
         Self { stream, consumed: 0, unread_content: 0, padding: 0, max_bytes }
     }
@@ -127,7 +122,7 @@ impl<S: TarInput> TarReader<S> {
         ArchiveDamage { position: self.stream.position(), message: message.into() }
     }
 
-    /// Returns the next member. Damage is reported to `tell` and skipped where possible.
+    /// Returns the next member. Damage is reported to `report` and skipped where possible.
     pub(super) fn next(&mut self, report: &mut dyn FnMut(ArchiveDamage)) -> Option<TarEntry> {
         let found = self.find_next(report);
         found.unwrap_or_else(|error| {
@@ -406,7 +401,7 @@ impl<S: TarInput> TarReader<S> {
         }
     }
 
-    /// Feeds the current member's content to `each` until it returns false, skipping sparse holes. Returns a
+    /// Feeds the current member's content to `consume` until it returns false, skipping sparse holes. Returns a
     /// description of any damage.
     pub(super) fn read_content(&mut self, entry: &TarEntry, consume: &mut ChunkConsumer<'_>) -> Option<String> {
         let single_region = [(0, entry.size)];
@@ -469,26 +464,6 @@ fn set_sparse_regions(entry: &mut TarEntry, size: Option<u64>, regions: Vec<(u64
             entry.kind = TarEntryKind::Unreadable(message.to_owned());
         }
     }
-}
-
-/// Reads until a buffer is full or the stream ends.
-fn fill(stream: &mut impl Read, out: &mut [u8]) -> io::Result<usize> {
-    let (filled, error) = fill_until_error(stream, out);
-    error.map_or(Ok(filled), Err)
-}
-
-/// Like [`fill`], but also returns how much was read before an error.
-pub(super) fn fill_until_error(stream: &mut impl Read, out: &mut [u8]) -> (usize, Option<io::Error>) {
-    let mut filled = 0usize;
-    while let Some(rest) = out.get_mut(filled..).filter(|rest| !rest.is_empty()) {
-        match stream.read(rest) {
-            Ok(0) => break,
-            Ok(n) => filled = filled.saturating_add(n),
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return (filled, Some(error)),
-        }
-    }
-    (filled, None)
 }
 
 /// A pass-through reader that counts bytes.

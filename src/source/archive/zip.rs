@@ -1,6 +1,6 @@
 //! Reads zip members from the central directory.
 
-use super::tar::ArchiveDamage;
+use super::ArchiveDamage;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use flate2::{Compression, Crc};
 use rawzip::{CompressionMethod, ErrorKind, ZipArchive};
@@ -26,7 +26,7 @@ pub(super) struct StoredData {
     crc: u32,
 }
 
-/// Calls `each` for every member until it returns false, and `tell` for every fault.
+/// Calls `consume` for every member until it returns false, and `report` for any damage.
 pub(super) fn for_each_entry(
     bytes: &[u8],
     report: &mut dyn FnMut(ArchiveDamage),

@@ -60,7 +60,7 @@ fn every_target_passes_on_seeds_and_mutations() {
         // Those that read files take a hundred times as long.
         let mutation_count = match *name {
             "audit" | "browser" => 30,
-            "archive" | "folder" | "image" => 100,
+            "archive" | "directory" | "image" => 100,
             "batches" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
             _ => 5000,
         };

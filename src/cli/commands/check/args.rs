@@ -14,6 +14,7 @@ use crate::diagnosis::audit::{AuditOptions, Baseline};
 use crate::diagnosis::{Filter, to_baseline};
 use crate::kafka::releases::Release;
 use crate::predict::upgrade::VoterSource;
+use crate::source::Files;
 use clap::{Args, ValueEnum};
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -182,7 +183,7 @@ impl AuditArgs {
     pub(super) fn save_baseline(&self, report: &Report<'_>) -> Result<(), Failure> {
         let Some(path) = &self.write_baseline else { return Ok(()) };
         // Never overwrite anything but a baseline: it could be the log.
-        if path.exists() && (!path.is_file() || read_baseline(path).is_err()) {
+        if Files::Disk.size(path).is_some() && (!Files::Disk.is_file(path) || read_baseline(path).is_err()) {
             return Err(usage(format!("{} exists and is not a baseline: choose another name", path.display())));
         }
         let text = to_baseline(report.causes()).to_json()?;
@@ -195,6 +196,7 @@ impl AuditArgs {
 fn read_baseline(path: &Path) -> Result<Baseline, Error> {
     /// More than ten times the largest baseline that an audit writes.
     const MAX_BYTES: u64 = 64 << 20;
+    #[allow(clippy::disallowed_methods, reason = "a baseline is our own file, and may be a pipe")]
     let text = File::open(path).and_then(|file| io::read_to_string(file.take(MAX_BYTES)));
     let baseline =
         text.and_then(|text| Baseline::parse(&text).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error)));

@@ -4,7 +4,8 @@ use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::base::text::parse_properties;
-use crate::log::BatchHeader;
+use crate::log::batch::header::{BatchHeader, Codec};
+use crate::log::file::{file_name, has_metadata_name};
 use crate::source::Files;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -27,6 +28,7 @@ pub struct SideFiles {
 /// `meta.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetaProperties {
+    /// Where the file is.
     pub path: Arc<Path>,
     /// 0 (from ZooKeeper times) or 1.
     pub version: i32,
@@ -43,6 +45,7 @@ pub struct MetaProperties {
 /// `quorum-state`, version 0 or 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuorumState {
+    /// Where the file is.
     pub path: Arc<Path>,
     /// 0 while kraft.version is 0, else 1.
     pub data_version: i64,
@@ -61,6 +64,7 @@ pub struct QuorumState {
 /// `leader-epoch-checkpoint`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaderEpochs {
+    /// Where the file is.
     pub path: Arc<Path>,
     /// Each epoch and its first offset, without those that a later entry contradicts.
     pub entries: Vec<(Epoch, Offset)>,
@@ -69,6 +73,7 @@ pub struct LeaderEpochs {
 /// `partition.metadata`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionMetadata {
+    /// Where the file is.
     pub path: Arc<Path>,
     /// 0; Kafka reads a later one in the same way.
     pub version: i32,
@@ -86,30 +91,14 @@ pub(crate) enum SideFileError {
 }
 
 impl MetaProperties {
-    /// Returns `None` if the file is absent or cannot be loaded, and reports a defect in the latter case.
-    pub fn read(path: &Path, defects: &mut Defects) -> Option<Self> {
-        load_or_report(&Files::Disk, path, defects, parse_meta_properties)
-    }
-
     /// Reads the file from disk or an archive. Returns `None` if it is absent.
-    ///
-    /// # Errors
-    /// When it cannot be read or parsed.
     pub(crate) fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
         load_file(storage, path, parse_meta_properties).transpose()
     }
 }
 
 impl PartitionMetadata {
-    /// Returns `None` if the file is absent or cannot be loaded, and reports a defect in the latter case.
-    pub fn read(path: &Path, defects: &mut Defects) -> Option<Self> {
-        load_or_report(&Files::Disk, path, defects, parse_partition_metadata)
-    }
-
     /// Reads the file from disk or an archive. Returns `None` if it is absent.
-    ///
-    /// # Errors
-    /// When it cannot be read or parsed.
     pub(crate) fn load(storage: &Files, path: &Path) -> Result<Option<Self>, SideFileError> {
         load_file(storage, path, parse_partition_metadata).transpose()
     }
@@ -128,18 +117,23 @@ impl SideFiles {
         self.meta_properties.as_ref()?.cluster_id.as_deref()
     }
 
-    /// Reads the side files of a metadata directory.
-    pub(crate) fn for_metadata_dir(storage: &Files, dir: &Path, defects: &mut Defects) -> Self {
-        let meta = "meta.properties";
-        let own = load_or_report(storage, &dir.join(meta), defects, parse_meta_properties);
-        let parent = storage.parent(dir).map(|parent| parent.join(meta));
-        let meta_properties = own.or_else(|| load_or_report(storage, &parent?, defects, parse_meta_properties));
-        match &meta_properties {
-            Some(file) => defects.extend(check_meta_properties(file)),
-            None => defects.extend(check_missing_meta_properties(storage, dir)),
+    /// Reads the side files of a metadata directory, or else those of the single file at `path`. That has none unless
+    /// it is in a metadata directory, since files next to a stray copy may be unrelated.
+    pub(crate) fn load(storage: &Files, dir: Option<&Path>, path: &Path, defects: &mut Defects) -> Self {
+        let load_meta = |dir: &Path, defects: &mut Defects| {
+            load_or_report(storage, &dir.join("meta.properties"), defects, parse_meta_properties)
+        };
+        let Some(dir) = dir.or_else(|| enclosing_metadata_dir(storage, path)) else {
+            let log_dir = path.parent().filter(|_| path.ends_with("bootstrap.checkpoint"));
+            return Self { meta_properties: log_dir.and_then(|dir| load_meta(dir, defects)), ..Self::default() };
+        };
+        let log_dir = storage.parent(dir);
+        let meta_properties = load_meta(dir, defects).or_else(|| load_meta(log_dir.as_ref()?, defects));
+        if let Some(file) = &meta_properties {
+            check_meta_properties(file, defects);
         }
-        if let Some(parent) = storage.parent(dir) {
-            load_or_report(storage, &parent.join("bootstrap.checkpoint"), defects, validate_bootstrap);
+        if let Some(log_dir) = log_dir {
+            load_or_report(storage, &log_dir.join("bootstrap.checkpoint"), defects, validate_bootstrap);
         }
         Self {
             meta_properties,
@@ -152,28 +146,14 @@ impl SideFiles {
     /// Reads the side files of a log directory that has no metadata directory.
     pub(crate) fn for_log_dir(storage: &Files, log_dir: &Path, defects: &mut Defects) -> Self {
         load_or_report(storage, &log_dir.join("bootstrap.checkpoint"), defects, validate_bootstrap);
-        Self {
-            meta_properties: load_or_report(storage, &log_dir.join("meta.properties"), defects, parse_meta_properties),
-            ..Self::default()
-        }
+        let meta_properties = load_or_report(storage, &log_dir.join("meta.properties"), defects, parse_meta_properties);
+        Self { meta_properties, ..Self::default() }
     }
+}
 
-    /// Reads the side files for a single opened file, if it is in a metadata directory: files next to a stray copy may
-    /// be unrelated. For `bootstrap.checkpoint`, reads only `meta.properties`.
-    pub(crate) fn for_file(storage: &Files, path: &Path, defects: &mut Defects) -> Self {
-        let Some(dir) = path.parent() else {
-            return Self::default();
-        };
-        if storage.is_file(&dir.join("quorum-state")) {
-            return Self::for_metadata_dir(storage, dir, defects);
-        }
-        if path.file_name().is_some_and(|n| n == "bootstrap.checkpoint") {
-            let path = dir.join("meta.properties");
-            let meta = load_or_report(storage, &path, defects, parse_meta_properties);
-            return Self { meta_properties: meta, ..Self::default() };
-        }
-        Self::default()
-    }
+/// The directory of a file, if that is a metadata directory.
+pub(crate) fn enclosing_metadata_dir<'a>(storage: &Files, file: &'a Path) -> Option<&'a Path> {
+    file.parent().filter(|dir| storage.is_file(&dir.join("quorum-state")))
 }
 
 /// Reads `partition.metadata` and checks that it has the metadata topic's id.
@@ -187,7 +167,7 @@ fn read_checked_partition_metadata(storage: &Files, dir: &Path, defects: &mut De
         defects.push(
             Defect::new(Code::SideFileMismatch, Location::file(path.as_path()), message)
                 .severity(Severity::Error)
-                .values(METADATA_TOPIC_ID.to_string(), file.topic_id.to_string())
+                .values(METADATA_TOPIC_ID, file.topic_id)
                 .kafka("refuses to start: the topic id is not the one it expects"),
         );
     }
@@ -223,17 +203,13 @@ fn load_or_report<T>(
     defects: &mut Defects,
     parse: impl FnOnce(Arc<Path>, &[u8]) -> ParseResult<T>,
 ) -> Option<T> {
-    match load_file(storage, path, parse)? {
-        Ok(parsed) => Some(parsed),
-        Err(error) => {
-            let name = path.file_name().unwrap_or_default().to_string_lossy();
-            defects.push(match error {
-                SideFileError::Denied(denied) => Defect::denied(path, &denied),
-                SideFileError::Invalid(what) => bad_side_file_defect(path, format!("{name} cannot be parsed: {what}")),
-            });
-            None
+    let report = |error| match error {
+        SideFileError::Denied(denied) => Defect::denied(path, &denied),
+        SideFileError::Invalid(what) => {
+            bad_side_file_defect(path, format!("{} cannot be parsed: {what}", file_name(path)))
         }
-    }
+    };
+    load_file(storage, path, parse)?.map_err(|error| defects.push(report(error))).ok()
 }
 
 /// The defect for a side file that prevents the node from starting.
@@ -241,46 +217,6 @@ fn load_or_report<T>(
 fn bad_side_file_defect(path: &Path, message: String) -> Defect {
     Defect::new(Code::BadSideFile, Location::file(path), message).kafka("refuses to start")
 }
-
-/// Reports a missing `meta.properties` if other files show that this is a complete log directory.
-// Kafka: KafkaRaftServer.initializeLogDirs: "No readable meta.properties files found".
-fn check_missing_meta_properties(storage: &Files, dir: &Path) -> Defects {
-    let mut defects = Defects::default();
-    let Some(parent) = storage.parent(dir) else {
-        return defects;
-    };
-    let path = parent.join("meta.properties");
-    let exists = storage.is_file(&path) || storage.is_file(&dir.join("meta.properties"));
-    if exists {
-        return defects;
-    }
-    let log_dir_file = LOG_DIR_MARKERS.iter().find(|name| storage.is_file(&parent.join(name)));
-    let has_partitions = || {
-        let mut siblings = storage.list(&parent).unwrap_or_default().into_iter().filter(|path| path != dir);
-        // Another copy of the metadata is not a topic partition.
-        siblings.any(|dir| {
-            let name = dir.file_name().unwrap_or_default().to_string_lossy();
-            let is_named = name.rsplit_once('-').is_some_and(|(_, parse_number)| parse_number.parse::<u32>().is_ok());
-            let has_data = || {
-                is_named
-                    && storage.is_file(&dir.join("00000000000000000000.log"))
-                    && !super::discovery::contains_metadata(storage, &dir)
-            };
-            (storage.is_file(&dir.join("partition.metadata")) || has_data())
-                && !storage.is_file(&dir.join("quorum-state"))
-        })
-    };
-    let siblings = log_dir_file.copied().or_else(|| has_partitions().then_some("partitions of topics"));
-    if let Some(siblings) = siblings {
-        let message = format!("the log directory has no meta.properties, but it has {siblings}");
-        defects.push(Defect::new(Code::NoIdentity, Location::file(path), message).kafka("refuses to start"));
-    }
-    defects
-}
-
-/// Files that a log directory has but a metadata-only copy would not.
-const LOG_DIR_MARKERS: [&str; 4] =
-    [".lock", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "bootstrap.checkpoint"];
 
 /// Validates `bootstrap.checkpoint`, which a node reads at every start regardless of its role and log.
 // Kafka: BootstrapDirectory.read; BatchFileReader checks no CRC, and treats a truncated last batch as EOF.
@@ -295,8 +231,8 @@ fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
             return Err("a batch has no records".into());
         }
         // A compressed batch cannot be searched, and gets the benefit of the doubt.
-        has_metadata_version |= header.codec() != crate::log::Codec::None
-            || batch.windows(METADATA_VERSION.len()).any(|text| text == METADATA_VERSION);
+        has_metadata_version |=
+            header.codec() != Codec::None || batch.windows(METADATA_VERSION.len()).any(|text| text == METADATA_VERSION);
         rest = after;
     }
     if has_metadata_version { Ok(()) } else { Err("it has no metadata.version".into()) }
@@ -307,22 +243,18 @@ const METADATA_VERSION: &[u8] = b"metadata.version";
 /// Reports a `meta.properties` that parses but would still prevent the node from starting.
 // Kafka: KafkaRaftServer.initializeLogDirs: "node ID not found"; MetaPropertiesEnsemble.verify: "cluster ID not
 // found", "Invalid reserved directory ID".
-fn check_meta_properties(file: &MetaProperties) -> Defects {
-    let mut defects = Defects::default();
+fn check_meta_properties(file: &MetaProperties, defects: &mut Defects) {
+    let mut report = |what: &str| defects.push(bad_side_file_defect(&file.path, format!("meta.properties {what}")));
     // Version 1 already fails to parse without it.
     if file.node_id.is_none() {
-        let message = "meta.properties (version 0) has no broker.id";
-        defects.push(bad_side_file_defect(&file.path, message.to_owned()));
+        report("(version 0) has no broker.id");
     }
     if file.cluster_id.is_none() {
-        let message = "meta.properties has no cluster.id";
-        defects.push(bad_side_file_defect(&file.path, message.to_owned()));
+        report("has no cluster.id");
     }
     if let Some(id) = file.directory_id.filter(Uuid::is_reserved) {
-        let message = format!("meta.properties has the directory.id {id}, which is reserved");
-        defects.push(bad_side_file_defect(&file.path, message));
+        report(&format!("has the directory.id {id}, which is reserved"));
     }
-    defects
 }
 
 /// The message for an empty side file.
@@ -387,14 +319,8 @@ fn parse_quorum_state(path: Arc<Path>, bytes: &[u8]) -> ParseResult<QuorumState>
     let json = values.next().ok_or("its first line is empty")?;
     let json = json.map_err(|e| e.to_string())?;
     let missing = |name: &str| format!("{name} is missing or has the wrong type");
-    let integer = |name: &str| {
-        let value = json.get(name).and_then(Value::as_i64);
-        value.ok_or_else(|| missing(name))
-    };
-    let text = |name: &str| {
-        let value = json.get(name).and_then(Value::as_str);
-        value.ok_or_else(|| missing(name))
-    };
+    let integer = |name: &str| json.get(name).and_then(Value::as_i64).ok_or_else(|| missing(name));
+    let text = |name: &str| json.get(name).and_then(Value::as_str).ok_or_else(|| missing(name));
     let int32 = |name: &str| {
         let value = integer(name)?;
         i32::try_from(value).map_err(|_| format!("{name} {value} is out of range"))
@@ -484,10 +410,10 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
 // Kafka: Uuid.METADATA_TOPIC_ID.
 pub(crate) const METADATA_TOPIC_ID: Uuid = Uuid::UNASSIGNED;
 
-/// The topic id in a directory's `partition.metadata`, if readable.
-pub(crate) fn read_topic_id(storage: &Files, dir: &Path) -> Option<Uuid> {
-    let path = dir.join("partition.metadata");
-    load_or_report(storage, &path, &mut Defects::default(), parse_partition_metadata).map(|p| p.topic_id)
+/// Whether a directory belongs to a data topic, judging by its name and the id in `partition.metadata`.
+pub(crate) fn is_data_partition(storage: &Files, dir: &Path) -> bool {
+    let load = || PartitionMetadata::load(storage, &dir.join("partition.metadata")).ok().flatten();
+    !has_metadata_name(dir) && load().is_some_and(|file| file.topic_id != METADATA_TOPIC_ID)
 }
 
 // Kafka: PartitionMetadataFile relies on line order and ignores the key names.

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 /// The directory and its archives have names of one length, so that columns stay where they are.
 const DIR: &str = "copy.dir";
-const ARCHIVES: [&str; 5] = ["copy.tar", "copy.tgz", "copy.tar.zst", "copy.zip", "kept.zip"];
+const ARCHIVES: [&str; 5] = ["copy.tar", "copy.tgz", "copy.zst", "copy.zip", "kept.zip"];
 
 pub(crate) fn write_tar(dir: &Path, out: impl std::io::Write) {
     let mut tar = tar::Builder::new(out);
@@ -37,7 +37,7 @@ fn pack(sample: &Path, into: &Path, archive: &str) {
     match archive {
         "copy.tar" => write_tar(&dir, create()),
         "copy.tgz" => write_tar(&dir, GzEncoder::new(create(), Compression::fast())),
-        "copy.tar.zst" => write_tar(&dir, zstd::Encoder::new(create(), 1).unwrap().auto_finish()),
+        "copy.zst" => write_tar(&dir, zstd::Encoder::new(create(), 1).unwrap().auto_finish()),
         _ => write_zip(&dir, &path, archive == "copy.zip"),
     }
 }
@@ -121,7 +121,7 @@ fn truncated_tar_is_not_reported_as_missing_log() {
 #[test]
 fn truncated_zip_and_zstd_are_reported_as_truncated() {
     let dir = tempfile::tempdir().unwrap();
-    for archive in ["copy.zip", "copy.tar.zst"] {
+    for archive in ["copy.zip", "copy.zst"] {
         pack(&samples().join("kafka-4.4.0-dynamic/controller-3001"), dir.path(), archive);
         let path = dir.path().join(archive);
         let bytes = std::fs::read(&path).unwrap();

@@ -161,8 +161,14 @@ fn segment_named_as_snapshot_is_rejected() {
 
 #[test]
 fn invalid_segment_ends_log() {
-    let report =
-        expect(|node| node.write(SEGMENTS[1], "1\n0\n1 0\n"), &[StartupEffect::Truncates, StartupEffect::DropsLog], 5);
+    let damage = |node: &Node| node.write(SEGMENTS[1], "1\n0\n1 0\n");
+    // Without an index the segment is recovered by itself, and the later one stays.
+    expect(damage, &[StartupEffect::Truncates], 5);
+    let with_index = |node: &Node| {
+        damage(node);
+        node.write("00000000000000000002.index", "");
+    };
+    let report = expect(with_index, &[StartupEffect::Truncates, StartupEffect::DropsLog], 5);
     // The snapshot has what was before.
     let lost = report.at_start[0].lost.as_ref().unwrap();
     assert_eq!(lost.offsets, Some((Offset(5), Offset(5))));

@@ -1,19 +1,18 @@
 //! Older history from the files that Kafka has renamed to `*.deleted`, and removes a minute later or at its next start.
 //!
 //! Kafka also renames segments that it truncates, so these files are used only where they provably lead up to the log:
-//! intact, without a missing offset, and with epochs that never fall.
+//! intact, without a missing offset, and with epochs that never decrease.
 
-use super::content::FileContent;
-use super::listing::DirListing;
-use super::open::LogLoader;
-use super::snapshot_selection::{is_intact, log_reaches_snapshot};
+use super::loader::LogLoader;
+use super::snapshot_selection::log_reaches_snapshot;
 use crate::base::ids::Offset;
 use crate::base::text::counted;
+use crate::log::batch::scan::ScannedFile;
 use crate::log::batch::table::BatchEntry;
-use crate::log::checks::files::ScannedFile;
+use crate::log::directory::content::FileContent;
+use crate::log::directory::listing::DirListing;
 use crate::log::salvage::trust::mark_segments;
 use crate::log::{BaseSnapshot, FileKind, IgnoredFile, Log, Trust};
-use std::cmp::Reverse;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -21,32 +20,27 @@ fn is_deleted(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "deleted")
 }
 
-fn base_offset(segment: &ScannedFile) -> Option<Offset> {
-    match segment.kind {
-        FileKind::Segment { base } => Some(base),
-        _ => None,
-    }
-}
-
 /// Whether `older` is intact, and `next` continues it.
 fn precedes(older: &ScannedFile, next: &ScannedFile) -> bool {
-    let (entries, first_of_next) = (&older.scan.entries, next.scan.entries.first());
+    let (entries, first_of_next) = (&older.entries, next.entries.first());
     let continues = |(a, b): (&BatchEntry, &BatchEntry)| a.next_offset() == b.base_offset && a.epoch <= b.epoch;
-    is_intact(older)
-        && entries.first().map(|first| first.base_offset) == base_offset(older)
-        && entries.last().is_some_and(|last| Some(last.next_offset()) == base_offset(next))
+    older.is_intact()
+        && entries.first().map(|first| first.base_offset) == older.kind.base()
+        && entries.last().is_some_and(|last| Some(last.next_offset()) == next.kind.base())
         && entries.iter().zip(entries.iter().skip(1).chain(first_of_next)).all(continues)
 }
 
 /// Adds the `*.deleted` segments and the snapshot that let replay begin earlier, if the options ask for that time.
-pub(crate) fn add_older_files(reader: &mut LogLoader<'_>, listing: &mut DirListing, segments: &mut Vec<ScannedFile>) {
-    let options = reader.options;
-    let Some(log_start) = segments.first().and_then(base_offset).filter(|start| start.0 > 0) else { return };
+pub(super) fn add_older_files(loader: &mut LogLoader, listing: &mut DirListing, segments: &mut Vec<ScannedFile>) {
+    let options = &loader.log.options;
+    let Some(log_start) = segments.first().and_then(|file| file.kind.base()).filter(|start| start.0 > 0) else {
+        return;
+    };
     let live_ends = listing.snapshots.iter().map(|(_, end, _)| *end);
     let live_start = live_ends.filter(|end| *end >= log_start).min().unwrap_or(Offset(i64::MAX));
     let is_earlier = |last: Option<Offset>| last.is_none_or(|last| last.plus(1) < live_start);
     let is_wanted = options.base == BaseSnapshot::History
-        || options.at.is_some_and(|at| is_earlier(at.last_offset(segments, &reader.source)));
+        || options.at.is_some_and(|at| is_earlier(at.last_offset_in(ScannedFile::headers(segments).rev())));
     if !is_wanted || options.follow || options.trust != Trust::Checked {
         return;
     }
@@ -54,27 +48,27 @@ pub(crate) fn add_older_files(reader: &mut LogLoader<'_>, listing: &mut DirListi
         let name = file.path.file_name().filter(|_| is_deleted(&file.path))?.to_str()?;
         Some((FileKind::from_name(name)?, Arc::clone(&file.path)))
     };
-    let mut deleted: Vec<_> = reader.ignored_files.iter().filter_map(with_kind).collect();
-    deleted.retain(|(_, path)| !reader.storage.is_irregular(path));
-    deleted.sort_by_key(|(_, path)| Reverse(Arc::clone(path)));
+    // The listing is sorted by name, so these are newest first.
+    let mut deleted: Vec<_> = loader.log.ignored_files.iter().rev().filter_map(with_kind).collect();
+    deleted.retain(|(_, path)| !loader.log.storage.is_irregular(path));
 
     let live_count = segments.len();
     for (_, path) in deleted.iter().filter(|(kind, _)| matches!(kind, FileKind::Segment { base } if *base < log_start))
     {
-        match reader.read(path) {
+        match loader.read(path, false) {
             Ok((FileContent::Segment, older)) if segments.first().is_some_and(|next| precedes(&older, next)) => {
                 segments.insert(0, older);
             }
             _ => break,
         }
     }
-    let added = segments.len().saturating_sub(live_count);
-    mark_segments(segments.get_mut(..added).unwrap_or_default(), None, Trust::Checked);
-    let start = segments.first().and_then(base_offset).unwrap_or(log_start);
+    let added = segments.len() - live_count;
+    mark_segments(&mut segments[..added], None, Trust::Checked);
+    let start = segments.first().and_then(|file| file.kind.base()).unwrap_or(log_start);
     let oldest_snapshot = deleted.iter().rev().filter(|_| start.0 > 0).find_map(|(kind, path)| {
         let FileKind::Snapshot { end, epoch } = *kind else { return None };
-        let (content, file) = (start..live_start).contains(&end).then(|| reader.read(path).ok())??;
-        let is_usable = content == FileContent::Snapshot && file.is_complete() && is_intact(&file);
+        let (content, file) = (start..live_start).contains(&end).then(|| loader.read(path, false).ok())??;
+        let is_usable = content == FileContent::Snapshot && file.has_footer && file.is_intact();
         (is_usable && log_reaches_snapshot(segments, start, &file)).then(|| (epoch, end, path.to_path_buf()))
     });
     if start.0 > 0 && oldest_snapshot.is_none() {
@@ -83,7 +77,7 @@ pub(crate) fn add_older_files(reader: &mut LogLoader<'_>, listing: &mut DirListi
     }
     let snapshot = oldest_snapshot.as_ref().map(|(.., path)| &**path);
     let used: Vec<&Path> = segments.iter().map(|segment| &*segment.path).chain(snapshot).collect();
-    reader.ignored_files.retain(|file| !used.contains(&&*file.path));
+    loader.log.ignored_files.retain(|file| !used.contains(&&*file.path));
     listing.snapshots.extend(oldest_snapshot);
 }
 

@@ -1,0 +1,211 @@
+//! Checks a snapshot by itself, and whether the log continues from it.
+
+use super::continuity::check_continuity;
+use crate::base::bytes::Cursor;
+use crate::base::error::Location;
+use crate::base::ids::{Epoch, Offset, Position};
+use crate::base::problem::{Circumstance, Code, DataLoss, Defect, Defects, Severity, StartupEffect};
+use crate::base::text::Rfc3339;
+use crate::log::FileKind;
+use crate::log::batch::header::{MAGIC_POSITION, MIN_SIZE};
+use crate::log::batch::scan::{ScannedFile, Tail};
+use crate::log::batch::table::BatchEntry;
+use std::cmp::Ordering;
+use std::ops::Range;
+use std::path::Path;
+
+/// Reports defects within a snapshot.
+pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
+    // A missing or untrusted first batch is reported separately.
+    if file.header_time.is_none() && file.entries.first().is_some_and(BatchEntry::is_trusted) {
+        let (location, message) =
+            (file.location().with_position(Position(0)), "the snapshot does not begin with its header");
+        defects.push(Defect::new(Code::NoHeader, location, message).kafka(describe_kafka_loading(file)));
+    }
+    // The footer is the last record, so it also counts as missing when the tail is unreadable.
+    if !file.has_footer {
+        defects.push(no_footer_defect(file, ": it was not finished, or the copy is truncated"));
+    }
+    check_snapshot_name(file, defects);
+    let mut in_batches = Defects::default();
+    check_continuity(None, std::slice::from_ref(file), &mut in_batches);
+    in_batches.edit(|defect| adjust_for_snapshot(defect, reads_as_eof(file.tail_bytes())));
+    // Kafka: a snapshot of a non-empty log always contains at least the metadata.version.
+    let covers_records = file.kind.end() > Some(Offset(0));
+    if file.has_footer && covers_records && file.entries.iter().all(BatchEntry::is_trusted) && !file.has_data() {
+        // This replaces the missing-offsets defect, which has the same cause.
+        let gap = in_batches.stored().iter().find(|defect| defect.code == Code::OffsetGap);
+        let message = "the snapshot has a header and a footer, but no data between them";
+        let defect =
+            Defect::new(Code::EmptySnapshot, file.location(), message).kafka("silently loads it as an empty state");
+        return defects.push(Defect { lost: gap.and_then(|gap| gap.lost.clone()), ..defect });
+    }
+    defects.extend(in_batches);
+}
+
+/// The defect for a snapshot without a footer. `ending` completes its summary.
+pub(crate) fn no_footer_defect(file: &ScannedFile, ending: &str) -> Defect {
+    let state = match file.tail {
+        _ if file.size == 0 => "is empty (0 bytes)",
+        Tail::Zeros if file.entries.is_empty() => "holds only zero bytes",
+        Tail::Truncated if file.entries.is_empty() => "ends inside its first batch",
+        _ => "has no footer",
+    };
+    let location = file.location().with_position(file.scanned_to);
+    Defect::new(Code::NoFooter, location, format!("the snapshot {state}{ending}")).kafka(describe_kafka_loading(file))
+}
+
+/// Describes how Kafka handles a snapshot without a proper header or footer.
+// Kafka: FileLogInputStream treats a partial batch as EOF, and throws on other invalid bytes. RecordsSnapshotReader
+// requires a header if there is any batch. Without one it has no lastContainedLogTimestamp, which every loader asks
+// for: NoSuchElementException.
+fn describe_kafka_loading(file: &ScannedFile) -> &'static str {
+    match file.tail {
+        Tail::Zeros | Tail::Garbage(_) if !reads_as_eof(file.tail_bytes()) => "stops when it loads the snapshot",
+        _ if file.entries.is_empty() => "stops when it loads the snapshot: its header is missing",
+        _ if file.header_time.is_none() => "stops when it loads the snapshot",
+        _ => "loads what is there, and reports no error",
+    }
+}
+
+/// Whether Kafka treats these bytes as the end of a snapshot: they are too short for the offset and size fields, or for
+/// the declared size.
+// Kafka: ByteBufferLogInputStream.nextBatch, which throws at a size below that of any record and at an unknown magic.
+fn reads_as_eof(tail: &[u8]) -> bool {
+    let mut cursor = Cursor::at(tail, 8);
+    let Ok(size) = cursor.i32() else { return true };
+    tail.get(MAGIC_POSITION).is_none_or(|magic| *magic <= 2) && size >= MIN_SIZE && size as usize > cursor.remaining()
+}
+
+/// Checks that the batches start at offset 0 and have the epoch in the file name.
+// Kafka: RecordsSnapshotWriter gives every batch the epoch of the id, and counts offsets from 0.
+fn check_snapshot_name(file: &ScannedFile, defects: &mut Defects) {
+    if let Some(first) = file.entries.first().filter(|e| e.base_offset.0 != 0) {
+        let base = first.base_offset;
+        let message = format!("the snapshot's first batch has offset {base} instead of 0");
+        defects.push(
+            Defect::new(Code::SnapshotMismatch, file.batch_location(first), message)
+                .values(0, base)
+                .kafka("does not look at offsets in a snapshot"),
+        );
+    }
+    let (FileKind::Snapshot { .. } | FileKind::Bootstrap, Some(named_epoch)) = (file.kind, file.kind.epoch()) else {
+        return;
+    };
+    let other = |e: &&BatchEntry| e.is_trusted() && e.epoch != named_epoch;
+    let mut others = file.entries.iter().filter(other);
+    if let Some(first) = others.next() {
+        let epoch = first.epoch;
+        let mut message = format!("a batch of epoch {epoch} in a snapshot whose name has epoch {named_epoch}");
+        let more = others.count();
+        if more > 0 {
+            message.push_str(&format!(", and {more} more like it"));
+        }
+        defects.push(
+            Defect::new(Code::SnapshotMismatch, file.batch_location(first), message)
+                .values(named_epoch, epoch)
+                .kafka("uses only the file name"),
+        );
+    }
+}
+
+/// Adjusts a defect for a snapshot, which Kafka never truncates: loading fails or ends at the damage.
+// Kafka: RecordsIterator and FileLogInputStream.
+fn adjust_for_snapshot(defect: &mut Defect, tail_reads_as_eof: bool) {
+    let ends_snapshot = defect.code == Code::TruncatedBatch
+        || tail_reads_as_eof && matches!(defect.code, Code::ZeroTail | Code::NotABatch);
+    defect.effect = ends_snapshot.then_some(StartupEffect::LoadsPartialSnapshot);
+    let kafka_behavior = match defect.code {
+        _ if ends_snapshot => "silently treats this as the end of the snapshot",
+        Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic => {
+            "stops here when it loads the snapshot"
+        }
+        Code::OffsetGap | Code::OffsetOverlap | Code::EpochDecreases => {
+            "does not look at offsets and epochs in a snapshot"
+        }
+        _ => return,
+    };
+    defect.kafka = Some(kafka_behavior.to_owned());
+    // A snapshot that ends early loses state.
+    defect.severity = Severity::Error;
+}
+
+/// Checks that the log continues from the snapshot, and returns the first log offset to apply.
+pub(crate) fn check_against_log(snapshot: &ScannedFile, segments: &[ScannedFile], defects: &mut Defects) -> Offset {
+    let (end, epoch) = (snapshot.kind.end().unwrap_or_default(), snapshot.kind.epoch().unwrap_or(Epoch(-1)));
+    let batches = || segments.iter().flat_map(|file| file.applicable().map(move |entry| (file, entry)));
+    let Some((last_file, last)) = batches().next_back() else { return end };
+    let conflict = |defect: Defect| defect.conflicts_with(last_file.batch_location(last), "last batch of the log");
+    // Kafka: the newest segment determines the log end, even if it is empty.
+    let named_end = segments.last().filter(|file| file.entries.is_empty()).and_then(|file| file.kind.base());
+    let log_end = last.next_offset().max(named_end.unwrap_or_default());
+    // Kafka: LeaderEpochFileCache keeps the latest epoch, even if a batch of an earlier one follows.
+    let log_epoch = batches().map(|(_, entry)| entry.epoch).fold(last.epoch, Epoch::max);
+    let compare =
+        |verb| format!("the snapshot (end {end}, epoch {epoch}) {verb} the log (end {log_end}, epoch {log_epoch})");
+    // Kafka: KafkaRaftLog.createLog compares the epochs before the offsets.
+    let is_ahead = !snapshot.kind.is_bootstrap() && (epoch, end) > (log_epoch, log_end);
+    if is_ahead {
+        let difference = match end.cmp(&log_end) {
+            Ordering::Greater => format!("; offsets {log_end} to {} are only in the snapshot", end.plus(-1)),
+            Ordering::Less => format!("; offsets {end} to {} of the log are not in the state", log_end.plus(-1)),
+            Ordering::Equal => String::new(),
+        };
+        defects.push(conflict(snapshot_ahead_defect(
+            &snapshot.path,
+            compare("is ahead of") + &difference,
+            end..log_end,
+        )));
+    } else if !snapshot.kind.is_bootstrap() && end > log_end {
+        let message = compare("goes further than") + ", which has a later epoch: they have diverged";
+        let kafka = "starts with both, and its controller resigns whenever it becomes active";
+        let defect = conflict(Defect::new(Code::SnapshotMismatch, snapshot.location(), message));
+        defects.push(defect.startup_effect(StartupEffect::FailsAfterLoading, kafka));
+    } else if let Some((file, entry)) =
+        batches().find(|(_, entry)| entry.base_offset < end && end < entry.next_offset())
+    {
+        let (first, last) = (entry.base_offset, entry.last_offset());
+        let message = format!("the snapshot ends at {end}, inside the batch of offsets {first} to {last}");
+        let defect = Defect::new(Code::SnapshotInsideBatch, file.batch_location(entry), message);
+        defects.push(defect.kafka("replays whole batches, so it applies the first records twice"));
+    }
+    if let Some(defect) = check_snapshot_time(snapshot, segments) {
+        defects.push(conflict(defect));
+    }
+    if is_ahead { end.max(log_end) } else { end }
+}
+
+/// The defect for a snapshot because of which Kafka drops the log. `dropped` runs from its end to that of the log.
+pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped: Range<Offset>) -> Defect {
+    let defect = Defect::new(Code::SnapshotAhead, Location::file(path), message)
+        .kafka(format!("drops the whole log at start and begins a new segment at {}", dropped.start));
+    // This is briefly normal on a follower that has just fetched a snapshot.
+    if dropped.is_empty() {
+        return defect;
+    }
+    defect.severity(Severity::Warning).lost(DataLoss::from_offsets(dropped)).circumstance(Circumstance::DropsRecords)
+}
+
+/// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was renamed.
+fn check_snapshot_time(snapshot: &ScannedFile, segments: &[ScannedFile]) -> Option<Defect> {
+    let (end, time) = (snapshot.kind.end()?, snapshot.header_time.filter(|time| time.0 > 0)?);
+    // If the log contains the snapshot's last offset, the batch there is better evidence.
+    let mut later =
+        ScannedFile::headers(segments).rev().take_while(|h| h.max_timestamp > time && h.last_offset() < end);
+    // Kafka keeps a log of a later epoch, and that mismatch is already reported.
+    let last = later.next().filter(|last| Some(last.epoch) <= snapshot.kind.epoch())?;
+    let first = later.last().unwrap_or(last);
+    let summary = format!(
+        "the snapshot's name says that it ends at offset {}, but its last record is from {}, older than offset {} of \
+         the log ({})",
+        end.plus(-1),
+        Rfc3339(time),
+        last.last_offset(),
+        Rfc3339(last.max_timestamp),
+    );
+    let defect = Defect::new(Code::SnapshotMismatch, snapshot.location(), summary)
+        .severity(Severity::Warning)
+        .lost(DataLoss { offsets: Some((first.base_offset, last.last_offset())), ..DataLoss::default() })
+        .kafka("uses the name, and drops the whole log at start");
+    Some(defect.circumstance(Circumstance::RenamedSnapshot))
+}

@@ -1,0 +1,83 @@
+//! The errors for a path that has no usable metadata, each with a hint about what to open instead.
+
+use crate::base::error::{Error, ErrorKind, Location};
+use crate::base::text::shell_quote;
+use crate::log::IgnoredFile;
+use crate::log::directory::content::{BZIP2, FileContent, XZ, ZIP, sniff_content};
+use crate::log::directory::discovery::contains_metadata;
+use crate::log::file::METADATA_DIR;
+use crate::source::{Archive, Files, TOPIC_DATA};
+use std::path::{Path, PathBuf};
+
+/// The error for a file or directory that holds something else.
+pub(super) fn not_metadata(storage: &Files, path: &Path, content: FileContent) -> Error {
+    let (what, hint) = (content.description().to_owned(), open_hint(storage, path, content));
+    Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(path))
+}
+
+/// The error for a directory whose segments and snapshots were all rejected.
+pub(super) fn no_usable_files(storage: &Files, dir: &Path, rejected: &[IgnoredFile]) -> Error {
+    let Some(first) = rejected.first() else {
+        return Error::new(ErrorKind::NoMetadata, Location::file(dir));
+    };
+    if rejected.iter().all(|file| file.reason == TOPIC_DATA) {
+        return not_metadata(storage, dir, FileContent::DataLog);
+    }
+    let hint = if !first.is_snapshot() && matches!(sniff_content(storage, &first.path), Ok(FileContent::Snapshot)) {
+        format!("it has the name of a segment: open {} by itself", first.path.display())
+    } else {
+        open_hint(storage, dir, FileContent::Unknown)
+    };
+    let what = format!("a directory without a usable segment or snapshot ({})", first.reason);
+    Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(dir))
+}
+
+/// The error for an archive that has these files, no metadata directory, and not exactly one metadata file.
+pub(super) fn no_metadata_dir(archive: &Archive, path: &Path, files: &[PathBuf], with_metadata: &[&PathBuf]) -> Error {
+    const MAX_LISTED: usize = 5;
+    const ARCHIVES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
+    let list = |paths: &[&PathBuf]| {
+        let names: Vec<_> = paths.iter().take(MAX_LISTED).map(|path| path.to_string_lossy()).collect();
+        names.join(", ") + if paths.len() > MAX_LISTED { ", ..." } else { "" }
+    };
+    let is_archive = |file: &&PathBuf| ARCHIVES.iter().any(|suffix| file.to_string_lossy().ends_with(suffix));
+    let nested: Vec<_> = files.iter().filter(is_archive).collect();
+    let hint = if !with_metadata.is_empty() {
+        format!("name one of the files in it: {}", list(with_metadata))
+    } else if !nested.is_empty() {
+        format!("archives inside archives are not read: unpack {}", list(&nested))
+    } else {
+        format!("the archive must contain a metadata directory ({METADATA_DIR}), a segment or a snapshot")
+    };
+    let what = format!("{} without a metadata directory in it", archive.description());
+    Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(path))
+}
+
+fn open_hint(storage: &Files, path: &Path, content: FileContent) -> String {
+    /// Larger archives are not searched for a suggestion, since the search repeats for each file that fails to open.
+    const MAX_SEARCHED_FILES: usize = 1000;
+    if let FileContent::Archive(format) = content {
+        let tool = match format {
+            XZ => "xz",
+            BZIP2 => "bzip2",
+            ZIP if storage.archive().is_some_and(Archive::is_single_stream) => {
+                return "a zip cannot be read from a pipe: save it to a file first".into();
+            }
+            _ => return "unpack it and open the metadata directory in it".into(),
+        };
+        let name = path.to_string_lossy();
+        let file = if storage.archive().is_some() { "FILE".into() } else { shell_quote(&name) };
+        return format!("decompress it on the way in: {tool} -dc {file} | kraftlens info -");
+    }
+    if storage.archive().is_some_and(|archive| archive.files().nth(MAX_SEARCHED_FILES).is_some()) {
+        return format!("name a metadata directory ({METADATA_DIR}) in the archive, a segment (.log) or a snapshot");
+    }
+    let parents = path.ancestors().skip(usize::from(!storage.is_dir(path))).take(3);
+    // The path "x" has the parent "".
+    let parents = parents.map(|parent| if parent.as_os_str().is_empty() { Path::new(".") } else { parent });
+    let mut nearby = parents.flat_map(|parent| [parent.to_owned(), parent.join(METADATA_DIR)]);
+    match nearby.find(|dir| dir != path && contains_metadata(storage, dir)) {
+        Some(dir) => format!("open the metadata directory {}", dir.display()),
+        None => format!("open a metadata directory ({METADATA_DIR}), a segment (.log) or a snapshot of it"),
+    }
+}

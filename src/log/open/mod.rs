@@ -1,0 +1,145 @@
+//! Opens a path as a [`Log`]: finds the directory or file that is meant, reads the segments, selects the snapshot, and
+//! runs the checks.
+
+mod deleted;
+mod errors;
+pub(super) mod loader;
+mod snapshot_selection;
+
+use super::checks::{file_names, missing_end};
+use super::directory::content::{FileContent, may_be_log_file, sniff_content};
+use super::directory::discovery::{DiscoveredDirs, discover};
+use super::directory::listing::DirListing;
+use super::directory::side_files::{MetaProperties, SideFiles};
+use super::salvage::trust;
+use super::{Log, LogOptions};
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::ids::Position;
+use crate::base::problem::Severity;
+use crate::source::Files;
+use loader::{Loaded, LogLoader};
+use std::path::Path;
+
+/// How many times to list a directory when files vanish before they can be opened.
+pub(super) const MAX_ATTEMPTS: u32 = 3;
+
+impl Log {
+    /// Opens a metadata directory, a directory or archive that contains one, or a single segment or snapshot. Files are
+    /// classified by content first and name second.
+    ///
+    /// # Errors
+    /// On an I/O error, or when the file is not metadata, there is not exactly one metadata directory, or the directory
+    /// keeps changing.
+    pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
+        let storage = options.storage(path)?;
+        open_in(&storage, path, options).map_err(|error| {
+            match storage.defects(path).stored().iter().find(|defect| defect.severity == Severity::Error) {
+                Some(damage) => error.with_hint(format!("{}; the log may be in what is missing", damage.summary)),
+                None => error,
+            }
+        })
+    }
+
+    /// Opens a log directory that has no metadata directory. The log is empty, or has what formatting wrote.
+    pub(crate) fn open_log_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {
+        let storage = options.storage(log_dir)?;
+        // Not every release leaves that file, and a damaged one is reported with the other side files.
+        open_file(&storage, &log_dir.join("bootstrap.checkpoint"), options).or_else(|_| {
+            let mut log = LogLoader::new(&storage, log_dir, None, options).finish(None, Vec::new())?;
+            log.side_files = SideFiles::for_log_dir(&storage, log_dir, &mut log.defects);
+            Ok(log)
+        })
+    }
+}
+
+fn open_in(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
+    if !storage.is_dir(path) {
+        return open_file(storage, path, options);
+    }
+    if DirListing::load(storage, path)?.has_log_files() {
+        return open_dir(storage, path, path, options);
+    }
+    let DiscoveredDirs { metadata_dirs, emptied_dirs, mut log_dirs, unreadable_dirs, .. } = discover(storage, path)?;
+    log_dirs.retain(|dir| {
+        storage.is_file(&dir.join("bootstrap.checkpoint"))
+            || matches!(MetaProperties::load(storage, &dir.join("meta.properties")), Ok(Some(file)) if file.version > 0)
+    });
+    match (metadata_dirs.as_slice(), emptied_dirs.as_slice(), log_dirs.as_slice()) {
+        ([dir], ..) | ([], [dir], _) => open_dir(storage, path, dir, options).map(|log| Log { unreadable_dirs, ..log }),
+        ([], [], [dir]) => Log::open_log_dir(dir, options),
+        ([], [], []) => match unreadable_dirs.first() {
+            Some(dir) => Err(Error::io(std::io::ErrorKind::PermissionDenied.into(), dir)),
+            None => open_single_archive_member(storage, path, options),
+        },
+        ([], [], dirs) | ([], dirs, _) | (dirs, ..) => {
+            Err(Error::new(ErrorKind::SeveralMetadata { dirs: dirs.to_vec(), unreadable_dirs }, Location::file(path)))
+        }
+    }
+}
+
+/// Fallback when there is no metadata directory: opens an archive's only metadata file.
+fn open_single_archive_member(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
+    let archive = storage.archive().ok_or_else(|| Error::new(ErrorKind::NoMetadata, Location::file(path)))?;
+    let files: Vec<_> = archive.files().filter(|file| file.starts_with(path)).collect();
+    let is_metadata = |file: &Path| {
+        may_be_log_file(file)
+            && matches!(sniff_content(storage, file), Ok(FileContent::Segment | FileContent::Snapshot))
+    };
+    match files.iter().filter(|file| files.len() == 1 || is_metadata(file)).collect::<Vec<_>>().as_slice() {
+        [only] => open_file(storage, only, options),
+        found => Err(errors::no_metadata_dir(archive, path, &files, found)),
+    }
+}
+
+fn open_file(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {
+    let mut loader = LogLoader::new(storage, path, None, options);
+    match loader.read(path, options.follow)? {
+        (FileContent::Segment, segment) => {
+            let mut segments = vec![segment];
+            loader.log.truncation = trust::mark_segments(&mut segments, None, options.trust);
+            loader.finish(None, segments)
+        }
+        (FileContent::Snapshot, snapshot) => loader.finish(Some(snapshot), Vec::new()),
+        (other, _) => Err(errors::not_metadata(storage, path, other)),
+    }
+}
+
+/// Opens the metadata directory `dir`, which was found at or below `path`.
+fn open_dir(storage: &Files, path: &Path, dir: &Path, options: &LogOptions) -> Result<Log> {
+    for _ in 0..MAX_ATTEMPTS {
+        match read_dir(storage, path, dir, options) {
+            Err(error) if error.is_not_found() && storage.is_dir(dir) => {}
+            result => return result,
+        }
+    }
+    Err(Error::new(ErrorKind::DirKeepsChanging, Location::file(dir)))
+}
+
+fn read_dir(storage: &Files, path: &Path, dir: &Path, options: &LogOptions) -> Result<Log> {
+    let mut listing = DirListing::load(storage, dir)?;
+    let mut loader = LogLoader::new(storage, path, Some(dir), options);
+    loader.log.ignored_files.clone_from(&listing.ignored_files);
+    file_names::check_names(storage, dir, &listing.paths, &mut loader.log.defects);
+    let (mut segments, mut first_invalid) = (Vec::new(), None);
+    for (index, (base, path)) in listing.segments.iter().enumerate() {
+        let is_growing = options.follow && index + 1 == listing.segments.len();
+        match loader.read_expected(path, FileContent::Segment, is_growing)? {
+            Loaded::File(file) => segments.push(*file),
+            Loaded::InvalidSegment if first_invalid.is_none() => {
+                first_invalid = Some((segments.len(), Location::new(&path.as_path().into(), Position(0), *base)));
+            }
+            _ => {}
+        }
+    }
+    loader.log.truncation = trust::mark_segments(&mut segments, first_invalid, options.trust);
+    deleted::add_older_files(&mut loader, &mut listing, &mut segments);
+    let snapshot = snapshot_selection::select_snapshot(&mut loader, &listing.snapshots, &segments)?;
+    if segments.is_empty() && snapshot.is_none() && listing.has_log_files() {
+        return Err(errors::no_usable_files(storage, dir, &loader.log.ignored_files[listing.ignored_files.len()..]));
+    }
+    let mut log = loader.finish(snapshot, segments)?;
+    if let Some(defect) = missing_end::check_log_end(&log, &listing.paths) {
+        log.defects.push(defect);
+    }
+    Ok(log)
+}

@@ -1,0 +1,188 @@
+//! Selects the base snapshot of a directory, and records why the others are skipped.
+//!
+//! The newest complete snapshot is preferred. If it is damaged, an older one plus the log, or the log alone, may give
+//! the same state.
+
+use super::loader::{Loaded, LogLoader};
+use crate::base::error::Result;
+use crate::base::ids::{Epoch, Offset};
+use crate::base::problem::StartupEffect;
+use crate::log::batch::scan::{ScannedFile, Tail};
+use crate::log::batch::table::BatchEntry;
+use crate::log::checks::snapshot::{check_snapshot, no_footer_defect, snapshot_ahead_defect};
+use crate::log::directory::content::FileContent;
+use crate::log::directory::snapshot_probe::probe_snapshot;
+use crate::log::file::file_name;
+use crate::log::salvage::trust::mark_file;
+use crate::log::{BaseSnapshot, FileKind, IgnoredFile, LogOptions, Trust};
+use std::path::{Path, PathBuf};
+
+const OLDER: &str = "older than the snapshot that is used";
+
+/// Selects the base snapshot for these segments.
+pub(super) fn select_snapshot(
+    loader: &mut LogLoader,
+    newest_first: &[(Epoch, Offset, PathBuf)],
+    segments: &[ScannedFile],
+) -> Result<Option<ScannedFile>> {
+    let LogOptions { at, base, trust, .. } = loader.log.options;
+    let start = segments.first().and_then(|file| file.kind.base());
+    let has_data = segments.iter().any(ScannedFile::has_data);
+    let last = at.and_then(|at| at.last_offset_in(ScannedFile::headers(segments).rev()));
+    let wants_earliest = matches!(base, BaseSnapshot::Earliest | BaseSnapshot::History) && has_data;
+    // For the earliest base, those that cover the log start come first, oldest first.
+    let (covering, others): (Vec<_>, Vec<_>) =
+        newest_first.iter().partition(|(_, end, _)| wants_earliest && Some(*end) >= start);
+    let (mut selected, mut incomplete, mut damaged) = (None, Vec::new(), Vec::new());
+    for &(epoch, end, ref path) in covering.into_iter().rev().chain(others) {
+        let has_older_base =
+            || start == Some(Offset(0)) || newest_first.iter().any(|other| other.0 < epoch && Some(other.1) >= start);
+        if (FileKind::Snapshot { end, epoch }).is_bootstrap() && has_data {
+            probe_and_ignore(loader, path, "bootstrap snapshot, superseded by the log");
+        } else if wants_earliest && start == Some(Offset(0)) {
+            loader.ignore(path, "the log covers it");
+        } else if matches!(base, BaseSnapshot::Before(offset) if end > offset) {
+            loader.ignore(path, "the log is replayed from an earlier offset");
+        } else if selected.is_some() && wants_earliest {
+            // This may be the newest snapshot, which needs more than a probe. It is checked when it is the base.
+            loader.ignore(path, "an earlier snapshot and the log cover it");
+        } else if selected.is_some() {
+            probe_and_ignore(loader, path, OLDER);
+        } else if trust == Trust::AsKafka && Some(end) < start {
+            // Kafka: KafkaRaftLog.recoverSnapshots.
+            loader.ignore(path, "it ends before the log begins: Kafka deletes it at start");
+        } else if last >= Some(end)
+            && let Some(entry) = segments.last().and_then(|file| file.applicable().next_back())
+            && entry.epoch < epoch
+            && entry.next_offset() > end
+            && has_older_base()
+        {
+            // Kafka drops such a log at its next start; until then it can be inspected.
+            let log_last = entry.last_offset();
+            let message =
+                format!("the snapshot has a later epoch than the log, whose offsets {end} to {log_last} are not in it");
+            loader.log.defects.push(snapshot_ahead_defect(path, message, end..entry.next_offset()));
+            loader.ignore(path, "it has a later epoch than the log, and a later offset of the log was requested");
+        } else if let Loaded::File(file) = loader.read_expected(path, FileContent::Snapshot, false)? {
+            match trust {
+                _ if at.is_some_and(|at| !at.includes_snapshot(&file, last)) => {
+                    loader.ignore(path, IgnoredFile::REASON_LATER)
+                }
+                Trust::Checked | Trust::Untrusted if !file.has_footer => incomplete.push(*file),
+                Trust::Checked if !file.is_intact() => damaged.push(*file),
+                _ => selected = Some(*file),
+            }
+        }
+    }
+    let selected = choose_around_damage(loader, selected, damaged, segments);
+    Ok(fall_back_to_incomplete(loader, selected, incomplete, start))
+}
+
+fn probe_and_ignore(loader: &mut LogLoader, path: &Path, reason: &str) {
+    if let Some(defect) = probe_snapshot(&loader.log.storage, path) {
+        loader.log.defects.push(defect);
+    }
+    loader.ignore(path, reason);
+}
+
+/// Chooses between the first damaged snapshot and its fallback: the next intact candidate, or the log alone.
+fn choose_around_damage(
+    loader: &mut LogLoader,
+    mut selected: Option<ScannedFile>,
+    mut damaged: Vec<ScannedFile>,
+    segments: &[ScannedFile],
+) -> Option<ScannedFile> {
+    let Some(first) = damaged.first() else { return selected };
+    let name = file_name(&first.path);
+    let from = selected.as_ref().and_then(|file| file.kind.end()).unwrap_or_default();
+    let reason = if log_reaches_snapshot(segments, from, first) {
+        let source = match &selected {
+            Some(intact) => format!("{} and the log after it, which have", file_name(&intact.path)),
+            None => "the log, which has".to_owned(),
+        };
+        loader.log.snapshot_note =
+            Some(format!("{name} is damaged and not used; the state comes from {source} all of it"));
+        "it is damaged, and the other files give the same state"
+    } else {
+        loader.log.snapshot_note = Some(format!(
+            "{name} is damaged, and no older snapshot can replace it, so objects are missing; --untrusted applies what \
+             is readable, and another node may have a complete copy"
+        ));
+        if let Some(intact) = selected.replace(damaged.remove(0)) {
+            loader.ignore(&intact.path, OLDER);
+        }
+        "it is damaged"
+    };
+    for mut file in damaged {
+        mark_file(&mut file, Trust::Checked, false);
+        check_snapshot(&file, &mut loader.log.defects);
+        loader.ignore(&file.path, reason);
+    }
+    selected
+}
+
+/// If nothing else covers the log `start`, selects the newest incomplete snapshot. Kafka loads it too, since it only
+/// checks names. The other incomplete ones are reported.
+fn fall_back_to_incomplete(
+    loader: &mut LogLoader,
+    mut selected: Option<ScannedFile>,
+    mut incomplete: Vec<ScannedFile>,
+    start: Option<Offset>,
+) -> Option<ScannedFile> {
+    let covers = |file: &ScannedFile| file.kind.end() >= start;
+    let is_fallback = |file: &ScannedFile| covers(file) && (start.is_none() || !file.entries.is_empty());
+    if start != Some(Offset(0))
+        && !selected.as_ref().is_some_and(covers)
+        && let Some(newest) = incomplete.iter().position(is_fallback)
+    {
+        // One that lacks only its footer contains more than a newer, truncated one.
+        let footerless = incomplete.iter().position(|file| !file.entries.is_empty() && file.tail == Tail::None);
+        let file = incomplete.remove(footerless.filter(|_| incomplete[newest].tail != Tail::None).unwrap_or(newest));
+        if let Some(start) = start {
+            let hint = match loader.find_deleted_snapshot(start) {
+                Some(name) => format!("{name} may have it: in a copy of the directory remove .deleted from its name"),
+                None => "another node may have a complete copy".to_owned(),
+            };
+            loader.log.snapshot_note = Some(format!(
+                "{} is incomplete, and no other snapshot has the state before offset {start}, so objects may be \
+                 missing; {hint}",
+                file_name(&file.path)
+            ));
+        }
+        if let Some(other) = selected.replace(file) {
+            loader.ignore(&other.path, "it ends before the log begins");
+        }
+    }
+    for file in incomplete {
+        loader.ignore(&file.path, "no footer: it is not complete");
+        let mut defect = no_footer_defect(&file, ", so kraftlens ignores it");
+        // Kafka: FeaturesImage is written before all others, so the first data batch has the metadata.version.
+        let has_data = file.entries.iter().any(|entry| entry.is_trusted() && !entry.has_flag(BatchEntry::CONTROL));
+        if file.header_time.is_some() && !has_data {
+            let kafka = "loads what is there, and 4.x then stops: it has no metadata.version";
+            defect = defect.startup_effect(StartupEffect::FailsLoading, kafka);
+        }
+        loader.log.defects.push(defect);
+    }
+    selected
+}
+
+/// Whether the log is contiguous from `from` to the end of a snapshot, and has the snapshot's epoch there.
+pub(super) fn log_reaches_snapshot(segments: &[ScannedFile], from: Offset, snapshot: &ScannedFile) -> bool {
+    // The log cannot replace the bootstrap snapshot.
+    let Some(end) = snapshot.kind.end().filter(|_| !snapshot.kind.is_bootstrap()) else { return false };
+    if from >= end {
+        return true;
+    }
+    let mut next = from;
+    for entry in segments.iter().flat_map(ScannedFile::applicable).filter(|e| !e.has_flag(BatchEntry::UNDECODABLE)) {
+        if entry.base_offset > next {
+            return false;
+        }
+        next = next.max(entry.next_offset());
+        if next >= end {
+            return Some(entry.epoch) == snapshot.kind.epoch();
+        }
+    }
+    false
+}

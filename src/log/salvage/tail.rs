@@ -1,0 +1,147 @@
+//! The bytes after the last reachable batch of a file: what can be salvaged from them, and what is lost.
+
+use super::resync;
+use crate::base::bytes::Cursor;
+use crate::base::error::Location;
+use crate::base::ids::{Epoch, Offset, Position};
+use crate::base::problem::{Code, DataLoss, Defect, SalvageableBatch, Severity};
+use crate::base::text::counted;
+use crate::log::batch::header::{BatchHeader, total_length};
+use crate::log::batch::limits::DecompressionLimits;
+use crate::log::batch::scan::{ScannedFile, Tail, uncompressed_records};
+use crate::log::batch::table::{BatchEntry, slice};
+use std::sync::Arc;
+
+/// How many salvageable batches of a file are stored, so that hostile input cannot fill the memory.
+const MAX_STORED: usize = 1000;
+
+/// Searches the tail for intact batches. With `apply`, they are added to the file's batches, and so are the complete
+/// records of a truncated batch.
+pub(crate) fn search_tail(file: &mut ScannedFile, apply: bool, limits: &mut DecompressionLimits) {
+    if matches!(file.tail, Tail::None | Tail::Zeros) {
+        return;
+    }
+    let source = Arc::clone(&file.source);
+    let bytes = source.bytes(file.buffer);
+    for (position, header) in resync::search(bytes, (file.scanned_to.0 as usize).saturating_add(1)) {
+        // If another batch follows, the one before it is not truncated: its length is wrong.
+        if file.tail == Tail::Truncated {
+            file.tail =
+                Tail::Garbage(format!("the declared length exceeds the file, and a batch begins at byte {position}"));
+        }
+        file.salvageable_count = file.salvageable_count.saturating_add(1);
+        if file.salvageable.len() < MAX_STORED {
+            file.salvageable.push(describe_batch(position, &header, Some(header.crc)));
+        }
+        if apply {
+            let batch = slice(bytes, position.0, position.0.saturating_add(header.length.into()));
+            file.add_batch(&header, batch, position, BatchEntry::SALVAGED, limits);
+        }
+    }
+    if file.tail == Tail::Truncated
+        && let Some(header) = complete_part(file)
+    {
+        file.salvageable.push(describe_batch(file.scanned_to, &header, None));
+        if apply {
+            let mut entry = BatchEntry::new(&header, file.buffer, file.scanned_to);
+            entry.flags |= BatchEntry::SALVAGED | BatchEntry::TRUNCATED;
+            file.entries.push(entry);
+        }
+    }
+}
+
+/// The header of a truncated batch, shortened to its complete records; `None` if it has none.
+fn complete_part(file: &ScannedFile) -> Option<BatchHeader> {
+    let (header, records) = uncompressed_records(file.tail_bytes(), file.buffer)?;
+    let count = i32::try_from(records.map_while(Result::ok).count()).ok().filter(|count| *count > 0)?;
+    let length = u32::try_from(file.tail_bytes().len()).ok()?;
+    Some(BatchHeader { length, count, last_offset_delta: count.saturating_sub(1), ..header })
+}
+
+fn describe_batch(position: Position, header: &BatchHeader, crc: Option<u32>) -> SalvageableBatch {
+    let (offsets, records) = ((header.base_offset, header.last_offset()), header.count.unsigned_abs().into());
+    SalvageableBatch { position, bytes: header.length.into(), offsets, epoch: header.epoch, records, crc }
+}
+
+/// Reports the tail of a file. `is_last` means that no segment follows; `expected` is the offset that should come next.
+pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, expected: Option<Offset>) -> Option<Defect> {
+    let bytes = file.tail_bytes().len() as u64;
+    let location = Location { offset: expected, ..file.location().with_position(file.scanned_to) };
+    let is_applied = file.entries.last().is_some_and(|entry| entry.has_flag(BatchEntry::SALVAGED));
+    let applied = if is_applied { "applied" } else { "not applied" };
+    let mut defect = match &file.tail {
+        Tail::None => return None,
+        // A segment starts with a batch, so the zeros have replaced data.
+        Tail::Zeros if file.scanned_to.0 == 0 => {
+            Defect::new(Code::ZeroTail, location, format!("the file contains only zeros ({bytes}): its data is lost"))
+                .severity(Severity::Error)
+        }
+        Tail::Zeros => {
+            Defect::new(Code::ZeroTail, location, counted(bytes, "zero byte at the end", "zero bytes up to the end"))
+        }
+        Tail::Truncated => truncated_defect(file, location, applied, is_last && !file.kind.is_snapshot()),
+        Tail::Garbage(reason) => garbage_defect(file, location, applied, reason),
+    };
+    defect.lost.get_or_insert_default().bytes = Some(bytes);
+    let defect = defect.salvageable(file.salvageable.iter().copied());
+    Some(if is_last {
+        defect.kafka("truncates the segment here at start")
+    } else {
+        defect.kafka("truncates the segment here at start and deletes all later segments").severity(Severity::Error)
+    })
+}
+
+/// Reports a truncated batch, with those fields of its header that are there.
+fn truncated_defect(file: &ScannedFile, location: Location, applied: &str, may_grow: bool) -> Defect {
+    let rest = file.tail_bytes();
+    let field = |position| Cursor::at(rest, position).i32().ok();
+    let base = Cursor::new(rest).i64().ok().map(Offset);
+    let (size, epoch, last_offset_delta, count) = (field(8), field(12).map(Epoch), field(23), field(57));
+    let offsets =
+        base.zip(last_offset_delta.filter(|delta| *delta >= 0)).map(|(base, delta)| (base, base.plus(delta.into())));
+    let present = match size {
+        Some(size) => format!("{} of {} bytes are there", rest.len(), rest.len().max(total_length(size) as usize)),
+        None => counted(rest.len(), "byte of it is there", "bytes of it are there"),
+    };
+    let lost = match offsets {
+        Some((first, last)) if first == last => format!(", offset {first} is lost"),
+        Some((first, last)) => format!(", offsets {first} to {last} are lost"),
+        None => String::new(),
+    };
+    let complete = match file.salvageable.first().map(|batch| batch.records) {
+        None => String::new(),
+        Some(1) => format!("; its first record is whole, and {applied}"),
+        Some(n) => format!("; its first {n} records are whole, and {applied}"),
+    };
+    let normal = if may_grow { "; this is normal in a copy of a running node" } else { "" };
+    let summary = format!("the last batch is incomplete: {present}{lost}{complete}{normal}");
+    let found =
+        base.zip(epoch).map(|(base, epoch)| format!("the beginning of a batch of offset {base}, epoch {epoch}"));
+    let location = Location { offset: base.or(location.offset), ..location };
+    let lost = DataLoss { records: count.and_then(|count| u64::try_from(count).ok()), offsets, bytes: None };
+    Defect { found, ..Defect::new(Code::TruncatedBatch, location, summary).lost(lost) }
+}
+
+/// Reports bytes that are no batch, and the intact batches after them.
+fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason: &str) -> Defect {
+    let in_tail = format!("in the {} bytes up to the end", file.tail_bytes().len());
+    let Some((first, last)) = file.salvageable.first().zip(file.salvageable.last()) else {
+        return Defect::new(
+            Code::NotABatch,
+            location,
+            format!("no batch here ({reason}); nothing can be read {in_tail}"),
+        );
+    };
+    let batches = match file.salvageable_count {
+        1 => format!("a batch with a valid CRC, {applied}, is"),
+        n => format!("{n} batches with a valid CRC, {applied}, are"),
+    };
+    let more = if file.salvageable_count > file.salvageable.len() as u64 { " and more" } else { "" };
+    let (next, end) = (first.offsets.0, last.offsets.1);
+    let found = format!("{batches} at byte {} (offsets {next} to {end}{more}) {in_tail}", first.position);
+    let Some(expected) = location.offset.filter(|expected| next > *expected) else {
+        return Defect::new(Code::NotABatch, location, format!("no batch here ({reason}); {found}"));
+    };
+    let summary = format!("offsets {expected} to {} are missing: no batch here ({reason}), but {found}", next.plus(-1));
+    Defect::new(Code::NotABatch, location, summary).lost(DataLoss::from_offsets(expected..next))
+}
