@@ -29,7 +29,7 @@ use output::pager::Pager;
 use output::pipe::{DiscardingWriter, ignore_closed};
 use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::atomic::Ordering;
 
@@ -49,9 +49,8 @@ struct Cli {
     #[command(subcommand)]
     command: Option<Command>,
 
-    /// What to browse; without a terminal the same as `info PATH`
-    #[arg(value_name = "PATH")]
-    path: Vec<PathBuf>,
+    #[command(flatten)]
+    browse: commands::browse::BrowseArgs,
 
     #[command(flatten)]
     at: AtArg,
@@ -231,12 +230,12 @@ fn prompt_command() -> clap::Command {
 }
 
 fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
-    match (cli.command, cli.path.first()) {
+    match (cli.command, cli.browse.path.first()) {
         (Some(_), Some(path)) => {
             Err(outcome::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
         }
         (Some(command), None) => command.run(&cli.common, console),
-        (None, Some(_)) => commands::browse::run(cli.path, &cli.common, console),
+        (None, Some(_)) => commands::browse::run(cli.browse, &cli.common, console),
         (None, None) => {
             console.err.write_all(commands::help::program_help().as_bytes())?;
             Ok(Outcome::failed())

@@ -208,11 +208,19 @@ fn lay_out_headline(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec
 fn lay_out_rows(indent: usize, rows: &[Row], width: Option<usize>, wraps_commands: bool, lines: &mut Vec<StyledLine>) {
     // In a narrow terminal the text needs the room more than the labels do.
     let max_width = width.map_or(usize::MAX, |width| (width.saturating_mul(2) / 5).clamp(LABEL_WIDTH.0, LABEL_WIDTH.1));
-    let labels: Vec<String> = rows.iter().map(|row| elide_middle(&escape(&row.label), max_width)).collect();
+    // A pane never cuts a label: a long one gets a line of its own.
+    let has_own_line = |row: &Row| wraps_commands && display_width(&escape(&row.label)) > max_width;
+    let label =
+        |row: &Row| if has_own_line(row) { String::new() } else { elide_middle(&escape(&row.label), max_width) };
+    let labels: Vec<String> = rows.iter().map(label).collect();
     let widest = labels.iter().map(|label| display_width(label)).max().unwrap_or(0).max(LABEL_WIDTH.0);
     let taken = widest + indent + 2;
     let room = width.map_or(usize::MAX, |width| width.saturating_sub(taken));
     for (row, label) in rows.iter().zip(labels) {
+        if has_own_line(row) {
+            let spans = vec![(Some(Tone::Dim), format!("{:indent$}{}", "", escape(&row.label)))];
+            lines.push(StyledLine { spans, link: row.link.clone() });
+        }
         let mut label = label.as_str();
         let wrap = if row.is_command { wrap::wrap_command } else { wrap_text };
         let room = if row.is_command && !wraps_commands { usize::MAX } else { room };

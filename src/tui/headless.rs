@@ -2,6 +2,7 @@
 
 use super::app::{Action, Content, LoadingState, Mode, Model};
 use super::data::context::{LoadedState, Settings};
+use super::data::inputs::ReadOptions;
 use super::keys::{BINDINGS, Command, Key};
 use super::layout::content_area;
 use super::task::{Executor, TaskProgress};
@@ -9,7 +10,6 @@ use super::theme::Theme;
 use super::{Event, frame};
 use crate::base::error::Result;
 use crate::image::State;
-use crate::log::LogOptions;
 use crate::query::tree::Secrets;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -48,7 +48,7 @@ pub(super) fn settings(executor: Executor) -> Settings {
 
 /// Reads a path as the browser does.
 pub(super) fn load(path: &Path) -> Result<LoadedState> {
-    LoadedState::open(&[path.to_owned()], None, &LogOptions::default(), &TaskProgress::default())
+    LoadedState::open(&[path.to_owned()], None, &ReadOptions::default(), &TaskProgress::default())
 }
 
 /// Parses keys: literal characters, and named keys in angle brackets.
@@ -77,7 +77,6 @@ pub(super) fn parse_keys(text: &str) -> Vec<Key> {
 }
 
 /// A browser of 120x40 without a terminal. Its background tasks run on threads, as they do with one.
-#[derive(Debug)]
 pub struct HeadlessApp {
     model: Model,
     events: Receiver<Event>,
@@ -148,7 +147,7 @@ impl ScriptRunner {
             let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
             model.update(Action::Loaded(Box::new(Ok(loaded.clone()))));
             if let Content::Ready(browser) = model.content {
-                (loaded.health, loaded.events) = (browser.world.health, browser.world.events);
+                (loaded.health, loaded.events) = (browser.ctx.health, browser.ctx.events);
             }
             logs.push(loaded);
         }
@@ -222,8 +221,7 @@ fn is_cursor_visible(model: &Model) -> bool {
     let (Content::Ready(browser), Some(layout)) = (&model.content, model.layout()) else {
         return true;
     };
-    let (Some(screen), Some(view)) = (browser.screen(), browser.view()) else { return true };
-    let list = view.list();
-    let page = layout.panels.get(screen.active).map_or(0, |area| list.page(content_area(*area).height.into()));
+    let list = browser.view().list();
+    let page = list.page(content_area(layout.panels[browser.screen().active]).height.into());
     page == 0 || (list.top()..list.top() + page).contains(&list.cursor())
 }

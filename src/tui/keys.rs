@@ -1,6 +1,5 @@
 //! The keymap: one table that leads from keys to commands, and makes the footer, the help and the guide.
 
-use super::views::{TAB_COUNT, VIEWS, ViewId};
 use crate::base::text::named;
 use crate::image::Stride;
 use std::fmt;
@@ -101,8 +100,8 @@ pub(crate) enum Command {
     Diff,
     /// Follows the log as it grows.
     Follow,
-    /// To a view of the registry.
-    Show(ViewId),
+    /// Shows a tab, by its index.
+    Tab(usize),
     GoTo,
     /// To the next or previous panel.
     Focus(bool),
@@ -225,13 +224,6 @@ pub(super) const BINDINGS: &[Binding] = {
     ]
 };
 
-/// The digit of a main view.
-pub(super) fn view_key(id: ViewId) -> Option<Key> {
-    let index = VIEWS.iter().take(TAB_COUNT).position(|entry| entry.id == id)?;
-    let digit = char::from_digit(u32::try_from(index).ok()?.saturating_add(1), 10)?;
-    Some(Key::Char(digit))
-}
-
 /// The command for a key, depending on whether a prompt is open.
 pub(super) fn command(is_typing: bool, key: Key) -> Option<Command> {
     let applies = |binding: &&Binding| (binding.group == Group::Typing) == is_typing && binding.keys.contains(&key);
@@ -240,7 +232,8 @@ pub(super) fn command(is_typing: bool, key: Key) -> Option<Command> {
     }
     match key {
         Key::Char(c) if is_typing => Some(Command::Edit(InputRequest::InsertChar(c))),
-        _ => VIEWS.iter().find(|entry| view_key(entry.id) == Some(key)).map(|entry| Command::Show(entry.id)),
+        Key::Char(digit @ '1'..='9') => Some(Command::Tab(digit as usize - '1' as usize)),
+        _ => None,
     }
 }
 
@@ -255,22 +248,14 @@ pub(super) fn line_delta(command: Command, page: usize) -> Option<isize> {
     Some(match command {
         Command::Up => -1,
         Command::Down => 1,
-        Command::HalfUp => (page / 2).max(1).saturating_neg(),
+        Command::HalfUp => -(page / 2).max(1),
         Command::HalfDown => (page / 2).max(1),
-        Command::PageUp => page.saturating_sub(1).max(1).saturating_neg(),
-        Command::PageDown => page.saturating_sub(1).max(1),
+        Command::PageUp => -(page - 1).max(1),
+        Command::PageDown => (page - 1).max(1),
         Command::First => isize::MIN,
         Command::Last => isize::MAX,
         _ => return None,
     })
-}
-
-/// Keys and help of all lines of a part of the keymap; the main views first.
-pub(super) fn help(group: Group) -> Vec<(Vec<Key>, &'static str)> {
-    let views = VIEWS.iter().filter(|_| group == Group::Go);
-    let views = views.filter_map(|v| Some((vec![view_key(v.id)?], v.about)));
-    let bindings = BINDINGS.iter().filter(|b| b.group == group);
-    views.chain(bindings.map(|b| (b.keys.to_vec(), b.help))).collect()
 }
 
 #[cfg(test)]
@@ -282,7 +267,7 @@ mod tests {
         for is_typing in [true, false] {
             let bindings = BINDINGS.iter().filter(|b| (b.group == Group::Typing) == is_typing);
             let mut all: Vec<Key> = bindings.flat_map(|b| b.keys).copied().collect();
-            all.extend(VIEWS.iter().filter(|_| !is_typing).filter_map(|entry| view_key(entry.id)));
+            all.extend(('1'..='9').map(Key::Char));
             for (n, key) in all.iter().enumerate() {
                 assert!(!all[n + 1..].contains(key), "{key}");
             }

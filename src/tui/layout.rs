@@ -5,6 +5,7 @@
 //! tabs     1 Overview  2 Timeline  3 Topics              (not on a low screen)
 //! banner   the verdict and the next step                 (if the screen has one)
 //! panels   ╭ Topics ──────────╮╭ Details ──────╮         (the details beside or below, as there is room)
+//! fillers  ╭ Related events ───────────────────╮         (where those leave room)
 //! time     2026-01-01 00:00:03 …                         (once another moment was visited)
 //! keys     the prompt, or the keys that work here
 //! ```
@@ -37,6 +38,10 @@ pub(super) enum Placement {
 pub(super) struct LayoutRequest {
     /// The lines of content in each panel.
     pub(super) lines: Vec<usize>,
+    /// The same for the panels that fill spare room.
+    pub(super) filler_lines: Vec<usize>,
+    /// The same for the details; 0 if there are none.
+    pub(super) detail_lines: usize,
     pub(super) active: usize,
     /// Whether the panels are those of the overview.
     pub(super) is_dashboard: bool,
@@ -57,6 +62,7 @@ pub(super) struct Layout {
     pub(super) body: Rect,
     pub(super) panels: Vec<Rect>,
     pub(super) detail: Rect,
+    pub(super) fillers: Vec<Rect>,
     pub(super) time: Rect,
     pub(super) keys: Rect,
 }
@@ -67,6 +73,11 @@ pub(super) fn content_area(panel: Rect) -> Rect {
 }
 
 impl Layout {
+    /// The areas of the panels, and then of the fillers.
+    pub(super) fn areas(&self) -> impl Iterator<Item = Rect> {
+        self.panels.iter().chain(&self.fillers).copied()
+    }
+
     /// None if the screen is too small.
     pub(super) fn new((width, height): (u16, u16), request: &LayoutRequest) -> Option<Self> {
         if width < MIN_WIDTH || height < MIN_HEIGHT {
@@ -80,52 +91,75 @@ impl Layout {
             Split::vertical([1, tabs, banner, body, time, 1].map(Constraint::Length))
                 .areas(Rect::new(0, 0, width, height));
         let wanted = request.lines.iter().enumerate().map(|(index, lines)| match lines {
-            0 if index != request.active && !request.is_dashboard => 1,
-            _ => (*lines).clamp(1, 1000) as u16 + 2,
+            0 if index == request.active => boxed(1),
+            0 if !request.is_dashboard => 1,
+            _ => boxed(*lines),
         });
         let wanted: Vec<u16> = wanted.collect();
-        let (area, detail) = split_details(body, wanted.iter().sum(), request);
-        let panels = match request.is_dashboard {
-            true => dashboard(area, &wanted, request.active),
-            false => stack(area, &wanted, request.active),
+        let filler_heights: Vec<u16> = request.filler_lines.iter().copied().map(boxed).collect();
+        let (area, detail, spare) = split_body(body, wanted.iter().sum(), filler_heights.iter().sum(), request);
+        let panels = if request.is_dashboard {
+            dashboard(area, &wanted, request.active)
+        } else {
+            stack(area, &wanted, request.active)
         };
-        Some(Self { header, tabs, banner, body, panels, detail, time, keys })
+        let fillers = split_rows(
+            spare,
+            distribute(&filler_heights, 0, (0..filler_heights.len()).collect(), 0, spare.height),
+            &filler_heights,
+        );
+        Some(Self { header, tabs, banner, body, panels, detail, fillers, time, keys })
     }
 }
 
-/// Divides the body between the panels, which want `wanted` lines, and the details.
-fn split_details(body: Rect, wanted: u16, request: &LayoutRequest) -> (Rect, Rect) {
-    let height = body.height;
+/// The height of a panel with its borders; 0 without content.
+fn boxed(lines: usize) -> u16 {
+    if lines == 0 { 0 } else { lines.min(1000) as u16 + 2 }
+}
+
+/// Divides the body into the areas of the panels, the details and the fillers, given the heights that they want.
+fn split_body(body: Rect, wanted: u16, fillers: u16, request: &LayoutRequest) -> (Rect, Rect, Rect) {
+    let details = boxed(request.detail_lines);
+    let is_beside = matches!(request.placement, Placement::Beside { from, .. } if body.width >= from);
+    let spare = body.height.saturating_sub(if is_beside { wanted.max(details) } else { wanted + details });
+    let spare = if spare < MIN_PANEL_HEIGHT || request.details_open { 0 } else { spare.min(fillers) };
+    let height = body.height - spare;
+    let [body, spare] = Split::vertical([height, spare].map(Constraint::Length)).areas(body);
     let panels = match request.placement {
         _ if request.is_dashboard => height * u16::from(!request.details_open),
-        Placement::Beside { from, percent } if body.width >= from => {
+        Placement::Beside { percent, .. } if is_beside => {
             let [panels, detail] =
                 Split::horizontal([Constraint::Fill(1), Constraint::Percentage(percent)]).areas(body);
-            return (panels, detail);
+            return (panels, detail, spare);
         }
         _ if request.details_open && height < 3 * MIN_PANEL_HEIGHT => 0,
         _ if request.details_open => wanted.min((height / 4).max(MIN_PANEL_HEIGHT)),
+        _ if details == 0 => height,
+        _ if wanted + details <= height => wanted,
         _ if height < 2 * MIN_PANEL_HEIGHT => height,
-        Placement::Below => wanted.min(height - (height / 5 * 2).max(MIN_PANEL_HEIGHT)),
-        _ if height >= 5 * MIN_PANEL_HEIGHT => wanted.min(height - height / 3),
+        Placement::Below => wanted.min(height - details.min(height / 5 * 2).max(MIN_PANEL_HEIGHT)),
+        _ if height >= 5 * MIN_PANEL_HEIGHT => wanted.min(height - details.min(height / 3)),
         _ if wanted + MIN_PANEL_HEIGHT <= height => wanted,
         _ => height,
     };
     let [panels, detail] = Split::vertical([panels, height - panels].map(Constraint::Length)).areas(body);
-    (panels, detail)
+    (panels, detail, spare)
+}
+
+/// Splits an area by heights. Lines that are left go to the visible row that wants the most.
+fn split_rows(area: Rect, mut heights: Vec<u16>, wanted: &[u16]) -> Vec<Rect> {
+    let spare = area.height.saturating_sub(heights.iter().sum());
+    if let Some(row) = (0..wanted.len()).rev().filter(|row| heights[*row] > 0).max_by_key(|row| wanted[*row]) {
+        heights[row] += spare;
+    }
+    Split::vertical(heights.into_iter().map(Constraint::Length)).split(area).to_vec()
 }
 
 /// Panels one below the other. Where room is short the active one comes first, and others shrink to their title.
 fn stack(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     let titles = u16::from(usize::from(area.height) >= wanted.len() + usize::from(MIN_PANEL_HEIGHT) - 1);
     let order = std::iter::once(active).chain(0..wanted.len());
-    let mut heights = distribute(wanted, titles, order.collect(), area.height * 2 / 3, area.height);
-    let spare = area.height.saturating_sub(heights.iter().sum());
-    let tallest = (0..wanted.len()).rev().max_by_key(|index| wanted.get(*index));
-    if let Some(height) = tallest.and_then(|index| heights.get_mut(index)) {
-        *height += spare;
-    }
-    Split::vertical(heights.into_iter().map(Constraint::Length)).split(area).to_vec()
+    split_rows(area, distribute(wanted, titles, order.collect(), area.height * 2 / 3, area.height), wanted)
 }
 
 /// The overview, whose panels are brokers, controllers, problems, cluster facts, events, topics and the strip of time.
@@ -134,57 +168,46 @@ fn dashboard(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     type Row = &'static [(usize, u16)];
     // The rows from top to bottom, and the order in which they get room.
     let (rows, priority): (&[Row], &[usize]) = match area.width {
-        100.. => (&[&[(0, 1), (1, 1)], &[(2, 3), (3, 2)], &[(4, 3), (5, 2)], &[(6, 1)]], &[1, 0, 3, 2]),
-        76.. => (&[&[(0, 1), (1, 1)], &[(2, 1)], &[(4, 1)], &[(3, 1), (5, 1)], &[(6, 1)]], &[1, 0, 4, 2, 3]),
+        100.. => (&[&[(0, 1), (1, 1)], &[(2, 3), (3, 2)], &[(4, 3), (5, 2)], &[(6, 1)]], &[0, 1, 3, 2]),
+        76.. => (&[&[(0, 1), (1, 1)], &[(2, 1)], &[(4, 1)], &[(3, 1), (5, 1)], &[(6, 1)]], &[0, 1, 4, 2, 3]),
         _ => (&[&[(0, 1)], &[(1, 1)], &[(2, 1)], &[(3, 1)], &[(4, 1)], &[(5, 1)], &[(6, 1)]], &[2, 0, 1, 4, 6, 5, 3]),
     };
-    let tallest = |row: &Row| row.iter().filter_map(|(panel, _)| wanted.get(*panel)).copied().max().unwrap_or(0);
+    let tallest = |row: &Row| row.iter().map(|(panel, _)| wanted[*panel]).max().unwrap_or(0);
     let row_of = |index: usize| rows.iter().position(|row| row.iter().any(|(panel, _)| *panel == index));
     let needs: Vec<u16> = rows.iter().map(tallest).collect();
-    let mut heights = distribute(&needs, 0, priority.to_vec(), MIN_PANEL_HEIGHT - 1, area.height);
-    if let Some(hidden) = row_of(active).filter(|row| heights.get(*row) == Some(&0)) {
+    let mut heights = distribute(&needs, 0, priority.to_vec(), MIN_PANEL_HEIGHT + 1, area.height);
+    if let Some(hidden) = row_of(active).filter(|row| heights[*row] == 0) {
         heights = distribute(&needs, 0, [&[hidden], priority].concat(), MIN_PANEL_HEIGHT - 1, area.height);
     }
-    let spare = area.height.saturating_sub(heights.iter().sum());
-    let longest = (0..rows.len() - 1).filter(|row| heights.get(*row) > Some(&0)).max_by_key(|row| needs.get(*row));
-    longest.and_then(|row| heights.get_mut(row)).into_iter().for_each(|height| *height += spare);
     let mut panels = vec![Rect::ZERO; wanted.len()];
-    for (row, area) in rows.iter().zip(Split::vertical(heights.into_iter().map(Constraint::Length)).split(area).iter())
-    {
-        let areas = Split::horizontal(row.iter().map(|(_, distribute)| Constraint::Fill(*distribute))).split(*area);
-        for ((index, _), area) in row.iter().zip(areas.iter()) {
-            panels.get_mut(*index).into_iter().for_each(|panel| *panel = *area);
-        }
+    // The strip of time, which is last, has no use for more lines.
+    for (row, area) in rows.iter().zip(split_rows(area, heights, &needs[..rows.len() - 1])) {
+        let shown = row.iter().filter(|(panel, _)| wanted[*panel] > 0);
+        let areas = Split::horizontal(shown.clone().map(|(_, share)| Constraint::Fill(*share))).split(area);
+        shown.zip(areas.iter()).for_each(|((panel, _), area)| panels[*panel] = *area);
     }
     panels
 }
 
-/// Shares lines among rows that start at `least` each. The first in `order` gets up to `first` lines, and the others a
-/// useful height if that fits. Then the short rows are completed, and the long ones grow in turn.
+/// Shares lines among rows that start at `minimum` each. The first in `order` gets up to `first` lines, and the others
+/// a useful height if that fits. Then the short rows are completed, and the long ones grow in turn.
 fn distribute(wanted: &[u16], minimum: u16, order: Vec<usize>, first: u16, available: u16) -> Vec<u16> {
     let mut heights = vec![minimum; wanted.len()];
-    let mut remaining = available.saturating_sub(heights.iter().sum());
-    // Grows a row to `goal(height, wanted, left)`, as far as it wants and there are lines left.
-    let mut grow = |index: usize, goal: &dyn Fn(u16, u16, u16) -> u16| {
-        let (Some(height), Some(wanted)) = (heights.get_mut(index), wanted.get(index)) else { return false };
-        let more = goal(*height, *wanted, remaining).min(*wanted).saturating_sub(*height).min(remaining);
-        (*height, remaining) = (*height + more, remaining - more);
-        more > 0
+    let grow = |heights: &mut [u16], row: usize, goal: u16| {
+        let remaining = available.saturating_sub(heights.iter().sum());
+        heights[row] += goal.min(wanted[row]).saturating_sub(heights[row]).min(remaining);
     };
-    order.first().map(|index| grow(*index, &|_, _, _| first.max(3)));
-    for index in &order {
-        grow(*index, &|height, wanted, remaining| {
-            if wanted.min(MIN_PANEL_HEIGHT - 1) <= height + remaining { MIN_PANEL_HEIGHT - 1 } else { 0 }
-        });
+    order.iter().take(1).for_each(|row| grow(&mut heights, *row, first.max(3)));
+    for &row in &order {
+        let useful = wanted[row].min(MIN_PANEL_HEIGHT - 1);
+        if heights.iter().sum::<u16>() - heights[row] + useful <= available {
+            grow(&mut heights, row, useful);
+        }
     }
-    for index in &order {
-        grow(*index, &|height, wanted, _| if height > minimum && wanted <= SHORT_PANEL_HEIGHT { wanted } else { 0 });
+    let shown: Vec<usize> = order.into_iter().filter(|row| heights[*row] > minimum).collect();
+    shown.iter().filter(|row| wanted[**row] <= SHORT_PANEL_HEIGHT).for_each(|row| grow(&mut heights, *row, u16::MAX));
+    for goal in 1..=available {
+        shown.iter().for_each(|row| grow(&mut heights, *row, goal));
     }
-    while order
-        .iter()
-        .filter(|index| grow(**index, &|height, _, _| if height > minimum { height + 1 } else { 0 }))
-        .count()
-        > 0
-    {}
     heights
 }

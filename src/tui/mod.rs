@@ -4,10 +4,8 @@
 //! `Model::update` applies it, and `frame` draws the result. Only `terminal` touches the terminal, so everything else
 //! is tested without one. See `docs/architecture.md` for how to add a view.
 
-#![deny(clippy::indexing_slicing)]
-
 mod app;
-pub(crate) mod data;
+mod data;
 mod detail;
 mod frame;
 mod headless;
@@ -17,11 +15,12 @@ mod task;
 mod terminal;
 mod theme;
 mod views;
-pub(crate) mod widgets;
+mod widgets;
 
 #[cfg(test)]
 mod tests;
 
+pub(crate) use data::inputs::ReadOptions;
 pub use headless::{HeadlessApp, ScriptRunner};
 #[cfg(unix)]
 pub(crate) use terminal::{restore_terminal, stop_drawing};
@@ -29,15 +28,14 @@ pub(crate) use theme::Theme;
 
 use crate::base::error::{Error, ErrorKind, PermissionDenied};
 use crate::base::ids::Timestamp;
-use crate::log;
+
 use crate::query::tree::Secrets;
-use app::{Action, Content, Effect, LoadingState, Model};
+use app::{Action, Effect, LoadingState, Model};
 use data::context::{LoadedState, Settings};
 use keys::{Command, Key};
-use std::fmt;
-use std::panic::AssertUnwindSafe;
+
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::mpsc::{Sender, channel};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use task::{Executor, TaskProgress};
 
@@ -46,13 +44,12 @@ pub(crate) struct Options {
     /// Whether secrets may be shown: they are masked at first, and a key shows them.
     pub secrets: Secrets,
     pub theme: Theme,
-    /// How files are read.
-    pub log_options: log::LogOptions,
+    pub reading: ReadOptions,
     /// The same as command-line options, without `--at` and `--reveal`. The key `$` prints them.
     pub flags: Vec<String>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// How the browser was left.
 pub(crate) struct Exit {
     /// The number of the signal that asked for it, if one did: whoever sent it expects the process to end
     /// by it.
@@ -62,39 +59,16 @@ pub(crate) struct Exit {
 }
 
 /// Why the browser ended other than by being left.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum BrowseError {
     /// The files could not be read.
+    #[error(transparent)]
     Load(Error),
-    /// The terminal could not be used.
-    Terminal(std::io::Error),
-    /// The reader panicked, with its message.
+    #[error("the terminal cannot be used: {0}")]
+    Terminal(#[from] std::io::Error),
+    /// A background thread panicked, with its message.
+    #[error("internal error: {0}")]
     Panicked(String),
-}
-
-impl fmt::Display for BrowseError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Load(error) => error.fmt(f),
-            Self::Terminal(error) => write!(f, "the terminal cannot be used: {error}"),
-            Self::Panicked(message) => write!(f, "internal error: {message}"),
-        }
-    }
-}
-
-impl std::error::Error for BrowseError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Load(_) | Self::Panicked(_) => None,
-            Self::Terminal(error) => Some(error),
-        }
-    }
-}
-
-impl From<std::io::Error> for BrowseError {
-    fn from(error: std::io::Error) -> Self {
-        Self::Terminal(error)
-    }
 }
 
 #[derive(Debug)]
@@ -114,11 +88,8 @@ pub(crate) enum Event {
     /// The process was resumed.
     #[cfg(unix)]
     Resume,
-    /// The process was asked to end by a signal.
-    #[cfg(unix)]
-    Terminate(i32),
-    /// The terminal is gone.
-    TerminalClosed,
+    /// The process was asked to end by a signal, or else the terminal is gone.
+    Terminate(Option<i32>),
 }
 
 /// How long nothing is drawn at first, so that a small state appears without a flicker.
@@ -136,17 +107,14 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseError> {
     terminal::install_panic_hook();
     let (sender, events) = channel();
-    let watch = TaskProgress::default();
-    spawn_load(paths.clone(), None, options.log_options.clone(), watch.clone(), sender.clone());
+    let progress = TaskProgress::default();
+    spawn_load(paths.clone(), None, options.reading.clone(), progress.clone(), sender.clone());
     #[cfg(unix)]
     terminal::signals::spawn_listener(sender.clone())?;
     let mut next = match events.recv_timeout(FIRST_FRAME_DELAY) {
         // Report an unreadable path before taking over the screen.
         Ok(Event::Loaded(Err(error))) => return Err(BrowseError::Load(error)),
-        #[cfg(unix)]
-        Ok(Event::Terminate(signal)) => {
-            return Ok(Exit { signal: Some(signal), ..Exit::default() });
-        }
+        Ok(Event::Terminate(signal)) => return Ok(Exit { signal, copied: Vec::new() }),
         first => first.ok(),
     };
     let now = SystemTime::now().duration_since(UNIX_EPOCH).ok().and_then(|now| now.as_millis().try_into().ok());
@@ -159,33 +127,37 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
         flags: options.flags,
         now: now.map(Timestamp),
     };
-    let mut model = Model::new(LoadingState { paths, progress: watch }, settings, screen.size()?);
-    loop {
+    let mut model = Model::new(LoadingState { paths: paths.clone(), progress }, settings, screen.size()?);
+    let signal = 'browse: loop {
         let started = Instant::now();
         while let Some(event) = next {
-            match handle(&mut model, event)? {
+            let effect = match event {
+                Event::Key(key) => model.press(key),
+                Event::Action(action) => model.update(action),
+                Event::Paste(text) => paste(&mut model, &text),
+                Event::Loaded(Err(error)) if model.browser().is_none() => return Err(BrowseError::Load(error)),
+                Event::Loaded(result) => {
+                    model.update(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(describe_error))))
+                }
+                Event::TaskDone => model.update(Action::TaskDone),
+                Event::Panicked => return Err(BrowseError::Panicked(terminal::background_panics())),
+                #[cfg(unix)]
+                Event::Suspend => Some(Effect::Suspend),
+                #[cfg(unix)]
+                Event::Resume => model.update(screen.resume()?),
+                Event::Terminate(signal) => break 'browse signal,
+            };
+            match effect {
                 None => {}
-                Some(Effect::Load(paths, copy)) => {
-                    spawn_load(paths, copy, options.log_options.clone(), TaskProgress::default(), sender.clone());
+                Some(Effect::Quit) => break 'browse None,
+                Some(Effect::Load(other_paths, copy)) => {
+                    let mut reading = options.reading.clone();
+                    // They belong to the cluster that was given with them.
+                    reading.server_properties.retain(|_| other_paths == paths);
+                    spawn_load(other_paths, copy, reading, TaskProgress::default(), sender.clone());
                 }
-                Some(effect @ (Effect::Suspend | Effect::Resume)) => {
-                    if effect == Effect::Suspend { screen.suspend() } else { screen.resume() }?;
-                    let (columns, rows) = screen.size()?;
-                    model.update(Action::Resize(columns, rows));
-                }
-                Some(Effect::Copy) => {
-                    if let Some(text) = model.copied.last() {
-                        screen.copy(text)?;
-                    }
-                }
-                Some(effect @ (Effect::Quit | Effect::Signal(_))) => {
-                    let signal = if let Effect::Signal(signal) = effect { Some(signal) } else { None };
-                    drop(screen);
-                    let copied = std::mem::take(&mut model.copied);
-                    // The process ends: millions of partitions need not be freed one by one.
-                    std::mem::forget(model);
-                    return Ok(Exit { signal, copied });
-                }
+                Some(Effect::Suspend) => drop(model.update(screen.suspend()?)),
+                Some(Effect::Copy) => screen.copy(model.copied.last().map_or("", String::as_str))?,
             }
             // Handle queued events before drawing the next frame.
             next = match MAX_FRAME_DELAY.checked_sub(started.elapsed()) {
@@ -195,47 +167,16 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<Exit, BrowseE
             };
         }
         screen.draw(|frame| frame::draw(&model, options.theme, frame))?;
-        next = next_event(&events, model.is_busy());
-    }
-}
-
-/// The next event; none when it is time to draw progress.
-fn next_event(events: &Receiver<Event>, busy: bool) -> Option<Event> {
-    if busy {
-        return events.recv_timeout(PROGRESS_INTERVAL).ok();
-    }
-    // The loop holds a sender, so that this cannot end without an event.
-    events.recv().ok()
-}
-
-fn handle(model: &mut Model, event: Event) -> Result<Option<Effect>, BrowseError> {
-    Ok(match event {
-        Event::Key(key) => model.press(key),
-        Event::Action(action) => model.update(action),
-        Event::Paste(text) => {
-            paste(model, &text);
-            None
-        }
-        Event::Loaded(Err(error)) if matches!(model.content, Content::Loading(_)) => {
-            return Err(BrowseError::Load(error));
-        }
-        Event::Loaded(result) => {
-            model.update(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(|error| describe_error(&error)))))
-        }
-        Event::TaskDone => model.update(Action::TaskDone),
-        Event::Panicked => return Err(BrowseError::Panicked(terminal::background_panics())),
-        #[cfg(unix)]
-        Event::Suspend => Some(Effect::Suspend),
-        #[cfg(unix)]
-        Event::Resume => Some(Effect::Resume),
-        #[cfg(unix)]
-        Event::Terminate(signal) => Some(Effect::Signal(signal)),
-        Event::TerminalClosed => Some(Effect::Quit),
-    })
+        next = if model.is_busy() { events.recv_timeout(PROGRESS_INTERVAL).ok() } else { events.recv().ok() };
+    };
+    let copied = std::mem::take(&mut model.copied);
+    // The process ends: millions of partitions need not be freed one by one.
+    std::mem::forget(model);
+    Ok(Exit { signal, copied })
 }
 
 /// Why something could not be read, in one line.
-fn describe_error(error: &Error) -> String {
+fn describe_error(error: Error) -> String {
     match error.kind() {
         ErrorKind::Denied(_) => format!("{error}; {}", PermissionDenied::ADVICE),
         _ => error.to_string(),
@@ -243,30 +184,25 @@ fn describe_error(error: &Error) -> String {
 }
 
 /// Pastes into the open prompt. Without one the text is dropped, because it would trigger key bindings.
-fn paste(model: &mut Model, text: &str) {
+fn paste(model: &mut Model, text: &str) -> Option<Effect> {
     for c in text.chars().filter(|c| !c.is_control()) {
         if let Some(action @ Action::Command(Command::Edit(_))) = model.action(Key::Char(c)) {
             model.update(action);
         }
     }
+    None
 }
 
 /// Reads in the background.
 fn spawn_load(
     paths: Vec<PathBuf>,
     copy: Option<PathBuf>,
-    options: log::LogOptions,
-    watch: TaskProgress,
+    options: ReadOptions,
+    progress: TaskProgress,
     events: Sender<Event>,
 ) {
-    std::thread::spawn(move || {
-        let load_state = || LoadedState::open(&paths, copy.as_deref(), &options, &watch).map(Box::new);
-        let event = match std::panic::catch_unwind(AssertUnwindSafe(load_state)) {
-            Ok(result) => Event::Loaded(result),
-            Err(_) => Event::Panicked,
-        };
-        // Nobody listens any more when the user has left.
-        let _ = events.send(event);
+    task::spawn_thread(events, move || {
+        Event::Loaded(LoadedState::open(&paths, copy.as_deref(), &options, &progress).map(Box::new))
     });
 }
 

@@ -26,7 +26,7 @@ impl Theme {
 
 pub(super) const TEXT: Style = Style::new();
 /// Labels, defaults and the past.
-pub(super) const DIM: Style = Style::new().add_modifier(Modifier::DIM);
+pub(super) const DIM: Style = Style::new().fg(Color::Reset).add_modifier(Modifier::DIM);
 pub(super) const TITLE: Style = Style::new().add_modifier(Modifier::BOLD);
 /// The focus, keys and links.
 pub(super) const ACCENT: Style = TITLE.fg(Color::Cyan);

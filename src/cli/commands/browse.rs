@@ -6,9 +6,21 @@ use crate::cli::outcome::CommandResult;
 use crate::cli::output::console::Console;
 use std::path::PathBuf;
 
+#[derive(Debug, clap::Args)]
+pub(crate) struct BrowseArgs {
+    /// What to browse; without a terminal the same as `info PATH`
+    #[arg(value_name = "PATH")]
+    pub(crate) path: Vec<PathBuf>,
+
+    /// A node's server.properties, if it is not beside its log directory; can be repeated
+    #[arg(long, value_name = "FILE", requires = "path")]
+    server_properties: Vec<PathBuf>,
+}
+
 /// Runs the browser, or `info` if there is no terminal.
 #[cfg(feature = "tui")]
-pub(crate) fn run(paths: Vec<PathBuf>, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(args: BrowseArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    use crate::cli::args::node_config::read_all_server_properties;
     use crate::cli::outcome::{Failure, Outcome};
     use crate::source::STDIN;
     use crate::tui;
@@ -18,17 +30,18 @@ pub(crate) fn run(paths: Vec<PathBuf>, common: &GlobalArgs, console: &mut Consol
     // With the files on stdin, keys come from the terminal itself, as in less.
     #[allow(clippy::disallowed_methods, reason = "the terminal is not an input file")]
     let has_keyboard = std::io::stdin().is_terminal()
-        || paths.iter().any(|path| path.as_os_str() == STDIN) && std::fs::File::open("/dev/tty").is_ok();
+        || args.path.iter().any(|path| path.as_os_str() == STDIN) && std::fs::File::open("/dev/tty").is_ok();
     if is_dumb_terminal || !console.is_terminal || !has_keyboard {
-        return check::info(&check::InfoArgs::new(paths), common, console);
+        return check::info(&check::InfoArgs::new(args.path, args.server_properties), common, console);
     }
+    let server_properties = read_all_server_properties(&args.server_properties)?;
     let options = tui::Options {
         secrets: common.secrets(),
         theme: if console.paint.is_on() { tui::Theme::Color } else { tui::Theme::Plain },
-        log_options: common.options(),
+        reading: tui::ReadOptions { log: common.options(), server_properties },
         flags: common.reading_flags(),
     };
-    match tui::run(paths, options) {
+    match tui::run(args.path, options) {
         // The browser has already shown the problems.
         Ok(exit) => {
             for text in exit.copied {
@@ -53,6 +66,6 @@ pub(crate) fn run(paths: Vec<PathBuf>, common: &GlobalArgs, console: &mut Consol
 
 /// Runs `info`: this build has no browser.
 #[cfg(not(feature = "tui"))]
-pub(crate) fn run(paths: Vec<PathBuf>, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    check::info(&check::InfoArgs::new(paths), common, console)
+pub(crate) fn run(args: BrowseArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    check::info(&check::InfoArgs::new(args.path, args.server_properties), common, console)
 }

@@ -187,14 +187,12 @@ fn describe_lost(describe_lost: &DataLoss) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(", "))
 }
 
-/// Where a record is, in few words: its offset, or the snapshot that it is in.
+/// The offset of a record, unless it is in a snapshot, where all records share one.
 fn describe_record(location: &Location) -> Option<String> {
     let name = location.file.as_deref().and_then(Path::file_name);
-    let name = name.map(|name| name.to_string_lossy());
-    match name {
-        Some(name) if FileKind::from_name(&name).is_some_and(FileKind::is_snapshot) => Some(format!("in {name}")),
-        _ => location.offset.map(|offset| format!("offset {offset}")),
-    }
+    let in_snapshot =
+        name.and_then(|name| FileKind::from_name(&name.to_string_lossy())).is_some_and(FileKind::is_snapshot);
+    location.offset.filter(|_| !in_snapshot).map(|offset| format!("offset {offset}"))
 }
 
 /// A place, with its file by its name in the directory.

@@ -9,10 +9,11 @@ use crate::query::tree::{Node, Secrets};
 use crate::tui::data::context::Context;
 use crate::tui::data::events::EventLog;
 use crate::tui::data::health::Health;
-use crate::tui::data::time_travel::{Destination, Mark, StateUpdate, TimeTravel};
+use crate::tui::data::moment::Mark;
+use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};
 use crate::tui::keys::Command;
-use crate::tui::layout::{Layout, LayoutRequest, Placement, content_area};
+use crate::tui::layout::{Layout, LayoutRequest, content_area};
 use crate::tui::task::{Task, take_result};
 use crate::tui::views::records::{is_at_offset, record_at};
 use crate::tui::views::table::TableView;
@@ -23,32 +24,36 @@ use ratatui::text::Line;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+/// The room that details get before they are loaded.
+const MIN_DETAIL_LINES: usize = 4;
+
 /// Views that are shown together.
-#[derive(Debug)]
 pub(crate) struct Screen {
     pub(crate) panels: Vec<Box<dyn View>>,
     pub(crate) active: usize,
+    /// The most lines that details have had here. It never shrinks, so that the layout does not jump with each row.
+    detail_lines: usize,
 }
 
 /// A main screen and the stack of screens opened from it.
-#[derive(Debug)]
 struct ScreenStack {
     id: ViewId,
     /// Never empty: the last one is shown.
     screens: Vec<Screen>,
+    /// The panels for spare room. They never have the focus.
+    fillers: Vec<Box<dyn View>>,
 }
 
 impl ScreenStack {
-    fn open(id: ViewId, world: &Context) -> Self {
-        let panels = id.entry().map(|entry| (entry.open)(world)).unwrap_or_default();
+    fn open(id: ViewId, ctx: &Context) -> Self {
         let active = if id == ViewId::Overview { overview::FIRST_PANEL } else { 0 };
-        Self { id, screens: vec![Screen { panels, active }] }
+        let screen = Screen { panels: (id.entry().open)(ctx), active, detail_lines: 0 };
+        Self { id, screens: vec![screen], fillers: id.open_fillers() }
     }
 }
 
-#[derive(Debug)]
 pub(crate) struct Browser {
-    pub(crate) world: Context,
+    pub(crate) ctx: Context,
     pub(crate) time: TimeTravel,
     diagnosis: Option<Task<Health>>,
     /// The diagnosis of the end of the log, kept while other moments are shown.
@@ -58,9 +63,9 @@ pub(crate) struct Browser {
     history_is_stale: bool,
     /// Whether other moments reuse the diagnosis. Only for random keys, where audits would take most of the time.
     pub(crate) keeps_diagnosis: bool,
-    /// Visited trails, the current one last. Never empty.
+    /// The stacks that were visited, the current one last. Never empty.
     stacks: Vec<ScreenStack>,
-    /// Trails left with Escape, kept so that they can be resumed.
+    /// Those left with Escape, kept so that they can be resumed.
     closed_stacks: Vec<ScreenStack>,
     pub(crate) detail: Option<DetailPane>,
     section: Section,
@@ -76,11 +81,11 @@ pub(crate) struct Browser {
 }
 
 impl Browser {
-    pub(crate) fn new(world: Context, time: TimeTravel) -> Self {
+    pub(crate) fn new(ctx: Context, time: TimeTravel) -> Self {
         let mut browser = Self {
-            stacks: vec![ScreenStack::open(ViewId::Overview, &world)],
+            stacks: vec![ScreenStack::open(ViewId::Overview, &ctx)],
             closed_stacks: Vec::new(),
-            world,
+            ctx,
             time,
             diagnosis: None,
             final_health: None,
@@ -101,12 +106,8 @@ impl Browser {
 
     /// Diagnoses the state, unless that is done.
     fn start_diagnosis(&mut self) {
-        let world = self.world.clone();
-        self.diagnosis = world.health.is_none().then(|| {
-            self.world
-                .executor
-                .spawn(move |watch| Health::check(&world.state, world.moment.is_end, &world.input, watch))
-        });
+        let check = |ctx: &Context, progress: &_| Health::check(&ctx.state, ctx.moment.is_end, &ctx.input, progress);
+        self.diagnosis = if self.ctx.health.is_none() { self.ctx.spawn(check) } else { None };
     }
 
     pub(crate) fn is_checking(&self) -> bool {
@@ -120,7 +121,7 @@ impl Browser {
 
     /// Whether anything on the screen waits for a background task.
     pub(crate) fn is_busy(&self) -> bool {
-        self.screen().is_some_and(|screen| screen.panels.iter().any(|view| view.progress().is_some()))
+        self.screen().panels.iter().chain(self.fillers()).any(|view| view.progress().is_some())
             || self.time.progress().is_some()
             || self.detail.as_ref().is_some_and(DetailPane::is_busy)
             || self.is_checking()
@@ -128,36 +129,33 @@ impl Browser {
     }
 
     /// Switches to another state, keeping the position in each view.
-    pub(crate) fn set_world(&mut self, mut world: Context) {
-        if self.world.moment.is_end {
-            self.final_health = self.world.health.clone().map(|health| (self.world.moment.offset, health));
+    pub(crate) fn set_context(&mut self, mut ctx: Context) {
+        if self.ctx.moment.is_end {
+            self.final_health = self.ctx.health.clone().map(|health| (self.ctx.moment.offset, health));
         }
-        if !Arc::ptr_eq(&world.input, &self.world.input) || world.secrets != self.world.secrets {
+        if !Arc::ptr_eq(&ctx.input, &self.ctx.input) || ctx.secrets != self.ctx.secrets {
             (self.history, self.final_health) = (None, None);
         }
-        let cached = self
-            .final_health
-            .clone()
-            .filter(|(offset, _)| *offset == world.moment.offset && self.time.following.is_none());
-        let reused = self.world.health.clone().filter(|_| self.keeps_diagnosis);
-        world.health = world.health.or(cached.map(|(_, health)| health)).or(reused);
+        let is_current = |(offset, _): &(Offset, _)| *offset == ctx.moment.offset && self.time.following.is_none();
+        let cached = self.final_health.clone().filter(is_current);
+        let reused = self.ctx.health.clone().filter(|_| self.keeps_diagnosis);
+        ctx.health = ctx.health.or(cached.map(|(_, health)| health)).or(reused);
         self.history_is_stale |= self.time.following.is_some();
-        self.world = world;
+        self.ctx = ctx;
         self.detail = None;
         self.start_diagnosis();
         self.reload_views();
     }
 
     fn reload_views(&mut self) {
-        // The tasks start when a view is next updated, so hidden views cost nothing.
-        let mut world = self.world.clone();
-        world.executor = world.executor.deferred();
-        let screens = self.stacks.iter_mut().chain(&mut self.closed_stacks).flat_map(|stack| &mut stack.screens);
-        screens.flat_map(|screen| &mut screen.panels).for_each(|view| view.reload(&world));
+        for stack in self.stacks.iter_mut().chain(&mut self.closed_stacks) {
+            let panels = stack.screens.iter_mut().flat_map(|screen| &mut screen.panels);
+            panels.chain(&mut stack.fillers).for_each(|view| view.reload(&self.ctx));
+        }
     }
 
     pub(crate) fn travel(&mut self, to: Destination) {
-        self.time.travel_to(to, &self.world.executor);
+        self.time.travel_to(to, &self.ctx.executor);
     }
 
     fn travel_and_show(&mut self, to: Destination) {
@@ -167,20 +165,20 @@ impl Browser {
 
     /// Shows the target of a move in time once it is loaded. Returns a status message.
     pub(crate) fn poll_time_travel(&mut self) -> Option<String> {
-        match self.time.poll(&self.world.executor)? {
-            Ok(StateUpdate::Unchanged(state)) => {
-                (self.world.state, self.world.moment) = (state, self.time.moment.clone());
+        match self.time.poll(&self.ctx.executor)? {
+            StateUpdate::Idle(state, _) => {
+                (self.ctx.state, self.ctx.moment) = (state, self.time.moment.clone());
                 None
             }
-            Ok(StateUpdate::Changed(loaded)) => {
+            StateUpdate::Changed(loaded, _) => {
                 let (is_marked, message) = (loaded.mark.is_some(), loaded.message);
-                self.set_world(self.world.at_moment(*loaded));
+                self.set_context(self.ctx.at_moment(*loaded));
                 if is_marked {
                     self.show(ViewId::Changes);
                 }
                 message.map(str::to_owned)
             }
-            Err(reason) => Some(reason),
+            StateUpdate::Availability { message, .. } | StateUpdate::Failed(message) => Some(message),
         }
     }
 
@@ -188,51 +186,69 @@ impl Browser {
     pub(crate) fn toggle_mark(&mut self) -> &'static str {
         let moment = self.time.moment.clone();
         self.time.is_shown = true;
-        let was_marked = self.world.mark.take().is_some_and(|mark| mark.moment.offset == moment.offset);
-        self.world.mark = (!was_marked).then(|| Mark { state: self.world.state.clone(), moment });
+        let was_marked = self.ctx.mark.take().is_some_and(|mark| mark.moment.offset == moment.offset);
+        self.ctx.mark = (!was_marked).then(|| Mark { state: self.ctx.state.clone(), moment });
         self.reload_views();
         if was_marked { "mark removed" } else { "marked: go to another time and press D to compare" }
     }
 
-    pub(crate) fn screen(&self) -> Option<&Screen> {
-        self.stacks.last()?.screens.last()
+    fn stack(&self) -> &ScreenStack {
+        self.stacks.last().expect("there is always a stack")
     }
 
-    /// The current screen, and the world that its views are given.
-    pub(crate) fn screen_mut(&mut self) -> Option<(&mut Screen, &Context)> {
-        Some((self.stacks.last_mut()?.screens.last_mut()?, &self.world))
+    fn stack_mut(&mut self) -> (&mut ScreenStack, &Context) {
+        (self.stacks.last_mut().expect("there is always a stack"), &self.ctx)
+    }
+
+    pub(crate) fn screen(&self) -> &Screen {
+        self.stack().screens.last().expect("a stack is never empty")
+    }
+
+    /// The current screen, and the context that its views are given.
+    pub(crate) fn screen_mut(&mut self) -> (&mut Screen, &Context) {
+        let (stack, ctx) = self.stack_mut();
+        (stack.screens.last_mut().expect("a stack is never empty"), ctx)
+    }
+
+    pub(crate) fn fillers(&self) -> &[Box<dyn View>] {
+        &self.stack().fillers
+    }
+
+    /// The panels of the screen and then the fillers, as [`Layout::areas`] has them.
+    pub(crate) fn views_mut(&mut self) -> (impl Iterator<Item = &mut Box<dyn View>>, &Context) {
+        let (stack, ctx) = self.stack_mut();
+        let panels = stack.screens.last_mut().into_iter().flat_map(|screen| &mut screen.panels);
+        (panels.chain(&mut stack.fillers), ctx)
     }
 
     /// The active view.
-    pub(crate) fn view(&self) -> Option<&dyn View> {
-        let screen = self.screen()?;
-        Some(screen.panels.get(screen.active)?.as_ref())
+    pub(crate) fn view(&self) -> &dyn View {
+        self.screen().panels[self.screen().active].as_ref()
     }
 
-    pub(crate) fn view_mut(&mut self) -> Option<(&mut dyn View, &Context)> {
-        let (screen, world) = self.screen_mut()?;
-        Some((screen.panels.get_mut(screen.active)?.as_mut(), world))
+    pub(crate) fn view_mut(&mut self) -> (&mut dyn View, &Context) {
+        let (screen, ctx) = self.screen_mut();
+        (screen.panels[screen.active].as_mut(), ctx)
     }
 
-    /// The main screen of the current trail.
-    pub(crate) fn current(&self) -> Option<ViewId> {
-        self.stacks.last().map(|stack| stack.id)
+    /// The main screen of the current stack.
+    pub(crate) fn current(&self) -> ViewId {
+        self.stack().id
     }
 
     /// The titles of the views that led to the active one, and its own.
     pub(crate) fn breadcrumbs(&self) -> String {
-        let screens = self.stacks.last().into_iter().flat_map(|stack| &stack.screens);
-        let titles = screens.filter_map(|screen| Some(screen.panels.get(screen.active)?.title()));
-        let mut titles: Vec<String> = titles.collect();
-        if let (Some(ViewId::Overview), Some(first)) = (self.current(), titles.first_mut()) {
-            "Overview".clone_into(first);
+        let mut titles: Vec<_> =
+            self.stack().screens.iter().map(|screen| screen.panels[screen.active].title()).collect();
+        if self.current() == ViewId::Overview {
+            "Overview".clone_into(&mut titles[0]);
         }
         titles.join(" › ")
     }
 
     /// Whether the main screen of `id` is shown.
     fn shows_main_screen(&self, id: ViewId) -> bool {
-        self.stacks.last().is_some_and(|stack| stack.id == id && stack.screens.len() == 1)
+        self.current() == id && self.stack().screens.len() == 1
     }
 
     /// Switches to a main screen.
@@ -241,33 +257,37 @@ impl Browser {
         let take =
             |stacks: &mut Vec<ScreenStack>| stacks.iter().position(|stack| stack.id == id).map(|i| stacks.remove(i));
         let existing = take(&mut self.stacks).or_else(|| take(&mut self.closed_stacks));
-        let mut stack = existing.unwrap_or_else(|| ScreenStack::open(id, &self.world));
+        let mut stack = existing.unwrap_or_else(|| ScreenStack::open(id, &self.ctx));
         stack.screens.truncate(1);
         self.stacks.push(stack);
     }
 
     /// Handles the number of a tab: the first press shows it, the next ones go through its panels.
     pub(crate) fn select_tab(&mut self, id: ViewId) {
-        if self.shows_main_screen(id)
-            && self.focus == Focus::View
-            && let Some((screen, _)) = self.screen_mut()
-        {
-            screen.active = (screen.active + 1) % screen.panels.len().max(1);
+        if self.shows_main_screen(id) && self.focus == Focus::View {
+            self.activate_next(true);
         }
         self.show(id);
     }
 
+    /// Activates the next or previous panel. The overview hides its empty ones.
+    fn activate_next(&mut self, forward: bool) {
+        let skips_empty = self.shows_main_screen(ViewId::Overview);
+        let (screen, _) = self.screen_mut();
+        let count = screen.panels.len();
+        let mut others = (1..count).map(|step| (screen.active + if forward { step } else { count - step }) % count);
+        screen.active =
+            others.find(|index| !skips_empty || screen.panels[*index].height() > 0).unwrap_or(screen.active);
+    }
+
     /// Moves the focus through the panels and then, except on the overview, to the details.
     pub(crate) fn cycle_focus(&mut self, forward: bool) {
-        let (from_details, has_details) = (self.focus == Focus::Detail, self.detail.is_some());
-        let stops_at_details = has_details && !self.shows_main_screen(ViewId::Overview);
-        let Some((screen, _)) = self.screen_mut() else { return };
-        let count = screen.panels.len().max(1);
-        match (from_details, forward) {
-            (true, false) => {}
-            (false, true) if screen.active + 1 == count && stops_at_details => return self.focus = Focus::Detail,
-            (_, true) => screen.active = (screen.active + 1) % count,
-            (false, false) => screen.active = (screen.active + count - 1) % count,
+        let is_last = self.screen().active + 1 == self.screen().panels.len();
+        let stops_at_details = is_last && self.detail.is_some() && !self.shows_main_screen(ViewId::Overview);
+        match (self.focus, forward) {
+            (Focus::Detail, false) => {}
+            (Focus::View, true) if stops_at_details => return self.focus = Focus::Detail,
+            _ => self.activate_next(forward),
         }
         self.close_details();
     }
@@ -275,20 +295,14 @@ impl Browser {
     /// Opens a view on top of the current screen.
     pub(crate) fn push(&mut self, view: Box<dyn View>) {
         self.close_details();
-        if let Some(stack) = self.stacks.last_mut() {
-            stack.screens.push(Screen { panels: vec![view], active: 0 });
-        }
+        self.stack_mut().0.screens.push(Screen { panels: vec![view], active: 0, detail_lines: 0 });
     }
 
-    /// Performs a step. Returns a status message.
-    pub(crate) fn perform(&mut self, step: Response) -> Option<String> {
-        match step {
+    /// Does what a view asked for. Returns a status message.
+    pub(crate) fn perform(&mut self, response: Response) -> Option<String> {
+        match response {
             Response::Handled => None,
             Response::Message(message) => Some(message),
-            Response::Back => {
-                self.back();
-                None
-            }
             Response::Go(target) => self.go(target),
         }
     }
@@ -298,22 +312,16 @@ impl Browser {
         match target {
             Target::Details => (self.details_open, self.focus) = (true, Focus::Detail),
             Target::View(id) => self.show(id),
-            Target::Node(node) => self.open_node(&node),
-            Target::InTree(node) => return self.reveal(&node),
+            Target::Node(node) => self.open_node(node),
+            Target::InTree(node) => self.reveal(ViewId::Tree, &Target::Node(node)),
             Target::Path(path) => match self.resolve(&path) {
-                Some(node) => self.open_node(&self.world.by_name(node)),
+                Some(node) => self.open_node(self.ctx.by_name(node)),
                 None => return Some("it does not exist at this point in time".to_owned()),
             },
-            Target::Table { kind, title, condition } => {
-                self.push(TableView::open_where(kind, &title, &condition, &self.world));
-            }
-            Target::Record(record) => {
-                self.show(ViewId::Records);
-                let (view, world) = self.view_mut()?;
-                view.reveal(&Selection::Record(record), world);
-            }
-            Target::RecordAt(offset) => match record_at(self.world.state.image().log(), offset) {
-                Some(record) if is_at_offset(&self.world, record, offset) => return self.go(Target::Record(record)),
+            Target::Table { kind, title, condition } => self.push(TableView::open_where(kind, &title, condition)),
+            Target::Record(_) => self.reveal(ViewId::Records, &target),
+            Target::RecordAt(offset) => match record_at(self.ctx.state.image().log(), offset) {
+                Some(record) if is_at_offset(&self.ctx, record, offset) => return self.go(Target::Record(record)),
                 // It is in a segment that only an earlier state is built from.
                 _ => {
                     self.travel(Destination::Typed(offset.to_string()));
@@ -322,45 +330,40 @@ impl Browser {
             },
             Target::Moment(offset) => self.travel_and_show(Destination::Offset(offset)),
             Target::Time(time) => self.travel_and_show(Destination::Typed(Rfc3339(time).to_string())),
-            Target::Changes(from, to) => self.push(diff::open_between(from, to, &self.world)),
-            Target::Event(offset) => {
-                self.show(ViewId::Timeline);
-                let (view, world) = self.view_mut()?;
-                view.reveal_event(offset, world);
-            }
+            Target::Changes(from, to) => self.push(diff::open(diff::DiffSource::Offsets(from, to))),
+            Target::Event(_) => self.reveal(ViewId::Timeline, &target),
             Target::Copy(path) => self.requested_copy = Some(path),
         }
         None
     }
 
     /// Opens the best view for a node: the partitions of a topic, otherwise its table.
-    fn open_node(&mut self, node: &Node) {
-        if let Some(id) = ViewId::for_node(node) {
+    fn open_node(&mut self, node: Node) {
+        if let Some(id) = ViewId::for_node(&node) {
             return self.show(id);
         }
-        let mut view = match node {
-            Node::Topic(_, id) | Node::Partition(_, id, _) => TableView::open_topic(*id, &self.world),
-            Node::Object(Id::Controller(_) | Id::Voter(_)) => controllers::open(&self.world),
+        let mut view = match &node {
+            Node::Topic(_, id) => return self.push(TableView::open_topic(*id, &self.ctx)),
+            Node::Partition(_, id, _) => TableView::open_topic(*id, &self.ctx),
+            Node::Object(Id::Controller(_) | Id::Voter(_)) => controllers::open(false),
             Node::Object(id) if matches!(id.kind(), Kind::Broker | Kind::Config | Kind::Acl | Kind::Quota) => {
-                TableView::open(id.kind(), &self.world)
+                TableView::open(id.kind())
             }
-            _ => return drop(self.reveal(node)),
+            _ => return self.reveal(ViewId::Tree, &Target::Node(node)),
         };
-        if !matches!(node, Node::Topic(..)) {
-            view.reveal(&Selection::Node(node.clone()), &self.world);
-        }
+        view.reveal(&Target::Node(node), &self.ctx);
         self.push(view);
     }
 
-    /// Shows a node in the tree. Returns a message if it has no row.
-    pub(crate) fn reveal(&mut self, node: &Node) -> Option<String> {
-        self.show(ViewId::Tree);
-        let (tree, world) = self.view_mut()?;
-        (!tree.reveal(&Selection::Node(node.clone()), world)).then(|| "it is not listed in the tree".to_owned())
+    /// Shows a main screen, and selects something in it.
+    fn reveal(&mut self, id: ViewId, target: &Target) {
+        self.show(id);
+        let (view, ctx) = self.view_mut();
+        view.reveal(target, ctx);
     }
 
     /// Goes to the previous screen. Returns false if there is none.
-    fn back(&mut self) -> bool {
+    pub(crate) fn back(&mut self) -> bool {
         match self.stacks.as_mut_slice() {
             [.., stack] if stack.screens.len() > 1 => drop(stack.screens.pop()),
             [_, _, ..] => self.closed_stacks.extend(self.stacks.pop()),
@@ -372,7 +375,7 @@ impl Browser {
 
     /// Whether `q` would close something instead of quitting.
     pub(crate) fn can_close(&self) -> bool {
-        self.focus == Focus::Detail || !self.current().is_some_and(|id| id.has_tab() && self.shows_main_screen(id))
+        self.focus == Focus::Detail || !self.current().has_tab() || self.stack().screens.len() > 1
     }
 
     /// Closes the details, or a screen that was opened from another one. Returns whether there was anything.
@@ -390,9 +393,9 @@ impl Browser {
 
     /// The node that the selection is or describes.
     pub(crate) fn selected_node(&self) -> Option<Node> {
-        match self.view()?.selected(&self.world)? {
+        match self.view().selected(&self.ctx)? {
             Selection::Node(node) => Some(node),
-            Selection::Custom(about) => self.resolve(&about.path),
+            Selection::Custom(details) => self.resolve(&details.path),
             Selection::Record(_) => None,
         }
     }
@@ -401,9 +404,9 @@ impl Browser {
     fn resolve(&self, object: &str) -> Option<Node> {
         let path = match object.chars().next()? {
             '/' => object.to_owned(),
-            _ => selected_paths(&object.parse().ok()?, &self.world.state).into_iter().next()?,
+            _ => selected_paths(&object.parse().ok()?, &self.ctx.state).into_iter().next()?,
         };
-        self.world.tree().find(&path).into_iter().next()
+        self.ctx.tree().find(&path).into_iter().next()
     }
 
     /// Handles the commands that work on any selected object. Returns a status message.
@@ -412,13 +415,13 @@ impl Browser {
             Command::ShowInTree => {
                 return self.go(self.selected_node().map_or(Target::View(ViewId::Tree), Target::InTree));
             }
-            Command::Configs => {
-                let view = self.selected_node().and_then(|node| effective_configs::open(&node, &self.world));
-                return view
-                    .map(|view| self.push(view))
-                    .is_none()
-                    .then(|| "select a broker or a topic first".to_owned());
-            }
+            Command::Configs => match self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx)) {
+                Some(view) => {
+                    self.push(view);
+                    return None;
+                }
+                None => return Some("select a broker or a topic first".to_owned()),
+            },
             _ if self.detail.is_none() => return Some("nothing is selected".to_owned()),
             Command::Record => {
                 let detail = self.detail.as_ref()?;
@@ -442,14 +445,12 @@ impl Browser {
 
     /// What Enter does now.
     pub(crate) fn open_label(&self) -> &'static str {
-        self.view().filter(|_| self.focus == Focus::View).map_or("open", View::open_label)
+        if self.focus == Focus::View { self.view().open_label() } else { "open" }
     }
 
     /// The commands available now, most useful first, except movement.
     pub(crate) fn commands(&self) -> Vec<Command> {
-        let (Some(screen), Some(view)) = (self.screen(), self.view()) else {
-            return Vec::new();
-        };
+        let (screen, view) = (self.screen(), self.view());
         let is_object = self.detail.as_ref().is_some_and(|detail| detail.record.is_some());
         let mut commands = vec![Command::Open];
         if self.focus == Focus::Detail {
@@ -463,7 +464,7 @@ impl Browser {
         }
         commands.extend((!self.time.moment.is_end).then_some(Command::EndOfLog));
         if self.shows_main_screen(ViewId::Overview) {
-            commands.extend((self.world.input.copies.len() > 1).then_some(Command::NextCopy));
+            commands.extend((self.ctx.input.copies.len() > 1).then_some(Command::NextCopy));
             commands.push(Command::LastHealthy);
         }
         if self.time.is_shown {
@@ -477,7 +478,7 @@ impl Browser {
 
     /// The base for relative paths: the selected directory in the tree, otherwise that of the last `cd`.
     pub(crate) fn working_directory(&self) -> Node {
-        let tree = self.world.tree();
+        let tree = self.ctx.tree();
         match self.selected_node().filter(|_| self.shows_main_screen(ViewId::Tree)) {
             Some(node) if node.is_directory() => node,
             Some(node) => tree.parent(&node),
@@ -486,13 +487,15 @@ impl Browser {
     }
 
     pub(crate) fn layout(&self, size: (u16, u16)) -> Option<Layout> {
-        let screen = self.screen()?;
+        let screen = self.screen();
         let mut request = LayoutRequest {
             lines: screen.panels.iter().map(|view| view.height()).collect(),
+            filler_lines: self.fillers().iter().map(|view| view.height()).collect(),
+            detail_lines: screen.detail_lines,
             active: screen.active,
             is_dashboard: self.shows_main_screen(ViewId::Overview),
             banner: self.banner.len(),
-            placement: screen.panels.first().map_or(Placement::Below, |view| view.placement()),
+            placement: screen.panels[0].placement(),
             details_open: self.details_open,
             with_time: self.time.is_shown,
         };
@@ -504,30 +507,35 @@ impl Browser {
 
     /// The command line that prints what is shown, quoted for a shell and safe for a terminal.
     pub(crate) fn command_line(&self, flags: &[String]) -> String {
-        let world = &self.world;
+        let ctx = &self.ctx;
         let detail = self.detail.as_ref().filter(|_| self.focus == Focus::Detail);
-        let mut arguments = match detail.and_then(|detail| detail.command_line(world)) {
+        let mut arguments = match detail.and_then(|detail| detail.command_line(ctx)) {
             Some(arguments) => arguments,
             None if self.shows_main_screen(ViewId::Overview) => vec!["info".to_owned()],
-            None => self.view().map(|view| view.command_line(world)).unwrap_or_default(),
+            None => self.view().command_line(ctx),
         };
         let command = arguments.first().cloned().unwrap_or_default();
         // Of several copies, most commands read only the one that is open.
-        let reads_all = matches!(&*command, "info" | "audit" | "compare") || world.input.copies.is_empty();
-        let open_copy = [world.state.image().log().path().to_owned()];
-        let paths = if reads_all && !world.input.paths.is_empty() { world.input.paths.as_slice() } else { &open_copy };
+        let reads_all = matches!(&*command, "info" | "audit" | "compare") || ctx.input.copies.is_empty();
+        let open_copy = [ctx.state.image().log().path().to_owned()];
+        let paths = if reads_all && !ctx.input.paths.is_empty() { ctx.input.paths.as_slice() } else { &open_copy };
         // The kind of a list, and the old side of a diff, come before PATH.
         let has_operand = matches!(&*command, "list" | "diff") && arguments.get(1).is_some_and(|a| !a.starts_with('-'));
         let index = (1 + usize::from(has_operand)).min(arguments.len());
         arguments.splice(index..index, paths.iter().map(|path| path.to_string_lossy().into_owned()));
-        if !world.moment.is_end && !matches!(&*command, "diff" | "records" | "history" | "compare") {
-            arguments.extend(["--at".to_owned(), world.moment.offset.to_string()]);
+        if !ctx.moment.is_end && !matches!(&*command, "diff" | "records" | "history" | "compare") {
+            arguments.extend(["--at".to_owned(), ctx.moment.offset.to_string()]);
+        }
+        for file in
+            ctx.input.options.server_properties.iter().filter(|_| matches!(&*command, "info" | "audit" | "list"))
+        {
+            arguments.extend(["--server-properties".to_owned(), file.path.to_string_lossy().into_owned()]);
         }
         arguments.extend_from_slice(flags);
-        arguments.extend((world.secrets == Secrets::Revealed).then(|| "--reveal".to_owned()));
+        arguments.extend((ctx.secrets == Secrets::Revealed).then(|| "--reveal".to_owned()));
         let mut line = arguments.iter().fold("kraftlens".to_owned(), |line, arg| line + " " + &shell_quote(arg));
         // There is no option for a text filter.
-        let filter = self.view().and_then(View::filter).filter(|filter| !filter.is_empty() && command == "records");
+        let filter = self.view().filter().filter(|filter| !filter.is_empty() && command == "records");
         if let Some(filter) = filter {
             let option = if filter.negated { "-viE" } else { "-iE" };
             line += &format!(" | grep {option} -e {}", shell_quote(filter.pattern()));
@@ -538,55 +546,58 @@ impl Browser {
     /// Collects background results, syncs the details with the selection, and fits the views to their panels.
     pub(crate) fn update(&mut self, size: (u16, u16)) {
         if let Some(health) = take_result(&mut self.diagnosis) {
-            self.world.health = Some(Arc::new(health));
-            self.world.revision += 1;
+            self.ctx.health = Some(Arc::new(health));
+            self.ctx.revision += 1;
         }
         // The verdict comes first, and only the screens that show events pay for them.
-        let shows_events = match self.current() {
-            Some(ViewId::Overview) => self.world.health.is_some(),
-            current => current == Some(ViewId::Timeline),
-        };
+        let has_fillers = self.layout(size).is_some_and(|layout| layout.fillers.iter().any(|area| !area.is_empty()));
+        let shows_events = self.current() == ViewId::Timeline
+            || self.ctx.health.is_some() && (self.current() == ViewId::Overview || has_fillers);
         if shows_events
             && self.history.is_none()
-            && (std::mem::take(&mut self.history_is_stale) || self.world.events.is_none())
+            && (std::mem::take(&mut self.history_is_stale) || self.ctx.events.is_none())
         {
-            let world = self.world.clone();
-            self.history = Some(self.world.executor.spawn(move |watch| EventLog::load(&world, watch)));
+            self.history = self.ctx.spawn(|ctx, progress| {
+                ctx.with_history(progress, |_| EventLog::load(&ctx.state, ctx.secrets, progress))?
+            });
         }
         if let Some(events) = take_result(&mut self.history) {
-            self.world.events = Some(Arc::new(events));
-            self.world.revision += 1;
+            self.ctx.events = Some(Arc::new(events));
+            self.ctx.revision += 1;
         }
         let width = usize::from(size.0).saturating_sub(2);
-        let banner = overview::banner(self.current(), &self.world).lines(Some(width));
+        let banner = overview::banner(self.current(), &self.ctx).lines(Some(width));
         self.banner = banner.iter().flat_map(|line| wrap_line(line, width)).collect();
-        // Rows that arrive, and details that close, change the layout.
-        for _ in 0..3 {
+        // Rows and details that arrive change the layout.
+        for _ in 0..4 {
             let layout = self.layout(size);
             self.update_views(layout.as_ref());
             if self.layout(size) == layout {
                 break;
             }
         }
-        let area = self.layout(size).map(|layout| layout.detail).filter(|area| !area.is_empty());
-        if let (Some(detail), Some(area)) = (&mut self.detail, area) {
-            detail.update(self.section, self.focus == Focus::Detail, &self.world, content_size(area));
-        }
     }
 
     fn update_views(&mut self, layout: Option<&Layout>) {
-        let Some((screen, world)) = self.screen_mut() else { return };
-        for (index, view) in screen.panels.iter_mut().enumerate() {
-            let area = layout.and_then(|layout| layout.panels.get(index));
-            view.update(world, area.copied().map_or((0, 0), content_size));
-        }
-        let selected = self.view().and_then(|view| view.selected(&self.world));
+        let (views, ctx) = self.views_mut();
+        let sizes = layout.into_iter().flat_map(Layout::areas).map(content_size).chain(std::iter::repeat((0, 0)));
+        views.zip(sizes).for_each(|(view, size)| view.update(ctx, size));
+        let selected = self.view().selected(&self.ctx);
         if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.object) {
-            self.detail = selected.map(|object| DetailPane::new(object, &self.world));
+            self.detail = selected.map(|object| DetailPane::new(object, &self.ctx));
         }
-        if self.detail.is_none() && self.view().is_some_and(View::has_rows) {
-            self.close_details();
+        let Some(detail) = &mut self.detail else {
+            if self.view().has_rows() {
+                self.close_details();
+            }
+            return;
+        };
+        if let Some(layout) = layout.filter(|layout| !layout.detail.is_empty()) {
+            detail.update(self.section, self.focus == Focus::Detail, &self.ctx, content_size(layout.detail));
         }
+        let lines = if self.details_open { 0 } else { detail.scroll_extent().1 };
+        let (screen, _) = self.screen_mut();
+        screen.detail_lines = screen.detail_lines.max(lines).max(MIN_DETAIL_LINES);
     }
 }
 

@@ -7,7 +7,7 @@ use crate::model::Kind;
 use crate::tui::data::time_travel::Destination;
 use crate::tui::keys::Command;
 use crate::tui::views::table::TableView;
-use crate::tui::views::{Target, ViewId, diff, paths};
+use crate::tui::views::{Target, View, ViewId, diff, paths};
 use std::path::PathBuf;
 
 /// The commands that take an argument.
@@ -30,7 +30,7 @@ impl Browser {
         let line = line.trim();
         let (name, argument) = line.split_once(' ').map_or((line, ""), |(name, rest)| (name, unquote(rest.trim())));
         let base = self.working_directory();
-        let tree = self.world.tree();
+        let tree = self.ctx.tree();
         let message = match (name, argument) {
             ("q" | "q!" | "quit" | "exit", "") => return Outcome::Quit,
             _ if line.starts_with('@') => return self.travel_to(line.trim_start_matches('@')),
@@ -43,34 +43,33 @@ impl Browser {
             ("compare", "") => self.go(Target::View(ViewId::Copies)),
             ("preflight", _) => self.go(Target::View(ViewId::Features)),
             ("diff", "") => self.go(Target::View(ViewId::Changes)),
-            ("diff", path) => {
-                self.push(diff::open_against(path.into(), &self.world));
-                None
-            }
+            ("diff", path) => return self.open_view(diff::open(diff::DiffSource::Path(path.into()))),
             ("history", text) => {
                 self.show(ViewId::Timeline);
-                self.view_mut().and_then(|(view, world)| {
-                    view.set_filter(text, world);
-                    None
-                })
+                self.view_mut().0.set_filter(text);
+                None
             }
             ("list", kind) => match Kind::from_name(kind) {
-                Some(kind) => return self.open_table(kind),
+                Some(kind) => return self.open_view(TableView::open(kind)),
                 None => return Outcome::Failed("list needs a kind and no options; / filters the table".to_owned()),
             },
             _ => match (ViewId::from_name(line), Kind::from_name(line), tree_paths::find(&tree, &base, line)) {
                 (Some(id), ..) => self.go(Target::View(id)),
-                (_, Some(kind), _) => return self.open_table(kind),
-                (.., Ok(node)) => self.go(Target::Node(node)),
+                (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
+                (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
                 _ if is_moment(line) => return self.travel_to(line),
-                (.., Err(reason)) => return Outcome::Failed(reason + "; if it was deleted, `history NAME` shows when"),
+                (.., Err(reason)) => {
+                    return Outcome::Failed(
+                        escape(&reason).into_owned() + "; if it was deleted, `history NAME` shows when",
+                    );
+                }
             },
         };
         Outcome::Done(message)
     }
 
-    fn open_table(&mut self, kind: Kind) -> Outcome {
-        self.push(TableView::open(kind, &self.world));
+    fn open_view(&mut self, view: Box<dyn View>) -> Outcome {
+        self.push(view);
         Outcome::Done(None)
     }
 
@@ -81,42 +80,40 @@ impl Browser {
             (_, "") => ".",
             _ => path,
         };
-        let (tree, base) = (self.world.tree(), self.working_directory());
-        let (first, others) = match tree_paths::find(&tree, &base, path) {
-            Ok(node) => (node, tree_paths::find_all(&tree, &base, path)),
-            Err(reason) => return Outcome::Failed(reason),
-        };
+        let base = self.working_directory();
         // A pattern can match many nodes, which the tree cannot show at once.
-        if command == "find" || command != "cd" && others.len() > 1 {
-            self.push(paths::open(format!("{command} {path}"), others, command == "find", &self.world));
-            return Outcome::Done(None);
+        if command == "find" || command != "cd" && tree_paths::has_pattern(path) {
+            let (title, path) = (format!("{command} {path}"), path.to_owned());
+            return self
+                .open_view(paths::open(&title, command == "find", move |tree| tree_paths::find(tree, &base, &path)));
         }
-        let message = self.reveal(&first);
-        match command {
-            "cat" => drop(self.go(Target::Details)),
-            _ if first.is_directory() => {
-                drop(self.view_mut().map(|(view, world)| view.handle(Command::Expand, world, 1)))
-            }
-            _ => {}
+        let node = match tree_paths::find(&self.ctx.tree(), &base, path) {
+            Ok(mut nodes) => nodes.swap_remove(0),
+            Err(reason) => return Outcome::Failed(escape(&reason).into_owned()),
+        };
+        let is_directory = node.is_directory();
+        self.go(Target::InTree(node));
+        if command == "cat" {
+            self.go(Target::Details);
+        } else if is_directory {
+            let (view, ctx) = self.view_mut();
+            view.handle(Command::Expand, ctx, 1);
         }
         if command == "cd" {
-            self.directory = Some(self.world.tree().path(&self.working_directory()));
+            self.directory = Some(self.ctx.tree().path(&self.working_directory()));
         }
-        Outcome::Done(message)
+        Outcome::Done(None)
     }
 
     fn travel_to(&mut self, moment: &str) -> Outcome {
-        self.travel(if moment == "last-healthy" {
-            Destination::Healthy
-        } else {
-            Destination::Typed(moment.to_owned())
-        });
+        let is_healthy = moment == "last-healthy";
+        self.travel(if is_healthy { Destination::Healthy } else { Destination::Typed(moment.to_owned()) });
         Outcome::Done(None)
     }
 
     /// Completes a line as far as it is unambiguous. None if nothing matches.
     pub(crate) fn complete(&self, line: &str) -> Option<Completion> {
-        let (tree, base) = (self.world.tree(), self.working_directory());
+        let (tree, base) = (self.ctx.tree(), self.working_directory());
         let exact = |text: String| Completion { text, candidates: None };
         let line = line.trim_start();
         match line.split_once(' ') {
@@ -130,8 +127,7 @@ impl Browser {
                     .map(|completion| Completion { text: format!("list {}", completion.text), ..completion })
             }
             _ => {
-                let view =
-                    ViewId::from_name(line).and_then(ViewId::entry).map(|entry| exact(entry.name.to_lowercase()));
+                let view = ViewId::from_name(line).map(|id| exact(id.entry().name.to_lowercase()));
                 view.or_else(|| tree_paths::complete(&tree, &base, line))
                     .or_else(|| complete_keyword(COMMANDS.into_iter(), line))
             }

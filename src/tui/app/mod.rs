@@ -13,7 +13,7 @@ use super::keys::{self, Command, Key, line_delta};
 use super::layout::{Layout, content_area};
 use super::task::TaskProgress;
 use super::terminal::clipboard;
-use super::views::{Response, View, ViewId};
+use super::views::{VIEWS, ViewId};
 use super::widgets::cursor::ListCursor;
 use crate::base::text::escape;
 use crate::query::tree::Secrets;
@@ -28,14 +28,14 @@ use tui_input::Input;
 pub(crate) enum Action {
     /// A key that is bound.
     Command(Command),
-    /// The mouse chose a place.
+    /// The mouse chose a cell.
     Click {
         column: u16,
         row: u16,
-        /// Whether it is the second click on the same place.
+        /// Whether it is the second click on the same cell.
         double: bool,
     },
-    /// The wheel turned over a place, by lines; below 0 is up.
+    /// The wheel turned over a cell, by lines; below 0 is up.
     Wheel { column: u16, row: u16, by: isize },
     /// The screen has another size: columns, rows.
     Resize(u16, u16),
@@ -49,14 +49,12 @@ pub(crate) enum Action {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
     Quit,
-    /// Leave, and end by this signal.
-    Signal(i32),
+
     /// Read these paths in the background, and open this copy or the newest.
     Load(Vec<PathBuf>, Option<PathBuf>),
     /// Give the terminal back until the process is continued.
     Suspend,
-    /// Take the terminal again.
-    Resume,
+
     /// Put the last text of [`Model::copied`] on the clipboard.
     Copy,
 }
@@ -105,7 +103,6 @@ pub(super) struct LoadingState {
 }
 
 /// What is browsed.
-#[derive(Debug)]
 pub(super) enum Content {
     /// Nothing yet.
     Loading(LoadingState),
@@ -113,7 +110,6 @@ pub(super) enum Content {
     Ready(Box<Browser>),
 }
 
-#[derive(Debug)]
 pub(super) struct Model {
     pub(super) content: Content,
     pub(super) mode: Mode,
@@ -156,17 +152,13 @@ impl Model {
 
     /// Handles a key, or queues it until the data is loaded.
     pub(super) fn press(&mut self, key: Key) -> Option<Effect> {
-        let action = self.action(key);
-        let command = match &action {
-            Some(Action::Command(command)) => Some(*command),
-            _ => None,
-        };
+        let command = self.command(key);
         let must_wait = match &self.mode {
             Mode::Help { .. } | Mode::Sort { .. } => false,
             _ if !self.type_ahead.is_empty() => true,
             Mode::Panes => {
                 let needs_moment = matches!(command, Some(Command::Mark | Command::Diff | Command::ShowCommandLine));
-                !matches!(self.content, Content::Ready(_))
+                self.browser().is_none()
                     || !self.has_rows() && command.is_some_and(needs_rows)
                     || self.is_traveling() && needs_moment
             }
@@ -176,53 +168,54 @@ impl Model {
                 let selects = matches!(command, Some(Accept | NextMatch | PreviousMatch));
                 selects && !self.has_rows()
             }
-            Mode::Prompt { .. } => command == Some(Command::Accept) && self.search.is_busy(),
+            // Enter and the arrows choose among the matches.
+            Mode::Prompt { .. } => {
+                matches!(command, Some(Command::Accept | Command::NextMatch | Command::PreviousMatch))
+                    && self.search.is_busy()
+            }
         };
-        if !must_wait {
-            return self.update(action?);
-        }
-        let opens_prompt = |key: &Key| matches!(key, Key::Char(':' | '/'));
-        let is_typing = self.type_ahead.iter().any(opens_prompt);
-        // There is no prompt on the screen yet that it could drop.
-        let is_loading = matches!(self.content, Content::Loading(_));
-        match &action {
+        let is_typing = self.type_ahead.iter().any(|key| matches!(key, Key::Char(':' | '/')));
+        match command {
+            _ if !must_wait => {}
             // Discard the queued keys.
-            Some(Action::Command(Command::Back | Command::Cancel)) => {
-                self.type_ahead.clear();
-                return self.update(action?);
+            Some(Command::Back | Command::Cancel) => self.type_ahead.clear(),
+            Some(Command::Suspend) => {}
+            Some(Command::Quit | Command::Close | Command::Help) if !is_typing => {}
+            // There is no prompt on the screen yet that it could cancel.
+            Some(Command::Quit) if self.browser().is_none() => {}
+            _ => {
+                self.type_ahead.extend((self.type_ahead.len() < MAX_TYPE_AHEAD).then_some(key));
+                return None;
             }
-            Some(Action::Command(Command::Suspend)) => return self.update(action?),
-            Some(Action::Command(Command::Quit | Command::Close | Command::Help))
-                if !is_typing || is_loading && key == Key::Ctrl('c') =>
-            {
-                return self.update(action?);
-            }
-            _ if self.type_ahead.len() < MAX_TYPE_AHEAD => self.type_ahead.push(key),
-            _ => {}
         }
-        None
+        self.update(Action::Command(command?))
     }
 
     /// What a key means now.
     pub(super) fn action(&self, key: Key) -> Option<Action> {
-        let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::Prompt { .. });
-        keys::command(is_typing, key).map(Action::Command)
+        self.command(key).map(Action::Command)
     }
 
-    /// The areas of the screen; none when it is too small or nothing is read yet.
-    pub(super) fn layout(&self) -> Option<Layout> {
+    fn command(&self, key: Key) -> Option<Command> {
+        let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::Prompt { .. });
+        keys::command(is_typing, key)
+    }
+
+    pub(super) fn browser(&self) -> Option<&Browser> {
         match &self.content {
-            Content::Ready(browser) => browser.layout(self.size),
+            Content::Ready(browser) => Some(browser),
             Content::Loading(_) => None,
         }
     }
 
+    /// The areas of the screen; none when it is too small or nothing is read yet.
+    pub(super) fn layout(&self) -> Option<Layout> {
+        self.browser()?.layout(self.size)
+    }
+
     /// Whether something on the screen waits for a background task.
     pub(super) fn is_busy(&self) -> bool {
-        match &self.content {
-            Content::Ready(browser) => browser.is_busy() || self.search.is_busy(),
-            Content::Loading(_) => true,
-        }
+        self.browser().is_none_or(Browser::is_busy) || self.search.is_busy()
     }
 
     /// Does an action.
@@ -259,30 +252,22 @@ impl Model {
         type_ahead.fold(effect, |effect, key| effect.or(self.press(key)))
     }
 
-    /// Whether a time move is in progress.
     fn is_traveling(&self) -> bool {
-        match &self.content {
-            Content::Ready(browser) => browser.time.progress().is_some(),
-            Content::Loading(_) => false,
-        }
+        self.browser().is_some_and(|browser| browser.time.progress().is_some())
     }
 
-    /// Whether the current view has loaded its rows.
+    /// Whether the pane with the focus has loaded its rows.
     fn has_rows(&self) -> bool {
-        match &self.content {
-            Content::Ready(browser) => {
-                let is_reading =
-                    browser.focus == Focus::Detail && browser.detail.as_ref().is_some_and(|d| d.is_loading());
-                !is_reading && browser.view().is_none_or(View::has_rows)
-            }
-            Content::Loading(_) => false,
-        }
+        self.browser().is_some_and(|browser| {
+            let detail = browser.detail.as_ref().filter(|_| browser.focus == Focus::Detail);
+            detail.is_none_or(|detail| !detail.is_loading()) && browser.view().has_rows()
+        })
     }
 
     /// Collects background results, and fits everything to the screen.
     fn refresh(&mut self) {
         if let Content::Ready(browser) = &mut self.content {
-            self.search.update(&browser.world);
+            self.search.update(&browser.ctx);
             // While something is typed, what it is about stays.
             if matches!(self.mode, Mode::Panes | Mode::Help { .. })
                 && let Some(message) = browser.poll_time_travel()
@@ -307,27 +292,27 @@ impl Model {
 
     fn load_requested_copy(&mut self) -> Option<Effect> {
         let Content::Ready(browser) = &mut self.content else { return None };
-        let (copy, paths) = (browser.requested_copy.take()?, browser.world.input.paths.clone());
+        let (copy, paths) = (browser.requested_copy.take()?, browser.ctx.input.paths.clone());
         self.load(paths, Some(copy))
     }
 
     fn on_loaded(&mut self, result: Result<LoadedState, String>) {
         self.reloading = false;
-        let on_loaded = match result {
-            Ok(on_loaded) => on_loaded,
+        let loaded = match result {
+            Ok(loaded) => loaded,
             Err(reason) => return self.message = Some(escape(&reason).into_owned()),
         };
-        let mut world = Context::new(on_loaded, &self.settings);
-        let time = TimeTravel::new(world.input.timeline.clone(), world.moment.clone());
+        let mut ctx = Context::new(loaded, &self.settings);
+        let time = TimeTravel::new(ctx.input.timeline.clone(), ctx.moment.clone());
         let Content::Ready(browser) = &mut self.content else {
-            return self.content = Content::Ready(Box::new(Browser::new(world, time)));
+            return self.content = Content::Ready(Box::new(Browser::new(ctx, time)));
         };
         // A mark survives a reload and a switch to another copy, so that D can compare them.
-        world.mark = browser.world.mark.take().filter(|_| world.input.paths == browser.world.input.paths);
+        ctx.mark = browser.ctx.mark.take().filter(|_| ctx.input.paths == browser.ctx.input.paths);
         browser.time = time;
-        browser.time.is_shown |= world.mark.is_some();
-        self.message = Some(format!("read {}", escape(&world.state.image().log().path().to_string_lossy())));
-        browser.set_world(world);
+        browser.time.is_shown |= ctx.mark.is_some();
+        self.message = Some(format!("read {}", escape(&ctx.state.image().log().path().to_string_lossy())));
+        browser.set_context(ctx);
         // The rows have changed, so the old selection is gone.
         if let Mode::Filter { .. } = self.mode {
             self.mode = Mode::Panes;
@@ -344,8 +329,8 @@ impl Model {
                 None => self.mode = Mode::Panes,
             },
             (Mode::Sort { list, .. }, Content::Ready(browser), _) => {
-                if let (Command::Open, Some((view, world))) = (command, browser.view_mut()) {
-                    view.sort(list.cursor(), world);
+                if command == Command::Open {
+                    browser.view_mut().0.sort(list.cursor());
                 }
                 if !list.handle(command, 8) {
                     self.mode = Mode::Panes;
@@ -369,14 +354,14 @@ impl Model {
             Command::GoTo => self.open_prompt(),
             Command::Filter => {
                 browser.close_details();
-                let (view, _) = browser.view_mut()?;
+                let (view, _) = browser.view_mut();
                 view.begin_filter();
                 match view.filter() {
                     Some(filter) => self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) },
                     None => *message = Some("nothing to filter here; : finds any object".to_owned()),
                 }
             }
-            Command::Sort => match browser.view()?.columns() {
+            Command::Sort => match browser.view().columns() {
                 (columns, _) if columns.is_empty() => *message = Some("nothing to sort here".to_owned()),
                 (columns, current) => {
                     let mut list = ListCursor::default();
@@ -385,20 +370,27 @@ impl Model {
                     self.mode = Mode::Sort { columns, list };
                 }
             },
-            Command::Show(id) => browser.select_tab(id),
+            Command::Tab(index) => browser.select_tab(VIEWS[index].id),
             Command::Focus(forward) => browser.cycle_focus(forward),
             Command::Step(stride, forward) => browser.travel(Destination::Step(stride, forward)),
             Command::LastHealthy => browser.travel(Destination::Healthy),
             Command::EndOfLog => browser.travel(Destination::Typed("end".to_owned())),
-            Command::Follow => *message = Some(browser.time.toggle_follow(&browser.world.executor).to_owned()),
+            Command::Follow => *message = Some(browser.time.toggle_follow(&browser.ctx.executor).to_owned()),
             Command::Mark => *message = Some(browser.toggle_mark().to_owned()),
-            Command::Diff if !browser.view()?.commands().contains(&command) => browser.show(ViewId::Changes),
+            Command::Diff if !browser.view().commands().contains(&command) => browser.show(ViewId::Changes),
             Command::Back | Command::Close if browser.time.cancel() => {}
             Command::Close => return (!browser.close()).then_some(Effect::Quit),
             Command::Back if in_details => browser.close_details(),
+            Command::Back if browser.view().filter().is_some_and(|filter| !filter.text().is_empty()) => {
+                // The selected row stays selected.
+                let (view, _) = browser.view_mut();
+                view.begin_filter();
+                view.end_filter(false);
+            }
+            Command::Back => _ = browser.back(),
             Command::Reload | Command::NextCopy => {
-                let (input, is_next) = (browser.world.input.clone(), command == Command::NextCopy);
-                let index = browser.world.copy_index().map(|index| index + usize::from(is_next));
+                let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextCopy);
+                let index = browser.ctx.copy_index().map(|index| index + usize::from(is_next));
                 let copy = index.and_then(|index| input.copies.iter().cycle().nth(index));
                 if copy.is_some() || !is_next {
                     return self.load(input.paths.clone(), copy.map(|copy| copy.path.clone()));
@@ -413,7 +405,7 @@ impl Model {
             Command::ToggleSecrets => {
                 let reveal = self.settings.secrets == Secrets::Masked;
                 self.settings.secrets = if reveal { Secrets::Revealed } else { Secrets::Masked };
-                browser.set_world(browser.world.with_secrets(self.settings.secrets));
+                browser.set_context(browser.ctx.with_secrets(self.settings.secrets));
                 *message = Some(if reveal { "secrets are shown" } else { "secrets are masked" }.to_owned());
             }
             Command::ToggleAll if in_details => *message = browser.handle_on_selection(command),
@@ -428,32 +420,26 @@ impl Model {
             _ if in_details && command != Command::Diff => {
                 let height = layout.map_or(1, |layout| content_size(layout.detail).1);
                 match browser.detail.as_mut()?.handle(command, height) {
-                    Some(step) => *message = browser.perform(step),
+                    Some(response) => *message = browser.perform(response),
                     None if command == Command::Left => browser.close_details(),
                     None => {}
                 }
             }
             _ => {
-                let active = browser.screen()?.active;
-                let height =
-                    layout.and_then(|layout| layout.panels.get(active).copied()).map_or(1, |area| content_size(area).1);
-                let (view, world) = browser.view_mut()?;
-                let step = match view.filter().filter(|filter| command == Command::Back && !filter.text().is_empty()) {
-                    Some(_) => view.clear_filter(world),
-                    None if command == Command::Back => Response::Back,
-                    None => view.handle(command, world, height.max(1)),
-                };
-                *message = browser.perform(step);
+                let height = layout.map_or(1, |layout| content_size(layout.panels[browser.screen().active]).1);
+                let (view, ctx) = browser.view_mut();
+                let response = view.handle(command, ctx, height.max(1));
+                *message = browser.perform(response);
             }
         }
         None
     }
 
     fn copy(&mut self, command: Command) -> Option<Effect> {
-        let Content::Ready(browser) = &self.content else { return None };
+        let browser = self.browser()?;
         let text = browser.detail.as_ref().map(|detail| match command {
             Command::CopyPath => detail.path.clone(),
-            _ => detail.text(browser.focus == Focus::Detail, &browser.world),
+            _ => detail.text(browser.focus == Focus::Detail, &browser.ctx),
         });
         let Some(text) = text.filter(|text| !text.is_empty()) else {
             self.message = Some("nothing to copy here".to_owned());
@@ -468,7 +454,7 @@ impl Model {
         fits.then_some(Effect::Copy)
     }
 
-    fn click(&mut self, at: Position, double: bool) -> Option<Effect> {
+    fn click(&mut self, click: Position, double: bool) -> Option<Effect> {
         if let Mode::Help { .. } | Mode::Sort { .. } = self.mode {
             self.mode = Mode::Panes;
             return None;
@@ -477,26 +463,30 @@ impl Model {
         let Content::Ready(browser) = &mut self.content else { return None };
         let relative = |area: Rect| {
             let area = content_area(area);
-            area.contains(at).then(|| (usize::from(at.x - area.x), usize::from(at.y - area.y)))
+            area.contains(click).then(|| (usize::from(click.x - area.x), usize::from(click.y - area.y)))
         };
-        if layout.keys.contains(at) {
-            let command = footer::command_at(browser, layout.keys.width, at.x)?;
+        if layout.keys.contains(click) {
+            let command = footer::command_at(browser, layout.keys.width, click.x)?;
             return self.handle_command(command);
-        } else if layout.tabs.contains(at) {
-            browser.show(header::tab_at(browser.current(), layout.tabs.width, at.x)?);
-        } else if layout.time.contains(at) {
-            browser.travel(Destination::Offset(time_bar::offset_at(browser, layout.time, at)?));
+        } else if layout.tabs.contains(click) {
+            browser.show(header::tab_at(browser.current(), layout.tabs.width, click.x)?);
+        } else if layout.time.contains(click) {
+            browser.travel(Destination::Offset(time_bar::offset_at(browser, layout.time, click)?));
         } else if let Some(position) = relative(layout.detail) {
-            let step = browser.detail.as_mut()?.click(position, double);
+            let response = browser.detail.as_mut()?.click(position, double);
             browser.focus = Focus::Detail;
-            self.message = browser.perform(step?);
+            self.message = browser.perform(response?);
         } else {
-            let index = layout.panels.iter().position(|panel| panel.contains(at))?;
-            browser.close_details();
-            browser.screen_mut()?.0.active = index;
-            let (view, world) = browser.view_mut()?;
-            let step = view.click(relative(*layout.panels.get(index)?)?, double, world);
-            self.message = browser.perform(step);
+            let (index, area) = layout.areas().enumerate().find(|(_, area)| area.contains(click))?;
+            // A filler cannot have the focus, so one click opens what it shows.
+            let is_filler = index >= layout.panels.len();
+            if !is_filler {
+                browser.close_details();
+                browser.screen_mut().0.active = index;
+            }
+            let (views, ctx) = browser.views_mut();
+            let response = { views }.nth(index)?.click(relative(area)?, double || is_filler, ctx);
+            self.message = browser.perform(response);
         }
         None
     }
@@ -509,8 +499,8 @@ impl Model {
                 browser.detail.as_mut()?.scroll(by, content_size(layout.detail).1);
             }
             (_, Content::Ready(browser)) => {
-                let mut panels = browser.screen_mut()?.0.panels.iter_mut().zip(layout.panels);
-                let (view, area) = panels.find(|(_, area)| area.contains(position))?;
+                let (view, area) =
+                    browser.views_mut().0.zip(layout.areas()).find(|(_, area)| area.contains(position))?;
                 view.scroll(by, content_size(area).1);
             }
             (_, Content::Loading(_)) => {}
@@ -522,9 +512,8 @@ impl Model {
 /// Whether a command is about rows, so that it waits for them.
 fn needs_rows(command: Command) -> bool {
     use Command as C;
-    let needs_selection = matches!(
-        command,
-        C::Open | C::Details | C::History | C::Record | C::Bytes | C::Configs | C::ShowInTree | C::Unfold | C::Diff
-    );
-    needs_selection || line_delta(command, 1).is_some() || matches!(command, C::CopyPath | C::CopyValue)
+    line_delta(command, 1).is_some()
+        || matches!(command, C::Left | C::Right | C::NextMatch | C::PreviousMatch | C::Unfold | C::Open | C::Diff)
+        || matches!(command, C::Details | C::History | C::Record | C::Bytes | C::Configs | C::ShowInTree)
+        || matches!(command, C::CopyPath | C::CopyValue | C::ShowCommandLine)
 }

@@ -23,24 +23,23 @@ impl Model {
         let (Mode::Filter { line }, Content::Ready(browser)) = (&mut self.mode, &mut self.content) else {
             return None;
         };
-        let (view, world) = browser.view_mut()?;
+        let (view, ctx) = browser.view_mut();
         match command {
             _ if command == Command::Accept || cancels(command, line) => {
-                let step = view.end_filter(command == Command::Accept, world);
-                (self.message, self.mode) = (browser.perform(step), Mode::Panes);
+                let response = view.end_filter(command == Command::Accept);
+                (self.message, self.mode) = (browser.perform(response), Mode::Panes);
             }
             Command::Edit(request) => {
                 line.handle(request);
-                view.set_filter(line.value(), world);
+                view.set_filter(line.value());
             }
-            _ => drop(view.handle(command, world, 1)),
+            _ => drop(view.handle(command, ctx, 1)),
         }
         None
     }
 
     pub(crate) fn handle_in_prompt(&mut self, command: Command) -> Option<Effect> {
-        let (Mode::Prompt { line, hint, history_index: back }, Content::Ready(browser)) =
-            (&mut self.mode, &mut self.content)
+        let (Mode::Prompt { line, hint, history_index }, Content::Ready(browser)) = (&mut self.mode, &mut self.content)
         else {
             return None;
         };
@@ -73,24 +72,28 @@ impl Model {
             }
             Command::Complete => match browser.complete(line.value()) {
                 Some(completion) => {
-                    self.search.start(&completion.text, &browser.world);
+                    self.search.start(&completion.text, &browser.ctx);
                     (*line, *hint) = (Input::new(completion.text), completion.candidates);
                 }
                 None => *hint = Some("no match".to_owned()),
             },
             Command::PreviousMatch | Command::NextMatch => {
                 let older = command == Command::PreviousMatch;
-                if *back == 0 && !line.value().is_empty() && self.search.select(if older { -1 } else { 1 }) {
+                if *history_index == 0 && !line.value().is_empty() && self.search.select(if older { -1 } else { 1 }) {
                     return None;
                 }
-                *back = if older { self.prompt_history.len().min(*back + 1) } else { back.saturating_sub(1) };
-                let earlier = self.prompt_history.get(self.prompt_history.len() - *back);
+                *history_index = if older {
+                    self.prompt_history.len().min(*history_index + 1)
+                } else {
+                    history_index.saturating_sub(1)
+                };
+                let earlier = self.prompt_history.get(self.prompt_history.len() - *history_index);
                 (*line, *hint) = (Input::new(earlier.cloned().unwrap_or_default()), None);
             }
             Command::Edit(request) => {
                 line.handle(request);
-                (*hint, *back) = (None, 0);
-                self.search.start(line.value(), &browser.world);
+                (*hint, *history_index) = (None, 0);
+                self.search.start(line.value(), &browser.ctx);
             }
             _ => {}
         }

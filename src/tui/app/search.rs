@@ -6,6 +6,7 @@
 use super::execute::COMMANDS;
 use crate::base::ids::{Offset, Uuid};
 use crate::base::text::escape;
+use crate::image::Progress as _;
 use crate::model::{Kind, TopicNames};
 use crate::query::tree::{Node, TopicsBy, Tree};
 use crate::render::records::{record_type_label, with_record};
@@ -27,7 +28,7 @@ const MAX_VISIBLE: usize = 8;
 /// Topics that one core looks at before it reports.
 const CHUNK_SIZE: usize = 4096;
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct PromptSearch {
     text: String,
     results: Vec<Target>,
@@ -39,7 +40,7 @@ pub(crate) struct PromptSearch {
 
 impl PromptSearch {
     /// Looks for a text that is being typed. Commands and paths need no search.
-    pub(crate) fn start(&mut self, text: &str, world: &Context) {
+    pub(crate) fn start(&mut self, text: &str, ctx: &Context) {
         let text = text.trim();
         *self = Self { text: text.to_owned(), ..Self::default() };
         self.results = ViewId::with_prefix(text).map(|entry: &ViewEntry| Target::View(entry.id)).collect();
@@ -47,11 +48,8 @@ impl PromptSearch {
         if text.is_empty() || text.starts_with(['/', '@']) || COMMANDS.contains(&command) && text.contains(' ') {
             return;
         }
-        let (state, secrets, text) = (world.state.clone(), world.secrets, text.to_owned());
-        self.task = Some(world.executor.spawn(move |watch| {
-            let tree = Tree::new(&state, secrets);
-            find(&tree, &text, watch)
-        }));
+        let text = text.to_owned();
+        self.task = ctx.spawn(move |ctx, progress| find(&ctx.tree(), &text, progress));
     }
 
     pub(crate) fn is_busy(&self) -> bool {
@@ -75,17 +73,17 @@ impl PromptSearch {
     }
 
     /// Collects the results. A record offset comes first if `offset` was typed, otherwise after the best match.
-    pub(crate) fn update(&mut self, world: &Context) {
+    pub(crate) fn update(&mut self, ctx: &Context) {
         if let Some(found) = take_result(&mut self.task) {
             let views = self.results.len();
-            let nodes = found.into_iter().map(|node| Target::Node(world.by_name(node)));
+            let nodes = found.into_iter().map(|node| Target::Node(ctx.by_name(node)));
             self.results.extend(nodes);
             let offset_text = self.text.strip_prefix("offset ").map(str::trim_start);
-            let log = world.state.image().log();
+            let log = ctx.state.image().log();
             if let Ok(offset) = offset_text.unwrap_or(&self.text).parse()
                 && let Some(record) = record_at(log, Offset(offset))
             {
-                let index = if offset_text.is_some() { views } else { self.results.len().min(views.saturating_add(1)) };
+                let index = if offset_text.is_some() { views } else { self.results.len().min(views + 1) };
                 self.results.insert(index, Target::Record(record));
             }
         }
@@ -93,20 +91,16 @@ impl PromptSearch {
     }
 
     /// The visible results as escaped name and description, and the selected index.
-    pub(crate) fn lines(&self, world: &Context) -> (Vec<(String, String)>, Option<usize>) {
-        let tree = world.tree();
+    pub(crate) fn lines(&self, ctx: &Context) -> (Vec<(String, String)>, Option<usize>) {
+        let tree = ctx.tree();
         let line = |found: &Target| match found {
-            Target::View(id) => {
-                let entry = id.entry();
-                let name = entry.map_or("", |entry| entry.name);
-                (name.to_lowercase(), entry.map_or("", |entry| entry.about).to_owned())
-            }
+            Target::View(id) => (id.entry().name.to_lowercase(), id.entry().about.to_owned()),
             Target::Node(node) => {
                 let path = tree.path(node);
                 let path = path.strip_prefix("/image").unwrap_or(&path);
                 (escape(path).into_owned(), escape(&tree.annotation(node).text).into_owned())
             }
-            Target::Record(record) => describe(*record, world),
+            Target::Record(record) => describe(*record, ctx),
             _ => Default::default(),
         };
         let lines = self.results.iter().skip(self.list.top()).take(MAX_VISIBLE).map(line).collect();
@@ -115,11 +109,14 @@ impl PromptSearch {
 }
 
 /// A record as a name and a few words.
-fn describe(record: RecordRef, world: &Context) -> (String, String) {
-    let names = TopicNames::from_image(world.state.image());
-    let log = world.state.image().log();
-    let texts = with_record(log, record, &names, |step| {
-        (format!("offset {}", step.offset), format!("{} {}", record_type_label(step), escape(&step.subject().name())))
+fn describe(record: RecordRef, ctx: &Context) -> (String, String) {
+    let names = TopicNames::from_image(ctx.state.image());
+    let log = ctx.state.image().log();
+    let texts = with_record(log, record, &names, |record| {
+        (
+            format!("offset {}", record.offset),
+            format!("{} {}", record_type_label(record), escape(&record.subject().name())),
+        )
     });
     texts.unwrap_or_default()
 }
@@ -128,9 +125,9 @@ fn describe(record: RecordRef, world: &Context) -> (String, String) {
 type Rank = (u32, Reverse<usize>);
 
 /// The best fits, the best one first. None if canceled.
-fn find(tree: &Tree<'_>, text: &str, watch: &TaskProgress) -> Option<Vec<Node>> {
+fn find(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Option<Vec<Node>> {
     let topics: Vec<_> = tree.state().image().topics().iter().collect();
-    watch.set_total(topics.len());
+    progress.set_total(topics.len());
     let pattern = parse(text);
     let numbered = text
         .rsplit_once(|c: char| !c.is_ascii_digit())
@@ -157,7 +154,7 @@ fn find(tree: &Tree<'_>, text: &str, watch: &TaskProgress) -> Option<Vec<Node>> 
                 }
             }
             keep_best(&mut matches);
-            watch.advance(chunk.len()).then_some(matches)
+            progress.advance(chunk.len()).then_some(matches)
         })
         .collect();
     let mut matches: Vec<(Rank, Node)> = found?.into_iter().flatten().collect();
@@ -175,7 +172,7 @@ fn find(tree: &Tree<'_>, text: &str, watch: &TaskProgress) -> Option<Vec<Node>> 
     };
     let parts = [Node::Root, Node::Image].iter().flat_map(|node| tree.children(node)).map(|child| child.node);
     for part in parts.filter(is_walked) {
-        if !walk(tree, part, &pattern, &mut matcher, watch, &mut matches) {
+        if !walk(tree, part, &pattern, &mut matcher, progress, &mut matches) {
             return None;
         }
     }
@@ -189,7 +186,7 @@ fn walk(
     node: Node,
     pattern: &Pattern,
     matcher: &mut Matcher,
-    watch: &TaskProgress,
+    progress: &TaskProgress,
     matches: &mut Vec<(Rank, Node)>,
 ) -> bool {
     let path = tree.path(&node);
@@ -202,8 +199,8 @@ fn walk(
     if !node.is_directory() {
         return true;
     }
-    watch.advance(0)
-        && tree.children(&node).into_iter().all(|child| walk(tree, child.node, pattern, matcher, watch, matches))
+    progress.advance(0)
+        && tree.children(&node).into_iter().all(|child| walk(tree, child.node, pattern, matcher, progress, matches))
 }
 
 fn parse(text: &str) -> Pattern {

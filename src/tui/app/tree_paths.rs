@@ -7,22 +7,21 @@ use crate::tui::widgets::truncate::truncate_end;
 /// How many names Tab lists.
 const MAX_CANDIDATES: usize = 20;
 
-/// The first node that a path leads to; a path that does not begin with a slash is tried from a
-/// directory first.
+/// The most names among which a misspelled one is looked for.
+const MAX_COMPARED: usize = 1000;
+
+/// The nodes that a path or pattern leads to, at least one. A relative path is tried from `from`, then from the root.
 ///
 /// # Errors
-/// What is not there, with the nearest name, in escaped words.
-pub(crate) fn find(tree: &Tree<'_>, from: &Node, path: &str) -> Result<Node, String> {
-    find_all(tree, from, path).into_iter().next().ok_or_else(|| match path.starts_with('/') {
-        true => describe_missing(tree, path),
-        false => describe_missing(tree, &join(tree, from, path)),
-    })
+/// Says what is missing, and the nearest name. Not escaped.
+pub(crate) fn find(tree: &Tree<'_>, from: &Node, path: &str) -> Result<Vec<Node>, String> {
+    let absolute = if path.starts_with('/') { path.to_owned() } else { join(tree, from, path) };
+    let found = [&absolute, path].into_iter().map(|path| tree.find(path)).find(|nodes| !nodes.is_empty());
+    found.ok_or_else(|| describe_missing(tree, &absolute))
 }
 
-/// All nodes that a path or pattern leads to.
-pub(crate) fn find_all(tree: &Tree<'_>, from: &Node, path: &str) -> Vec<Node> {
-    let relative = if path.starts_with('/') { Vec::new() } else { tree.find(&join(tree, from, path)) };
-    if relative.is_empty() { tree.find(path) } else { relative }
+pub(crate) fn has_pattern(path: &str) -> bool {
+    split(path).iter().any(is_pattern)
 }
 
 fn join(tree: &Tree<'_>, from: &Node, path: &str) -> String {
@@ -37,15 +36,14 @@ fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
             Some(child) => current = child,
             None if is_pattern(&component) => break,
             None => {
-                let parent = tree.path(&current);
-                let start = format!("no {} in {}", truncate_end(&escape(name), 40), escape(&parent));
-                let children = tree.children(&current).into_iter();
-                let nearest = children.filter_map(|child| Some((edit_distance(name, &child.name)?, child.name))).min();
-                return nearest.map_or(start.clone(), |(_, nearest)| format!("{start}; nearest: {}", escape(&nearest)));
+                let names = tree.complete(&current, "", MAX_COMPARED).matches.into_iter();
+                let nearest = names.filter_map(|(other, _)| Some((edit_distance(name, &other)?, other))).min();
+                let nearest = nearest.map(|(_, other)| format!("; nearest: {other}")).unwrap_or_default();
+                return format!("no {} in {}{nearest}", truncate_end(name, 40), tree.path(&current));
             }
         }
     }
-    format!("nothing matches {}", truncate_end(&escape(path), 60))
+    format!("nothing matches {}", truncate_end(path, 60))
 }
 
 fn is_pattern(component: &Component) -> bool {
@@ -97,7 +95,7 @@ fn last_component(path: &str) -> usize {
             '\\' if quoted => escaped = true,
             '"' if index == from => quoted = true,
             '"' => quoted = false,
-            '/' if !quoted => from = index.saturating_add(1),
+            '/' if !quoted => from = index + 1,
             _ => {}
         }
     }

@@ -1,35 +1,22 @@
 //! The current state, and what the views share.
 
 use super::events::EventLog;
-use super::health::{self, Health, NodeCopy};
-use super::time_travel::{LogPosition, Mark, SharedTimeline};
+use super::health::Health;
+use super::inputs::{Inputs, ReadOptions};
+use super::moment::{LogPosition, Mark};
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::image::{State, TimelinePoint};
-use crate::log::{LogOptions, ServerProperties};
+
 use crate::model::analysis::NodeHistory;
 use crate::model::{DerivedState, Kind};
 use crate::query::table::Table;
 use crate::query::tree::{Annotation, Node, Secrets, StatusMark, TopicsBy, Tree};
-use crate::tui::task::{Executor, TaskProgress};
+use crate::tui::task::{Executor, Task, TaskProgress};
 use crate::tui::theme::Status;
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
-
-/// The files that are browsed.
-#[derive(Debug, Default)]
-pub(crate) struct Inputs {
-    /// As the user gave them.
-    pub(crate) paths: Vec<PathBuf>,
-    /// The copies below them, newest first; empty if there is only one.
-    pub(crate) copies: Vec<NodeCopy>,
-    /// The `server.properties` files that were given or found beside the nodes.
-    pub(crate) server_properties: Vec<ServerProperties>,
-    pub(crate) options: LogOptions,
-    /// None for a state without time travel.
-    pub(crate) timeline: Option<SharedTimeline>,
-}
 
 /// A state that was read, or that a move in time led to.
 #[derive(Clone, Debug)]
@@ -53,37 +40,25 @@ impl LoadedState {
     /// A state without time travel.
     pub(crate) fn new(state: Arc<State>) -> Self {
         let moment = LogPosition::end_of(&state);
-        Self {
-            moment,
-            changed: Arc::default(),
-            mark: None,
-            message: None,
-            health: None,
-            input: None,
-            events: None,
-            state,
-        }
+        let (changed, mark, message, health, input, events) = Default::default();
+        Self { state, moment, changed, mark, message, health, input, events }
     }
 
     /// Reads `copy`, or else the newest copy below the paths.
     pub(crate) fn open(
         paths: &[PathBuf],
         copy: Option<&Path>,
-        options: &LogOptions,
+        options: &ReadOptions,
         progress: &TaskProgress,
     ) -> Result<Self, Error> {
-        let (stop, input) = health::open(paths, copy, options, progress)?;
-        Ok(Self {
-            moment: LogPosition::from_stop(&stop),
-            input: Some(Arc::new(input)),
-            ..Self::new(Arc::new(stop.state))
-        })
+        let (input, point) = Inputs::open(paths, copy, options, progress)?;
+        Ok(Self { input: Some(Arc::new(input)), changed: Arc::default(), ..Self::from_point(point) })
     }
 
     /// The state at another moment.
-    pub(crate) fn from_stop(stop: TimelinePoint) -> Self {
-        let changed = Arc::new(Tree::new(&stop.state, Secrets::Masked).changed_nodes(&stop.changes.first));
-        Self { moment: LogPosition::from_stop(&stop), changed, ..Self::new(Arc::new(stop.state)) }
+    pub(crate) fn from_point(point: TimelinePoint) -> Self {
+        let changed = Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes(&point.changes.first));
+        Self { moment: LogPosition::from_point(&point), changed, ..Self::new(Arc::new(point.state)) }
     }
 }
 
@@ -127,12 +102,6 @@ pub(crate) struct Context {
     replay: Arc<Mutex<()>>,
 }
 
-impl std::fmt::Debug for Context {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("World").field(&self.moment.offset).finish()
-    }
-}
-
 impl Context {
     pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
         let LoadedState { state, moment, changed, mark, health, input, events, .. } = loaded;
@@ -165,15 +134,29 @@ impl Context {
         Self { secrets, events: None, tables: Arc::default(), ..self.clone() }
     }
 
+    /// Starts a task that works on a copy of the context. It is an `Option`, as `take_result` takes it.
+    pub(crate) fn spawn<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self, &TaskProgress) -> Option<T> + Send + 'static,
+    ) -> Option<Task<T>> {
+        let ctx = self.clone();
+        Some(self.executor.spawn(move |progress| work(&ctx, progress)))
+    }
+
     /// Whether the cluster was shut down, so that fenced brokers and offline partitions are expected.
     pub(crate) fn is_stopped(&self) -> bool {
         self.health.as_ref().is_some_and(|health| health.is_stopped)
     }
 
-    /// The state of a node, given its note.
-    pub(crate) fn status(&self, note: &Annotation) -> Status {
-        let sign = note.status.filter(|sign| !self.is_stopped() || *sign == StatusMark::Decommissioned);
-        sign.map_or(Status::Plain, Status::from)
+    /// False once the history has shown that there is only a snapshot.
+    pub(crate) fn has_timeline(&self) -> bool {
+        self.events.as_ref().is_none_or(|events| events.range.is_some())
+    }
+
+    /// The state of a node, given its annotation.
+    pub(crate) fn status(&self, annotation: &Annotation) -> Status {
+        let mark = annotation.status.filter(|mark| !self.is_stopped() || *mark == StatusMark::Decommissioned);
+        mark.map_or(Status::Plain, Status::from)
     }
 
     /// The position of the open copy in [`Inputs::copies`].
@@ -207,7 +190,7 @@ impl Context {
         // A replay cannot be interrupted, so those of moments that were left meanwhile must not even start. One at a
         // time also bounds the memory.
         let _guard = self.replay.lock();
-        progress.advance(0).then(|| self.derived.with_dependent(|_, derived| read(derived)))
+        progress.check().map(|()| self.derived.with_dependent(|_, derived| read(derived)))
     }
 
     /// The past of the nodes; see [`Context::with_history`].
@@ -215,15 +198,10 @@ impl Context {
         self.with_history(progress, |derived| derived.node_history())
     }
 
-    /// The table of a kind, if it has been built.
-    pub(crate) fn cached_table(&self, kind: Kind) -> Option<Arc<OwnedTable>> {
-        self.tables.get(kind as usize)?.get().cloned()
-    }
-
     /// Builds and caches the table of a kind. Slow, so call it from a task.
     pub(crate) fn table(&self, kind: Kind) -> Arc<OwnedTable> {
         let build = || Arc::new(OwnedTable::build(self.state.clone(), self.secrets, kind));
-        self.tables.get(kind as usize).map_or_else(build, |sheet| sheet.get_or_init(build).clone())
+        self.tables[kind as usize].get_or_init(build).clone()
     }
 }
 
@@ -256,19 +234,13 @@ self_cell::self_cell!(
 
 impl OwnedTable {
     fn build(state: Arc<State>, secrets: Secrets, kind: Kind) -> Self {
-        let sheet = Self::new(state, |state| Table::new(state, kind, secrets == Secrets::Revealed));
+        let owned = Self::new(state, |state| Table::new(state, kind, secrets == Secrets::Revealed));
         // Warm the shared caches here, off the UI thread.
-        sheet.with_dependent(|_, table| {
+        owned.with_dependent(|_, table| {
             if let Some(object) = table.cursor().seek(0) {
                 kind.fields().for_each(|field| drop(table.value(field, object)));
             }
         });
-        sheet
-    }
-}
-
-impl std::fmt::Debug for OwnedTable {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        self.with_dependent(|_, table| f.debug_tuple("Sheet").field(&table.kind()).finish())
+        owned
     }
 }

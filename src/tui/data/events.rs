@@ -1,8 +1,11 @@
 //! The cluster's history, prepared in the background so that a frame only has to look things up.
 
-use super::context::Context;
-use crate::history::{ClusterEvent, ClusterHistory, HistoryOptions, Interval, IntervalKind, LogPoint};
+use crate::history::{
+    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryOptions, Interval, IntervalKind, LogPoint,
+};
+use crate::image::State;
 use crate::log::BaseSnapshot;
+use crate::model::Kind;
 use crate::query::tree::Secrets;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -39,19 +42,21 @@ pub(crate) struct EventRow {
     pub(crate) title: Option<String>,
     /// As `kraftlens history` takes it: `broker:2`.
     pub(crate) object: Option<String>,
+    /// The kind of object that it is about.
+    pub(crate) kind: Option<Kind>,
 }
 
 impl EventLog {
     /// Replays the whole log of the state, whatever moment that is at. None if canceled.
-    pub(crate) fn load(context: &Context, progress: &TaskProgress) -> Option<Self> {
-        let own = context.state.image().log();
+    pub(crate) fn load(state: &State, secrets: Secrets, progress: &TaskProgress) -> Option<Self> {
+        let own = state.image().log();
         if own.segments().is_empty() && !own.has_older_history() {
             return Some(Self::default());
         }
         // If the files are gone, the history begins where the state does.
         let log = Arc::new(own.reopen(None, BaseSnapshot::History).unwrap_or_else(|_| own.up_to(None)));
-        let options = HistoryOptions { reveal: context.secrets == Secrets::Revealed, ..HistoryOptions::default() };
-        let history = context.with_history(progress, |_| ClusterHistory::replay(&log, &options, progress))??;
+        let options = HistoryOptions { reveal: secrets == Secrets::Revealed, ..HistoryOptions::default() };
+        let history = ClusterHistory::replay(&log, &options, progress)?;
         let mut times: Vec<i64> = history.all_events().iter().map(|event| event.start.time.0).collect();
         times.sort_unstable();
         let mut rows = Vec::new();
@@ -71,32 +76,34 @@ impl EventLog {
         })
     }
 
-    /// The events that are not inside another one, with their indexes.
-    pub(crate) fn top_level(&self) -> impl DoubleEndedIterator<Item = (usize, &EventRow)> {
-        self.rows.iter().enumerate().filter(|(_, row)| row.depth == 0)
+    /// The events that are not inside another one.
+    pub(crate) fn top_level(&self) -> impl DoubleEndedIterator<Item = &EventRow> {
+        self.rows.iter().filter(|row| row.depth == 0)
     }
 }
 
 fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
-    let (index, start, end) = (rows.len(), event.start, event.end);
+    let (index, start, end, kind) = (rows.len(), event.start, event.end, subject_kind(event));
     let status = event.severity().map_or(Status::Plain, Status::from);
     let (summary, title) = (event.summary(), Some(event.title()));
-    rows.push(EventRow { depth, subtree_end: 0, start, end, status, summary, title, object: event.notation() });
+    rows.push(EventRow { depth, subtree_end: 0, start, end, status, summary, title, object: event.notation(), kind });
     // The details of a topic's event repeat its children.
     for summary in event.details().into_iter().filter(|_| event.is_fold() || event.children.is_empty()) {
-        let (depth, next) = (depth + 1, rows.len() + 1);
-        rows.push(EventRow {
-            depth,
-            subtree_end: next,
-            start,
-            end,
-            status: Status::Plain,
-            summary,
-            title: None,
-            object: None,
-        });
+        let (depth, subtree_end, status) = (depth + 1, rows.len() + 1, Status::Plain);
+        rows.push(EventRow { depth, subtree_end, start, end, status, summary, title: None, object: None, kind });
     }
     event.children.iter().for_each(|child| flatten(child, depth + 1, rows));
-    let next = rows.len();
-    rows.get_mut(index).into_iter().for_each(|row| row.subtree_end = next);
+    rows[index].subtree_end = rows.len();
+}
+
+fn subject_kind(event: &ClusterEvent) -> Option<Kind> {
+    use ClusterEventKind as K;
+    Some(match &event.kind {
+        K::Election { .. } | K::Controller(..) => Kind::Controller,
+        K::Broker(..) | K::Restart { .. } | K::RollingRestart => Kind::Broker,
+        K::StaticConfigs { .. } => Kind::Config,
+        K::Topic { .. } | K::Partitions => Kind::Topic,
+        K::Object(update) => update.id.kind(),
+        K::Group | K::Missing { .. } => subject_kind(event.children.first()?)?,
+    })
 }

@@ -1,19 +1,16 @@
 //! Time travel: the current position in the log, and moving to another.
 
-use super::changes::first_difference;
 use super::context::LoadedState;
+use super::inputs::SharedTimeline;
+use super::moment::{LogPosition, Mark};
 use crate::base::error::{Error, ErrorKind};
-use crate::base::ids::{NodeId, Offset, Timestamp};
-use crate::base::text::{Clock, Thousands, TimeSpec, escape, resolve_time};
-use crate::diff::Difference;
-use crate::history::{find_last_healthy, schema_name};
-use crate::image::{LiveState, Progress, State, Stride, Timeline, TimelinePoint};
-use crate::log::{Divergence, Moment, Record};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::text::{TimeSpec, escape, resolve_time};
+use crate::history::find_last_healthy;
+use crate::image::{LiveState, Progress as _, State, Stride, Timeline};
+use crate::log::Moment;
 use crate::tui::task::{Executor, Task, TaskProgress, take_result};
-use std::sync::{Arc, Mutex};
-
-/// A timeline that background work can use.
-pub(crate) type SharedTimeline = Arc<Mutex<Timeline>>;
+use std::sync::Arc;
 
 /// A way to another moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,141 +24,42 @@ pub(crate) enum Destination {
     Healthy,
 }
 
-/// The position of a state in its log, and what happened there.
-#[derive(Clone, Debug)]
-pub(crate) struct LogPosition {
-    pub(crate) offset: Offset,
-    /// Whether nothing comes after it.
-    pub(crate) is_end: bool,
-    /// When the record there was written, and who led then.
-    pub(crate) time: Option<Timestamp>,
-    pub(crate) leader: Option<NodeId>,
-    /// The first change of the last step.
-    pub(crate) first_change: Option<Arc<Difference>>,
-    /// How many changes it made.
-    pub(crate) change_count: usize,
-    /// The name of the record there.
-    pub(crate) record: Option<&'static str>,
-    /// Whether what the record says waits for its transaction to end.
-    pub(crate) is_pending: bool,
-}
-
-impl LogPosition {
-    /// Where one arrived.
-    pub(crate) fn from_stop(stop: &TimelinePoint) -> Self {
-        let image = stop.state.image();
-        let log = image.log();
-        let batch = log.batch_at_offset(stop.offset);
-        let epoch = batch.as_ref().map(|batch| batch.header().epoch);
-        let leader = epoch.and_then(|epoch| image.quorum().leader_of(epoch));
-        let provenance = image.provenance();
-        let time = batch.map_or(provenance.time, |batch| batch.header().max_timestamp);
-        let first = first_difference(stop);
-        let mut records = batch.into_iter().flat_map(|batch| batch.records());
-        // Name the record whose change is shown.
-        let record = first.as_ref().and_then(|difference| difference.after_record).or_else(|| {
-            let moment = |record: &Record<'_>| record.offset() == stop.offset;
-            records.find_map(|record| Some(record.ok().filter(moment)?.reference()))
-        });
-        Self {
-            offset: stop.offset,
-            is_end: stop.is_end,
-            time: Some(time).filter(|time| time.0 >= 0),
-            leader: leader.map(|leader| leader.leader),
-            change_count: stop.changes.total,
-            first_change: first.map(Arc::new),
-            record: record.and_then(|record| schema_name(log, record)),
-            is_pending: stop.state.open_transaction().is_some(),
-        }
-    }
-
-    /// The end of a state by itself.
-    pub(crate) fn end_of(state: &State) -> Self {
-        let provenance = state.image().provenance();
-        Self {
-            offset: provenance.offset,
-            is_end: true,
-            time: Some(provenance.time),
-            leader: None,
-            first_change: None,
-            change_count: 0,
-            record: None,
-            is_pending: false,
-        }
-    }
-
-    /// `2026-01-01 14:00:03 (offset 1,234)`
-    pub(crate) fn describe(&self) -> String {
-        let offset = Thousands(self.offset.0.unsigned_abs());
-        match self.time {
-            _ if self.offset.0 < 0 => "before the first record".to_owned(),
-            Some(time) => format!("{} (offset {offset})", Clock(time)),
-            None => format!("offset {offset}"),
-        }
-    }
-}
-
-/// The point in time that diffs compare with.
-#[derive(Clone, Debug)]
-pub(crate) struct Mark {
-    pub(crate) state: Arc<State>,
-    pub(crate) moment: LogPosition,
-}
-
-impl Mark {
-    fn from_stop(stop: TimelinePoint) -> Self {
-        Self { moment: LogPosition::from_stop(&stop), state: Arc::new(stop.state) }
-    }
-}
-
-/// What moving led to.
-type TravelResult = Result<LoadedState, String>;
-
-/// What came while the log is followed.
-#[derive(Debug)]
-enum FollowUpdate {
-    /// Something changed.
-    Changed(Box<LoadedState>),
-    /// The log was truncated or replaced: the new state and offset range.
-    Replaced(Box<LoadedState>, Divergence, (Offset, Offset)),
+/// The result of a move, or of polling a followed log. Messages are escaped.
+pub(crate) enum StateUpdate {
+    /// Another state. If the log was truncated or replaced, also the offsets that it has now.
+    Changed(Box<LoadedState>, Option<(Offset, Offset)>),
     /// Only NoOp records were added.
     Idle(Arc<State>, LogPosition),
-    /// The log cannot be read, for a reason: perhaps it is being replaced.
-    Unreadable(String),
-    /// It can be read again, and is as it was.
-    Readable,
+    /// The followed log cannot be read, perhaps because it is being replaced, or it can be read again.
+    Availability { is_readable: bool, message: String },
+    /// The move or the following has failed.
+    Failed(String),
+}
+
+impl StateUpdate {
+    fn changed(loaded: LoadedState) -> Self {
+        Self::Changed(Box::new(loaded), None)
+    }
 }
 
 /// What is known of a log that is followed.
-#[derive(Debug)]
 pub(crate) struct FollowState {
-    task: Option<Task<Result<FollowUpdate, String>>>,
+    task: Option<Task<StateUpdate>>,
     /// Where it began.
-    pub(crate) since: LogPosition,
+    pub(crate) since: Offset,
     /// How many changes came since then.
     pub(crate) changes: usize,
-    /// Whether the log could not be read at the last look.
-    is_unreadable: bool,
+    was_readable: bool,
 }
 
-/// What came, for the screen.
-#[derive(Debug)]
-pub(crate) enum StateUpdate {
-    /// Another state.
-    Changed(Box<LoadedState>),
-    /// The same state, later.
-    Unchanged(Arc<State>),
-}
-
-#[derive(Debug)]
 pub(crate) struct TimeTravel {
     timeline: Option<SharedTimeline>,
     pub(crate) moment: LogPosition,
     /// The offsets that the bar spans.
     pub(crate) span: (Offset, Offset),
-    /// What was asked for since `here`.
+    /// What was asked for since `moment`.
     moves: Vec<Destination>,
-    task: Option<Task<TravelResult>>,
+    task: Option<Task<StateUpdate>>,
     /// Whether it is on the screen: since the first move.
     pub(crate) is_shown: bool,
     pub(crate) following: Option<FollowState>,
@@ -196,7 +94,8 @@ impl TimeTravel {
         self.task = Some(executor.spawn(move |progress| {
             // The task that holds the lock was canceled, and will release it soon.
             let mut timeline = timeline.lock().ok()?;
-            travel(&mut timeline, &from, &moves, progress).transpose()
+            let result = travel(&mut timeline, &from, &moves, progress).transpose()?;
+            Some(result.map_or_else(StateUpdate::Failed, StateUpdate::changed))
         }));
     }
 
@@ -212,60 +111,33 @@ impl TimeTravel {
     }
 
     /// Takes the result of a move, or newly written records.
-    pub(crate) fn poll(&mut self, executor: &Executor) -> Option<Result<StateUpdate, String>> {
-        if let Some(arrival) = take_result(&mut self.task) {
-            self.moves.clear();
-            return Some(arrival.map(|loaded| {
-                self.moment = loaded.moment.clone();
-                StateUpdate::Changed(Box::new(loaded))
-            }));
+    pub(crate) fn poll(&mut self, executor: &Executor) -> Option<StateUpdate> {
+        let update = take_result(self.following.as_mut().map_or(&mut self.task, |following| &mut following.task))?;
+        self.moves.clear();
+        match &update {
+            StateUpdate::Changed(loaded, span) => {
+                (self.moment, self.span) = (loaded.moment.clone(), span.unwrap_or(self.span))
+            }
+            // What changed last stays on the bar.
+            StateUpdate::Idle(_, moment) => (self.moment.offset, self.moment.time) = (moment.offset, moment.time),
+            StateUpdate::Availability { .. } => {}
+            StateUpdate::Failed(_) => self.following = None,
         }
-        let following = self.following.as_mut()?;
-        let update = take_result(&mut following.task)?;
-        following.is_unreadable = matches!(update, Ok(FollowUpdate::Unreadable(_)));
-        let arrived = match update {
-            Ok(FollowUpdate::Unreadable(reason)) => {
-                self.spawn_poll(executor);
-                return Some(Err(format!("waiting for the log to come back: {reason}")));
-            }
-            Ok(FollowUpdate::Readable) => {
-                self.spawn_poll(executor);
-                return Some(Err("the log is back; following again".to_owned()));
-            }
-            Ok(FollowUpdate::Changed(loaded)) => {
-                // Records that existed before following began are not new.
-                if loaded.moment.offset > following.since.offset {
-                    following.changes = following.changes.saturating_add(loaded.moment.change_count);
-                }
-                self.moment = loaded.moment.clone();
-                StateUpdate::Changed(loaded)
-            }
-            Ok(FollowUpdate::Replaced(mut loaded, divergence, span)) => {
+        if let Some(following) = &mut self.following {
+            following.was_readable = !matches!(update, StateUpdate::Availability { is_readable: false, .. });
+            match update {
                 // Offsets of the old log no longer apply.
-                self.span = span;
-                following.since = loaded.moment.clone();
-                following.changes = 0;
-                self.moment = loaded.moment.clone();
-                loaded.message = Some(if divergence.is_loss() {
-                    "the node truncated or replaced its log; showing the new contents"
-                } else {
-                    "the log begins with a snapshot that the node fetched"
-                });
-                StateUpdate::Changed(loaded)
+                StateUpdate::Changed(_, Some(_)) => (following.since, following.changes) = (self.moment.offset, 0),
+                // Records that existed before following began are not new.
+                StateUpdate::Changed(..) if self.moment.offset > following.since => {
+                    following.changes += self.moment.change_count
+                }
+                _ => {}
             }
-            Ok(FollowUpdate::Idle(state, moment)) => {
-                // What changed last stays on the bar.
-                (self.moment.offset, self.moment.time) = (moment.offset, moment.time);
-                StateUpdate::Unchanged(state)
-            }
-            Err(reason) => {
-                self.following = None;
-                return Some(Err(reason));
-            }
-        };
-        self.span.1 = self.span.1.max(self.moment.offset);
-        self.spawn_poll(executor);
-        Some(Ok(arrived))
+            self.span.1 = self.span.1.max(self.moment.offset);
+            self.spawn_poll(executor);
+        }
+        Some(update)
     }
 
     /// Toggles following. Returns a status message.
@@ -275,7 +147,7 @@ impl TimeTravel {
         }
         self.is_shown = true;
         self.cancel();
-        self.following = Some(FollowState { task: None, since: self.moment.clone(), changes: 0, is_unreadable: false });
+        self.following = Some(FollowState { task: None, since: self.moment.offset, changes: 0, was_readable: true });
         self.spawn_poll(executor);
         "following the log; F stops"
     }
@@ -286,21 +158,23 @@ impl TimeTravel {
             return;
         };
         let (sleeper, at_end) = (executor.clone(), self.moment.is_end);
-        let was_unreadable = following.is_unreadable;
+        let was_readable = following.was_readable;
         following.task = Some(executor.spawn(move |progress| {
-            let describe = |error: Error| escape(&error.to_string()).into_owned();
             loop {
                 // Release the lock so that a move can take it.
                 let (update, follows) = {
                     let mut timeline = timeline.lock().ok()?;
                     (poll_log(&mut timeline, at_end, progress), timeline.is_following())
                 };
-                match update {
-                    Ok(Some(update)) => return Some(Ok(update)),
-                    Ok(None) if was_unreadable => return Some(Ok(FollowUpdate::Readable)),
-                    Err(error) if !follows => return Some(Err(describe(error))),
-                    Err(error) if !was_unreadable => return Some(Ok(FollowUpdate::Unreadable(describe(error)))),
-                    Ok(None) | Err(_) => {}
+                let is_readable = update.is_ok();
+                let message = match update {
+                    Ok(Some(update)) => return Some(update),
+                    Err(error) if !follows => return Some(StateUpdate::Failed(describe(&error))),
+                    Ok(None) => "the log is back; following again".to_owned(),
+                    Err(error) => format!("waiting for the log to come back: {}", describe(&error)),
+                };
+                if is_readable != was_readable {
+                    return Some(StateUpdate::Availability { is_readable, message });
                 }
                 if !progress.advance(0) || !sleeper.pause(LiveState::POLL_INTERVAL) || !progress.advance(0) {
                     return None;
@@ -310,30 +184,40 @@ impl TimeTravel {
     }
 }
 
-/// Looks once what came.
-fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> Result<Option<FollowUpdate>, Error> {
+/// Checks once for new records.
+fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> Result<Option<StateUpdate>, Error> {
+    let changed = |point| StateUpdate::changed(LoadedState::from_point(point));
     if !timeline.is_following() {
-        return Ok(Some(FollowUpdate::Changed(Box::new(LoadedState::from_stop(timeline.follow()?)))));
+        return Ok(Some(changed(timeline.follow()?)));
     }
-    if let Some((stop, divergence)) = timeline.poll(progress)? {
-        if let Some(divergence) = divergence {
-            let span = span(timeline).unwrap_or((stop.offset, stop.offset));
-            let loaded = Box::new(LoadedState::from_stop(stop));
-            return Ok(Some(FollowUpdate::Replaced(loaded, divergence, span)));
+    Ok(match (timeline.poll(progress)?, timeline.last_offset()) {
+        (Some((point, Some(divergence))), _) => {
+            let span = span(timeline).unwrap_or((point.offset, point.offset));
+            let message = Some(if divergence.is_loss() {
+                "the node truncated or replaced its log; showing the new contents"
+            } else {
+                "the log begins with a snapshot that the node fetched"
+            });
+            Some(StateUpdate::Changed(Box::new(LoadedState { message, ..LoadedState::from_point(point) }), Some(span)))
         }
-        return Ok(Some(match stop.changes.total {
-            0 if at_end => {
-                let moment = LogPosition::from_stop(&stop);
-                FollowUpdate::Idle(Arc::new(stop.state), moment)
-            }
-            _ => FollowUpdate::Changed(Box::new(LoadedState::from_stop(stop))),
-        }));
+        (Some((point, None)), _) if at_end && point.changes.total == 0 => {
+            let moment = LogPosition::from_point(&point);
+            Some(StateUpdate::Idle(Arc::new(point.state), moment))
+        }
+        (Some((point, None)), _) => Some(changed(point)),
+        // From another moment it goes to the end first.
+        (None, Some(end)) if !at_end => timeline.state_at(end, Stride::Record, progress)?.map(changed),
+        (None, _) => None,
+    })
+}
+
+fn describe(error: &Error) -> String {
+    match error.kind() {
+        ErrorKind::LogReplaced => "the log changed after it was read: press R to reload".to_owned(),
+        // The path is already on the screen.
+        ErrorKind::MomentUnavailable(message) => message.clone(),
+        _ => escape(&error.to_string()).into_owned(),
     }
-    // From another moment it goes to the end first.
-    let end = timeline.last_offset().filter(|_| !at_end);
-    let stop = end.map(|end| timeline.state_at(end, Stride::Record, progress));
-    let stop = stop.transpose()?.flatten();
-    Ok(stop.map(|stop| FollowUpdate::Changed(Box::new(LoadedState::from_stop(stop)))))
 }
 
 /// The first and the last offset available.
@@ -349,26 +233,26 @@ fn travel(
     moves: &[Destination],
     progress: &TaskProgress,
 ) -> Result<Option<LoadedState>, String> {
-    let (mut target_offset, mut last) = (from.offset, Stride::Record);
+    let (mut target, mut last) = (from.offset, Stride::Record);
     let (mut blocked, mut marked) = (None, None);
     let mut message = None;
     for to in moves {
         match to {
             Destination::Step(stride, forward) => {
                 last = *stride;
-                match timeline.step(target_offset, *stride, *forward, progress) {
-                    Some(next) => target_offset = next,
+                match timeline.step(target, *stride, *forward, progress) {
+                    Some(next) => target = next,
                     None if !progress.advance(0) => return Ok(None),
                     None if *forward => blocked = Some("this is the end of the log"),
                     None => blocked = Some("no earlier state is available"),
                 }
             }
-            Destination::Offset(offset) => (target_offset, last) = (*offset, Stride::Batch),
+            Destination::Offset(offset) => (target, last) = (*offset, Stride::Batch),
             Destination::Healthy => {
                 last = Stride::Batch;
                 let log = timeline.log().cloned();
                 match log.and_then(|log| find_last_healthy(&log, progress)) {
-                    Some(offset) => target_offset = offset,
+                    Some(offset) => target = offset,
                     None if !progress.advance(0) => return Ok(None),
                     None => return Err("the log has no healthy state".to_owned()),
                 }
@@ -384,36 +268,23 @@ fn travel(
                     message = notice;
                 }
                 let (end_offset, notice) = resolve(timeline, from, end, false)?;
-                target_offset = end_offset;
+                target = end_offset;
                 message = message.or(notice);
                 // For a time, go to the last real change rather than the last record.
                 let is_time = end.parse::<TimeSpec>().is_ok();
-                if is_time && let Some(listed) = timeline.step(target_offset.plus(1), Stride::Record, false, progress) {
-                    target_offset = listed;
+                if is_time && let Some(listed) = timeline.step(target.plus(1), Stride::Record, false, progress) {
+                    target = listed;
                     message = message.or(Some("the last change before that time; J moves to the next"));
                 }
             }
         }
     }
-    if let Some(blocked) = blocked.filter(|_| target_offset == from.offset) {
+    if let Some(blocked) = blocked.filter(|_| target == from.offset) {
         return Err(blocked.to_owned());
     }
-    let mut visit = |target_offset, stride| {
-        let stop = timeline.state_at(target_offset, stride, progress);
-        stop.map_err(|error| match error.kind() {
-            ErrorKind::LogReplaced => "the log changed after it was read: press R to reload".to_owned(),
-            _ => escape(&error.to_string()).into_owned(),
-        })
-    };
-    let mark = match marked {
-        Some(target_offset) => match visit(target_offset, Stride::Record)? {
-            Some(stop) => Some(Mark::from_stop(stop)),
-            None => return Ok(None),
-        },
-        None => None,
-    };
-    let stop = visit(target_offset, last)?;
-    Ok(stop.map(|stop| LoadedState { mark, message, ..LoadedState::from_stop(stop) }))
+    let mut load = |offset, stride| timeline.state_at(offset, stride, progress).map_err(|error| describe(&error));
+    let mark = marked.map(|offset| load(offset, Stride::Record)).transpose()?.flatten().map(Mark::from_point);
+    Ok(load(target, last)?.map(|point| LoadedState { mark, message, ..LoadedState::from_point(point) }))
 }
 
 /// Resolves a typed time to an offset, with a message if it is outside the log. Earlier times are clamped to the start
@@ -425,11 +296,11 @@ fn resolve(
     from_start: bool,
 ) -> Result<(Offset, Option<&'static str>), String> {
     let text = text.trim();
-    let reach = timeline.available_ranges();
+    let ranges = timeline.available_ranges();
     let last = timeline.last_offset().unwrap_or(Offset(-1));
-    let first = reach.first().map_or(last, |reach| reach.first);
-    let first_time = reach.first().and_then(|reach| reach.first_time);
-    let end = reach.last().and_then(|reach| reach.last_time);
+    let first = ranges.first().map_or(last, |range| range.first);
+    let first_time = ranges.first().and_then(|range| range.first_time);
+    let end = ranges.last().and_then(|range| range.last_time);
     let end = end.or(from.time).unwrap_or_default();
     let moment = match text {
         "end" | "now" | "" => return Ok((last, None)),
@@ -453,21 +324,6 @@ fn resolve(
     if early && (from_start || text.starts_with('-')) {
         return Ok((first, Some("the log begins after that; showing its start")));
     }
-    let offset = timeline.resolve(moment);
-    let offset = offset.map_err(|error| match error.kind() {
-        // The path is already on the screen.
-        ErrorKind::MomentUnavailable(describe) => describe.clone(),
-        _ => escape(&error.to_string()).into_owned(),
-    })?;
+    let offset = timeline.resolve(moment).map_err(|error| describe(&error))?;
     Ok((offset, late.then_some("the log ends before that; showing its end")))
-}
-
-impl Progress for TaskProgress {
-    fn set_total(&self, all: usize) {
-        TaskProgress::set_total(self, all);
-    }
-
-    fn advance(&self, more: usize) -> bool {
-        TaskProgress::advance(self, more)
-    }
 }

@@ -46,9 +46,7 @@ struct HexLayout {
 
 #[derive(Clone, Debug)]
 struct DecodedField {
-    /// Whether it is one of the record rather than of its frame.
-    is_data: bool,
-    /// Escaped, as is what it says.
+    /// Escaped, as is the value.
     name: String,
     value: String,
     /// Its bytes, counted from the first one of the record.
@@ -58,7 +56,7 @@ struct DecodedField {
 
 #[derive(Clone, Debug)]
 pub(super) struct HexView {
-    record_ref: RecordRef,
+    pub(super) record_ref: RecordRef,
     /// How many there are and where, escaped.
     location: String,
     /// The byte of the file, or of the decompressed records, that it begins with.
@@ -86,6 +84,8 @@ impl HexView {
         let parts = record_fields(&batch, &found, secrets == Secrets::Revealed);
         let start = record_ref.position().0;
         let mut bytes: Vec<Option<u8>> = batch.record_bytes(&found).iter().copied().map(Some).collect();
+        // Start at the payload, not the frame.
+        let first = parts.iter().position(|part| part.path.starts_with("data.")).unwrap_or(0);
         let mut fields = Vec::with_capacity(parts.len());
         for part in parts {
             let from = usize::try_from(part.position.saturating_sub(start)).unwrap_or(usize::MAX);
@@ -94,10 +94,9 @@ impl HexView {
             if is_secret && let Some(bytes) = bytes.get_mut(span.clone()) {
                 bytes.fill(None);
             }
-            let name = part.path.strip_prefix("data.");
+
             fields.push(DecodedField {
-                is_data: name.is_some(),
-                name: escape(name.unwrap_or(&part.path)).into_owned(),
+                name: escape(part.path.strip_prefix("data.").unwrap_or(&part.path)).into_owned(),
                 value: if is_secret { REDACTED.to_owned() } else { part.text },
                 span,
                 has_parts: part.has_children,
@@ -105,57 +104,15 @@ impl HexView {
         }
         let length = counted(bytes.len() as u64, "byte", "bytes");
         let file = escape(&file_name(batch.file().path())).into_owned();
-        let location = match batch.is_decompressed() {
-            true => {
-                format!("{length} at byte {start} of the decompressed batch at byte {} of {file}", batch.position())
-            }
-            false => format!("{length} at byte {start} of {file}"),
-        };
-        let mut pane = Self {
-            record_ref,
-            location,
-            start,
-            bytes,
-            fields,
-            list: ListCursor::default(),
-            cursor: 0,
-            top: 0,
-            layout: HexLayout::default(),
-        };
-        // Start at the payload, not the frame.
-        let first = pane.fields.iter().position(|field| field.is_data);
-        pane.list.fit(pane.fields.len(), 0);
-        pane.list.begin_at(first.unwrap_or(0));
-        pane.select(pane.list.cursor());
-        Some(pane)
-    }
-
-    pub(super) fn record(&self) -> RecordRef {
-        self.record_ref
-    }
-
-    /// What the fields of a record say, without its frame.
-    pub(super) fn decode_fields(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Fields> {
-        let log = state.image().log();
-        let length = log.record(record_ref)?.length();
-        if length > MAX_RECORD_BYTES {
-            return Some(Fields::new().with("bytes", Value::Size(length.into())));
-        }
-        let parts =
-            record_fields(&log.record_batch(record_ref)?, &log.record(record_ref)?, secrets == Secrets::Revealed);
-        let mut facts = Fields::new();
-        let is_leaf = |part: &ByteField<'_>| !part.has_children && !part.path.ends_with("(count)");
-        for part in parts.into_iter().filter(is_leaf) {
-            let Some(name) = part.path.strip_prefix("data.") else {
-                continue;
-            };
-            match part.bytes {
-                None => facts.add(name.to_owned(), REDACTED),
-                Some(_) if part.text.is_empty() => {}
-                Some(_) => facts.add(name.to_owned(), part.text),
-            }
-        }
-        Some(facts)
+        let inside =
+            batch.is_decompressed().then(|| format!(" of the decompressed batch at byte {}", batch.position()));
+        let location = format!("{length} at byte {start}{} of {file}", inside.unwrap_or_default());
+        let (list, layout) = Default::default();
+        let mut view = Self { record_ref, location, start, bytes, fields, list, cursor: 0, top: 0, layout };
+        view.list.fit(view.fields.len(), 0);
+        view.list.begin_at(first);
+        view.select(first);
+        Some(view)
     }
 
     fn select(&mut self, field: usize) {
@@ -177,8 +134,8 @@ impl HexView {
     pub(super) fn handle(&mut self, command: Command, height: usize) -> bool {
         match command {
             Command::Left if self.cursor == 0 => return false,
-            Command::Left => self.select_byte(self.cursor.saturating_sub(1)),
-            Command::Right => self.select_byte(self.cursor.saturating_add(1)),
+            Command::Left => self.select_byte(self.cursor - 1),
+            Command::Right => self.select_byte(self.cursor + 1),
             _ => match line_delta(command, height / 2) {
                 Some(by) => self.select(self.list.cursor().saturating_add_signed(by)),
                 None => return false,
@@ -189,112 +146,108 @@ impl HexView {
 
     /// A click on a field or on a byte.
     pub(super) fn click(&mut self, (column, line): (usize, usize)) {
-        if (1..=self.layout.fields).contains(&line) {
-            if self.list.select_line(line.saturating_sub(1)) {
-                self.select(self.list.cursor());
-            }
-            return;
+        let HexLayout { bytes_per_line, fields, .. } = self.layout;
+        if (1..=fields).contains(&line) && self.list.select_line(line - 1) {
+            self.select(self.list.cursor());
         }
-        let row = line.checked_sub(self.layout.fields.saturating_add(2));
-        let inside = column.checked_sub(self.digits().saturating_add(GAP));
-        let byte_column = inside.and_then(|x| x.checked_div(3));
-        if let (Some(location), Some(row)) = (byte_column.filter(|index| *index < self.layout.bytes_per_line), row) {
-            let row = self.top.saturating_add(row);
-            self.select_byte(row.saturating_mul(self.layout.bytes_per_line).saturating_add(location));
+        let byte = column.checked_sub(self.digits() + GAP).map(|x| x / 3).filter(|byte| *byte < bytes_per_line);
+        if let (Some(byte), Some(row)) = (byte, line.checked_sub(fields + 2)) {
+            self.select_byte((self.top + row) * bytes_per_line + byte);
         }
     }
 
     /// Digits of the greatest position.
     fn digits(&self) -> usize {
-        let end = self.start.saturating_add(self.bytes.len() as u64);
-        end.to_string().len()
+        (self.start + self.bytes.len() as u64).to_string().len()
     }
 
     /// Shares an area among fields and bytes, and brings what is selected into both.
     pub(super) fn fit(&mut self, (width, height): (usize, usize)) {
-        let needs = |bytes_per_line: &usize| {
-            let hex = bytes_per_line.saturating_mul(3);
-            self.digits().saturating_add(GAP).saturating_add(hex) <= width.saturating_add(1)
-        };
-        let bytes_per_line = BYTES_PER_LINE.into_iter().find(needs).unwrap_or(1);
+        let fits = |count: &usize| self.digits() + GAP + count * 3 <= width + 1;
+        let bytes_per_line = BYTES_PER_LINE.into_iter().find(fits).unwrap_or(1);
         let all = self.bytes.len().div_ceil(bytes_per_line);
-        // Two lines say what follows.
+        // Two lines are headings.
         let room = height.saturating_sub(2);
         let left = room.saturating_sub(self.fields.len());
         let rows = all.min(left.max(room / 2)).max(1);
         self.layout = HexLayout { bytes_per_line, rows, fields: room.saturating_sub(rows) };
         self.list.fit(self.fields.len(), self.layout.fields);
-        let row = self.cursor.checked_div(bytes_per_line).unwrap_or(0);
-        let lowest = row.saturating_sub(rows.saturating_sub(1));
+        let row = self.cursor / bytes_per_line;
+        let lowest = row.saturating_sub(rows - 1);
         self.top = self.top.clamp(lowest, row).min(all.saturating_sub(rows));
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
-        let (dim, text) = (theme::DIM, theme::TEXT);
-        canvas.line(0).write(&self.location, dim);
+        let HexLayout { bytes_per_line, rows, fields } = self.layout;
+        canvas.line(0).write(&self.location, theme::DIM);
         self.draw_fields(canvas);
-        let line = self.layout.fields.saturating_add(1);
-        let selected = self.fields.get(self.list.cursor());
-        let span = selected.map_or(0..0, |field| field.span.clone());
-        let from = self.start.saturating_add(span.start as u64);
-        let length = counted(span.len() as u64, "byte", "bytes");
-        let mut pen = canvas.line(line);
-        pen.write(&format!("── {length} at {from} "), dim);
-        let rest = pen.remaining();
-        pen.write(&"─".repeat(rest), dim);
+        let span = self.fields.get(self.list.cursor()).map_or(0..0, |field| field.span.clone());
+        let (length, from) =
+            (counted(span.len() as u64, "byte", "bytes"), self.start.saturating_add(span.start as u64));
+        let mut pen = canvas.line(fields + 1);
+        pen.write(&format!("── {length} at {from} "), theme::DIM);
+        pen.write(&"─".repeat(pen.remaining()), theme::DIM);
         let highlight = theme::selection(theme::Status::Plain, canvas.focus);
-        let digits = self.digits();
-        let rows = self.bytes.chunks(self.layout.bytes_per_line).enumerate();
-        for (line, (row, bytes)) in (line.saturating_add(1)..).zip(rows.skip(self.top)).take(self.layout.rows) {
-            let first = row.saturating_mul(self.layout.bytes_per_line);
-            let mut pen = canvas.line(line);
-            let position = self.start.saturating_add(first as u64).to_string();
-            pen.write_cell(&position, digits, true, dim);
-            pen.skip(GAP);
-            for (index, byte) in (first..).zip(bytes) {
-                let mut style = if span.contains(&index) { highlight } else { text };
-                if index == self.cursor {
-                    style = style.add_modifier(Modifier::BOLD | Modifier::UNDERLINED);
-                }
+        let style = |is_selected: bool| if is_selected { highlight } else { theme::TEXT };
+        for (row, bytes) in self.bytes.chunks(bytes_per_line).enumerate().skip(self.top).take(rows) {
+            let indexes = row * bytes_per_line..row * bytes_per_line + bytes.len();
+            let mut pen = canvas.line(fields + 2 + row - self.top);
+            pen.write(&format!("{:>1$}  ", self.start + indexes.start as u64, self.digits()), theme::DIM);
+            for (index, byte) in indexes.clone().zip(bytes) {
+                let cursor =
+                    if index == self.cursor { Modifier::BOLD | Modifier::UNDERLINED } else { Modifier::empty() };
                 let hex = byte.map_or("**".to_owned(), |byte| format!("{byte:02x}"));
-                pen.write(&hex, style);
+                pen.write(&hex, style(span.contains(&index)).add_modifier(cursor));
                 // The gap belongs to the field when the next byte does.
-                let next = index.saturating_add(1);
-                let joined = span.contains(&index) && span.contains(&next) && next < first.saturating_add(bytes.len());
-                pen.write(" ", if joined { highlight } else { text });
+                pen.write(" ", style(span.contains(&index) && index + 1 < span.end.min(indexes.end)));
             }
-            let missing = self.layout.bytes_per_line.saturating_sub(bytes.len());
-            pen.skip(missing.saturating_mul(3).saturating_add(1));
+            pen.skip((bytes_per_line - bytes.len()) * 3 + 1);
+            let letter = |byte: &Option<u8>| match byte {
+                Some(byte @ 0x20..0x7f) => char::from(*byte),
+                Some(_) => '.',
+                None => '*',
+            };
             if pen.remaining() >= bytes.len() {
-                let letter = |byte: &Option<u8>| match byte {
-                    Some(byte @ 0x20..0x7f) => char::from(*byte),
-                    Some(_) => '.',
-                    None => '*',
-                };
-                let letters: String = bytes.iter().map(letter).collect();
-                pen.write(&letters, dim);
+                pen.write(&bytes.iter().map(letter).collect::<String>(), theme::DIM);
             }
         }
     }
 
     fn draw_fields(&self, canvas: &mut Canvas<'_>) {
-        let (label, text) = (theme::DIM, theme::TEXT);
-        let shown = || {
-            let all = self.fields.iter().enumerate();
-            all.skip(self.list.top()).take(self.layout.fields)
-        };
-        let widest = shown().map(|(_, field)| display_width(&field.name)).max();
-        let max_width = usize::from(canvas.area.width) / 2;
-        let width = widest.unwrap_or(0).min(max_width);
-        for (line, (index, field)) in (1..).zip(shown()) {
+        let shown = self.fields.iter().enumerate().skip(self.list.top()).take(self.layout.fields);
+        let widest = shown.clone().map(|(_, field)| display_width(&field.name)).max();
+        let width = widest.unwrap_or(0).min(usize::from(canvas.area.width) / 2);
+        for (line, (index, field)) in (1..).zip(shown) {
             let mut pen = canvas.line(line);
             // Keep the end of a long name.
-            pen.write_cell(&truncate_start(&field.name, width), width, false, label);
-            pen.skip(GAP);
-            pen.write(&field.value, text);
+            pen.write_cell(&truncate_start(&field.name, width), width + GAP, theme::DIM);
+            pen.write(&field.value, theme::TEXT);
             if index == self.list.cursor() {
                 canvas.select(line);
             }
         }
     }
+}
+
+/// The fields of a record, without its frame.
+pub(super) fn decode_fields(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Fields> {
+    let log = state.image().log();
+    let length = log.record(record_ref)?.length();
+    if length > MAX_RECORD_BYTES {
+        return Some(Fields::new().with("bytes", Value::Size(length.into())));
+    }
+    let parts = record_fields(&log.record_batch(record_ref)?, &log.record(record_ref)?, secrets == Secrets::Revealed);
+    let mut facts = Fields::new();
+    let is_leaf = |part: &ByteField<'_>| !part.has_children && !part.path.ends_with("(count)");
+    for part in parts.into_iter().filter(is_leaf) {
+        let Some(name) = part.path.strip_prefix("data.") else {
+            continue;
+        };
+        match part.bytes {
+            None => facts.add(name.to_owned(), REDACTED),
+            Some(_) if part.text.is_empty() => {}
+            Some(_) => facts.add(name.to_owned(), part.text),
+        }
+    }
+    Some(facts)
 }

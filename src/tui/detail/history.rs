@@ -16,8 +16,8 @@ use std::sync::Arc;
 const MAX_LISTED: usize = 2000;
 
 /// Each change links to its record. None if canceled.
-pub(super) fn load(query: Selector, context: &Context, progress: &TaskProgress) -> Option<Page> {
-    let own_log = context.state.image().log();
+pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> Option<Page> {
+    let own_log = ctx.state.image().log();
     let log = Arc::new(own_log.reopen(None, BaseSnapshot::History).unwrap_or_else(|_| own_log.up_to(None)));
     let (mut events, mut omitted) = (VecDeque::new(), 0);
     let history = ObjectHistory::new(&log, query, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
@@ -29,8 +29,8 @@ pub(super) fn load(query: Selector, context: &Context, progress: &TaskProgress) 
             omitted += 1;
         }
         let is_in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_snapshot);
-        let time = event.time.filter(|_| is_in_log).map(|time| event_time(time, context.moment.time));
-        let row = Row::new(time.unwrap_or_default(), event_summary(event, context.secrets == Secrets::Revealed));
+        let time = event.time.filter(|_| is_in_log).map(|time| event_time(time, ctx.moment.time));
+        let row = Row::new(time.unwrap_or_default(), event_summary(event, ctx.secrets == Secrets::Revealed));
         events.push_back(Row {
             link: is_in_log.then(|| format!("@{}", event.offset)),
             ..row.with_tone(event_tone(event))

@@ -32,7 +32,6 @@ pub(super) enum Section {
     Bytes,
 }
 
-#[derive(Debug)]
 pub(super) struct DetailPane {
     pub(super) object: Selection,
     /// Its path, escaped.
@@ -52,11 +51,11 @@ pub(super) struct DetailPane {
 }
 
 impl DetailPane {
-    pub(super) fn new(object: Selection, context: &Context) -> Self {
+    pub(super) fn new(object: Selection, ctx: &Context) -> Self {
         let (path, record) = match &object {
-            Selection::Node(node) => (context.tree().path(node), context.tree().record(node)),
-            Selection::Custom(about) => (about.path.clone(), about.record),
-            Selection::Record(record_ref) => match context.state.image().log().origin(*record_ref) {
+            Selection::Node(node) => (ctx.tree().path(node), ctx.tree().record(node)),
+            Selection::Custom(details) => (details.path.clone(), details.record),
+            Selection::Record(record_ref) => match ctx.state.image().log().origin(*record_ref) {
                 Some(origin) if !origin.in_snapshot => (format!("offset {}", origin.offset), Some(*record_ref)),
                 _ => (format!("a record of a snapshot, at byte {}", record_ref.position()), Some(*record_ref)),
             },
@@ -77,32 +76,30 @@ impl DetailPane {
     }
 
     /// The escaped text for the clipboard: the selected value while the pane has the focus, else the summary.
-    pub(super) fn text(&self, focused: bool, context: &Context) -> String {
+    pub(super) fn text(&self, focused: bool, ctx: &Context) -> String {
         let node_value = match &self.object {
-            Selection::Node(node @ Node::Object(_)) => {
-                context.tree().object(node).and_then(|object| object.get("value"))
-            }
+            Selection::Node(node @ Node::Object(_)) => ctx.tree().object(node).and_then(|object| object.get("value")),
             _ => None,
         };
-        let revealed = node_value.map(|value| if context.tree().reveals_secrets() { value.revealed() } else { value });
+        let revealed = node_value.map(|value| if ctx.tree().reveals_secrets() { value.revealed() } else { value });
         let selected = self.pager.selected_value().filter(|_| focused);
         selected
             .or_else(|| revealed.map(|value| escape(&value.inline()).into_owned()))
-            .unwrap_or_else(|| Pager::new(summary::describe(&self.object, false, context)).text())
+            .unwrap_or_else(|| Pager::new(summary::describe(&self.object, false, ctx)).text())
     }
 
     /// The equivalent command without PATH, if there is one.
-    pub(super) fn command_line(&self, context: &Context) -> Option<Vec<String>> {
+    pub(super) fn command_line(&self, ctx: &Context) -> Option<Vec<String>> {
         let arguments = match (self.section?, &self.object) {
-            (Section::History, _) => vec!["history".to_owned(), self.subject(context)?],
+            (Section::History, _) => vec!["history".to_owned(), self.subject(ctx)?],
             (Section::Bytes, _) | (_, Selection::Record(_)) => {
                 // All records of a snapshot share one offset.
-                let origin = context.state.image().log().origin(self.record?).filter(|origin| !origin.in_snapshot)?;
+                let origin = ctx.state.image().log().origin(self.record?).filter(|origin| !origin.in_snapshot)?;
                 let offset = origin.offset.to_string();
                 let raw = (self.section == Some(Section::Bytes)).then_some("--raw");
                 ["records", "--from", &offset, "--to", &offset].into_iter().chain(raw).map(str::to_owned).collect()
             }
-            (_, Selection::Node(node)) => vec!["cat".to_owned(), context.tree().path(node)],
+            (_, Selection::Node(node)) => vec!["cat".to_owned(), ctx.tree().path(node)],
             (_, Selection::Custom(_)) => return None,
         };
         Some(arguments)
@@ -110,7 +107,7 @@ impl DetailPane {
 
     pub(super) fn title(&self) -> String {
         let name = match (self.section.unwrap_or_default(), &self.object) {
-            (Section::Summary | Section::AllFields, Selection::Custom(about)) => &escape(&about.title),
+            (Section::Summary | Section::AllFields, Selection::Custom(details)) => &escape(&details.title),
             (Section::Summary, _) => "Details",
             (Section::AllFields, _) => "All fields",
             (Section::History, _) => "History",
@@ -137,20 +134,19 @@ impl DetailPane {
     }
 
     /// Loads a section in the background if it is not the current one, and fits it to the pane.
-    pub(super) fn update(&mut self, section: Section, focused: bool, context: &Context, size: (usize, usize)) {
+    pub(super) fn update(&mut self, section: Section, focused: bool, ctx: &Context, size: (usize, usize)) {
         if self.section.replace(section) != Some(section) {
             (self.pager, self.bytes, self.task, self.had_focus) = (Pager::default(), None, None, false);
             self.refining = None;
-            self.load(section, context);
+            self.load(section, ctx);
         }
         if let Some(page) = take_result(&mut self.task) {
             self.pager = Pager::new(page);
             if let (Selection::Node(node), Section::Summary | Section::AllFields) = (&self.object, section)
-                && context.state.image().log().has_older_history()
+                && ctx.state.image().log().has_older_history()
             {
-                let (node, all, shared) = (node.clone(), section == Section::AllFields, context.clone());
-                self.refining =
-                    Some(context.executor.spawn(move |progress| summary::refine(&node, all, &shared, progress)));
+                let (node, all) = (node.clone(), section == Section::AllFields);
+                self.refining = ctx.spawn(move |ctx, progress| summary::refine(&node, all, ctx, progress));
             }
         }
         if let Some((page, set_at)) = take_result(&mut self.refining) {
@@ -167,23 +163,18 @@ impl DetailPane {
         }
     }
 
-    fn load(&mut self, section: Section, context: &Context) {
-        let (object, shared) = (self.object.clone(), context.clone());
+    fn load(&mut self, section: Section, ctx: &Context) {
         let missing = match (section, self.record) {
             (Section::Summary | Section::AllFields, _) => {
-                let all = section == Section::AllFields;
-                self.task = Some(context.executor.spawn(move |_| Some(summary::describe(&object, all, &shared))));
-                return;
+                let (object, all) = (self.object.clone(), section == Section::AllFields);
+                return self.task = ctx.spawn(move |ctx, _| Some(summary::describe(&object, all, ctx)));
             }
-            (Section::History, _) => match self.subject(context).and_then(|subject| parse_query(&subject)) {
-                Some(query) => {
-                    self.task = Some(context.executor.spawn(move |progress| history::load(query, &shared, progress)));
-                    return;
-                }
+            (Section::History, _) => match self.subject(ctx).and_then(|subject| parse_query(&subject)) {
+                Some(query) => return self.task = ctx.spawn(|ctx, progress| history::load(query, ctx, progress)),
                 None => "It has no history: select a single object.",
             },
             (Section::Bytes, Some(record_ref)) => {
-                self.bytes = HexView::load(&context.state, record_ref, context.secrets);
+                self.bytes = HexView::load(&ctx.state, record_ref, ctx.secrets);
                 "Too large to show here: see `kraftlens records --raw`."
             }
             (Section::Bytes, None) => "It has no record: select something inside it.",
@@ -194,15 +185,15 @@ impl DetailPane {
     }
 
     /// The object whose history is shown, as `kraftlens history` takes it.
-    fn subject(&self, context: &Context) -> Option<String> {
+    fn subject(&self, ctx: &Context) -> Option<String> {
         let subject = match &self.object {
-            Selection::Node(node) => context.tree().path(node),
-            Selection::Custom(about) => about.path.clone(),
+            Selection::Node(node) => ctx.tree().path(node),
+            Selection::Custom(details) => details.path.clone(),
             Selection::Record(record_ref) => {
-                let names = TopicNames::from_image(context.state.image());
-                with_record(context.state.image().log(), *record_ref, &names, |step| match &step.subject().id {
-                    Some(id) => id.path(step.subject().topic.map(Text::to_str).as_deref()),
-                    None => step.subject().notation(),
+                let names = TopicNames::from_image(ctx.state.image());
+                with_record(ctx.state.image().log(), *record_ref, &names, |record| match &record.subject().id {
+                    Some(id) => id.path(record.subject().topic.map(Text::to_str).as_deref()),
+                    None => record.subject().notation(),
                 })?
             }
         };
@@ -212,9 +203,12 @@ impl DetailPane {
     /// Handles a command; None if it does not apply.
     pub(super) fn handle(&mut self, command: Command, height: usize) -> Option<Response> {
         match &mut self.bytes {
-            Some(bytes) if command == Command::Open => Some(Response::Go(Target::Record(bytes.record()))),
+            Some(bytes) if command == Command::Open => Some(Response::Go(Target::Record(bytes.record_ref))),
             Some(bytes) => bytes.handle(command, height).then_some(Response::Handled),
-            None => self.pager.handle(command, height),
+            None if matches!(command, Command::Open | Command::Right) => {
+                Some(Response::Go(Target::from_link(self.pager.link(self.pager.list.cursor())?)))
+            }
+            None => self.pager.list.handle(command, height).then_some(Response::Handled),
         }
     }
 

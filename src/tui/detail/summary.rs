@@ -1,6 +1,6 @@
 //! The page that describes the selection: that of `kraftlens cat`, with links to related objects.
 
-use super::bytes::HexView;
+use super::bytes::decode_fields;
 use crate::base::ids::Offset;
 use crate::base::text::Thousands;
 use crate::kafka::codes::ConfigResourceType;
@@ -16,21 +16,17 @@ use crate::tui::views::overview::broker_state;
 const MAX_CHILDREN: usize = 100;
 
 /// `all` adds the empty and derived fields, and the position of the record.
-pub(super) fn describe(object: &Selection, all: bool, context: &Context) -> Page {
+pub(super) fn describe(object: &Selection, all: bool, ctx: &Context) -> Page {
     let record = match object {
-        Selection::Custom(about) => return about.page.clone(),
+        Selection::Custom(custom) => return custom.page.clone(),
         Selection::Node(node) => {
-            return describe_node(
-                node,
-                all,
-                &DerivedState::with_files(&context.state, &context.input.server_properties),
-                context,
-            );
+            let derived = DerivedState::with_files(&ctx.state, &ctx.input.server_properties);
+            return describe_node(node, all, &derived, ctx);
         }
         Selection::Record(record) => *record,
     };
-    let mut fields = HexView::decode_fields(&context.state, record, context.secrets).unwrap_or_default();
-    if let Some(origin) = origin_fields(context.state.image(), record).filter(|_| all) {
+    let mut fields = decode_fields(&ctx.state, record, ctx.secrets).unwrap_or_default();
+    if let Some(origin) = origin_fields(ctx.state.image(), record).filter(|_| all) {
         fields.add("position", origin);
     }
     let mut page = Page::default();
@@ -41,21 +37,16 @@ pub(super) fn describe(object: &Selection, all: bool, context: &Context) -> Page
 }
 
 /// The same with the times of records before the snapshot, and the offset that last set the node. None if canceled.
-pub(super) fn refine(
-    node: &Node,
-    all: bool,
-    context: &Context,
-    progress: &TaskProgress,
-) -> Option<(Page, Option<Offset>)> {
-    context.with_history(progress, |derived| {
+pub(super) fn refine(node: &Node, all: bool, ctx: &Context, progress: &TaskProgress) -> Option<(Page, Option<Offset>)> {
+    ctx.with_history(progress, |derived| {
         let object = node.object().and_then(|id| derived.object(id));
         let since = object.and_then(|object| derived.written_at(&object, |object| object.set_by()));
-        (describe_node(node, all, derived, context), since.filter(|since| since.is_exact).map(|since| since.offset))
+        (describe_node(node, all, derived, ctx), since.filter(|since| since.is_exact).map(|since| since.offset))
     })
 }
 
-fn describe_node(node: &Node, all: bool, derived: &DerivedState<'_>, context: &Context) -> Page {
-    let (tree, mut page) = (Tree::new(derived.state(), context.secrets), Page::default());
+fn describe_node(node: &Node, all: bool, derived: &DerivedState<'_>, ctx: &Context) -> Page {
+    let (tree, mut page) = (Tree::new(derived.state(), ctx.secrets), Page::default());
     if node.object().is_none() && node.is_directory() {
         let found = tree.complete(node, "", MAX_CHILDREN);
         let children = found.matches.iter().filter_map(|(name, _)| Some((name, tree.child(node, name)?)));
@@ -72,22 +63,22 @@ fn describe_node(node: &Node, all: bool, derived: &DerivedState<'_>, context: &C
         return page;
     }
     if let Some(why) = tree.offline_reason(node) {
-        page.line(format!("Offline: {why}."), if context.is_stopped() { Tone::Dim } else { Tone::Error });
+        page.line(format!("Offline: {why}."), if ctx.is_stopped() { Tone::Dim } else { Tone::Error });
     }
     page.append(details(&tree, node, derived, all));
-    let related = related(node, context).into_iter().filter(|(_, node)| tree.object(node).is_some());
+    let related = related(node, ctx).into_iter().filter(|(_, node)| tree.object(node).is_some());
     page.blank_line();
-    page.rows(related.map(|(row, node)| row.with_link(tree.path(&context.by_name(node)))).collect());
+    page.rows(related.map(|(row, node)| row.with_link(tree.path(&ctx.by_name(node)))).collect());
     page
 }
 
 /// The topic and brokers that a node belongs to.
-fn related(node: &Node, context: &Context) -> Vec<(Row, Node)> {
-    let image = context.state.image();
+fn related(node: &Node, ctx: &Context) -> Vec<(Row, Node)> {
+    let image = ctx.state.image();
     let topic_row =
         |topic: &crate::image::Topic| (Row::new("topic", &**topic.name()), Node::Topic(TopicsBy::Id, topic.id()));
     let broker_row = |id: i32| {
-        let (_, state) = broker_state(image.cluster().brokers().get(&id)?, context);
+        let (_, state) = broker_state(image.cluster().brokers().get(&id)?, ctx);
         Some((Row::new(format!("broker {id}"), state), Node::Object(Id::Broker(id))))
     };
     match node {

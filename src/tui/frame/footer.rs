@@ -24,7 +24,7 @@ pub(super) fn has_hint(model: &Model) -> bool {
 /// Returns the column of the cursor when something is typed.
 pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut Buffer) -> Option<u16> {
     let (prompt, message) = match &model.mode {
-        Mode::Filter { line } => (Some(("/", line)), browser.view().map(|view| view.filter_hint())),
+        Mode::Filter { line } => (Some(("/", line)), Some(browser.view().filter_hint())),
         Mode::Prompt { line, hint, .. } => (Some((":", line)), hint.clone()),
         Mode::Panes | Mode::Help { .. } | Mode::Sort { .. } => (None, model.message.clone()),
     };

@@ -30,14 +30,14 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
         pen.write(" kraftlens ", theme::ACCENT.add_modifier(Modifier::REVERSED));
     }
     // Drop a part rather than truncate it.
-    for (index, (part, style)) in subject(&browser.world, now).iter().enumerate() {
+    for (index, (part, style)) in subject(&browser.ctx, now).iter().enumerate() {
         if index > 0 && display_width(part) + 3 > pen.remaining() {
             break;
         }
         pen.write(if index == 0 { " " } else { " · " }, theme::DIM);
         pen.write(part, *style);
     }
-    let current = VIEWS.iter().take(TAB_COUNT).position(|entry| Some(entry.id) == browser.current());
+    let current = browser.current().has_tab().then_some(browser.current() as usize);
     let tabs = Tabs::new(titles(browser.current(), layout.tabs.width)).select(current).padding("", "").divider("");
     tabs.highlight_style(theme::selection(Status::Plain, theme::PaneFocus::Own)).render(layout.tabs, buffer);
 }
@@ -45,7 +45,7 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
 /// The counts of problems, or why there are none.
 fn verdict(browser: &Browser) -> Vec<(String, Style)> {
     let mut parts = Vec::new();
-    if let Some(health) = &browser.world.health {
+    if let Some(health) = &browser.ctx.health {
         parts.extend(health.is_incomplete.then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())));
         for (severity, one, many) in [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
         {
@@ -58,7 +58,7 @@ fn verdict(browser: &Browser) -> Vec<(String, Style)> {
     }
     if browser.is_checking() {
         parts.push(("checking …".to_owned(), theme::DIM));
-    } else if parts.is_empty() && browser.world.is_stopped() {
+    } else if parts.is_empty() && browser.ctx.is_stopped() {
         parts.push(("■ shut down".to_owned(), theme::TITLE));
     } else if parts.is_empty() {
         parts.push(("● no problem found".to_owned(), theme::GOOD));
@@ -69,39 +69,38 @@ fn verdict(browser: &Browser) -> Vec<(String, Style)> {
 }
 
 /// What is shown, most important first, escaped.
-fn subject(context: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
-    let log = context.state.image().log();
+fn subject(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
+    let log = ctx.state.image().log();
     let meta = log.side_files().meta_properties.as_ref();
     let mut parts = match log.trust() {
         Trust::Checked => Vec::new(),
         Trust::Untrusted => vec![("UNTRUSTED".to_owned(), Status::Warning.symbol_style())],
         Trust::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
     };
-    parts.push((file_name(context.input.paths.first().map_or(log.path(), |path| path)), theme::TITLE));
-    if let Some(time) = context.moment.time.filter(|time| time.0 >= 0) {
-        parts.push((format!("{} UTC", Clock(time)), if context.moment.is_end { theme::TEXT } else { theme::ACCENT }));
+    parts.push((file_name(ctx.input.paths.first().map_or(log.path(), |path| path)), theme::TITLE));
+    if let Some(time) = ctx.moment.time.filter(|time| time.0 >= 0) {
+        parts.push((format!("{} UTC", Clock(time)), if ctx.moment.is_end { theme::TEXT } else { theme::ACCENT }));
     }
     let node = meta.and_then(|meta| meta.node_id).map(|id| format!("node {id}"));
-    let copies = context.input.copies.len();
-    parts.extend(match context.copy_index() {
+    let copies = ctx.input.copies.len();
+    parts.extend(match ctx.copy_index() {
         Some(0) => Some((format!("{}, newest of {copies}", node.as_deref().unwrap_or("copy")), theme::TEXT)),
         Some(index) => {
             Some((format!("{}, copy {} of {copies}", node.as_deref().unwrap_or("older"), index + 1), theme::ACCENT))
         }
         None => node.map(|node| (node, theme::TEXT)),
     });
-    let age =
-        now.zip(context.moment.time).filter(|(_, time)| time.0 >= 0).map(|(now, time)| now.0.saturating_sub(time.0));
+    let age = now.zip(ctx.moment.time).filter(|(_, time)| time.0 >= 0).map(|(now, time)| now.0.saturating_sub(time.0));
     parts.extend(age.filter(|age| *age >= 1000).map(|age| (format!("{} ago", round_duration(age)), theme::DIM)));
     parts.into_iter().map(|(part, style)| (escape(&part).into_owned(), style)).collect()
 }
 
 /// The tabs with their padding: as spacious as fits. On a narrow screen only the current one has a name.
-fn titles(current: Option<ViewId>, width: u16) -> Vec<Line<'static>> {
+fn titles(current: ViewId, width: u16) -> Vec<Line<'static>> {
     let with = |[before, between, after]: [&str; 3], all_named: bool| -> Vec<Line<'static>> {
         let tabs = VIEWS.iter().take(TAB_COUNT).zip(1..).map(|(entry, number)| {
             let name =
-                if all_named || Some(entry.id) == current { format!("{between}{}", entry.name) } else { String::new() };
+                if all_named || entry.id == current { format!("{between}{}", entry.name) } else { String::new() };
             Line::from_iter([Span::styled(format!("{before}{number}"), theme::ACCENT), Span::raw(name + after)])
         });
         tabs.collect()
@@ -112,7 +111,7 @@ fn titles(current: Option<ViewId>, width: u16) -> Vec<Line<'static>> {
 }
 
 /// The view whose tab is at a column.
-pub(crate) fn tab_at(current: Option<ViewId>, width: u16, column: u16) -> Option<ViewId> {
+pub(crate) fn tab_at(current: ViewId, width: u16, column: u16) -> Option<ViewId> {
     let mut end = 0;
     let found = titles(current, width).iter().position(|title| {
         end += title.width();
@@ -129,13 +128,13 @@ mod tests {
     /// Whatever the width, each main view can be seen and clicked; at 80 columns all have their names.
     #[test]
     fn every_tab_fits_at_every_width() {
-        let at_80 = titles(Some(ViewId::Overview), 80);
+        let at_80 = titles(ViewId::Overview, 80);
         assert!(at_80.iter().zip(VIEWS).all(|(title, entry)| title.to_string().contains(entry.name)), "{at_80:?}");
         for width in MIN_WIDTH..200 {
             for entry in VIEWS.iter().take(TAB_COUNT) {
                 let mut column = 0;
-                for (title, tab) in titles(Some(entry.id), width).iter().zip(VIEWS) {
-                    assert_eq!(tab_at(Some(entry.id), width, column), Some(tab.id), "{width}");
+                for (title, tab) in titles(entry.id, width).iter().zip(VIEWS) {
+                    assert_eq!(tab_at(entry.id, width, column), Some(tab.id), "{width}");
                     column += title.width() as u16;
                     assert!(column <= width, "{width}");
                 }

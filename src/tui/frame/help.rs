@@ -1,9 +1,10 @@
 //! The help, made from the keymap: first the keys that work here, then all of them.
 
 use crate::base::text::PadRight;
-use crate::tui::app::{Content, Mode, Model};
-use crate::tui::keys::{self, Command, Group, Key, binding};
+use crate::tui::app::{Mode, Model};
+use crate::tui::keys::{BINDINGS, Command, Group, Key, binding};
 use crate::tui::theme::{self, Status};
+use crate::tui::views::VIEWS;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Rect};
 use ratatui::style::Style;
@@ -32,6 +33,14 @@ const EVERYWHERE: [Command; 7] = [
     Command::Close,
 ];
 
+/// The keys of a group, each with its help. The tabs come first.
+pub(crate) fn group_help(group: Group) -> Vec<(Vec<Key>, &'static str)> {
+    let tabs =
+        ('1'..='9').zip(VIEWS).filter(|_| group == Group::Go).map(|(key, view)| (vec![Key::Char(key)], view.about));
+    let bindings = BINDINGS.iter().filter(|binding| binding.group == group);
+    tabs.chain(bindings.map(|binding| (binding.keys.to_vec(), binding.help))).collect()
+}
+
 fn lines(model: &Model) -> Vec<Line<'static>> {
     let room = usize::from(model.size.0.min(MAX_WIDTH)).saturating_sub(KEYS_WIDTH + 3);
     let mut lines = Vec::new();
@@ -45,7 +54,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
     if let Mode::Help { all: true, .. } = model.mode {
         for group in Group::ALL {
             add(group.name(), "", theme::TITLE);
-            keys::help(group).iter().for_each(|(keys, help)| add(&format!(" {}", names(keys)), help, theme::ACCENT));
+            group_help(group).iter().for_each(|(keys, help)| add(&format!(" {}", names(keys)), help, theme::ACCENT));
         }
         add("Mouse", "", theme::TITLE);
         add(" click", "a row, a tab, a key below, a moment; a heading sorts", theme::ACCENT);
@@ -54,10 +63,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
         SYMBOLS.iter().for_each(|(status, text)| add(&format!(" {}", status.symbol()), text, status.symbol_style()));
         return lines;
     }
-    let mut commands = match &model.content {
-        Content::Ready(browser) => browser.commands(),
-        Content::Loading(_) => Vec::new(),
-    };
+    let mut commands = model.browser().map(|browser| browser.commands()).unwrap_or_default();
     commands.extend(EVERYWHERE);
     add("1 to 9", "the tabs; again: the next panel of a tab", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);

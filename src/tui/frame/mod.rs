@@ -8,8 +8,10 @@ pub(super) mod time_bar;
 
 use super::app::browser::Browser;
 use super::app::{Content, Focus, Mode, Model};
+use super::data::context::Context;
 use super::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
 use super::theme::{self, PaneFocus, Theme};
+use super::views::View;
 use super::widgets::canvas::{Canvas, LineWriter};
 use super::widgets::truncate::{truncate_end, truncate_start};
 use crate::base::text::display_width;
@@ -37,8 +39,8 @@ pub(super) fn paint(model: &Model, buffer: &mut Buffer) -> Option<(u16, u16)> {
         return None;
     }
     let cursor = match &model.content {
-        Content::Loading(reading) => {
-            loading::draw(reading, area, buffer);
+        Content::Loading(state) => {
+            loading::draw(state, area, buffer);
             None
         }
         // The screen may have another size than the last action knew.
@@ -53,43 +55,34 @@ pub(super) fn paint(model: &Model, buffer: &mut Buffer) -> Option<(u16, u16)> {
 fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut Buffer) -> Option<(u16, u16)> {
     header::draw(browser, model.settings.now, layout, buffer);
     Paragraph::new(browser.banner.clone()).render(layout.banner.inner(Margin::new(1, 0)), buffer);
-    let screen = browser.screen()?;
+    let screen = browser.screen();
     for (index, (view, area)) in screen.panels.iter().zip(&layout.panels).enumerate() {
-        let is_active = index == screen.active;
-        let focused = is_active && browser.focus == Focus::View;
-        let name = if screen.panels.len() == 1 { browser.breadcrumbs() } else { view.title() };
-        let mut summary = view.summary(&browser.world).map(|summary| format!(": {summary}")).unwrap_or_default();
-        match view.progress() {
-            Some(percent @ 1..) => summary += &format!(" … {percent}%"),
-            Some(0) if !view.has_rows() => summary += " …",
-            _ => {}
-        }
+        let focus = match browser.focus {
+            _ if index != screen.active => PaneFocus::None,
+            Focus::View => PaneFocus::Own,
+            Focus::Detail => PaneFocus::Details,
+        };
+        let is_alone = screen.panels.len() == 1;
+        let title = if is_alone { browser.breadcrumbs() } else { view.title() };
         // The path of the selection is below its details, if those are shown.
         let path =
-            browser.detail.as_ref().filter(|_| is_active && layout.detail.is_empty() && screen.panels.len() == 1);
-        draw_border((&name, &summary), path.map_or("", |detail| &detail.path), focused, *area, buffer);
-        if !content_area(*area).is_empty() {
-            let focus = if focused {
-                PaneFocus::Own
-            } else if is_active {
-                PaneFocus::Details
-            } else {
-                PaneFocus::None
-            };
-            view.draw(&browser.world, &mut Canvas { buffer, area: content_area(*area), focus });
-            let list = view.list();
-            draw_scrollbar(list.top(), list.len(), list.page(content_area(*area).height.into()), *area, buffer);
-        }
+            browser.detail.as_ref().filter(|_| is_alone && layout.detail.is_empty()).map_or("", |detail| &detail.path);
+        draw_panel(view.as_ref(), (&title, path), &browser.ctx, Canvas { buffer, area: *area, focus });
+    }
+    for (view, area) in browser.fillers().iter().zip(&layout.fillers) {
+        draw_panel(
+            view.as_ref(),
+            (&view.title(), ""),
+            &browser.ctx,
+            Canvas { buffer, area: *area, focus: PaneFocus::None },
+        );
     }
     let (area, focused) = (layout.detail, browser.focus == Focus::Detail);
     match &browser.detail {
         Some(detail) if !area.is_empty() => {
             draw_border((&detail.title(), ""), &detail.path, focused, area, buffer);
-            detail.draw(&mut Canvas {
-                buffer,
-                area: content_area(area),
-                focus: if focused { PaneFocus::Own } else { PaneFocus::None },
-            });
+            let focus = if focused { PaneFocus::Own } else { PaneFocus::None };
+            detail.draw(&mut Canvas { buffer, area: content_area(area), focus });
             let (top, len) = detail.scroll_extent();
             draw_scrollbar(top, len, content_area(area).height.into(), area, buffer);
         }
@@ -101,7 +94,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
     let above = Rect { height: layout.keys.y - layout.body.y - u16::from(footer::has_hint(model)), ..layout.body };
     match &model.mode {
         Mode::Prompt { .. } => {
-            let (lines, selected) = model.search.lines(&browser.world);
+            let (lines, selected) = model.search.lines(&browser.ctx);
             draw_menu("Go to", lines, selected, above, buffer);
         }
         Mode::Sort { columns, list } => {
@@ -114,11 +107,29 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
     footer::draw(model, browser, layout, buffer).map(|column| (column, layout.keys.y))
 }
 
+/// Draws a view with its border into the area of `canvas`.
+fn draw_panel(view: &dyn View, (title, path): (&str, &str), ctx: &Context, canvas: Canvas<'_>) {
+    let Canvas { buffer, area, focus } = canvas;
+    let mut summary = view.summary(ctx).map(|summary| format!(": {summary}")).unwrap_or_default();
+    match view.progress() {
+        Some(percent @ 1..) => summary += &format!(" … {percent}%"),
+        Some(0) if !view.has_rows() => summary += " …",
+        _ => {}
+    }
+    draw_border((title, &summary), path, focus == PaneFocus::Own, area, buffer);
+    let (content, list) = (content_area(area), view.list());
+    if !content.is_empty() {
+        view.draw(ctx, &mut Canvas { buffer, area: content, focus });
+        draw_scrollbar(list.top(), list.len(), list.page(content.height.into()), area, buffer);
+    }
+}
+
 /// A box whose border shows the focus, by weight as well as by color.
 pub(super) fn block(focused: bool) -> Block<'static> {
-    match focused {
-        true => Block::bordered().border_type(BorderType::Thick).border_style(theme::ACCENT),
-        false => Block::bordered().border_type(BorderType::Rounded).border_style(theme::DIM),
+    if focused {
+        Block::bordered().border_type(BorderType::Thick).border_style(theme::ACCENT)
+    } else {
+        Block::bordered().border_type(BorderType::Rounded).border_style(theme::DIM)
     }
 }
 

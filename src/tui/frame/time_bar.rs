@@ -8,7 +8,7 @@
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted};
 use crate::tui::app::browser::Browser;
-use crate::tui::data::changes::describe;
+use crate::tui::data::moment::describe_change;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::LineWriter;
 use ratatui::buffer::Buffer;
@@ -30,10 +30,10 @@ pub(crate) fn offset_at(browser: &Browser, bar: Rect, position: Position) -> Opt
 
 pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
     let moment = &browser.time.moment;
-    let last_row = area.bottom().saturating_sub(1);
+
     if area.height > 1 {
         let mut pen = LineWriter::new(buffer, area);
-        let mark = browser.world.mark.as_ref().map(|mark| mark.moment.offset);
+        let mark = browser.ctx.mark.as_ref().map(|mark| mark.moment.offset);
         if let width @ 1.. = track_area(area).width {
             pen.write_right(&track(browser.time.span, moment.offset, mark, width.into()), theme::ACCENT);
         }
@@ -47,7 +47,7 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
             pen.write(&mark, theme::ACCENT);
         }
     }
-    let mut pen = LineWriter::at_row(buffer, area, last_row);
+    let mut pen = LineWriter::new(buffer, Rect { y: area.bottom() - 1, height: 1, ..area });
     pen.skip(1);
     if let Some(percent) = browser.time.progress() {
         pen.write(&format!("loading … {percent}%  Esc: cancel"), theme::TITLE);
@@ -63,8 +63,7 @@ fn draw_change(browser: &Browser, pen: &mut LineWriter<'_>) {
     let moment = &browser.time.moment;
     if let Some(following) = &browser.time.following {
         let changes = counted(Thousands(following.changes as u64), "change", "changes");
-        let message =
-            format!("following · {changes} since offset {}", Thousands(following.since.offset.0.unsigned_abs()));
+        let message = format!("following · {changes} since offset {}", Thousands(following.since.0.unsigned_abs()));
         pen.write(&format!("{message}  "), theme::GOOD);
     }
     let Some(first) = &moment.first_change else {
@@ -75,6 +74,7 @@ fn draw_change(browser: &Browser, pen: &mut LineWriter<'_>) {
             Some(record) if moment.is_pending => {
                 format!("{record}: pending until its transaction ends")
             }
+            Some("NoOpRecord") => String::new(),
             Some(record) => format!("nothing changes at this offset ({record})"),
             None => "state from a snapshot: the log has no earlier records".to_owned(),
         };
@@ -86,11 +86,11 @@ fn draw_change(browser: &Browser, pen: &mut LineWriter<'_>) {
         let more = format!("  and {} more: D", Thousands(more as u64));
         pen.write_right(&more, theme::DIM);
     }
-    let [object, message] = describe(first, browser.world.secrets);
+    let [object, message] = describe_change(first, browser.ctx.secrets);
     pen.write(&object, theme::CHANGED);
     pen.write(&format!("  {message}"), theme::TEXT);
     if let Some(record) = moment.record
-        && record.len().saturating_add(2) <= pen.remaining()
+        && record.len() + 2 <= pen.remaining()
     {
         pen.write_right(record, theme::DIM);
     }
@@ -100,11 +100,8 @@ fn draw_change(browser: &Browser, pen: &mut LineWriter<'_>) {
 fn track(span: (Offset, Offset), moment: Offset, mark: Option<Offset>, width: usize) -> String {
     let inside = width.saturating_sub(3);
     let column_of = |offset: Offset| {
-        let length = span.1.0.saturating_sub(span.0.0).max(1).unsigned_abs();
-        let elapsed = offset.0.saturating_sub(span.0.0).max(0).unsigned_abs();
-        let elapsed = u128::from(elapsed.min(length)).saturating_mul(inside as u128);
-        let column = elapsed.checked_div(length.into()).unwrap_or(0);
-        usize::try_from(column).unwrap_or(0)
+        let (elapsed, length) = (offset.0.saturating_sub(span.0.0), span.1.0.saturating_sub(span.0.0).max(1));
+        (i128::from(elapsed.clamp(0, length)) * inside as i128 / i128::from(length)) as usize
     };
     let (moment, mark) = (column_of(moment), mark.map(column_of));
     let line = (0..=inside).map(|column| match column {

@@ -1,5 +1,5 @@
 //! The terminal: the one file that knows crossterm. It takes the screen, gives it back whatever
-//! happens, and turns what the terminal says into events.
+//! happens, and turns terminal input into events.
 
 pub(crate) mod clipboard;
 #[cfg(unix)]
@@ -8,6 +8,7 @@ pub(crate) mod signals;
 use super::Event;
 use super::app::Action;
 use super::keys::Key;
+use super::task::spawn_thread;
 use crossterm::event::{
     self, EnableBracketedPaste, EnableMouseCapture, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent,
     MouseEventKind,
@@ -17,7 +18,7 @@ use crossterm::{cursor, execute, style};
 use ratatui::backend::CrosstermBackend;
 use ratatui::{Frame, Terminal};
 use std::io::{self, Stdout, Write as _};
-use std::panic::AssertUnwindSafe;
+
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::Sender;
 use std::sync::{Mutex, Once};
@@ -53,10 +54,7 @@ impl Screen {
     /// Draws a frame, unless that was the last one.
     pub(super) fn draw(&mut self, view: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {
         IS_DRAWING.store(true, Ordering::SeqCst);
-        let drawn = match IS_STOPPED.load(Ordering::SeqCst) {
-            true => Ok(()),
-            false => self.0.draw(view).map(|_| ()),
-        };
+        let drawn = if IS_STOPPED.load(Ordering::SeqCst) { Ok(()) } else { self.0.draw(view).map(|_| ()) };
         IS_DRAWING.store(false, Ordering::SeqCst);
         drawn
     }
@@ -69,29 +67,23 @@ impl Screen {
         out.flush()
     }
 
-    /// Gives the shell its own screen until the process is continued.
-    #[cfg(unix)]
-    pub(super) fn suspend(&mut self) -> io::Result<()> {
+    /// Gives the shell its own screen until the process is continued, where the system has job control.
+    pub(super) fn suspend(&mut self) -> io::Result<Action> {
         flush_and_restore();
+        #[cfg(unix)]
         signals::suspend_process();
         self.resume()
     }
 
-    /// There is no such thing here.
-    #[cfg(not(unix))]
-    pub(super) fn suspend(&mut self) -> io::Result<()> {
-        Ok(())
-    }
-
-    /// Sets up the screen again after a suspend.
-    pub(super) fn resume(&mut self) -> io::Result<()> {
+    /// Sets up the screen again after a suspend, and returns its size, which may have changed.
+    pub(super) fn resume(&mut self) -> io::Result<Action> {
         // Else the terminal counts as raw already.
         let _ = terminal::disable_raw_mode();
         enter()?;
-        // A new one draws all. `Terminal::clear` would ask for the cursor's place, and the thread that
+        // A new one draws all. `Terminal::clear` would ask for the cursor's position, and the thread that
         // reads the keys would take the answer.
         self.0 = Terminal::new(CrosstermBackend::new(io::stdout()))?;
-        Ok(())
+        self.size().map(|(columns, rows)| Action::Resize(columns, rows))
     }
 }
 
@@ -207,14 +199,11 @@ pub(crate) fn give_back() -> bool {
     taken
 }
 
-/// Sends what the terminal says, until nobody listens or the terminal is gone.
+/// Sends terminal input, until nobody listens or the terminal is gone.
 pub(super) fn spawn_input_reader(events: Sender<Event>) {
-    std::thread::spawn(move || {
-        let forward = AssertUnwindSafe(|| forward(&events));
-        // Without a reader no key would end the browser.
-        if std::panic::catch_unwind(forward).is_err() {
-            let _ = events.send(Event::Panicked);
-        }
+    spawn_thread(events.clone(), move || {
+        forward(&events);
+        Event::Terminate(None)
     });
 }
 
@@ -234,7 +223,6 @@ fn forward(events: &Sender<Event>) {
             return;
         }
     }
-    let _ = events.send(Event::TerminalClosed);
 }
 
 /// Escape and the next key look like Alt and that key when they arrive together, as they do over a slow connection.
@@ -293,7 +281,7 @@ impl ClickTracker {
                 self.0 = (!double).then(|| (Instant::now(), column, row));
                 Some(Action::Click { column, row, double })
             }
-            MouseEventKind::ScrollUp => Some(Action::Wheel { column, row, by: WHEEL_LINES.saturating_neg() }),
+            MouseEventKind::ScrollUp => Some(Action::Wheel { column, row, by: -WHEEL_LINES }),
             MouseEventKind::ScrollDown => Some(Action::Wheel { column, row, by: WHEEL_LINES }),
             _ => None,
         }

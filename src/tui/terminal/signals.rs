@@ -21,7 +21,7 @@ pub(crate) fn spawn_listener(events: Sender<Event>) -> io::Result<()> {
             let event = match signal {
                 SIGTSTP => Event::Suspend,
                 SIGCONT => Event::Resume,
-                signal => Event::Terminate(signal),
+                signal => Event::Terminate(Some(signal)),
             };
             let terminates = matches!(event, Event::Terminate(_));
             let is_delivered = events.send(event).is_ok();

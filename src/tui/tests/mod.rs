@@ -12,13 +12,14 @@ mod tree;
 mod views;
 
 use super::app::browser::Browser;
-use super::app::{Action, Content, Effect, Focus, LoadingState, Mode, Model};
+use super::app::{Action, Effect, Focus, LoadingState, Mode, Model};
 use super::data::context::{LoadedState, Settings};
 use super::headless::{self, parse_keys};
-use super::keys::{self, Group, Key};
+use super::keys::{Group, Key};
 use super::task::{Executor, TaskProgress};
 use super::theme::Theme;
 use super::{ScriptRunner, frame};
+use crate::image::Progress as _;
 use crate::query::tree::Secrets;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -71,15 +72,12 @@ fn keys(model: &mut Model, text: &str) {
 }
 
 fn browser(model: &Model) -> &Browser {
-    match &model.content {
-        Content::Ready(browser) => browser,
-        Content::Loading(_) => panic!("not read"),
-    }
+    model.browser().unwrap()
 }
 
 /// The path of the selected object, the row it is on, the top row.
 fn selection(model: &Model) -> (&str, usize, usize) {
-    let list = browser(model).view().unwrap().list();
+    let list = browser(model).view().list();
     (browser(model).detail.as_ref().map_or("", |detail| &detail.path), list.cursor(), list.top())
 }
 
@@ -89,7 +87,7 @@ fn breadcrumbs(model: &Model) -> String {
 
 /// What follows the title of the active view.
 fn summary(model: &Model) -> String {
-    browser(model).view().unwrap().summary(&browser(model).world).unwrap_or_default()
+    browser(model).view().summary(&browser(model).ctx).unwrap_or_default()
 }
 
 fn focus(model: &Model) -> Focus {
@@ -175,14 +173,11 @@ fn screens_match_snapshots() {
 
 #[test]
 fn loading_shows_path_and_progress() {
-    let watch = TaskProgress::default();
-    watch.set_total(1000);
-    watch.advance(450);
-    let model = Model::new(
-        LoadingState { paths: vec!["\x1b[2J.log".into()], progress: watch },
-        settings(Secrets::Masked),
-        (80, 24),
-    );
+    let progress = TaskProgress::default();
+    progress.set_total(1000);
+    progress.advance(450);
+    let model =
+        Model::new(LoadingState { paths: vec!["\x1b[2J.log".into()], progress }, settings(Secrets::Masked), (80, 24));
     line_with(&model, &["45%"]);
     line_with(&model, &["\\x1b[2J.log"]);
 }
@@ -192,8 +187,8 @@ fn loading_shows_path_and_progress() {
 fn several_nodes_open_newest_copy_and_c_switches() {
     let cluster = "sample-snapshots/kafka-4.4.0-dynamic";
     let mut model = open_overview(cluster, (120, 40));
-    let copies = browser(&model).world.input.copies.clone();
-    assert_eq!((copies.len(), browser(&model).world.moment.offset.0), (4, 235));
+    let copies = browser(&model).ctx.input.copies.clone();
+    assert_eq!((copies.len(), browser(&model).ctx.moment.offset.0), (4, 235));
     keys(&mut model, ":copies<Enter>");
     line_with(&model, &["broker-1", "records"]);
     assert_eq!(
@@ -203,7 +198,7 @@ fn several_nodes_open_newest_copy_and_c_switches() {
     let other =
         LoadedState::open(&[cluster.into()], Some(&copies[3].path), &Default::default(), &TaskProgress::default());
     model.update(Action::Loaded(Box::new(Ok(other.unwrap()))));
-    assert!(browser(&model).world.moment.offset.0 < 235);
+    assert!(browser(&model).ctx.moment.offset.0 < 235);
     line_with(&model, &["copy 4 of 4"]);
     keys(&mut model, "g");
     assert_eq!(press(&mut model, Key::Enter), Some(Effect::Load(vec![cluster.into()], Some(copies[0].path.clone()))));
@@ -264,7 +259,7 @@ fn guide_lists_every_key() {
     let mut table = String::new();
     for group in Group::ALL {
         table.push_str(&format!("### {}\n\n| keys | what they do |\n|---|---|\n", group.name()));
-        for (keys, help) in keys::help(group) {
+        for (keys, help) in frame::help::group_help(group) {
             let keys: Vec<String> = keys.iter().map(|key| format!("`{key}`")).collect();
             assert!(keys.join("").chars().count() <= 22, "{keys:?}");
             table.push_str(&format!("| {} | {help} |\n", keys.join(" ")));

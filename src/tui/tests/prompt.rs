@@ -38,7 +38,6 @@ fn prompt_opens_views_and_nodes_and_quits() {
     }
 }
 
-/// What is said is seen whole on every screen.
 #[test]
 fn messages_are_never_truncated() {
     let message = "secrets stay masked: start with --reveal to show them";
@@ -81,7 +80,7 @@ fn prompt_refuses_options() {
         let mut model = open_tree(DYNAMIC, (200, 50));
         assert_eq!(submit(&mut model, &text), None);
         assert!(matches!(model.mode, Mode::Prompt { hint: Some(_), .. }), "{text}");
-        assert_eq!((browser(&model).world.secrets, file.exists()), (Secrets::Masked, false));
+        assert_eq!((browser(&model).ctx.secrets, file.exists()), (Secrets::Masked, false));
     }
 }
 
@@ -174,7 +173,7 @@ fn empty_filter_result_shows_hint() {
         ("<Esc>/leader = -1", "19 found"),
     ] {
         keys(&mut model, text);
-        assert_eq!(browser(&model).view().unwrap().filter_hint(), hint, "after {text}");
+        assert_eq!(browser(&model).view().filter_hint(), hint, "after {text}");
     }
 }
 
@@ -201,6 +200,8 @@ fn enter_waits_for_background_search() {
         (":offset 163\r", "records", "offset 163"),
         (":orders 3\r", "overview › orders", "/image/topics/byName/orders/3"),
         ("3/weird\r\r", "topics › weird_name-1.2", "/image/topics/byName/weird_name-1.2/0"),
+        (":ls /image/topics/byName\r/pay\rlj", "tree", "/image/topics/byName/payments/0"),
+        ("8kk", "records", "offset 231"),
     ] {
         let (events, answers) = channel();
         let settings = Settings { executor: Executor::Background(events), ..settings(Secrets::Masked) };

@@ -70,10 +70,10 @@ fn what_changed_since_the_morning() {
 
 #[test]
 fn event_opens_its_moment_and_changes() {
-    let has_invoices = |model: &Model| browser(model).world.state.image().topics().by_name("invoices").is_some();
+    let has_invoices = |model: &Model| browser(model).ctx.state.image().topics().by_name("invoices").is_some();
     let mut model = after("2kD");
     line_with(&model, &["- topic invoices"]);
-    assert!(browser(&model).world.moment.is_end);
+    assert!(browser(&model).ctx.moment.is_end);
     keys(&mut model, "<Esc>k<Enter>");
     assert_eq!((&*breadcrumbs(&model), has_invoices(&model)), ("overview", true));
     keys(&mut model, "<Esc>j<Enter>");

@@ -33,9 +33,9 @@ fn keys_travel_in_time() {
     ] {
         keys(&mut model, text);
         assert_eq!(offset(&model), expected, "after {text}");
-        let said = model.message.as_deref();
-        assert_eq!(said.is_some(), message.is_some(), "after {text}: {said:?}");
-        assert!(said.unwrap_or_default().contains(message.unwrap_or_default()), "after {text}: {said:?}");
+        let actual = model.message.as_deref();
+        assert_eq!(actual.is_some(), message.is_some(), "after {text}: {actual:?}");
+        assert!(actual.unwrap_or_default().contains(message.unwrap_or_default()), "after {text}: {actual:?}");
     }
     keys(&mut model, ":@noon<Enter>");
     let message = model.message.unwrap();
@@ -47,11 +47,11 @@ fn keys_travel_in_time() {
 fn l_goes_to_last_healthy_moment() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     keys(&mut model, "L1");
-    let image = browser(&model).world.state.image().clone();
+    let image = browser(&model).ctx.state.image().clone();
     assert!(offset(&model) < 235, "{}", offset(&model));
     assert_eq!(image.topics().partition_counts().offline, 0);
     assert!(image.cluster().brokers().values().all(|broker| !broker.fenced));
-    assert_eq!(browser(&model).world.health.as_ref().unwrap().count(Severity::Error), 0);
+    assert_eq!(browser(&model).ctx.health.as_ref().unwrap().count(Severity::Error), 0);
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn following_restarts_after_truncation() {
     let time = &browser(&model).time;
     assert_eq!((time.moment.offset.0, time.span.0.0, time.span.1.0), (98, 0, 98));
     let following = time.following.as_ref().unwrap();
-    assert_eq!((following.since.offset.0, following.changes), (98, 0));
+    assert_eq!((following.since.0, following.changes), (98, 0));
     let message = model.message.unwrap();
     assert!(message.contains("truncated"), "{message}");
 }
@@ -206,7 +206,7 @@ fn following_resumes_after_log_returns() {
     let poll = |model: &mut Model| {
         // In a test nobody waits for news: this looks again.
         if let Content::Ready(browser) = &mut model.content {
-            let work = browser.world.executor.clone();
+            let work = browser.ctx.executor.clone();
             browser.time.spawn_poll(&work);
         }
         model.update(crate::tui::app::Action::TaskDone);

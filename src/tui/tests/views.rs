@@ -79,7 +79,21 @@ fn tabs_keys_and_moments_can_be_clicked() {
 }
 
 #[test]
+fn spare_room_shows_related_events_that_can_be_opened() {
+    let mut model = open_overview(DEMO, (200, 50));
+    keys(&mut model, "4");
+    line_with(&model, &["broker 2", "×"]);
+    assert!(!super::text(&model).contains("topic invoices"));
+    click_on(&mut model, "controller 3001 restarted", false);
+    assert_eq!((&*breadcrumbs(&model), selection(&model).0), ("timeline", "controller:3001"));
+}
+
+#[test]
 fn row_subject_is_never_truncated() {
+    let mut model = open_overview(super::STATIC, (80, 24));
+    keys(&mut model, "9");
+    line_with(&model, &["background.threads of broker 2"]);
+    assert!(!super::text(&model).contains(".checkpoint"));
     let mut model = open_tree(DYNAMIC, (80, 24));
     keys(&mut model, ":list configs<Enter>/keystore<Enter>");
     line_with(&model, &["BROKER", "listener.name.plaintext.ssl.keystore.password"]);
@@ -89,6 +103,7 @@ fn row_subject_is_never_truncated() {
 fn lone_snapshot_has_no_timeline() {
     let mut model =
         open_overview(&format!("{DYNAMIC}/__cluster_metadata-0/00000000000000000158-0000000001.checkpoint"), (80, 24));
+    assert_eq!(super::text(&model).matches("no timeline").count(), 1);
     keys(&mut model, "2+lD<Enter>");
     line_with(&model, &["has no timeline"]);
 }

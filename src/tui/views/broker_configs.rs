@@ -6,9 +6,9 @@
 //!    min.insync.replicas  2 (1, 3)      1 (2)   2 everywhere: cluster default
 //! ```
 
+use super::View;
 use super::controllers::describe_since;
-use super::listing::{ListRow, ListView, Listing, RowSource};
-use super::{View, split_args};
+use super::listing::{ListRow, ListView, Listing};
 use crate::base::text::{counted, join_and};
 use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;
@@ -27,83 +27,60 @@ use crate::tui::widgets::grid::Column;
 /// The most brokers whose chains the details of a key show.
 const MAX_CHAINS: usize = 6;
 
-#[derive(Debug)]
-struct BrokerConfigComparison;
-
-pub(super) fn open_brokers(context: &Context) -> Box<dyn View> {
-    ListView::open(BrokerConfigComparison, context)
+pub(super) fn open() -> Box<dyn View> {
+    let columns =
+        vec![Column::subject("key"), Column::text("most brokers"), Column::text("others"), Column::text("in force")];
+    ListView::open("Broker configs", columns, &[Command::ToggleAll], load)
 }
 
-impl RowSource for BrokerConfigComparison {
-    fn title(&self) -> String {
-        "Broker configs".to_owned()
+fn load(ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
+    let image = ctx.state.image();
+    let chains = ConfigChains::new(ctx, progress)?;
+    let keys = chains.configs.compare_all();
+    let differing = keys.iter().filter(|key| key.agreement <= ConfigAgreement::Overridden).count();
+    // With nothing that differs, there is room for the rest.
+    let all = all || differing == 0;
+    let mut rows = Vec::new();
+    for key in keys.iter().take(if all { keys.len() } else { differing }) {
+        progress.check()?;
+        let status = if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
+        let groups: Vec<String> = key.groups().iter().map(ToString::to_string).collect();
+        let (majority, others) = groups.split_at(groups.len().min(1));
+        let row = ListRow::new(status, [&*key.key, &majority.concat(), &others.join(", "), &key.describe_effective()]);
+        rows.push(row.with_details(&*key.key, chains.compare(key), None));
     }
-
-    fn columns(&self) -> Vec<Column> {
-        vec![Column::subject("key"), Column::text("most brokers"), Column::text("others"), Column::text("in force")]
+    if !all && keys.len() > differing {
+        rows.push(ListRow::new(Status::Inactive, [format!("{} more: a", keys.len() - differing)]));
     }
-
-    fn commands(&self) -> &'static [Command] {
-        &[Command::ToggleAll]
-    }
-
-    fn load(&self, context: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
-        let image = context.state.image();
-        let chains = ConfigChains::new(context, progress)?;
-        let keys = chains.configs.compare_all();
-        let differing = keys.iter().filter(|key| key.agreement <= ConfigAgreement::Overridden).count();
-        // With nothing that differs, there is room for the rest.
-        let all = all || differing == 0;
-        let mut rows = Vec::new();
-        for key in keys.iter().take(if all { keys.len() } else { differing }) {
-            progress.advance(0).then_some(())?;
-            let status = if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
-            let groups: Vec<String> = key.groups().iter().map(ToString::to_string).collect();
-            let (majority, others) = groups.split_at(groups.len().min(1));
-            let row =
-                ListRow::new(status, [&*key.key, &majority.concat(), &others.join(", "), &key.describe_effective()]);
-            rows.push(row.with_details(&*key.key, chains.compare(key), None));
+    let brokers = image.cluster().brokers();
+    let unknown: Vec<i32> = brokers.keys().copied().filter(|id| !chains.configs.knows_static_configs(*id)).collect();
+    let verb = if differing == 1 { "differs" } else { "differ" };
+    let counts = format!("{differing} of {} {verb}", counted(keys.len(), "key", "keys"));
+    let summary = match unknown.len() {
+        _ if keys.is_empty() => "unknown".to_owned(),
+        0 if brokers.keys().any(|id| chains.configs.reported(*id).is_none()) => {
+            format!("{counts}; from server.properties")
         }
-        if !all && keys.len() > differing {
-            rows.push(ListRow::new(Status::Inactive, [format!("{} more: a", keys.len() - differing)]));
-        }
-        let brokers = image.cluster().brokers();
-        let unknown: Vec<i32> =
-            brokers.keys().copied().filter(|id| !chains.configs.knows_static_configs(*id)).collect();
-        let counts = format!(
-            "{differing} of {} {}",
-            counted(keys.len(), "key", "keys"),
-            if differing == 1 { "differs" } else { "differ" }
-        );
-        let summary = match unknown.len() {
-            0 if brokers.keys().any(|id| chains.configs.reported(*id).is_none()) => {
-                format!("{counts}; from server.properties")
-            }
-            0 => counts,
-            count if count == brokers.len() => format!("{counts}; static configs unknown"),
-            _ => format!("{counts}; static configs of {} unknown", join_and(&unknown)),
-        };
-        let empty = "No broker reported static configs, and no server.properties is beside the nodes.";
-        Some(Listing::new(rows, empty).with_summary(summary))
-    }
-
-    fn command_line(&self, _: &Context) -> Vec<String> {
-        split_args("list config-differences")
-    }
+        0 => counts,
+        count if count == brokers.len() => format!("{counts}; static configs unknown"),
+        _ => format!("{counts}; static configs of {} unknown", join_and(&unknown)),
+    };
+    let empty = "No broker reported its static configs. Give their files with --server-properties.";
+    Some(Listing::new(rows, empty).with_summary(summary).with_command("list config-differences"))
 }
 
 /// Explains where the values of brokers come from.
 pub(super) struct ConfigChains<'w> {
     pub(super) configs: BrokerConfigs<'w>,
     history: &'w NodeHistory,
-    context: &'w Context,
+    ctx: &'w Context,
 }
 
 impl<'w> ConfigChains<'w> {
     /// None if canceled.
-    pub(super) fn new(context: &'w Context, progress: &TaskProgress) -> Option<Self> {
-        let configs = BrokerConfigs::new(context.state.image(), &context.input.server_properties);
-        Some(Self { configs, history: context.node_history(progress)?, context })
+    pub(super) fn new(ctx: &'w Context, progress: &TaskProgress) -> Option<Self> {
+        let configs = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties);
+        Some(Self { configs, history: ctx.node_history(progress)?, ctx })
     }
 
     /// A chain for each value, the rarest first.
@@ -124,7 +101,7 @@ impl<'w> ConfigChains<'w> {
 
     /// The value as it may be shown.
     pub(super) fn value(&self, setting: &Setting) -> String {
-        let revealed = setting.value.clone().filter(|value| self.context.tree().reveals_secrets() && !value.is_empty());
+        let revealed = setting.value.clone().filter(|value| self.ctx.tree().reveals_secrets() && !value.is_empty());
         revealed.unwrap_or_else(|| self.configs.value(setting).to_string())
     }
 
@@ -140,13 +117,13 @@ impl<'w> ConfigChains<'w> {
             let origin = self.origin(broker, setting).map(|origin| format!(", {origin}")).unwrap_or_default();
             let row = render::Row::new(label, self.value(setting) + &origin)
                 .with_tone(link.is_effective.then_some(Tone::Heading));
-            render::Row { link: setting_node(setting, "", broker).map(|node| self.context.tree().path(&node)), ..row }
+            render::Row { link: setting_node(setting, "", broker).map(|node| self.ctx.tree().path(&node)), ..row }
         };
         self.configs.layers(broker, key).map(row).into()
     }
 
     fn origin(&self, broker: i32, setting: &Setting) -> Option<String> {
-        let since = |since: EventTime| describe_since(since, self.context);
+        let since = |since: EventTime| describe_since(since, self.ctx);
         Some(match setting.source {
             ConfigSource::File => format!("in {}", self.configs.file(broker)?.display()),
             ConfigSource::BrokerStatic => match self.history.static_config_change(broker, &setting.key)? {
@@ -155,7 +132,7 @@ impl<'w> ConfigChains<'w> {
                 }
                 (when, None) => format!("reported since {}", since(EventTime { is_exact: true, ..when })),
             },
-            _ => format!("since {}", since(self.context.state.image().log().origin(setting.record?)?.into())),
+            _ => format!("since {}", since(self.ctx.state.image().log().origin(setting.record?)?.into())),
         })
     }
 }

@@ -1,97 +1,60 @@
 //! The nodes' copies of the metadata, and how far each is behind the newest. Enter opens one.
 
-use super::listing::{ListRow, ListView, Listing, RowSource};
-use super::{Target, View, bar, split_args};
+use super::listing::{ListRow, ListView, Listing};
+use super::{Target, View, bar};
 use crate::base::text::{Clock, HumanDuration, Thousands, counted};
 use crate::render::{self, Page};
 use crate::tui::data::context::Context;
-use crate::tui::data::health::NodeCopy;
+use crate::tui::data::inputs::NodeCopy;
 use crate::tui::keys::Command;
-use crate::tui::task::TaskProgress;
+
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 
-#[derive(Debug)]
-struct Copies;
-
-pub(super) fn open(context: &Context) -> Box<dyn View> {
-    ListView::open(Copies, context)
+pub(super) fn open() -> Box<dyn View> {
+    let mut columns = vec![Column::subject("directory"), Column::number("node"), Column::number("offset")];
+    columns.extend([Column::subject("lag"), Column::bar(), Column::text("last record")]);
+    ListView::open("Copies", columns, &[Command::NextCopy], |ctx, _, _| Some(load(ctx).with_command("compare")))
 }
 
-impl RowSource for Copies {
-    fn title(&self) -> String {
-        "Copies".to_owned()
-    }
-
-    fn columns(&self) -> Vec<Column> {
-        vec![
-            Column::subject("directory"),
-            Column::number("node"),
-            Column::number("offset"),
-            Column::subject("lag"),
-            Column::bar(),
-            Column::text("last record"),
-        ]
-    }
-
-    fn commands(&self) -> &'static [Command] {
-        &[Command::NextCopy]
-    }
-
-    fn load(&self, context: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
-        let copies = &context.input.copies;
-        // How many records and milliseconds a copy is behind the newest of its cluster.
-        let lag = |copy: &NodeCopy| {
-            let newest = copies.iter().find(|other| other.cluster == copy.cluster)?.end.as_ref().ok()?;
-            let (offset, time) = copy.end.as_ref().ok()?;
-            Some((newest.0.0.saturating_sub(offset.0), newest.1.0.saturating_sub(time.0)))
+fn load(ctx: &Context) -> Listing {
+    let copies = &ctx.input.copies;
+    // How many records and milliseconds a copy is behind the newest of its cluster.
+    let lag = |copy: &NodeCopy| {
+        let newest = copies.iter().find(|other| other.cluster == copy.cluster)?.end.as_ref().ok()?;
+        let (offset, time) = copy.end.as_ref().ok()?;
+        Some((newest.0.0.saturating_sub(offset.0), newest.1.0.saturating_sub(time.0)))
+    };
+    let max_lag = copies.iter().filter_map(lag).map(|(records, _)| records.max(0) as usize).max().unwrap_or(0);
+    let row = |(index, copy): (usize, &NodeCopy)| {
+        let relative = ctx.input.paths.iter().find_map(|path| copy.path.strip_prefix(path).ok());
+        let dir = relative.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(&copy.path).to_string_lossy();
+        let is_open = ctx.copy_index() == Some(index);
+        let name = dir.trim_end_matches("/__cluster_metadata-0").to_owned() + if is_open { " (open)" } else { "" };
+        let (records, millis) = lag(copy).unwrap_or_default();
+        let count = counted(Thousands(records.unsigned_abs()), "record", "records");
+        let (status, behind) = match &copy.end {
+            Err(_) => (Status::Error, "unreadable".to_owned()),
+            Ok(_) if copies.first().is_some_and(|newest| newest.cluster != copy.cluster) => {
+                (Status::Warning, "another cluster".to_owned())
+            }
+            Ok(_) if records > 0 => (Status::Plain, format!("{count}, {}", HumanDuration(millis.max(0)))),
+            Ok(_) if records < 0 => (Status::Warning, format!("{count} more, of an older epoch")),
+            Ok(_) => (Status::Good, "none".to_owned()),
         };
-        let max_lag = copies.iter().filter_map(lag).map(|(records, _)| records.max(0) as usize).max().unwrap_or(0);
-        let row = |(index, copy): (usize, &NodeCopy)| {
-            let relative = context.input.paths.iter().find_map(|path| copy.path.strip_prefix(path).ok());
-            let dir = relative.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(&copy.path).to_string_lossy();
-            let is_open = context.copy_index() == Some(index);
-            let name = dir.trim_end_matches("/__cluster_metadata-0").to_owned() + if is_open { " (open)" } else { "" };
-            let (records, millis) = lag(copy).unwrap_or_default();
-            let count = counted(Thousands(records.unsigned_abs()), "record", "records");
-            let (status, behind) = match &copy.end {
-                Err(_) => (Status::Error, "unreadable".to_owned()),
-                Ok(_) if copies.first().is_some_and(|newest| newest.cluster != copy.cluster) => {
-                    (Status::Warning, "another cluster".to_owned())
-                }
-                Ok(_) if records > 0 => (Status::Plain, format!("{count}, {}", HumanDuration(millis.max(0)))),
-                Ok(_) if records < 0 => (Status::Warning, format!("{count} more, of an older epoch")),
-                Ok(_) => (Status::Good, "none".to_owned()),
-            };
-            let end = copy.end.as_ref().ok();
-            let (offset, time) =
-                end.map(|(offset, time)| (offset.to_string(), Clock(*time).to_string())).unwrap_or_default();
-            let mut details = Page::default();
-            let facts = [
-                ("directory", Some(copy.path.to_string_lossy().into_owned())),
-                ("cluster", copy.cluster.clone()),
-                (
-                    "last record",
-                    Some(copy.end.clone().map_or_else(|why| why, |_| format!("{time} UTC (offset {offset})"))),
-                ),
-            ];
-            details.rows(facts.into_iter().filter_map(|(label, text)| Some(render::Row::new(label, text?))).collect());
-            let node = copy.node.map_or("-".to_owned(), |id| id.to_string());
-            let row = ListRow::new(
-                status,
-                [&name, &node, &offset, &behind, &bar(records.max(0) as usize, max_lag, 8), &time],
-            );
-            row.styled(4, theme::WARNING).with_details(name, details, None).with_target(Target::Copy(copy.path.clone()))
-        };
-        let listing = Listing::new(copies.iter().enumerate().map(row).collect(), "");
-        Some(if copies.is_empty() {
-            listing.with_summary("only this one; open a directory with several nodes")
-        } else {
-            listing
-        })
-    }
-
-    fn command_line(&self, _: &Context) -> Vec<String> {
-        split_args("compare")
-    }
+        let end = copy.end.as_ref().ok();
+        let (offset, time) =
+            end.map(|(offset, time)| (offset.to_string(), Clock(*time).to_string())).unwrap_or_default();
+        let mut details = Page::default();
+        let last_record = copy.end.clone().map_or_else(|reason| reason, |_| format!("{time} UTC (offset {offset})"));
+        let path = copy.path.to_string_lossy().into_owned();
+        let facts = [("directory", Some(path)), ("cluster", copy.cluster.clone()), ("last record", Some(last_record))];
+        details.rows(facts.into_iter().filter_map(|(label, text)| Some(render::Row::new(label, text?))).collect());
+        let node = copy.node.map_or("-".to_owned(), |id| id.to_string());
+        let lag_bar = bar(records.max(0) as usize, max_lag, 8);
+        let row = ListRow::new(status, [&name, &node, &offset, &behind, &lag_bar, &time]);
+        row.styled(4, theme::WARNING).with_details(name, details, None).with_target(Target::Copy(copy.path.clone()))
+    };
+    let listing = Listing::new(copies.iter().enumerate().map(row).collect(), "");
+    if copies.is_empty() { listing.with_summary("only this one; open a directory with several nodes") } else { listing }
 }

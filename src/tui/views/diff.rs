@@ -1,15 +1,15 @@
 //! What changed between two states, in the lines of `kraftlens diff`. The details have the fields and the risks.
 
-use super::listing::{ListRow, ListView, Listing, RowSource};
+use super::listing::{ListRow, ListView, Listing};
 use super::timeline::event_time;
 use super::{View, split_args};
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted};
 use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_problems};
-use crate::image::{State, Stride, Timeline};
+use crate::image::{Progress as _, State, Stride, Timeline};
 use crate::render::{self, Page, Tone, action_mark, field_rows};
 use crate::tui::data::context::Context;
-use crate::tui::data::time_travel::{LogPosition, Mark};
+use crate::tui::data::moment::{LogPosition, Mark};
 use crate::tui::keys::Command;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -23,8 +23,7 @@ use std::sync::Arc;
 const MAX_LISTED: usize = 10_000;
 
 /// Which two states are compared.
-#[derive(Clone, Debug)]
-enum DiffSource {
+pub(crate) enum DiffSource {
     /// The mark and the state on the screen; without a mark, the state before the last change.
     Mark,
     Offsets(Offset, Offset),
@@ -32,16 +31,11 @@ enum DiffSource {
     Path(PathBuf),
 }
 
-pub(super) fn open(context: &Context) -> Box<dyn View> {
-    ListView::open(DiffSource::Mark, context)
-}
-
-pub(crate) fn open_between(from: Offset, to: Offset, context: &Context) -> Box<dyn View> {
-    ListView::open(DiffSource::Offsets(from, to), context)
-}
-
-pub(crate) fn open_against(path: PathBuf, context: &Context) -> Box<dyn View> {
-    ListView::open(DiffSource::Path(path), context)
+pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
+    let columns = vec![Column::subject(""), Column::text("")];
+    ListView::open("Changes", columns, &[Command::ToggleAll], move |ctx, all, progress| {
+        Some(Listing { command_line: source.command_line(ctx), ..source.load(ctx, all, progress)? })
+    })
 }
 
 /// The old and the new state, and a description of both.
@@ -49,31 +43,22 @@ type States = (Arc<State>, Arc<State>, String);
 
 impl DiffSource {
     /// None if canceled.
-    fn read(&self, context: &Context, progress: &TaskProgress) -> Result<Option<States>, String> {
-        let current = Mark { state: context.state.clone(), moment: context.moment.clone() };
-        let timeline = || {
-            context
-                .input
-                .timeline
-                .as_ref()
-                .and_then(|timeline| timeline.lock().ok())
-                .ok_or("there is no log to go back in")
-        };
+    fn read(&self, ctx: &Context, progress: &TaskProgress) -> Result<Option<States>, String> {
+        let current = Mark { state: ctx.state.clone(), moment: ctx.moment.clone() };
+        let shared = ctx.input.timeline.as_ref();
+        let timeline = || shared.and_then(|timeline| timeline.lock().ok()).ok_or("there is no log to go back in");
         let visit = |offset: Offset| {
             let mut timeline = timeline()?;
-            let first = timeline.available_ranges().first().map_or(offset, |reach| reach.first);
-            let stop =
-                timeline.state_at(offset.max(first), Stride::Record, progress).map_err(|error| error.to_string())?;
-            Ok::<_, String>(
-                stop.map(|stop| Mark { moment: LogPosition::from_stop(&stop), state: Arc::new(stop.state) }),
-            )
+            let first = timeline.available_ranges().first().map_or(offset, |range| range.first);
+            let point = timeline.state_at(offset.max(first), Stride::Record, progress);
+            point.map(|point| point.map(Mark::from_point)).map_err(|error| error.to_string())
         };
-        let (old, new) = match (self, &context.mark) {
+        let (old, new) = match (self, &ctx.mark) {
             (Self::Path(path), _) => {
-                let (_, stop) =
-                    Timeline::open(path, context.input.options.clone(), progress).map_err(|error| error.to_string())?;
+                let (_, point) =
+                    Timeline::open(path, ctx.input.options.log.clone(), progress).map_err(|error| error.to_string())?;
                 let title = format!("from {} (old) to this one (new)", truncate_start(&path.to_string_lossy(), 36));
-                return Ok(Some((Arc::new(stop.state), current.state, title)));
+                return Ok(Some((Arc::new(point.state), current.state, title)));
             }
             (Self::Offsets(from, to), _) => (visit(*from)?, visit(*to)?),
             // Whichever was marked, time runs forward.
@@ -87,11 +72,50 @@ impl DiffSource {
             }
         };
         let moment = |position: &LogPosition| {
-            position.time.map_or(format!("offset {}", position.offset), |time| event_time(time, context.moment.time))
+            position.time.map_or(format!("offset {}", position.offset), |time| event_time(time, ctx.moment.time))
         };
         Ok(old.zip(new).map(|(old, new)| {
             (old.state, new.state, format!("from {} to {}", moment(&old.moment), moment(&new.moment)))
         }))
+    }
+
+    fn load(&self, ctx: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
+        let (before, after, description) = match self.read(ctx, progress) {
+            Ok(states) => states?,
+            Err(reason) => return Some(Listing::new(Vec::new(), reason).with_summary("")),
+        };
+        let (selection, reveal) = (Selection::default(), ctx.tree().reveals_secrets());
+        let comparison = Comparison::new(&before, &after, &selection);
+        // With `all`, and so for a filter, no object hides in a group.
+        let (lines, totals) = if all {
+            let mut lines = Vec::new();
+            let totals = comparison.run(&mut |change| {
+                lines.extend((lines.len() < MAX_LISTED).then(|| comparison.row(change, reveal)));
+                progress.advance(0).then_some(()).ok_or(())
+            });
+            (lines, totals.ok()?)
+        } else {
+            comparison.summary(reveal, &|| progress.advance(0))?
+        };
+        let is_damaged = damage_problems(&before).chain(damage_problems(&after)).next().is_some();
+        let notes = [(lines.len() >= MAX_LISTED, ", not all listed,"), (is_damaged, ", incomplete because of damage,")];
+        let notes: String = notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
+        let rows = lines.iter().take(MAX_LISTED).map(|line| to_row(line, reveal)).collect();
+        let empty = if is_damaged { "Nothing that can be read differs." } else { "Nothing differs." };
+        Some(Listing::new(rows, empty).with_summary(format!("{}{notes} {description}", Thousands(totals.changes))))
+    }
+
+    fn command_line(&self, ctx: &Context) -> Vec<String> {
+        let position = ctx.moment.offset;
+        let (from, to) = match (self, &ctx.mark) {
+            (Self::Path(path), _) => {
+                let to = if ctx.moment.is_end { Vec::new() } else { split_args(&format!("--to {position}")) };
+                return [vec!["diff".to_owned(), path.to_string_lossy().into_owned()], to].concat();
+            }
+            (Self::Offsets(from, to), _) => (*from, *to),
+            (Self::Mark, mark) => (mark.as_ref().map_or(position.plus(-1), |mark| mark.moment.offset), position),
+        };
+        split_args(&format!("diff --from {} --to {}", from.min(to), from.max(to)))
     }
 }
 
@@ -127,57 +151,4 @@ fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {
     let row =
         ListRow::new(status, [&format!("{sign} {}", line.subject), &line.message]).styled(0, tone_style(sign_tone));
     row.with_details(&line.subject, details, None)
-}
-
-impl RowSource for DiffSource {
-    fn title(&self) -> String {
-        "Changes".to_owned()
-    }
-
-    fn columns(&self) -> Vec<Column> {
-        vec![Column::subject(""), Column::text("")]
-    }
-
-    fn commands(&self) -> &'static [Command] {
-        &[Command::ToggleAll]
-    }
-
-    fn load(&self, context: &Context, all: bool, progress: &TaskProgress) -> Option<Listing> {
-        let (before, after, description) = match self.read(context, progress) {
-            Ok(states) => states?,
-            Err(reason) => return Some(Listing::new(Vec::new(), reason).with_summary("")),
-        };
-        let (selection, reveal) = (Selection::default(), context.tree().reveals_secrets());
-        let comparison = Comparison::new(&before, &after, &selection);
-        // With `all`, and so for a filter, no object hides in a group.
-        let (lines, totals) = if all {
-            let mut lines = Vec::new();
-            let totals = comparison.run(&mut |change| {
-                lines.extend((lines.len() < MAX_LISTED).then(|| comparison.row(change, reveal)));
-                progress.advance(0).then_some(()).ok_or(())
-            });
-            (lines, totals.ok()?)
-        } else {
-            comparison.summary(reveal, &|| progress.advance(0))?
-        };
-        let is_damaged = damage_problems(&before).chain(damage_problems(&after)).next().is_some();
-        let notes = [(lines.len() >= MAX_LISTED, ", not all listed,"), (is_damaged, ", incomplete because of damage,")];
-        let notes: String = notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
-        let rows = lines.iter().take(MAX_LISTED).map(|line| to_row(line, reveal)).collect();
-        let empty = if is_damaged { "Nothing that can be read differs." } else { "Nothing differs." };
-        Some(Listing::new(rows, empty).with_summary(format!("{}{notes} {description}", Thousands(totals.changes))))
-    }
-
-    fn command_line(&self, context: &Context) -> Vec<String> {
-        let position = context.moment.offset;
-        let (from, to) = match (self, &context.mark) {
-            (Self::Path(path), _) => {
-                let to = if context.moment.is_end { Vec::new() } else { split_args(&format!("--to {position}")) };
-                return [vec!["diff".to_owned(), path.to_string_lossy().into_owned()], to].concat();
-            }
-            (Self::Offsets(from, to), _) => (*from, *to),
-            (Self::Mark, mark) => (mark.as_ref().map_or(position.plus(-1), |mark| mark.moment.offset), position),
-        };
-        split_args(&format!("diff --from {} --to {}", from.min(to), from.max(to)))
-    }
 }

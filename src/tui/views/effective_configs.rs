@@ -9,8 +9,8 @@
 
 use super::View;
 use super::broker_configs::{ConfigChains, setting_node};
-use super::listing::{ListRow, ListView, Listing, RowSource};
-use crate::base::text::{escape, join_and};
+use super::listing::{ListRow, ListView, Listing};
+use crate::base::text::join_and;
 use crate::image::Resource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
@@ -26,24 +26,32 @@ use crate::tui::widgets::grid::Column;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-#[derive(Debug)]
-enum EffectiveConfigSource {
-    Broker(i32),
-    Topic(Arc<str>),
-}
-
 /// None unless the node is or belongs to a broker or topic.
-pub(crate) fn open(node: &Node, context: &Context) -> Option<Box<dyn View>> {
-    let source = match node {
+pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
+    let columns = vec![Column::subject("name"), Column::text("value"), Column::text("source")];
+    Some(match *node {
         Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
-            EffectiveConfigSource::Broker(*id)
+            ListView::open(&format!("Configs of broker {id}"), columns, &[], move |ctx, _, progress| {
+                let chains = ConfigChains::new(ctx, progress)?;
+                let rows = chains.configs.keys(id).iter().map(|key| broker_row(id, key, &chains, ctx)).collect();
+                Some(listing(rows, "effective-configs", &format!("broker = {id}")))
+            })
         }
         Node::Topic(_, id) | Node::Partition(_, id, _) => {
-            EffectiveConfigSource::Topic(context.state.image().topics().by_id(*id)?.name().clone())
+            let topic = ctx.state.image().topics().by_id(id)?.name().clone();
+            ListView::open(&format!("Configs of {topic}"), columns, &[], move |ctx, _, progress| {
+                let condition = format!("type = TOPIC and resource = {topic:?}");
+                Some(listing(topic_rows(&topic, ctx, progress)?, "configs", &condition))
+            })
         }
         _ => return None,
-    };
-    Some(ListView::open(source, context))
+    })
+}
+
+fn listing(mut rows: Vec<ListRow>, kind: &str, condition: &str) -> Listing {
+    rows.sort_by_key(|row| row.cells.status == Status::Inactive);
+    let listing = Listing::new(rows, "The log sets none, and this broker did not report its static configs.");
+    Listing { command_line: ["list", kind, "--where", condition].map(str::to_owned).into(), ..listing }
 }
 
 /// A row for a setting. Brokers report their defaults too, which are dimmed like any default.
@@ -63,7 +71,7 @@ fn setting_row(key: &str, value: &str, setting: &Setting, kind: ConfigResourceTy
     ListRow::new(Status::Plain, [key, value, source])
 }
 
-fn broker_row(broker: i32, key: &str, chains: &ConfigChains<'_>, context: &Context) -> ListRow {
+fn broker_row(broker: i32, key: &str, chains: &ConfigChains<'_>, ctx: &Context) -> ListRow {
     let mut details = Page::default();
     details.rows(chains.rows(broker, key));
     let setting = chains.configs.effective(broker, key);
@@ -72,16 +80,16 @@ fn broker_row(broker: i32, key: &str, chains: &ConfigChains<'_>, context: &Conte
         None => ListRow::new(Status::Inactive, [key, "-", "not set"]),
     };
     let node = setting.and_then(|setting| setting_node(&setting, "", broker));
-    row.with_details(key, details, node.as_ref().map(|node| (node, context)))
+    row.with_details(key, details, node.as_ref().map(|node| (node, ctx)))
 }
 
-fn topic_row(topic: &str, key: &str, context: &Context) -> ListRow {
-    let image = context.state.image();
+fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
+    let image = ctx.state.image();
     let show = |setting: &Setting| {
         let is_secret =
             setting.value.as_ref().is_some_and(|value| is_secret_config(ConfigResourceType::TOPIC, key, value));
         let is_hidden = is_secret || setting.record.is_some_and(|record| !image.records().has_valid_crc(record));
-        if is_hidden && !context.tree().reveals_secrets() {
+        if is_hidden && !ctx.tree().reveals_secrets() {
             REDACTED.to_owned()
         } else {
             setting.value.clone().unwrap_or("-".to_owned())
@@ -91,7 +99,7 @@ fn topic_row(topic: &str, key: &str, context: &Context) -> ListRow {
     let mut groups: BTreeMap<String, (Vec<i32>, Vec<Setting>)> = BTreeMap::new();
     let brokers = image.cluster().brokers();
     for broker in brokers.keys().copied().chain(brokers.is_empty().then_some(-1)) {
-        let file = context.input.server_properties.iter().find(|file| file.node_id() == Some(broker));
+        let file = ctx.input.server_properties.iter().find(|file| file.node_id() == Some(broker));
         let chain = EffectiveConfigs::new(image, file).topic_settings(topic, broker, key);
         let value = chain.first().map_or("-".to_owned(), show);
         groups.entry(value).or_insert((Vec::new(), chain)).0.push(broker);
@@ -118,7 +126,7 @@ fn topic_row(topic: &str, key: &str, context: &Context) -> ListRow {
             setting_row(key, value, setting, ConfigResourceType::TOPIC).with_details(
                 key,
                 details,
-                node.as_ref().map(|node| (node, context)),
+                node.as_ref().map(|node| (node, ctx)),
             )
         }
         None if only.is_some() => ListRow::new(Status::Inactive, [key, "-", "not set"]),
@@ -126,51 +134,10 @@ fn topic_row(topic: &str, key: &str, context: &Context) -> ListRow {
     }
 }
 
-impl RowSource for EffectiveConfigSource {
-    fn title(&self) -> String {
-        match self {
-            Self::Broker(id) => format!("Configs of broker {id}"),
-            Self::Topic(name) => format!("Configs of {}", escape(name)),
-        }
-    }
-
-    fn columns(&self) -> Vec<Column> {
-        vec![Column::subject("name"), Column::text("value"), Column::text("source")]
-    }
-
-    fn load(&self, context: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
-        let mut rows: Vec<ListRow> = match self {
-            Self::Broker(id) => {
-                let chains = ConfigChains::new(context, progress)?;
-                chains.configs.keys(*id).iter().map(|key| broker_row(*id, key, &chains, context)).collect()
-            }
-            Self::Topic(name) => {
-                let own = context
-                    .state
-                    .image()
-                    .configs()
-                    .get(&Resource { kind: ConfigResourceType::TOPIC.0, name: name.clone() });
-                let known = configs::all().iter().filter(|config| config.scope == Scope::Topic && config.is_current());
-                let keys: BTreeSet<&str> = own
-                    .iter()
-                    .flat_map(|own| own.keys())
-                    .map(|key| &**key)
-                    .chain(known.map(|config| config.name))
-                    .collect();
-                keys.into_iter()
-                    .map(|key| progress.advance(0).then(|| topic_row(name, key, context)))
-                    .collect::<Option<_>>()?
-            }
-        };
-        rows.sort_by_key(|row| row.cells.status == Status::Inactive);
-        Some(Listing::new(rows, "The log sets none, and this broker did not report its static configs."))
-    }
-
-    fn command_line(&self, _: &Context) -> Vec<String> {
-        let (kind, condition) = match self {
-            Self::Broker(id) => ("effective-configs", format!("broker = {id}")),
-            Self::Topic(name) => ("configs", format!("type = TOPIC and resource = {name:?}")),
-        };
-        ["list", kind, "--where", &condition].map(str::to_owned).to_vec()
-    }
+fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
+    let own = ctx.state.image().configs().get(&Resource { kind: ConfigResourceType::TOPIC.0, name: topic.clone() });
+    let mut keys: BTreeSet<&str> = own.iter().flat_map(|own| own.keys()).map(|key| &**key).collect();
+    let known = configs::all().iter().filter(|config| config.scope == Scope::Topic && config.is_current());
+    keys.extend(known.map(|config| config.name));
+    keys.into_iter().map(|key| progress.check().map(|()| topic_row(topic, key, ctx))).collect()
 }

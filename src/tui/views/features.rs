@@ -1,8 +1,9 @@
 //! Finalized features, and for each later release whether the cluster can be upgraded to it. Enter on a release says
 //! who is in the way and what to do.
 
-use super::listing::{ListRow, ListView, Listing, RowSource};
-use super::{View, split_args};
+use super::View;
+use super::listing::{ListRow, ListView, Listing};
+use crate::image::Progress as _;
 use crate::kafka::levels;
 use crate::plan::upgrade::{VariantAnswer, preflight};
 use crate::predict::upgrade::{self, BlockingNode, KafkaVariant, Overrides, Request, UpgradeType};
@@ -13,63 +14,40 @@ use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
 use crate::{model, render};
 
-#[derive(Debug)]
-struct Features;
-
-pub(super) fn open(context: &Context) -> Box<dyn View> {
-    ListView::open(Features, context)
+pub(super) fn open() -> Box<dyn View> {
+    let columns = vec![Column::subject("feature"), Column::text("level"), Column::text("")];
+    ListView::open("Features", columns, &[], |ctx, _, progress| {
+        Some(Listing::new(load(ctx, progress)?, "none").with_command("list features"))
+    })
 }
 
-impl RowSource for Features {
-    fn title(&self) -> String {
-        "Features".to_owned()
-    }
-
-    fn columns(&self) -> Vec<Column> {
-        vec![Column::subject("feature"), Column::text("level"), Column::text("")]
-    }
-
-    fn load(&self, context: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
-        let tree = context.tree();
-        let features = tree.children(&Node::Objects(model::Kind::Feature)).into_iter().map(|child| {
-            let note = tree.annotation(&child.node);
-            let name = child.node.object().map_or(child.name, |id| id.name(None));
-            ListRow::new(Status::Plain, [name, note.text]).with_node(child.node)
-        });
-        let mut entries: Vec<ListRow> = features.collect();
-        let Some((now, _)) = tree.state().image().features().metadata_version() else {
-            return Some(Listing::new(entries, "none"));
+fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
+    let tree = ctx.tree();
+    let features = tree.children(&Node::Objects(model::Kind::Feature)).into_iter().map(|child| {
+        let note = tree.annotation(&child.node);
+        let name = child.node.object().map_or(child.name, |id| id.name(None));
+        ListRow::new(Status::Plain, [name, note.text]).with_node(child.node)
+    });
+    let mut rows: Vec<ListRow> = features.collect();
+    let Some((now, _)) = tree.state().image().features().metadata_version() else {
+        return Some(rows);
+    };
+    let later: Vec<_> = levels::releases().filter(|(_, level)| *level > now).collect();
+    progress.set_total(later.len());
+    for (release, level) in later {
+        let Some(known) = levels::level(level) else {
+            continue;
         };
-        let later: Vec<_> = levels::releases().filter(|(_, level)| *level > now).collect();
-        progress.set_total(later.len());
-        for (release, level) in later {
-            let Some(known) = levels::level(level) else {
-                continue;
-            };
-            let request = Request::for_release(known, UpgradeType::Upgrade);
-            let files = &context.input.server_properties;
-            let result = preflight(
-                tree.state(),
-                &request,
-                &Overrides::default(),
-                &[KafkaVariant::Stock, KafkaVariant::Patched],
-                files,
-            );
-            let (status, verdict) = describe(&result.variants);
-            let details = render::preflight(&result, false);
-            let title = format!("upgrade to {release}");
-            entries
-                .push(ListRow::new(status, [&*title, &level_name(level), &verdict]).with_details(title, details, None));
-            if !progress.advance(1) {
-                return None;
-            }
-        }
-        Some(Listing::new(entries, "none"))
+        let request = Request::for_release(known, UpgradeType::Upgrade);
+        let (files, variants) = (&ctx.input.server_properties, [KafkaVariant::Stock, KafkaVariant::Patched]);
+        let result = preflight(tree.state(), &request, &Overrides::default(), &variants, files);
+        let (status, verdict) = describe(&result.variants);
+        let details = render::preflight(&result, false);
+        let title = format!("upgrade to {release}");
+        rows.push(ListRow::new(status, [&*title, &level_name(level), &verdict]).with_details(title, details, None));
+        progress.advance(1).then_some(())?;
     }
-
-    fn command_line(&self, _: &Context) -> Vec<String> {
-        split_args("list features")
-    }
+    Some(rows)
 }
 
 /// What stock Kafka answers, and a patched one where that differs.
@@ -84,8 +62,9 @@ fn describe(answers: &[VariantAnswer]) -> (Status, String) {
     let nodes: Vec<BlockingNode> = stock.blockers.iter().map(|blocker| blocker.node).collect();
     let message =
         if nodes.is_empty() { "refused".to_owned() } else { format!("blocked by {}", upgrade::name_nodes(&nodes)) };
-    match others.iter().any(|other| other.accepted) {
-        true => (Status::Warning, format!("{message}; possible with patched Kafka")),
-        false => (Status::Error, message),
+    if others.iter().any(|other| other.accepted) {
+        (Status::Warning, format!("{message}; possible with patched Kafka"))
+    } else {
+        (Status::Error, message)
     }
 }

@@ -1,6 +1,6 @@
-//! A list of computed rows. Implement [`RowSource`] to get columns, filtering, details and navigation.
+//! A list of computed rows. A function that computes the rows gets columns, filtering, details and navigation.
 
-use super::{CustomDetails, Response, Selection, Target, View};
+use super::{CustomDetails, Response, Selection, Target, View, split_args};
 use crate::base::text::{Thousands, escape};
 use crate::query::tree::Node;
 use crate::render::Page;
@@ -46,12 +46,10 @@ impl ListRow {
 
     /// Adds details under a title; `node` is the object that they are about, if it exists.
     pub(super) fn with_details(self, title: impl Into<String>, page: Page, node: Option<(&Node, &Context)>) -> Self {
-        let path = node.map(|(node, context)| context.tree().path(node)).unwrap_or_default();
-        let record = node.and_then(|(node, context)| context.tree().record(node));
-        Self {
-            object: Some(Selection::Custom(Arc::new(CustomDetails { title: title.into(), path, record, page }))),
-            ..self
-        }
+        let path = node.map(|(node, ctx)| ctx.tree().path(node)).unwrap_or_default();
+        let record = node.and_then(|(node, ctx)| ctx.tree().record(node));
+        let details = Arc::new(CustomDetails { title: title.into(), path, record, page });
+        Self { object: Some(Selection::Custom(details)), ..self }
     }
 
     pub(super) fn with_target(self, target: Target) -> Self {
@@ -63,7 +61,7 @@ impl ListRow {
     }
 }
 
-/// What a source computed.
+/// The rows of a list.
 #[derive(Debug, Default)]
 pub(super) struct Listing {
     pub(super) rows: Vec<ListRow>,
@@ -71,11 +69,18 @@ pub(super) struct Listing {
     pub(super) summary: Option<String>,
     /// Shown if there are no rows. Raw.
     pub(super) empty: String,
+    /// The closest equivalent command, without PATH.
+    pub(super) command_line: Vec<String>,
 }
 
 impl Listing {
     pub(super) fn new(rows: Vec<ListRow>, empty: impl Into<String>) -> Self {
-        Self { rows, summary: None, empty: empty.into() }
+        Self { rows, empty: empty.into(), ..Self::default() }
+    }
+
+    /// `command` has no spaces inside its arguments.
+    pub(super) fn with_command(self, command: &str) -> Self {
+        Self { command_line: split_args(command), ..self }
     }
 
     pub(super) fn with_summary(self, summary: impl Into<String>) -> Self {
@@ -83,40 +88,22 @@ impl Listing {
     }
 }
 
-/// Computes the rows of a list.
-pub(super) trait RowSource: std::fmt::Debug + Send + Sync {
-    /// Escaped.
-    fn title(&self) -> String;
+/// Computes the rows in the background, and again when the context gains a result. The flag is whether the user asked
+/// for the rows that are usually hidden. None if canceled.
+type LoadFn = dyn Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync;
 
-    fn columns(&self) -> Vec<Column>;
-
-    /// Runs in the background, and again when the world gains a background result. `all` is whether the user asked
-    /// for the rows that are usually hidden. None if canceled.
-    fn load(&self, context: &Context, all: bool, progress: &TaskProgress) -> Option<Listing>;
-
-    /// The closest equivalent command, without PATH.
-    fn command_line(&self, context: &Context) -> Vec<String>;
-
-    /// Includes [`Command::ToggleAll`] if there are hidden rows.
-    fn commands(&self) -> &'static [Command] {
-        &[]
-    }
-
-    fn placement(&self) -> Placement {
-        Placement::Below
-    }
-}
-
-#[derive(Debug)]
 pub(super) struct ListView {
-    source: Arc<dyn RowSource>,
+    title: String,
+    load: Arc<LoadFn>,
+    /// Includes [`Command::ToggleAll`] if there are hidden rows.
+    commands: &'static [Command],
     show_all: bool,
     listing: Listing,
     task: Option<Task<Listing>>,
     /// Whether the rows are those of another state, or not there yet.
     is_stale: bool,
-    /// The revision of the world that the task was started for.
-    revision: usize,
+    /// The revision of the context that the last task was started for; None if a new one is needed.
+    revision: Option<usize>,
     matcher: Matcher,
     /// The indexes of the rows that match the filter.
     shown: Vec<usize>,
@@ -127,31 +114,32 @@ pub(super) struct ListView {
 }
 
 impl ListView {
-    /// Starts computing the rows.
-    pub(super) fn open(source: impl RowSource + 'static, context: &Context) -> Box<dyn View> {
-        let grid = Grid::new(source.columns());
-        let mut view = Self {
-            source: Arc::new(source),
+    pub(super) fn open(
+        title: &str,
+        columns: Vec<Column>,
+        commands: &'static [Command],
+        load: impl Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync + 'static,
+    ) -> Box<dyn View> {
+        let grid = Grid::new(columns);
+        Box::new(Self {
+            title: escape(title).into_owned(),
+            load: Arc::new(load),
+            commands,
             show_all: false,
             listing: Listing::default(),
             task: None,
             is_stale: true,
-            revision: 0,
+            revision: None,
             matcher: Matcher::default(),
             shown: Vec::new(),
             pending_selection: None,
             list: ListCursor::with_header(grid.header_height()),
             grid,
-        };
-        view.start(context);
-        Box::new(view)
+        })
     }
 
-    fn start(&mut self, context: &Context) {
-        // A filter also searches the rows that are usually hidden.
-        let (source, shared, all) = (self.source.clone(), context.clone(), self.show_all || !self.matcher.is_empty());
-        self.revision = context.revision;
-        self.task = Some(context.executor.spawn(move |progress| source.load(&shared, all, progress)));
+    fn invalidate(&mut self) {
+        (self.is_stale, self.revision, self.task) = (true, None, None);
     }
 
     fn row(&self, line: usize) -> Option<&ListRow> {
@@ -175,27 +163,17 @@ impl ListView {
 
 impl View for ListView {
     fn title(&self) -> String {
-        self.source.title()
+        self.title.clone()
     }
 
     fn summary(&self, _: &Context) -> Option<String> {
-        let all = Thousands(self.listing.rows.len() as u64);
-        match &self.listing.summary {
-            _ if self.is_stale => None,
-            summary if !self.matcher.is_empty() => {
-                // The summary may say that the rows are incomplete.
-                let summary = summary.iter().filter(|text| !text.is_empty()).map(|text| format!(" · {text}"));
-                let text = format!(
-                    "{} of {all} with {}{}",
-                    self.shown.len(),
-                    self.matcher.text(),
-                    summary.collect::<String>()
-                );
-                Some(escape(&text).into_owned())
-            }
-            Some(summary) => Some(escape(summary).into_owned()).filter(|summary| !summary.is_empty()),
-            None => Some(all.to_string()),
-        }
+        let all = Thousands(self.listing.rows.len() as u64).to_string();
+        let filter =
+            (!self.matcher.is_empty()).then(|| format!("{} of {all} with {}", self.shown.len(), self.matcher.text()));
+        // The listing's own summary may say that the rows are incomplete, so it stays beside a filter.
+        let own = self.listing.summary.clone().or(filter.is_none().then_some(all));
+        let parts: Vec<String> = filter.into_iter().chain(own).filter(|part| !part.is_empty()).collect();
+        (!self.is_stale && !parts.is_empty()).then(|| escape(&parts.join(" · ")).into_owned())
     }
 
     fn height(&self) -> usize {
@@ -206,24 +184,24 @@ impl View for ListView {
     }
 
     fn placement(&self) -> Placement {
-        self.source.placement()
+        Placement::Below
     }
 
     fn commands(&self) -> &'static [Command] {
-        self.source.commands()
+        self.commands
     }
 
     fn selected(&self, _: &Context) -> Option<Selection> {
         self.row(self.list.cursor()).filter(|_| !self.is_stale)?.object.clone()
     }
 
-    fn handle(&mut self, command: Command, context: &Context, height: usize) -> Response {
+    fn handle(&mut self, command: Command, _: &Context, height: usize) -> Response {
         match (command, self.row(self.list.cursor())) {
             (Command::Open, Some(ListRow { target: Some(target), .. })) => return Response::Go(target.clone()),
             (Command::Open, Some(ListRow { object: Some(_), .. })) => return Response::Go(Target::Details),
             (Command::ToggleAll | Command::Open, _) if self.commands().contains(&Command::ToggleAll) => {
                 self.show_all = !self.show_all;
-                self.reload(context);
+                self.invalidate();
             }
             (Command::Left | Command::Right, _) => self.grid.scroll(command == Command::Right),
             _ => drop(self.list.handle(command, height)),
@@ -231,9 +209,11 @@ impl View for ListView {
         Response::Handled
     }
 
-    fn update(&mut self, context: &Context, (_, height): (usize, usize)) {
-        if self.revision != context.revision {
-            self.start(context);
+    fn update(&mut self, ctx: &Context, (_, height): (usize, usize)) {
+        if self.revision.replace(ctx.revision) != Some(ctx.revision) {
+            // A filter also searches the rows that are usually hidden.
+            let (load, all) = (self.load.clone(), self.show_all || !self.matcher.is_empty());
+            self.task = ctx.spawn(move |ctx, progress| load(ctx, all, progress));
         }
         if let Some(listing) = take_result(&mut self.task) {
             let subject = self.selected_subject();
@@ -243,7 +223,7 @@ impl View for ListView {
         }
         if let Some(path) = self.pending_selection.take_if(|_| !self.is_stale) {
             let is_wanted = |line: &usize| match self.row(*line).and_then(|row| row.object.as_ref()) {
-                Some(Selection::Custom(about)) => about.path == path,
+                Some(Selection::Custom(details)) => details.path == path,
                 _ => false,
             };
             self.list.select((0..self.shown.len()).find(is_wanted).unwrap_or(0));
@@ -285,27 +265,25 @@ impl View for ListView {
         Some(&self.matcher)
     }
 
-    fn set_filter(&mut self, text: &str, context: &Context) {
+    fn set_filter(&mut self, text: &str) {
         let was_empty = std::mem::replace(&mut self.matcher, Matcher::new(text)).is_empty();
         if was_empty != self.matcher.is_empty() && !self.show_all && self.commands().contains(&Command::ToggleAll) {
-            self.reload(context);
+            self.invalidate();
         }
         self.apply_filter(self.selected_subject());
     }
 
-    fn reveal(&mut self, object: &Selection, context: &Context) -> bool {
-        if let Selection::Node(node) = object {
-            self.pending_selection = Some(context.tree().path(node));
+    fn reveal(&mut self, target: &Target, ctx: &Context) {
+        if let Target::Node(node) = target {
+            self.pending_selection = Some(ctx.tree().path(node));
         }
-        true
     }
 
-    fn reload(&mut self, context: &Context) {
-        self.is_stale = true;
-        self.start(context);
+    fn reload(&mut self, _: &Context) {
+        self.invalidate();
     }
 
-    fn command_line(&self, context: &Context) -> Vec<String> {
-        self.source.command_line(context)
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        self.listing.command_line.clone()
     }
 }

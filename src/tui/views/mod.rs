@@ -1,6 +1,6 @@
 //! The views and their registry.
 //!
-//! A view fills one panel: a type with [`View`], or a [`listing::Source`] of rows. A line in [`VIEWS`] makes a screen
+//! A view fills one panel: a type with [`View`], or a [`listing::ListView`] of rows. A line in [`VIEWS`] makes a screen
 //! of one or more views; from it follow the number key, the name at `:`, the tab and the line in the help. Views know
 //! nothing of each other; they say with a [`Response`] where a key leads.
 
@@ -76,39 +76,54 @@ const fn entry(id: ViewId, name: &'static str, about: &'static str, open: OpenFn
 /// How many of the screens have a tab and a number: the first ones.
 pub(super) const TAB_COUNT: usize = 9;
 
+/// In the order of [`ViewId`].
 pub(super) static VIEWS: &[ViewEntry] = &[
-    entry(ViewId::Overview, "Overview", "how the cluster is, and what to do", overview::open),
-    entry(ViewId::Timeline, "Timeline", "what happened, and for how long", |w| vec![timeline::open(w)]),
-    entry(ViewId::Topics, "Topics", "topics and their partitions", |w| vec![TableView::open(Kind::Topic, w)]),
-    entry(ViewId::Nodes, "Nodes", "controllers, brokers, and each node's copy of the log", |w| {
-        vec![controllers::open(w), TableView::open(Kind::Broker, w), copies::open(w)]
+    entry(ViewId::Overview, "Overview", "how the cluster is, and what to do", |_| overview::open()),
+    entry(ViewId::Timeline, "Timeline", "what happened, and for how long", |_| vec![timeline::open()]),
+    entry(ViewId::Topics, "Topics", "topics and their partitions", |_| vec![TableView::open(Kind::Topic)]),
+    entry(ViewId::Nodes, "Nodes", "controllers, brokers, and each node's copy of the log", |_| {
+        vec![controllers::open(false), TableView::open(Kind::Broker), copies::open()]
     }),
-    entry(ViewId::Configs, "Configs", "broker configs that differ; dynamic configs", |w| {
-        vec![broker_configs::open_brokers(w), TableView::open(Kind::Config, w)]
+    entry(ViewId::Configs, "Configs", "broker configs that differ; dynamic configs", |_| {
+        vec![broker_configs::open(), TableView::open(Kind::Config)]
     }),
-    entry(ViewId::Security, "Security", "ACLs, SCRAM users, quotas and delegation tokens", |w| {
-        [Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(|kind| TableView::open(kind, w)).into()
+    entry(ViewId::Security, "Security", "ACLs, SCRAM users, quotas and delegation tokens", |_| {
+        [Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(TableView::open).into()
     }),
-    entry(ViewId::Tree, "Tree", "the tree of kafka-metadata-shell", |w| vec![tree::open(w)]),
-    entry(ViewId::Records, "Records", "the log, record by record", |w| vec![records::open(w)]),
-    entry(ViewId::Problems, "Problems", "what is wrong, and how to fix it", |w| vec![problems::open(true, w)]),
-    entry(ViewId::Partitions, "Partitions", "the partitions of all topics", |w| {
-        vec![TableView::open(Kind::Partition, w)]
+    entry(ViewId::Tree, "Tree", "the tree of kafka-metadata-shell", |_| vec![tree::open()]),
+    entry(ViewId::Records, "Records", "the log, record by record", |ctx| vec![records::open(ctx)]),
+    entry(ViewId::Problems, "Problems", "what is wrong, and how to fix it", |_| vec![problems::open(true)]),
+    entry(ViewId::Partitions, "Partitions", "the partitions of all topics", |_| vec![TableView::open(Kind::Partition)]),
+    entry(ViewId::Controllers, "Controllers", "voters, and decommissioned controllers", |_| {
+        vec![controllers::open(false)]
     }),
-    entry(ViewId::Controllers, "Controllers", "voters, and decommissioned controllers", |w| vec![controllers::open(w)]),
-    entry(ViewId::Copies, "Copies", "each node's copy of the log, and its lag", |w| vec![copies::open(w)]),
-    entry(ViewId::Features, "Features", "feature levels, and which upgrades are possible", |w| vec![features::open(w)]),
-    entry(ViewId::Files, "Files", "the files that were read or ignored", |w| vec![TableView::open(Kind::File, w)]),
-    entry(ViewId::Changes, "Changes", "what changed since the mark", |w| vec![diff::open(w)]),
+    entry(ViewId::Copies, "Copies", "each node's copy of the log, and its lag", |_| vec![copies::open()]),
+    entry(ViewId::Features, "Features", "feature levels, and which upgrades are possible", |_| vec![features::open()]),
+    entry(ViewId::Files, "Files", "the files that were read or ignored", |_| vec![TableView::open(Kind::File)]),
+    entry(ViewId::Changes, "Changes", "what changed since the mark", |_| vec![diff::open(diff::DiffSource::Mark)]),
 ];
 
 impl ViewId {
-    pub(super) fn entry(self) -> Option<&'static ViewEntry> {
-        VIEWS.iter().find(|entry| entry.id == self)
+    pub(super) fn entry(self) -> &'static ViewEntry {
+        &VIEWS[self as usize]
     }
 
     pub(super) fn has_tab(self) -> bool {
-        VIEWS.iter().take(TAB_COUNT).any(|entry| entry.id == self)
+        (self as usize) < TAB_COUNT
+    }
+
+    /// The panels that fill the room that a screen leaves: the related events, and the lanes.
+    pub(super) fn open_fillers(self) -> Vec<Box<dyn View>> {
+        let kinds: &[Kind] = match self {
+            Self::Overview | Self::Timeline | Self::Records => return Vec::new(),
+            Self::Topics | Self::Partitions => &[Kind::Topic],
+            Self::Nodes | Self::Controllers | Self::Copies => &[Kind::Broker, Kind::Controller],
+            Self::Configs => &[Kind::Config],
+            Self::Security => &[Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token],
+            Self::Features => &[Kind::Feature, Kind::Controller],
+            Self::Tree | Self::Problems | Self::Files | Self::Changes => &[],
+        };
+        vec![timeline::open_latest(kinds), timeline::open_strip()]
     }
 
     /// The screen that shows the contents of a directory of the tree, where one does.
@@ -211,36 +226,37 @@ pub(crate) enum Response {
     Handled,
     /// Stay, and show a message.
     Message(String),
-    /// Back to where this view was opened from.
-    Back,
+
     Go(Target),
 }
 
 /// The content of one panel. All texts that it hands out are escaped.
-pub(super) trait View: std::fmt::Debug {
+pub(super) trait View {
     fn title(&self) -> String;
 
     /// The row count and filter, which follow the title.
-    fn summary(&self, context: &Context) -> Option<String>;
+    fn summary(&self, ctx: &Context) -> Option<String>;
 
     /// The lines that it would fill without a filter; 0 if its title says it all.
     fn height(&self) -> usize;
 
-    fn selected(&self, context: &Context) -> Option<Selection>;
+    fn selected(&self, ctx: &Context) -> Option<Selection>;
 
     /// Handles a command, given the visible height.
-    fn handle(&mut self, command: Command, context: &Context, height: usize) -> Response;
+    fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response;
 
-    /// Collects task results and clamps the cursor. Called after every action, before `draw`.
-    fn update(&mut self, context: &Context, size: (usize, usize));
+    /// Starts tasks, collects their results and clamps the cursor. Called after every action while it is visible.
+    fn update(&mut self, ctx: &Context, size: (usize, usize));
 
-    fn draw(&self, context: &Context, canvas: &mut Canvas<'_>);
+    fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>);
 
-    /// Catches up with another state, keeping the position.
-    fn reload(&mut self, context: &Context);
+    /// Prepares for another state, keeping the position. It starts no work, since the view may be hidden.
+    fn reload(&mut self, _ctx: &Context) {}
 
     /// The equivalent command, without PATH.
-    fn command_line(&self, context: &Context) -> Vec<String>;
+    fn command_line(&self, _ctx: &Context) -> Vec<String> {
+        Vec::new()
+    }
 
     /// The cursor and window.
     fn list(&self) -> &ListCursor;
@@ -267,7 +283,7 @@ pub(super) trait View: std::fmt::Debug {
     }
 
     /// Sorts by one of them; by the same one again in reverse.
-    fn sort(&mut self, _column: usize, _context: &Context) {}
+    fn sort(&mut self, _column: usize) {}
 
     /// Whether the rows are up to date. Until then, keys that act on a row must wait.
     fn has_rows(&self) -> bool {
@@ -280,12 +296,8 @@ pub(super) trait View: std::fmt::Debug {
     }
 
     /// A click, in columns and lines from the top left.
-    fn click(&mut self, (_, line): (usize, usize), double: bool, context: &Context) -> Response {
-        if self.list_mut().select_line(line) && double {
-            self.handle(Command::Open, context, 1)
-        } else {
-            Response::Handled
-        }
+    fn click(&mut self, (_, line): (usize, usize), double: bool, ctx: &Context) -> Response {
+        if self.list_mut().select_line(line) && double { self.handle(Command::Open, ctx, 1) } else { Response::Handled }
     }
 
     /// Moves the window over the lines.
@@ -302,20 +314,14 @@ pub(super) trait View: std::fmt::Debug {
     fn begin_filter(&mut self) {}
 
     /// Filters by a text that is being typed, or not at all when it is empty.
-    fn set_filter(&mut self, _text: &str, _context: &Context) {}
+    fn set_filter(&mut self, _text: &str) {}
 
     /// Keeps or drops the filter when the prompt closes.
-    fn end_filter(&mut self, keep: bool, context: &Context) -> Response {
+    fn end_filter(&mut self, keep: bool) -> Response {
         if !keep {
-            self.set_filter("", context);
+            self.set_filter("");
         }
         Response::Handled
-    }
-
-    /// Drops the filter, and stays at the selected row.
-    fn clear_filter(&mut self, context: &Context) -> Response {
-        self.begin_filter();
-        self.end_filter(false, context)
     }
 
     /// What the filter found or what is wrong with it, above the prompt.
@@ -326,16 +332,11 @@ pub(super) trait View: std::fmt::Debug {
         }
     }
 
-    /// Selects an object. Returns whether there is a row for it.
-    fn reveal(&mut self, _object: &Selection, _context: &Context) -> bool {
-        false
-    }
-
-    /// Selects the event that includes an offset.
-    fn reveal_event(&mut self, _offset: Offset, _context: &Context) {}
+    /// Selects a node, a record or an event, as soon as its row is there.
+    fn reveal(&mut self, _target: &Target, _ctx: &Context) {}
 }
 
-/// The words of a command that has no spaces inside its arguments.
+/// Splits a command that has no spaces inside its arguments.
 fn split_args(command: &str) -> Vec<String> {
     command.split(' ').map(str::to_owned).collect()
 }
@@ -360,7 +361,7 @@ mod tests {
     fn views_are_found_by_unique_prefix() {
         for entry in VIEWS {
             assert_eq!(ViewId::from_name(entry.name), Some(entry.id));
-            assert_eq!(entry.id.entry().map(|e| e.name), Some(entry.name));
+            assert_eq!(entry.id.entry().name, entry.name);
         }
         assert_eq!(ViewId::from_name("topi"), Some(ViewId::Topics));
         assert_eq!(ViewId::from_name("t"), None);

@@ -1,7 +1,7 @@
 //! The first screen: the verdict, and panels that each lead to a view with more.
 
-use super::listing::{ListRow, ListView, Listing, RowSource};
-use super::{Target, View, ViewId, bar, controllers, problems, round_duration, split_args, timeline};
+use super::listing::{ListRow, ListView, Listing};
+use super::{Target, View, ViewId, bar, controllers, problems, round_duration, timeline};
 use crate::base::problem::Severity;
 use crate::base::text::{ByteSize, Quoted, Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
@@ -25,35 +25,37 @@ const MAX_TOPICS: usize = 100;
 const BAR_WIDTH: usize = 10;
 
 /// The panels, in the order that `layout::dashboard` knows.
-pub(super) fn open(context: &Context) -> Vec<Box<dyn View>> {
+pub(super) fn open() -> Vec<Box<dyn View>> {
+    let mut broker_columns = vec![Column::subject("id"), Column::subject("state"), Column::number("leaders")];
+    broker_columns.extend([Column::bar(), Column::text("rack")]);
+    let untitled = || vec![Column::subject(""), Column::text("")];
     vec![
-        ListView::open(BrokerPanel, context),
-        controllers::open_brief(context),
-        problems::open(false, context),
-        ListView::open(ClusterPanel, context),
-        timeline::open_latest(context),
-        ListView::open(TopicPanel, context),
+        ListView::open("Brokers", broker_columns, &[], list_brokers),
+        controllers::open(true),
+        problems::open(false),
+        ListView::open("Cluster", untitled(), &[], describe_cluster),
+        timeline::open_latest(&[]),
+        ListView::open("Topics", untitled(), &[], list_topics),
         timeline::open_strip(),
     ]
 }
 
 /// The text above the panels of a screen: the verdict, or why everything looks offline.
-pub(crate) fn banner(screen: Option<ViewId>, context: &Context) -> Page {
+pub(crate) fn banner(screen: ViewId, ctx: &Context) -> Page {
     let mut page = Page::default();
-    let earlier = "Press L to see the cluster before the shutdown.";
-    match (screen, &context.health) {
-        (Some(ViewId::Overview), Some(health)) => {
+
+    match (screen, &ctx.health) {
+        (ViewId::Overview, Some(health)) => {
             let worst = health.problems.iter().map(|problem| problem.severity).max();
             let tone = if health.is_incomplete { Some(Severity::Error) } else { worst }.and_then(Tone::from_severity);
             page.line(&health.verdict, tone.unwrap_or(Tone::Heading));
-            let stopped_hint = health.is_stopped.then_some(earlier);
-            page.line(health.next_step.as_deref().or(stopped_hint).unwrap_or_default(), None);
+            page.line(&health.next_step, None);
         }
-        (Some(ViewId::Overview), None) => {
+        (ViewId::Overview, None) => {
             page.line("Checking the cluster …", Tone::Dim);
             page.blank_line();
         }
-        (Some(ViewId::Topics | ViewId::Partitions | ViewId::Nodes), _) if context.is_stopped() => {
+        (ViewId::Topics | ViewId::Partitions | ViewId::Nodes, _) if ctx.is_stopped() => {
             page.line("Shut down, so no partition has a leader. Press L to see the state before.", Tone::Warning);
         }
         _ => {}
@@ -62,89 +64,59 @@ pub(crate) fn banner(screen: Option<ViewId>, context: &Context) -> Page {
 }
 
 /// Each broker's state and share of the leaders.
-#[derive(Debug)]
-struct BrokerPanel;
-
-impl RowSource for BrokerPanel {
-    fn title(&self) -> String {
-        "Brokers".to_owned()
+fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
+    let image = ctx.state.image();
+    let mut leaders: HashMap<i32, usize> = HashMap::default();
+    for topic in image.topics().iter() {
+        progress.check()?;
+        topic.partitions().iter().for_each(|partition| *leaders.entry(partition.leader().0).or_default() += 1);
     }
-
-    fn columns(&self) -> Vec<Column> {
-        vec![
-            Column::subject("id"),
-            Column::subject("state"),
-            Column::number("leaders"),
-            Column::bar(),
-            Column::text("rack"),
-        ]
-    }
-
-    fn load(&self, context: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
-        let image = context.state.image();
-        let mut leaders: HashMap<i32, usize> = HashMap::default();
-        for topic in image.topics().iter() {
-            progress.advance(0).then_some(())?;
-            topic.partitions().iter().for_each(|partition| *leaders.entry(partition.leader().0).or_default() += 1);
+    let brokers = image.cluster().brokers();
+    let led_by = |broker: &Broker| leaders.get(&broker.id).copied().unwrap_or(0);
+    let max_leaders = brokers.values().map(|broker| led_by(broker)).max().unwrap_or(0);
+    let row = |status, name: String, state: String, led: usize, count: usize, rack: &str| {
+        let share = bar(led / count, max_leaders, BAR_WIDTH);
+        let cells = [name, state, Thousands(led as u64).to_string(), share, rack.to_owned()];
+        ListRow::new(status, cells).styled(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
+    };
+    let (mut rows, mut racks) = (Vec::new(), BTreeMap::<_, Vec<&Broker>>::new());
+    for broker in brokers.values() {
+        let rack = image.broker(broker).and_then(|view| view.registration.rack).map(|rack| rack.to_str().into_owned());
+        let (status, state) = broker_state(broker, ctx);
+        if brokers.len() > MAX_BROKERS && status < Status::Warning {
+            racks.entry((rack, status, state)).or_default().push(broker);
+            continue;
         }
-        let brokers = image.cluster().brokers();
-        let led_by = |broker: &Broker| leaders.get(&broker.id).copied().unwrap_or(0);
-        let max_leaders = brokers.values().map(|broker| led_by(broker)).max().unwrap_or(0);
-        let row = |status, name: String, state: String, led: usize, count: usize, rack: &str| {
-            let cells = [
-                name,
-                state,
-                Thousands(led as u64).to_string(),
-                bar(led / count, max_leaders, BAR_WIDTH),
-                rack.to_owned(),
-            ];
-            ListRow::new(status, cells).styled(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
-        };
-        let (mut rows, mut racks) = (Vec::new(), BTreeMap::<_, Vec<&Broker>>::new());
-        for broker in brokers.values() {
-            let rack =
-                image.broker(broker).and_then(|view| view.registration.rack).map(|rack| rack.to_str().into_owned());
-            let (status, state) = broker_state(broker, context);
-            if brokers.len() > MAX_BROKERS && status < Status::Warning {
-                racks.entry((rack, status, state)).or_default().push(broker);
-                continue;
-            }
-            let node = Node::Object(Id::Broker(broker.id));
-            let row = row(status, broker.id.to_string(), state, led_by(broker), 1, rack.as_deref().unwrap_or("-"));
-            rows.push(row.with_node(node.clone()).with_target(Target::Node(node)));
-        }
-        for ((rack, status, state), members) in racks {
-            let (condition, rack) = rack.map_or(("rack is null".to_owned(), "-".to_owned()), |rack| {
-                (format!("rack = {}", Quoted(&rack)), rack)
-            });
-            let led = members.iter().map(|broker| led_by(broker)).sum();
-            let row = row(status, counted(members.len(), "broker", "brokers"), state, led, members.len(), &rack);
-            rows.push(row.with_target(Target::Table { kind: Kind::Broker, title: format!("Rack {rack}"), condition }));
-        }
-        let up = brokers.values().filter(|broker| !broker.fenced).count();
-        let summary = if context.is_stopped() || up == brokers.len() {
-            brokers.len().to_string()
-        } else {
-            format!("{up} of {} up", brokers.len())
-        };
-        Some(Listing::new(rows, "No broker is registered.").with_summary(summary))
+        let node = Node::Object(Id::Broker(broker.id));
+        let row = row(status, broker.id.to_string(), state, led_by(broker), 1, rack.as_deref().unwrap_or("-"));
+        rows.push(row.with_node(node.clone()).with_target(Target::Node(node)));
     }
-
-    fn command_line(&self, _: &Context) -> Vec<String> {
-        split_args("list brokers")
+    for ((rack, status, state), members) in racks {
+        let (condition, rack) = rack
+            .map_or(("rack is null".to_owned(), "-".to_owned()), |rack| (format!("rack = {}", Quoted(&rack)), rack));
+        let led = members.iter().map(|broker| led_by(broker)).sum();
+        let row = row(status, counted(members.len(), "broker", "brokers"), state, led, members.len(), &rack);
+        rows.push(row.with_target(Target::Table { kind: Kind::Broker, title: format!("Rack {rack}"), condition }));
     }
+    let up = brokers.values().filter(|broker| !broker.fenced).count();
+    let summary = if ctx.is_stopped() || up == brokers.len() {
+        brokers.len().to_string()
+    } else {
+        format!("{up} of {} up", brokers.len())
+    };
+    Some(Listing::new(rows, "No broker is registered.").with_summary(summary))
 }
 
 /// `down 48m`. A time that only a snapshot gives is a lower bound.
-pub(crate) fn broker_state(broker: &Broker, context: &Context) -> (Status, String) {
+pub(crate) fn broker_state(broker: &Broker, ctx: &Context) -> (Status, String) {
     match broker.state() {
         BrokerState::Active => (Status::Good, "up".to_owned()),
-        _ if context.is_stopped() => (Status::Inactive, "stopped".to_owned()),
+        _ if ctx.is_stopped() => (Status::Inactive, "stopped".to_owned()),
         BrokerState::ShuttingDown => (Status::Warning, "shutting down".to_owned()),
         BrokerState::Fenced | BrokerState::Unregistered => {
-            let offset = context.moment.offset;
+            let offset = ctx.moment.offset;
             // The history may reach back before the snapshot that the state is built on.
-            let mut intervals = context.events.iter().flat_map(|events| events.intervals.iter().rev());
+            let mut intervals = ctx.events.iter().flat_map(|events| events.intervals.iter().rev());
             let last_interval = intervals.find_map(|interval| match interval.kind {
                 IntervalKind::Broker { id, state } if id == broker.id && interval.start.offset <= offset => {
                     Some((state, interval))
@@ -155,10 +127,10 @@ pub(crate) fn broker_state(broker: &Broker, context: &Context) -> (Status, Strin
                 Some((BrokerPhase::Starting, _)) => return (Status::Warning, "starting".to_owned()),
                 Some((_, interval)) => Some((interval.start.time, interval.began_earlier)),
                 None => {
-                    context.state.image().log().origin(broker.fenced_by).map(|origin| (origin.time, origin.in_snapshot))
+                    ctx.state.image().log().origin(broker.fenced_by).map(|origin| (origin.time, origin.in_snapshot))
                 }
             };
-            let since = since.filter(|(time, _)| time.0 >= 0).zip(context.moment.time);
+            let since = since.filter(|(time, _)| time.0 >= 0).zip(ctx.moment.time);
             let since = since.map(|((time, is_bound), now)| (now.0.saturating_sub(time.0), is_bound));
             let state = match since {
                 Some((millis @ 1000.., is_bound)) => {
@@ -172,92 +144,54 @@ pub(crate) fn broker_state(broker: &Broker, context: &Context) -> (Status, Strin
 }
 
 /// The topics in trouble, then the largest.
-#[derive(Debug)]
-struct TopicPanel;
-
-impl RowSource for TopicPanel {
-    fn title(&self) -> String {
-        "Topics".to_owned()
+fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
+    let topics = ctx.state.image().topics();
+    let mut ranked: Vec<(Reverse<[usize; 3]>, &Topic)> = Vec::with_capacity(topics.len());
+    for topic in topics.iter() {
+        progress.check()?;
+        let counted_partitions = topic.partitions().iter().filter(|_| !ctx.is_stopped());
+        let offline = counted_partitions.clone().filter(|partition| partition.is_offline()).count();
+        let lagging = counted_partitions.filter(|partition| partition.is_under_replicated()).count();
+        ranked.push((Reverse([offline, lagging, topic.partitions().len()]), topic));
     }
-
-    fn columns(&self) -> Vec<Column> {
-        vec![Column::subject(""), Column::text("")]
+    if ranked.len() > MAX_TOPICS {
+        ranked.select_nth_unstable_by_key(MAX_TOPICS, |(rank, topic)| (*rank, topic.name()));
+        ranked.truncate(MAX_TOPICS);
     }
-
-    fn load(&self, context: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
-        let topics = context.state.image().topics();
-        let mut ranked: Vec<(Reverse<[usize; 3]>, &Topic)> = Vec::with_capacity(topics.len());
-        for topic in topics.iter() {
-            progress.advance(0).then_some(())?;
-            let counted_partitions = topic.partitions().iter().filter(|_| !context.is_stopped());
-            let offline = counted_partitions.clone().filter(|partition| partition.is_offline()).count();
-            let lagging = counted_partitions.filter(|partition| partition.is_under_replicated()).count();
-            ranked.push((Reverse([offline, lagging, topic.partitions().len()]), topic));
-        }
-        if ranked.len() > MAX_TOPICS {
-            ranked.select_nth_unstable_by_key(MAX_TOPICS, |(rank, topic)| (*rank, topic.name()));
-            ranked.truncate(MAX_TOPICS);
-        }
-        ranked.sort_unstable_by_key(|(rank, topic)| (*rank, topic.name()));
-        let rows = ranked.into_iter().map(|(Reverse([offline, lagging, size]), topic)| {
-            let count = |n: usize| Thousands(n as u64);
-            let (status, note) = match (offline, lagging) {
-                (0, 0) => (Status::Plain, counted(count(size), "partition", "partitions")),
-                (0, _) => (Status::Warning, format!("{} of {} out of sync", count(lagging), count(size))),
-                _ => (Status::Error, format!("{} of {} offline", count(offline), count(size))),
-            };
-            let node = context.by_name(Node::Topic(TopicsBy::Id, topic.id()));
-            let row = ListRow::new(status, [&**topic.name(), &note]);
-            row.with_node(node.clone()).with_target(Target::Node(node))
-        });
-        let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
-        Some(
-            Listing::new(rows.collect(), "No topic exists.")
-                .with_summary(format!("{} with {partitions}", Thousands(topics.len() as u64))),
-        )
-    }
-
-    fn command_line(&self, _: &Context) -> Vec<String> {
-        split_args("list topics")
-    }
+    ranked.sort_unstable_by_key(|(rank, topic)| (*rank, topic.name()));
+    let rows = ranked.into_iter().map(|(Reverse([offline, lagging, size]), topic)| {
+        let count = |n: usize| Thousands(n as u64);
+        let (status, note) = match (offline, lagging) {
+            (0, 0) => (Status::Plain, counted(count(size), "partition", "partitions")),
+            (0, _) => (Status::Warning, format!("{} of {} out of sync", count(lagging), count(size))),
+            _ => (Status::Error, format!("{} of {} offline", count(offline), count(size))),
+        };
+        let node = ctx.by_name(Node::Topic(TopicsBy::Id, topic.id()));
+        let row = ListRow::new(status, [&**topic.name(), &note]);
+        row.with_node(node.clone()).with_target(Target::Node(node))
+    });
+    let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
+    let summary = format!("{} with {partitions}", Thousands(topics.len() as u64));
+    Some(Listing::new(rows.collect(), "No topic exists.").with_summary(summary))
 }
 
 /// Which cluster it is, and what was read.
-#[derive(Debug)]
-struct ClusterPanel;
-
-impl RowSource for ClusterPanel {
-    fn title(&self) -> String {
-        "Cluster".to_owned()
-    }
-
-    fn columns(&self) -> Vec<Column> {
-        vec![Column::subject(""), Column::text("")]
-    }
-
-    fn load(&self, context: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
-        let image = context.state.image();
-        let log = image.log();
-        let level = image.features().metadata_version().map_or("unknown".into(), |(level, _)| level_name(level));
-        let bytes = ByteSize(log.files().iter().map(|file| file.size()).sum());
-        let copies = context.input.copies.len();
-        let facts = [
-            ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ViewId::Files),
-            ("version", format!("metadata.version {level}"), ViewId::Features),
-            ("files", format!("{bytes:#}, up to offset {}", context.moment.offset), ViewId::Files),
-            (
-                "copies",
-                if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() },
-                ViewId::Copies,
-            ),
-        ];
-        let row = |(label, text, view): (&str, String, _)| {
-            ListRow::new(Status::Plain, [label, &text]).styled(0, theme::DIM).with_target(Target::View(view))
-        };
-        Some(Listing::new(facts.map(row).into(), "").with_summary(""))
-    }
-
-    fn command_line(&self, _: &Context) -> Vec<String> {
-        split_args("info")
-    }
+fn describe_cluster(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
+    let image = ctx.state.image();
+    let log = image.log();
+    let level = image.features().metadata_version().map_or("unknown".into(), |(level, _)| level_name(level));
+    let bytes = ByteSize(log.files().iter().map(|file| file.size()).sum());
+    let copies = ctx.input.copies.len();
+    let copies = if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() };
+    let no_log = (!ctx.has_timeline()).then(|| ("log", "none, so no timeline".to_owned(), ViewId::Files));
+    let facts = [
+        ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ViewId::Files),
+        ("version", format!("metadata.version {level}"), ViewId::Features),
+        ("files", format!("{bytes:#}, up to offset {}", ctx.moment.offset), ViewId::Files),
+        ("copies", copies, ViewId::Copies),
+    ];
+    let row = |(label, text, view): (&str, String, _)| {
+        ListRow::new(Status::Plain, [label, &text]).styled(0, theme::DIM).with_target(Target::View(view))
+    };
+    Some(Listing::new(facts.into_iter().chain(no_log).map(row).collect(), "").with_summary(""))
 }

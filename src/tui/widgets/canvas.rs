@@ -15,11 +15,14 @@ pub(crate) struct Canvas<'a> {
 }
 
 impl Canvas<'_> {
-    /// A pen at the start of a line, counted from the top of the area. Below the area it writes nothing.
+    /// A writer at the start of a line, counted from the top of the area. Below the area it writes nothing.
     pub(crate) fn line(&mut self, line: usize) -> LineWriter<'_> {
-        let line = u16::try_from(line).unwrap_or(u16::MAX);
-        let y = self.area.y.saturating_add(line);
-        LineWriter::at_row(self.buffer, self.area, y)
+        let row = self.row(line);
+        LineWriter::new(self.buffer, row)
+    }
+
+    fn row(&self, line: usize) -> Rect {
+        self.area.rows().nth(line).unwrap_or_default()
     }
 
     /// Lines of the area.
@@ -29,11 +32,7 @@ impl Canvas<'_> {
 
     /// Highlights a line as selected.
     pub(crate) fn select(&mut self, line: usize) {
-        let line = u16::try_from(line).unwrap_or(u16::MAX);
-        let y = self.area.y.saturating_add(line);
-        let line = Rect::new(self.area.x, y, self.area.width, 1);
-        let line = line.intersection(self.area).intersection(self.buffer.area);
-        self.buffer.set_style(line, theme::selection(Status::Plain, self.focus));
+        self.buffer.set_style(self.row(line), theme::selection(Status::Plain, self.focus));
     }
 }
 
@@ -48,14 +47,8 @@ pub(crate) struct LineWriter<'a> {
 impl<'a> LineWriter<'a> {
     /// At the start of the first line of an area.
     pub(crate) fn new(buffer: &'a mut Buffer, area: Rect) -> Self {
-        Self::at_row(buffer, area, area.y)
-    }
-
-    /// At the start of a line of an area. A line outside takes nothing.
-    pub(crate) fn at_row(buffer: &'a mut Buffer, area: Rect, y: u16) -> Self {
         let area = area.intersection(buffer.area);
-        let inside = (area.top()..area.bottom()).contains(&y);
-        Self { buffer, x: area.left(), y, end: if inside { area.right() } else { area.left() } }
+        Self { buffer, x: area.x, y: area.y, end: if area.is_empty() { area.x } else { area.right() } }
     }
 
     /// Columns that are left.
@@ -73,23 +66,15 @@ impl<'a> LineWriter<'a> {
         self.x = x;
     }
 
-    /// Writes a fixed-width cell, optionally right-aligned.
-    pub(crate) fn write_cell(&mut self, text: &str, width: usize, right: bool, style: Style) {
-        let width = width.min(self.remaining());
+    /// Writes a cell of a fixed width.
+    pub(crate) fn write_cell(&mut self, text: &str, width: usize, style: Style) {
         let text = truncate_end(text, width);
-        let blanks = width.saturating_sub(display_width(&text));
-        if right {
-            self.skip(blanks);
-        }
         self.write(&text, style);
-        if !right {
-            self.skip(blanks);
-        }
+        self.skip(width.saturating_sub(display_width(&text)));
     }
 
     pub(crate) fn skip(&mut self, columns: usize) {
-        let columns = columns.min(self.remaining());
-        self.x = self.x.saturating_add(u16::try_from(columns).unwrap_or(0));
+        self.x += columns.min(self.remaining()) as u16;
     }
 
     /// Writes what fits at the right end, which is then taken.

@@ -71,7 +71,7 @@ impl ListCursor {
     /// Selects a line by its index on the screen. Returns whether there is one.
     pub(crate) fn select_line(&mut self, line: usize) -> bool {
         let below = line.checked_sub(self.header_lines);
-        let line = below.map(|line| self.top.saturating_add(line));
+        let line = below.map(|line| self.top + line);
         let inside = line.filter(|line| *line < self.len);
         self.cursor = inside.unwrap_or(self.cursor);
         inside.is_some()
@@ -79,10 +79,10 @@ impl ListCursor {
 
     /// Moves the window, the cursor only as far as it must to stay inside.
     pub(crate) fn scroll(&mut self, by: isize, height: usize) {
-        let height = height.saturating_sub(self.header_lines);
+        let height = self.page(height);
         let last_top = self.len.saturating_sub(height);
         self.top = self.top.saturating_add_signed(by).min(last_top);
-        let last = self.top.saturating_add(height.saturating_sub(1));
+        let last = self.top + height.saturating_sub(1);
         self.select(self.cursor.clamp(self.top, last));
     }
 
@@ -104,13 +104,13 @@ impl ListCursor {
 
     /// Clamps the cursor and the window to a new length and height.
     pub(crate) fn fit(&mut self, len: usize, height: usize) {
-        let height = height.saturating_sub(self.header_lines);
+        let height = self.page(height);
         self.len = len;
         self.select(self.cursor);
         if height == 0 {
             return;
         }
-        let lowest = self.cursor.saturating_sub(height.saturating_sub(1));
+        let lowest = self.cursor.saturating_sub(height - 1);
         self.top = self.top.clamp(lowest, self.cursor);
         self.top = self.top.min(len.saturating_sub(height));
     }

@@ -4,9 +4,9 @@ use super::canvas::Canvas;
 use super::cursor::ListCursor;
 use crate::base::text::display_width;
 use crate::render::{self, Page, Tone};
-use crate::tui::keys::Command;
+
 use crate::tui::theme;
-use crate::tui::views::{Response, Target};
+
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Paragraph, Widget as _};
@@ -42,7 +42,7 @@ impl Pager {
         self.list.fit(self.wrapped.len(), height);
     }
 
-    fn link(&self, line: usize) -> Option<&String> {
+    pub(crate) fn link(&self, line: usize) -> Option<&String> {
         self.lines.get(self.wrapped.get(line)?.0)?.link.as_ref()
     }
 
@@ -50,13 +50,6 @@ impl Pager {
     pub(crate) fn select_first_link(&mut self, height: usize) {
         if let Some(line) = (0..height).find(|line| self.list.cursor() == 0 && self.link(*line).is_some()) {
             self.list.select(line);
-        }
-    }
-
-    pub(crate) fn handle(&mut self, command: Command, height: usize) -> Option<Response> {
-        match command {
-            Command::Open | Command::Right => Some(Response::Go(Target::from_link(self.link(self.list.cursor())?))),
-            _ => self.list.handle(command, height).then_some(Response::Handled),
         }
     }
 

@@ -6,57 +6,32 @@ fn char_width(c: char) -> usize {
     if matches!(c, ' '..='~') { 1 } else { display_width(c.encode_utf8(&mut [0; 4])) }
 }
 
-/// How many bytes of a text fit into this many columns. Never half a wide character.
-fn prefix_len(text: &str, columns: usize) -> usize {
-    // No character has more columns than bytes.
-    if text.len() <= columns {
-        return text.len();
-    }
-    // One byte more is looked at, because a combining mark may follow.
-    if text.get(..=columns).is_some_and(str::is_ascii) {
-        return columns;
-    }
-    let mut used = 0usize;
-    for (index, c) in text.char_indices() {
-        used = used.saturating_add(char_width(c));
-        if used > columns {
-            return index;
-        }
-    }
-    text.len()
+/// How many bytes of these characters fit into some columns.
+fn fitting_len(chars: impl Iterator<Item = char>, columns: usize) -> usize {
+    let mut used = 0;
+    let fitting = chars.take_while(|c| {
+        used += char_width(*c);
+        used <= columns
+    });
+    fitting.map(char::len_utf8).sum()
 }
 
-/// A text of at most this many columns: the whole, or its start with `…`.
+/// The text if it fits into some columns, else its start and `…`.
 pub(crate) fn truncate_end(text: &str, columns: usize) -> String {
-    if prefix_len(text, columns) == text.len() {
-        return text.to_owned();
+    match columns {
+        _ if fitting_len(text.chars(), columns) == text.len() => text.to_owned(),
+        0 => String::new(),
+        _ => format!("{}…", &text[..fitting_len(text.chars(), columns - 1)]),
     }
-    if columns == 0 {
-        return String::new();
-    }
-    let mut out = text.get(..prefix_len(text, columns.saturating_sub(1))).unwrap_or_default().to_owned();
-    out.push('…');
-    out
 }
 
-/// A text of at most this many columns: the whole, or `…` and its end.
+/// The text if it fits into some columns, else `…` and its end.
 pub(crate) fn truncate_start(text: &str, columns: usize) -> String {
-    if prefix_len(text, columns) == text.len() {
-        return text.to_owned();
+    match columns {
+        _ if fitting_len(text.chars(), columns) == text.len() => text.to_owned(),
+        0 => String::new(),
+        _ => format!("…{}", &text[text.len() - fitting_len(text.chars().rev(), columns - 1)..]),
     }
-    if columns == 0 {
-        return String::new();
-    }
-    let mut used = 1usize;
-    let mut from = text.len();
-    for (index, c) in text.char_indices().rev() {
-        used = used.saturating_add(char_width(c));
-        if used > columns {
-            break;
-        }
-        from = index;
-    }
-    format!("…{}", text.get(from..).unwrap_or_default())
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! A program on a terminal of its own, and what is to be seen there.
 //!
-//! All looks wait: a frame comes in pieces, so that what is asserted must be waited for, never read once.
+//! A frame comes in pieces, so every assertion waits for the screen instead of reading it once.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -74,7 +74,7 @@ fn suspends_and_resumes() {
     }
 }
 
-/// Nobody can give the screen back then, but it is whole again when the process goes on.
+/// SIGSTOP cannot be handled, so the screen is only repaired when the process continues.
 #[test]
 fn resumes_after_sigstop() {
     let mut session = Session::shell();
@@ -87,7 +87,7 @@ fn resumes_after_sigstop() {
     session.wait_for_full_screen(false);
 }
 
-/// Cuts a mapped file once the browser shows it, and looks at what is no more.
+/// Truncates a mapped file while the browser shows it, then scrolls into the part that is gone.
 #[test]
 fn truncated_mapped_file_is_reported() {
     let dir = tempfile::tempdir().unwrap();

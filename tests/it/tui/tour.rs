@@ -223,3 +223,17 @@ fn command_line_includes_reading_flags() {
         assert_eq!(session.wait_for_exit(), Ok(0));
     }
 }
+
+/// The sample is a controller's directory, so the file belongs to none of its nodes.
+#[test]
+fn server_properties_supply_static_configs() {
+    let dir = tempfile::tempdir().unwrap();
+    let files = [(1, 8), (2, 3)].map(|(id, threads)| {
+        let path = dir.path().join(format!("{id}.properties"));
+        std::fs::write(&path, format!("node.id={id}\nnum.io.threads={threads}\n")).unwrap();
+        format!("--server-properties={}", path.display())
+    });
+    let mut session = Session::browse_with(SAMPLE, &[&files[0], &files[1]]);
+    session.wait_for("1 Overview").press("5/num.io<Enter>").wait_for("8 (1)").wait_for("3 (2)");
+    session.press("$").wait_for("2.properties").quit();
+}

@@ -83,8 +83,8 @@ pub(crate) struct InfoArgs {
 
 impl InfoArgs {
     /// The default arguments for these paths.
-    pub(crate) fn new(paths: Vec<PathBuf>) -> Self {
-        Self { shared: CheckArgs { paths, ..CheckArgs::default() }, at: AtArg::default() }
+    pub(crate) fn new(paths: Vec<PathBuf>, server_properties: Vec<PathBuf>) -> Self {
+        Self { shared: CheckArgs { paths, server_properties, ..CheckArgs::default() }, at: AtArg::default() }
     }
 }
 

@@ -29,7 +29,7 @@ const READ_AHEAD_SCREENS: usize = 3;
 /// From this width on the time has its date.
 const MIN_WIDTH_FOR_DATE: usize = 130;
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct RecordsView {
     filter: RecordFilter,
     /// The names of deleted topics too, once the log has been searched for them.
@@ -56,17 +56,15 @@ struct RecordsView {
 }
 
 /// The records around the moment being shown: at the end of the log the last ones.
-pub(super) fn open(context: &Context) -> Box<dyn View> {
+pub(super) fn open(ctx: &Context) -> Box<dyn View> {
     let mut view = RecordsView::default();
-    view.reload(context);
+    view.reload(ctx);
     Box::new(view)
 }
 
 impl RecordsView {
     /// Shows the records around a place, the one after it selected.
-    fn go_to(&mut self, position: RecordPosition, context: &Context) {
-        self.filter.secrets = context.secrets;
-        self.batch_count = log(context).batch_count();
+    fn go_to(&mut self, position: RecordPosition) {
         self.task = None;
         self.has_jumped = true;
         self.rows.clear();
@@ -83,8 +81,8 @@ impl RecordsView {
     }
 
     /// Reads more rows where there may soon be too few. Returns whether there was anything to do.
-    fn read_more(&mut self, context: &Context, height: usize) -> bool {
-        let wanted = height.max(1).saturating_mul(READ_AHEAD_SCREENS);
+    fn read_more(&mut self, ctx: &Context, height: usize) -> bool {
+        let wanted = height.max(1) * READ_AHEAD_SCREENS;
         let cursor = self.list.cursor();
         let behind = self.rows.len().saturating_sub(cursor);
         let (from, forward) = match (self.below, self.above) {
@@ -92,10 +90,9 @@ impl RecordsView {
             (_, Some(above)) if cursor <= wanted => (above, false),
             _ => return false,
         };
-        let (state, filter, names) = (context.state.clone(), self.filter.clone(), self.names.clone());
-        let limit = wanted.saturating_mul(2);
-        let work = move |progress: &_| read(&state, &names, from, forward, &filter, limit, progress);
-        self.task = Some(context.executor.spawn(work));
+        let (filter, names) = (self.filter.clone(), self.names.clone());
+        self.task =
+            ctx.spawn(move |ctx, progress| read(&ctx.state, &names, from, forward, &filter, 2 * wanted, progress));
         true
     }
 
@@ -104,20 +101,18 @@ impl RecordsView {
         if chunk.forward {
             self.below = chunk.next;
             self.rows.extend(chunk.rows);
-            let excess = self.rows.len().saturating_sub(MAX_ROWS);
-            let excess = excess.min(self.list.top());
+            let excess = self.rows.len().saturating_sub(MAX_ROWS).min(self.list.top());
             if excess > 0 {
                 self.rows.drain(..excess);
                 self.above = self.rows.front().map(|row| row.position);
-                self.list.shift(0isize.saturating_sub_unsigned(excess));
+                self.list.shift(-(excess as isize));
             }
         } else {
             self.above = chunk.next;
             chunk.rows.into_iter().rev().for_each(|row| self.rows.push_front(row));
             self.list.fit(self.rows.len(), 0);
-            self.list.shift(0isize.saturating_add_unsigned(new));
-            let excess = self.rows.len().saturating_sub(MAX_ROWS);
-            if excess > 0 {
+            self.list.shift(new as isize);
+            if self.rows.len() > MAX_ROWS {
                 self.rows.truncate(MAX_ROWS);
                 self.below = self.rows.back().map(|row| row.position.next());
             }
@@ -136,11 +131,11 @@ impl RecordsView {
     }
 
     /// The texts of the rows on the screen.
-    fn read_lines(&mut self, context: &Context, height: usize) {
-        let log = log(context);
+    fn read_lines(&mut self, ctx: &Context, height: usize) {
+        let log = log(ctx);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
         let lines = shown.map(|row| {
-            let (status, mut texts) = describe(&context.state, self.names.get(), *row, context.secrets);
+            let (status, mut texts) = describe(&ctx.state, self.names.get(), *row, ctx.secrets);
             if self.width < MIN_WIDTH_FOR_DATE
                 && let Some((_, clock)) = texts[1].split_once(' ')
             {
@@ -149,10 +144,10 @@ impl RecordsView {
             let record = row.record_ref.and_then(|record_ref| log.record(record_ref));
             let offset = record.map(|record| record.offset());
             let in_log = log.batch(row.position.batch).is_some_and(|b| !b.in_snapshot());
-            let style = match offset.filter(|_| in_log && !context.moment.is_end) {
-                Some(offset) if offset == context.moment.offset => theme::CHANGED,
+            let style = match offset.filter(|_| in_log && !ctx.moment.is_end) {
+                Some(offset) if offset == ctx.moment.offset => theme::CHANGED,
                 // It is not written yet.
-                Some(offset) if offset > context.moment.offset => theme::DIM,
+                Some(offset) if offset > ctx.moment.offset => theme::DIM,
                 _ => theme::TEXT,
             };
             let dimmed = [true, true, false, false, false, true];
@@ -166,8 +161,8 @@ impl RecordsView {
     }
 }
 
-fn log(context: &Context) -> &Log {
-    context.state.image().log()
+fn log(ctx: &Context) -> &Log {
+    ctx.state.image().log()
 }
 
 /// The record at an offset, or the next one if it is missing.
@@ -180,8 +175,8 @@ pub(crate) fn record_at(log: &Log, offset: Offset) -> Option<RecordRef> {
 }
 
 /// Whether a record is the one at an offset of the log, and not a later one or one of a snapshot.
-pub(crate) fn is_at_offset(context: &Context, record_ref: RecordRef, offset: Offset) -> bool {
-    log(context).origin(record_ref).is_some_and(|origin| origin.offset == offset && !origin.in_snapshot)
+pub(crate) fn is_at_offset(ctx: &Context, record_ref: RecordRef, offset: Offset) -> bool {
+    log(ctx).origin(record_ref).is_some_and(|origin| origin.offset == offset && !origin.in_snapshot)
 }
 
 impl View for RecordsView {
@@ -213,32 +208,37 @@ impl View for RecordsView {
         self.selected_row()?.record_ref.map(Selection::Record)
     }
 
-    fn handle(&mut self, command: Command, context: &Context, height: usize) -> Response {
+    fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
         match command {
             Command::Open => return Response::Go(Target::Details),
             Command::Left | Command::Right => self.grid.scroll(command == Command::Right),
             Command::ToggleAll => {
                 self.filter.noops = !self.filter.noops;
                 if let Some(position) = self.position() {
-                    self.go_to(position, context);
+                    self.go_to(position);
                 }
             }
-            Command::First if self.above.is_some() => self.go_to(RecordPosition::before(0), context),
+            Command::First if self.above.is_some() => self.go_to(RecordPosition::before(0)),
             Command::Last if self.below.is_some() => {
-                self.go_to(RecordPosition::before(log(context).batch_count()), context);
+                self.go_to(RecordPosition::before(log(ctx).batch_count()));
             }
-            _ => {
-                self.list.handle(command, height);
-            }
+            _ => drop(self.list.handle(command, height)),
         }
         Response::Handled
     }
 
-    fn update(&mut self, context: &Context, (width, height): (usize, usize)) {
+    fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         self.width = width;
+        if self.names.get().is_none() && self.names_task.is_none() {
+            let names = self.names.clone();
+            self.names_task = ctx.spawn(move |ctx, progress| {
+                let _ = names.set(AllTopicNames::read(ctx.state.clone(), progress)?);
+                Some(())
+            });
+        }
         take_result(&mut self.names_task);
-        let batches = log(context).batch_count();
-        let at_end = self.below.is_none() && self.list.cursor().saturating_add(1) >= self.rows.len();
+        let batches = log(ctx).batch_count();
+        let at_end = self.below.is_none() && self.list.cursor() + 1 >= self.rows.len();
         if batches > self.batch_count && self.below.is_none() {
             // The log that is followed has grown.
             self.below = Some(RecordPosition::before(self.batch_count));
@@ -248,7 +248,7 @@ impl View for RecordsView {
             if let Some(chunk) = take_result(&mut self.task) {
                 self.add_chunk(chunk);
             }
-            if self.task.is_some() || !self.read_more(context, height) {
+            if self.task.is_some() || !self.read_more(ctx, height) {
                 break;
             }
         }
@@ -261,8 +261,8 @@ impl View for RecordsView {
         }
         self.list.fit(self.rows.len(), height);
         // The first line has the names of the columns.
-        self.read_lines(context, height.saturating_sub(1));
-        let origin = self.selected_row().and_then(|row| log(context).origin(row.record_ref?));
+        self.read_lines(ctx, height.saturating_sub(1));
+        let origin = self.selected_row().and_then(|row| log(ctx).origin(row.record_ref?));
         self.offset = origin.filter(|o| !o.in_snapshot).map(|o| o.offset);
     }
 
@@ -300,19 +300,19 @@ impl View for RecordsView {
         self.anchor = selected.or(self.anchor).or_else(|| self.position());
     }
 
-    fn set_filter(&mut self, text: &str, context: &Context) {
+    fn set_filter(&mut self, text: &str) {
         if text == self.filter.matcher.text() {
             return;
         }
         self.filter.matcher = Matcher::new(text);
         if let Some(position) = self.anchor.or_else(|| self.position()) {
-            self.go_to(position, context);
+            self.go_to(position);
         }
     }
 
-    fn end_filter(&mut self, keep: bool, context: &Context) -> Response {
+    fn end_filter(&mut self, keep: bool) -> Response {
         if !keep {
-            self.set_filter("", context);
+            self.set_filter("");
         }
         self.anchor = self.anchor.filter(|_| !self.filter.matcher.is_empty());
         Response::Handled
@@ -325,40 +325,35 @@ impl View for RecordsView {
         }
     }
 
-    fn reveal(&mut self, object: &Selection, context: &Context) -> bool {
-        let Selection::Record(record_ref) = *object else { return false };
-        let log = log(context);
+    fn reveal(&mut self, target: &Target, ctx: &Context) {
+        let Target::Record(record_ref) = *target else { return };
+        let log = log(ctx);
         let noop = log.record_batch(record_ref).zip(log.record(record_ref));
         self.filter.noops |= noop.is_some_and(|(batch, record)| reader::is_noop(&batch, &record));
         (self.filter.matcher, self.anchor) = (Matcher::default(), None);
-        RecordPosition::find(log, record_ref).map(|position| self.go_to(position, context)).is_some()
+        if let Some(position) = RecordPosition::find(log, record_ref) {
+            self.go_to(position);
+        }
     }
 
-    fn reload(&mut self, context: &Context) {
-        self.anchor = None;
-        let (state, names) = (context.state.clone(), Arc::new(OnceLock::new()));
-        self.names = names.clone();
-        self.names_task = Some(
-            context.executor.spawn(move |progress| names.set(AllTopicNames::read(state, progress)?).ok().or(Some(()))),
-        );
-        let log = log(context);
-        let here = Some(context.moment.offset);
+    fn reload(&mut self, ctx: &Context) {
+        (self.anchor, self.names, self.names_task) = Default::default();
+        let log = log(ctx);
+        (self.filter.secrets, self.batch_count) = (ctx.secrets, log.batch_count());
+        let here = Some(ctx.moment.offset);
         let has_moved = std::mem::replace(&mut self.moment, here) != here;
-        let wanted = match has_moved {
-            true => here.filter(|_| !context.moment.is_end),
-            false => self.offset,
-        };
+        let wanted = if has_moved { here.filter(|_| !ctx.moment.is_end) } else { self.offset };
         let record_ref = wanted.and_then(|offset| record_at(log, offset));
         let position = record_ref.and_then(|record_ref| RecordPosition::find(log, record_ref));
         // A snapshot has no offsets: the same place in it.
         let position = position.or_else(|| self.position().filter(|_| !has_moved));
-        self.go_to(position.unwrap_or(RecordPosition::before(log.batch_count())), context);
+        self.go_to(position.unwrap_or(RecordPosition::before(log.batch_count())));
     }
 
-    fn command_line(&self, context: &Context) -> Vec<String> {
+    fn command_line(&self, ctx: &Context) -> Vec<String> {
         let mut args = vec!["records".to_owned()];
         let shown = self.rows.iter().skip(self.list.top()).take(self.lines.len());
-        let offsets = shown.filter_map(|row| Some(log(context).origin(row.record_ref?)?.offset.to_string()));
+        let offsets = shown.filter_map(|row| Some(log(ctx).origin(row.record_ref?)?.offset.to_string()));
         let offsets: Vec<String> = offsets.collect();
         if let (Some(first), Some(last)) = (offsets.first(), offsets.last()) {
             args.extend(["--from", first, "--to", last].map(str::to_owned));

@@ -1,7 +1,7 @@
 //! Reads the log forward or backward until a screen is filled.
 
 use crate::base::text::{Clock, escape};
-use crate::image::State;
+use crate::image::{Progress as _, State};
 use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
 use crate::query::tree::Secrets;
@@ -37,7 +37,7 @@ impl AllTopicNames {
         let names = Self::try_new(state, |state| {
             let (image, mut names) = (state.image(), TopicNames::from_image(state.image()));
             for batch in image.log().batches().filter(|batch| !batch.header().is_control()) {
-                progress.advance(0).then_some(()).ok_or(())?;
+                progress.check().ok_or(())?;
                 for record in batch.records().flatten().filter(|record| api_key(record) == Some(TOPIC_API_KEY)) {
                     if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference()) {
                         names.insert_if_absent(&topic);
@@ -47,12 +47,6 @@ impl AllTopicNames {
             Ok::<_, ()>(names)
         });
         names.ok()
-    }
-}
-
-impl std::fmt::Debug for AllTopicNames {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Names").finish_non_exhaustive()
     }
 }
 
@@ -75,7 +69,7 @@ impl RecordPosition {
 
     /// The position after this record.
     pub(super) fn next(self) -> Self {
-        Self { nth: self.nth.saturating_add(1), ..self }
+        Self { nth: self.nth + 1, ..self }
     }
 
     /// Before the record at a handle.
@@ -132,29 +126,20 @@ pub(super) fn read(
     let names = names.get().map_or(&current, AllTopicNames::borrow_dependent);
     let began = Instant::now();
     progress.set_total(log.batch_count());
-    progress.advance(match forward {
-        true => from.batch,
-        false => log.batch_count().saturating_sub(from.batch),
-    });
+    progress.advance(if forward { from.batch } else { log.batch_count().saturating_sub(from.batch) });
     let mut rows: Vec<RecordRow> = Vec::new();
     let mut next = Some(from);
     while let Some(position) = next {
-        let left = limit.saturating_sub(rows.len());
-        if left == 0 || began.elapsed() > TIME_SLICE {
+        let remaining = limit - rows.len();
+        if remaining == 0 || began.elapsed() > TIME_SLICE {
             break;
         }
-        let index = match forward || position.nth > 0 {
-            true => Some(position.batch),
-            false => position.batch.checked_sub(1),
-        };
+        let index = if forward || position.nth > 0 { Some(position.batch) } else { position.batch.checked_sub(1) };
         let Some((index, batch)) = index.and_then(|index| Some((index, log.batch(index)?))) else {
             next = None;
             break;
         };
-        let inside = |nth: usize| match forward {
-            true => nth >= position.nth,
-            false => position.nth == 0 || nth < position.nth,
-        };
+        let inside = |nth: usize| if forward { nth >= position.nth } else { position.nth == 0 || nth < position.nth };
         let all = batch.records().enumerate();
         let wanted = all.filter(|(nth, _)| inside(*nth));
         let wanted = wanted.filter_map(|(nth, record)| {
@@ -163,27 +148,25 @@ pub(super) fn read(
                 Ok(record) => filter
                     .accepts(log, names, &batch, &record)
                     .then(|| RecordRow { position, record_ref: Some(record.reference()) }),
-                // It has no words that could be looked for.
+                // It has no text that could match.
                 Err(_) => filter.matcher.is_empty().then_some(RecordRow { position, record_ref: None }),
             }
         });
         next = if forward {
             let before = rows.len();
-            rows.extend(wanted.take(left));
-            let is_full = rows.len().saturating_sub(before) == left;
+            rows.extend(wanted.take(remaining));
+            let is_full = rows.len() - before == remaining;
             let last = rows.last().filter(|_| is_full);
-            let after = RecordPosition::before(index.saturating_add(1));
+            let after = RecordPosition::before(index + 1);
             Some(last.map_or(after, |row| row.position.next()))
         } else {
             let found: Vec<RecordRow> = wanted.collect();
-            let first = found.len().saturating_sub(left);
+            let first = found.len().saturating_sub(remaining);
             rows.extend(found.iter().skip(first).rev());
             let earliest = found.get(first).filter(|_| first > 0);
             Some(earliest.map_or(RecordPosition::before(index), |row| row.position))
         };
-        if !progress.advance(1) {
-            return None;
-        }
+        progress.advance(1).then_some(())?;
     }
     if !forward {
         rows.reverse();
@@ -200,7 +183,7 @@ impl RecordFilter {
         if self.matcher.is_empty() {
             return true;
         }
-        let cells = with_record(log, record.reference(), names, |step| cells(step, self.secrets));
+        let cells = with_record(log, record.reference(), names, |record| cells(record, self.secrets));
         cells.is_some_and(|cells| self.matcher.keeps(cells))
     }
 }
@@ -211,28 +194,32 @@ pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
 }
 
 /// The texts of a record, escaped: offset, time, type, subject, value and epoch.
-pub(super) fn cells(step: &RecordContext<'_, '_>, secrets: Secrets) -> [String; 6] {
-    let in_checkpoint = step.batch.in_snapshot();
-    let offset = match (in_checkpoint, step.offset.0) {
+pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String; 6] {
+    let in_snapshot = record.batch.in_snapshot();
+    let offset = match (in_snapshot, record.offset.0) {
         (false, offset) => offset.to_string(),
         // What a snapshot holds was set at its last offset or before.
-        (true, 0..) => format!("≤{}", step.offset),
+        (true, 0..) => format!("≤{}", record.offset),
         (true, _) => "-".to_owned(),
     };
-    let time = match step.time.0 {
-        0.. => Clock(step.time).to_string(),
+    let time = match record.time.0 {
+        0.. => Clock(record.time).to_string(),
         _ => "-".to_owned(),
     };
-    let type_name = record_type_label(step);
-    let about = match step.subject().kind {
+    let type_name = record_type_label(record);
+    let about = match record.subject().kind {
         None => "-".to_owned(),
         // `partition change` says what it is.
-        Some(kind) if type_name.contains(kind.name()) => escape(&step.subject().name()).into_owned(),
-        Some(_) => escape(&step.subject().describe()).into_owned(),
+        Some(kind) if type_name.contains(kind.name()) => escape(&record.subject().name()).into_owned(),
+        Some(_) => escape(&record.subject().describe()).into_owned(),
     };
-    let line =
-        RecordLine { context: step, reveal: secrets == Secrets::Revealed, highlighter: NoHighlight, value_only: true };
-    let epoch = step.batch.header().epoch.to_string();
+    let line = RecordLine {
+        context: record,
+        reveal: secrets == Secrets::Revealed,
+        highlighter: NoHighlight,
+        value_only: true,
+    };
+    let epoch = record.batch.header().epoch.to_string();
     let value = line.to_string().trim_start().to_owned();
     [offset, time, type_name, about, value, epoch]
 }
@@ -247,15 +234,15 @@ pub(super) fn describe(
     let log = state.image().log();
     let current = TopicNames::from_image(state.image());
     let listed = row.record_ref.and_then(|record_ref| {
-        with_record(log, record_ref, names.map_or(&current, AllTopicNames::borrow_dependent), |step| {
-            let is_read = !matches!(step.content, RecordContent::Data(Err(_)) | RecordContent::Control(Err(_)));
-            let status = match (step.batch.is_trusted() && is_read, step.batch.is_applicable()) {
+        with_record(log, record_ref, names.map_or(&current, AllTopicNames::borrow_dependent), |record| {
+            let is_read = !matches!(record.content, RecordContent::Data(Err(_)) | RecordContent::Control(Err(_)));
+            let status = match (record.batch.is_trusted() && is_read, record.batch.is_applicable()) {
                 (false, _) => Status::Error,
                 // Kafka would truncate it.
                 (true, false) => Status::Warning,
                 (true, true) => Status::Plain,
             };
-            (status, cells(step, secrets))
+            (status, cells(record, secrets))
         })
     });
     listed.unwrap_or_else(|| {

@@ -1,4 +1,4 @@
-//! What is typed at `/` over a table: a text to look for, or a test as `--where` takes it.
+//! What is typed at `/` over a table: a text to find, or a condition as `--where` takes it.
 
 use crate::base::text::escape;
 use crate::model::Kind;
@@ -18,7 +18,7 @@ enum FilterKind {
     Empty,
     /// Rows that have this text.
     Text(String),
-    /// Rows that pass the test.
+    /// Rows that meet the condition.
     Condition,
     /// An incomplete condition, with the escaped error.
     Invalid(String),
@@ -108,7 +108,7 @@ impl FilterInput {
     }
 }
 
-/// The test for the partitions of a broker, where a text may be its id.
+/// The condition for the partitions of a broker, where a text may be its id.
 fn broker_condition(text: &str, kind: Kind) -> Option<String> {
     let id: i32 = text.parse().ok().filter(|id| *id >= 0)?;
     (kind == Kind::Partition).then(|| format!("{id} in replicas"))
@@ -128,7 +128,7 @@ fn classify(text: &str, kind: Kind) -> FilterKind {
     if text.is_empty() {
         return FilterKind::Empty;
     }
-    // Quotes make a text of what would be a test.
+    // Quotes make a text of what would be a condition.
     if let Some(rest) = text.strip_prefix(['"', '\'']) {
         let inner = rest.strip_suffix(['"', '\'']).unwrap_or(rest);
         return FilterKind::Text(inner.to_owned());

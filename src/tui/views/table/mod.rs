@@ -4,11 +4,12 @@
 mod filter;
 mod rows;
 
+use super::overview::broker_state;
 use super::{Response, Selection, Target, View};
 use crate::base::ids::Uuid;
-use crate::base::text::{Thousands, escape};
+use crate::base::text::{Thousands, capitalize, counted, escape};
 use crate::image::Image;
-use crate::model::{Field, FieldType, Id, Kind, Value, ValueFormat, ValueWriter as Text};
+use crate::model::{Field, FieldType, Id, Kind, Value, ValueFormat, ValueWriter};
 use crate::query::table::RowIndex;
 use crate::query::tree::{Node, quote};
 use crate::tui::data::context::Context;
@@ -42,7 +43,6 @@ struct SavedSelection {
     index: usize,
 }
 
-#[derive(Debug)]
 pub(crate) struct TableView {
     kind: Kind,
     scope: Option<Scope>,
@@ -58,10 +58,12 @@ pub(crate) struct TableView {
     /// How many rows there were last, without the filter.
     total: usize,
     result: Option<QueryResult>,
+    needs_query: bool,
     task: Option<Task<QueryResult>>,
     list: ListCursor,
-    /// The row to stay at while a filter is typed.
+    /// The row to stay at while a filter is typed, and until the last result is there.
     anchor: Option<RowIndex>,
+    is_typing: bool,
     /// What to stay at in another state.
     saved_selection: Option<SavedSelection>,
     /// Whether the first row is to be selected, whichever that will be.
@@ -70,25 +72,23 @@ pub(crate) struct TableView {
 }
 
 impl TableView {
-    pub(crate) fn open(kind: Kind, context: &Context) -> Box<dyn View> {
-        Box::new(Self::new(kind, None, context))
+    pub(crate) fn open(kind: Kind) -> Box<dyn View> {
+        Self::open_scope(kind, None)
     }
 
     /// The rows that meet a condition, under a title of their own.
-    pub(crate) fn open_where(kind: Kind, title: &str, condition: &str, context: &Context) -> Box<dyn View> {
-        let scope = Scope { title: escape(title).into_owned(), condition: condition.to_owned(), topic: None };
-        Box::new(Self::new(kind, Some(scope), context))
+    pub(crate) fn open_where(kind: Kind, title: &str, condition: String) -> Box<dyn View> {
+        Self::open_scope(kind, Some(Scope { title: escape(title).into_owned(), condition, topic: None }))
     }
 
     /// The partitions of a topic.
-    pub(crate) fn open_topic(id: Uuid, context: &Context) -> Box<dyn View> {
-        let name = context.state.image().topics().by_id(id).map_or("", |topic| topic.name());
-        let scope =
-            Scope { title: escape(&quote(name)).into_owned(), condition: format!("topicId = {id}"), topic: Some(id) };
-        Box::new(Self::new(Kind::Partition, Some(scope), context))
+    pub(crate) fn open_topic(id: Uuid, ctx: &Context) -> Box<dyn View> {
+        let name = ctx.state.image().topics().by_id(id).map_or("", |topic| topic.name());
+        let (title, condition) = (escape(&quote(name)).into_owned(), format!("topicId = {id}"));
+        Self::open_scope(Kind::Partition, Some(Scope { title, condition, topic: Some(id) }))
     }
 
-    fn new(kind: Kind, scope: Option<Scope>, context: &Context) -> Self {
+    fn open_scope(kind: Kind, scope: Option<Scope>) -> Box<dyn View> {
         let mut view = Self {
             kind,
             scope,
@@ -100,26 +100,25 @@ impl TableView {
             width: 0,
             total: 0,
             result: None,
+            needs_query: true,
             task: None,
             list: ListCursor::with_header(1),
             anchor: None,
+            is_typing: false,
             saved_selection: None,
             select_first: false,
             lines: Vec::new(),
         };
         view.set_columns();
-        view.run_query(context);
-        view
+        Box::new(view)
     }
 
     fn set_columns(&mut self) {
         let is_one_topic = self.scope.as_ref().is_some_and(|scope| scope.topic.is_some());
         // Ids of 16 bytes and epochs take much room and say little: the details have them.
         let is_usual = |field: &Field| {
-            field.usual
-                && field.value_type != FieldType::Id
-                && !field.volatile
-                && !(is_one_topic && field.name == "topic")
+            let is_redundant = is_one_topic && field.name == "topic";
+            field.usual && field.value_type != FieldType::Id && !field.volatile && !is_redundant
         };
         self.fields = self.kind.fields().filter(|field| self.all_fields || is_usual(field)).collect();
         let column = |(index, field): (usize, &&Field)| match field.name {
@@ -133,8 +132,8 @@ impl TableView {
     }
 
     /// What the selected row contains.
-    fn enter(&self, context: &Context) -> Response {
-        Response::Go(match self.node(self.list.cursor(), context) {
+    fn enter(&self, ctx: &Context) -> Response {
+        Response::Go(match self.node(self.list.cursor(), ctx) {
             Some(node @ Node::Topic(..)) => Target::Node(node),
             Some(Node::Object(Id::Broker(id))) => Target::Table {
                 kind: Kind::Partition,
@@ -147,11 +146,12 @@ impl TableView {
     }
 
     /// The cells of the rows on the screen.
-    fn read_lines(&mut self, context: &Context, height: usize) {
+    fn read_lines(&mut self, ctx: &Context, height: usize) {
         let rows: Vec<RowIndex> =
             (self.list.top()..self.len()).take(height).filter_map(|index| self.row(index)).collect();
         let Some(result) = &self.result else { return };
-        let (tree, image) = (context.tree(), context.state.image());
+        let (tree, image) = (ctx.tree(), ctx.state.image());
+        let brokers = image.cluster().brokers();
         self.lines = result.owned_table.with_dependent(|_, table| {
             let mut cursor = table.cursor();
             let line = |row| {
@@ -159,18 +159,15 @@ impl TableView {
                 let node = tree.node(object.id().clone());
                 let cell = |field: &&Field| {
                     if ["replicas", "isr"].contains(&field.name)
-                        && !context.is_stopped()
+                        && !ctx.is_stopped()
                         && let Value::List(ids) = table.value(field, object)
                         && !ids.is_empty()
                     {
                         return broker_list(&ids, image);
                     }
                     let mut text = String::new();
-                    field.write(
-                        object,
-                        Some(table.derived()),
-                        &mut Text::new(&mut text, ValueFormat::Cell, table.reveals_secrets()),
-                    );
+                    let mut writer = ValueWriter::new(&mut text, ValueFormat::Cell, table.reveals_secrets());
+                    field.write(object, Some(table.derived()), &mut writer);
                     // The directory is the same for most files, and the name is what tells them apart.
                     if field.name == "path"
                         && let Some((_, name)) = text.rsplit_once('/')
@@ -180,14 +177,12 @@ impl TableView {
                     Line::from(if text == "-" { Span::styled(text, theme::DIM) } else { Span::raw(text) })
                 };
                 let status = match &node {
-                    Node::Object(Id::Broker(id)) => image
-                        .cluster()
-                        .brokers()
-                        .get(id)
-                        .map_or(Status::Plain, |broker| super::overview::broker_state(broker, context).0),
-                    _ => context.status(&tree.annotation(&node)),
+                    Node::Object(Id::Broker(id)) => {
+                        brokers.get(id).map_or(Status::Plain, |broker| broker_state(broker, ctx).0)
+                    }
+                    _ => ctx.status(&tree.annotation(&node)),
                 };
-                let style = if context.changed.contains(&node) { theme::CHANGED } else { theme::TEXT };
+                let style = if ctx.changed.contains(&node) { theme::CHANGED } else { theme::TEXT };
                 Some(GridRow { status, style, cells: self.fields.iter().map(cell).collect() })
             };
             rows.into_iter().filter_map(line).collect()
@@ -211,7 +206,7 @@ fn broker_list(ids: &[Value], image: &Image) -> Line<'static> {
 /// The name of a field as people write it: `replicationFactor` is `RF`, `underMinIsr` is `under min ISR`.
 fn column_title(field: &Field) -> String {
     let title = match field.name {
-        "replicationFactor" => "RF",
+        "replicationFactor" => return "RF".to_owned(),
         "permissionType" => "access",
         "resourceType" => "type",
         "resourceName" => "name",
@@ -220,13 +215,8 @@ fn column_title(field: &Field) -> String {
         "replicaCount" => "replicas",
         name => name,
     };
-    let spaced =
-        title.chars().flat_map(|c| [(c.is_ascii_uppercase() && title != "RF").then_some(' '), Some(c)]).flatten();
-    let text = spaced.collect::<String>();
-    let word = |word: &str| {
-        if ["isr", "elr", "rf"].contains(&&*word.to_lowercase()) { word.to_uppercase() } else { word.to_lowercase() }
-    };
-    text.split(' ').map(word).collect::<Vec<_>>().join(" ")
+    let spaced = title.chars().flat_map(|c| c.is_ascii_uppercase().then_some(' ').into_iter().chain(c.to_lowercase()));
+    spaced.collect::<String>().replace("isr", "ISR").replace("elr", "ELR")
 }
 
 impl View for TableView {
@@ -244,10 +234,7 @@ impl View for TableView {
             (None, Kind::Scram) => "SCRAM credentials".to_owned(),
             (None, Kind::Token) => "Delegation tokens".to_owned(),
             (None, Kind::Config) => "Dynamic configs".to_owned(),
-            (None, kind) => {
-                let (first, rest) = kind.plural().split_at(1);
-                first.to_uppercase() + &rest.replace('-', " ")
-            }
+            (None, kind) => capitalize(&kind.plural().replace('-', " ")),
         }
     }
 
@@ -255,7 +242,7 @@ impl View for TableView {
         let (shown, all) = (Thousands(self.len() as u64), Thousands(self.result.as_ref()?.total as u64));
         Some(match &self.scope {
             _ if self.filter_input.is_active() => format!("{shown} of {all} {}", self.filter_input.describe()),
-            Some(_) => crate::base::text::counted(shown, self.kind.name(), self.kind.plural()),
+            Some(_) => counted(shown, self.kind.name(), self.kind.plural()),
             None => shown.to_string(),
         })
     }
@@ -264,13 +251,13 @@ impl View for TableView {
         self.total + usize::from(self.total > 0)
     }
 
-    fn selected(&self, context: &Context) -> Option<Selection> {
-        self.node(self.list.cursor(), context).map(Selection::Node)
+    fn selected(&self, ctx: &Context) -> Option<Selection> {
+        self.node(self.list.cursor(), ctx).map(Selection::Node)
     }
 
-    fn handle(&mut self, command: Command, context: &Context, height: usize) -> Response {
+    fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
         match command {
-            Command::Open => return self.enter(context),
+            Command::Open => return self.enter(ctx),
             Command::Left | Command::Right => self.grid.scroll(command == Command::Right),
             Command::ToggleAll => {
                 self.all_fields = !self.all_fields;
@@ -281,17 +268,21 @@ impl View for TableView {
         Response::Handled
     }
 
-    fn update(&mut self, context: &Context, (width, height): (usize, usize)) {
+    fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         self.width = width;
-        if let Some(result) = take_result(&mut self.task) {
-            self.set_result(result, context);
+        if std::mem::take(&mut self.needs_query) {
+            self.start_query(ctx);
         }
+        if let Some(result) = take_result(&mut self.task) {
+            self.set_result(result, ctx);
+        }
+        self.anchor = self.anchor.filter(|_| self.is_typing || self.task.is_some());
         self.total = self.result.as_ref().map_or(self.total, |result| result.total);
         self.grid.sorted = self
             .sorted
             .and_then(|(by, descending)| Some((self.fields.iter().position(|field| *field == by)?, descending)));
         self.list.fit(self.len(), height);
-        self.read_lines(context, self.list.page(height));
+        self.read_lines(ctx, self.list.page(height));
     }
 
     fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
@@ -311,36 +302,34 @@ impl View for TableView {
     }
 
     fn columns(&self) -> (Vec<String>, usize) {
-        (
-            self.grid.columns.iter().map(|column| column.title.clone()).collect(),
-            self.grid.sorted.map_or(0, |(index, _)| index),
-        )
+        let titles = self.grid.columns.iter().map(|column| column.title.clone());
+        (titles.collect(), self.grid.sorted.map_or(0, |(index, _)| index))
     }
 
     /// Stays at the top unless the user has moved the cursor.
-    fn sort(&mut self, column: usize, context: &Context) {
+    fn sort(&mut self, column: usize) {
         let Some(&field) = self.fields.get(column) else { return };
         // Counts have a plural unit, such as bytes, and start with the greatest; ids do not.
         let is_count = field.value_type.is_numeric() && field.unit.ends_with('s');
         let current = self.sorted.filter(|(by, _)| *by == field);
         self.sorted = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
         self.select_first = self.list.cursor() == 0;
-        self.run_query(context);
+        self.needs_query = true;
     }
 
     fn has_rows(&self) -> bool {
         self.result.is_some() && self.task.is_none()
     }
 
-    fn click(&mut self, (column, line): (usize, usize), double: bool, context: &Context) -> Response {
+    fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
         if line == 0 {
             if let Some(index) = self.grid.column_at(column, self.width) {
-                self.sort(index, context);
+                self.sort(index);
             }
             return Response::Handled;
         }
         let inside = self.list.select_line(line);
-        if inside && double { self.enter(context) } else { Response::Handled }
+        if inside && double { self.enter(ctx) } else { Response::Handled }
     }
 
     fn progress(&self) -> Option<usize> {
@@ -352,21 +341,20 @@ impl View for TableView {
     }
 
     fn begin_filter(&mut self) {
-        self.anchor = self.row(self.list.cursor());
+        self.anchor = self.anchor.or_else(|| self.row(self.list.cursor()));
+        self.is_typing = true;
     }
 
-    fn set_filter(&mut self, text: &str, context: &Context) {
-        if self.filter_input.set(text, self.kind) {
-            self.run_query(context);
-        }
+    fn set_filter(&mut self, text: &str) {
+        self.needs_query |= self.filter_input.set(text, self.kind);
     }
 
-    fn end_filter(&mut self, keep: bool, context: &Context) -> Response {
+    fn end_filter(&mut self, keep: bool) -> Response {
         let error = self.filter_input.error().map(str::to_owned);
         if !keep || error.is_some() {
-            self.set_filter("", context);
+            self.set_filter("");
         }
-        self.anchor = None;
+        self.is_typing = false;
         match error {
             Some(error) if keep => Response::Message(error),
             _ => Response::Handled,
@@ -387,23 +375,18 @@ impl View for TableView {
         }
     }
 
-    fn reveal(&mut self, object: &Selection, context: &Context) -> bool {
-        let Selection::Node(node) = object else { return false };
-        if self.result.is_none() {
-            // It is selected when the rows are there.
-            self.saved_selection = Some(SavedSelection { path: context.tree().path(node), index: 0 });
-            return true;
+    fn reveal(&mut self, target: &Target, ctx: &Context) {
+        if let Target::Node(node) = target {
+            self.saved_selection = Some(SavedSelection { path: ctx.tree().path(node), index: 0 });
         }
-        self.select_node(node)
     }
 
-    fn reload(&mut self, context: &Context) {
+    fn reload(&mut self, ctx: &Context) {
         // Handles of rows mean nothing in another state.
-        self.saved_selection = self.save_selection(context);
-        self.result = None;
-        self.anchor = None;
+        self.saved_selection = self.save_selection(ctx);
+        (self.result, self.task, self.anchor) = (None, None, None);
         self.lines.clear();
-        self.run_query(context);
+        self.needs_query = true;
     }
 
     fn command_line(&self, _: &Context) -> Vec<String> {

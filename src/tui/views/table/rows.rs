@@ -1,6 +1,7 @@
 //! Filters and sorts the rows of a table, and tracks the selection.
 
-use super::{SavedSelection, Scope, TableView};
+use super::{SavedSelection, TableView};
+use crate::image::Progress as _;
 use crate::model::Id;
 use crate::query::table::{Filter, RowIndex, select, sort};
 use crate::query::tree::{Node, Tree};
@@ -8,49 +9,38 @@ use crate::tui::data::context::{Context, OwnedTable};
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Which rows there are.
-#[derive(Debug)]
-pub(super) enum RowSet {
-    /// These of the table, in its order.
-    Range(Range<RowIndex>),
-    /// Those that a filter left, or in another order.
-    Listed(Arc<Vec<RowIndex>>),
-}
-
-impl RowSet {
-    /// The position of a row among them.
-    pub(super) fn index_of(&self, row: RowIndex) -> Option<usize> {
-        match self {
-            Self::Range(row_range) => row_range.contains(&row).then(|| row.saturating_sub(row_range.start) as usize),
-            Self::Listed(rows) => rows.iter().position(|other| *other == row),
-        }
-    }
-}
-
-/// What a task found.
-#[derive(Debug)]
 pub(super) struct QueryResult {
     pub(super) owned_table: Arc<OwnedTable>,
-    pub(super) rows: RowSet,
-    /// How many there would be without the filter.
+    /// The rows that were searched.
+    range: Range<RowIndex>,
+    /// Those that passed, in their order. None means the entire range, which then takes no memory.
+    selected: Option<Vec<RowIndex>>,
+    /// How many there would be without the typed filter.
     pub(super) total: usize,
+}
+
+impl QueryResult {
+    fn index_of(&self, row: RowIndex) -> Option<usize> {
+        match &self.selected {
+            Some(rows) => rows.iter().position(|other| *other == row),
+            None => self.range.contains(&row).then(|| (row - self.range.start) as usize),
+        }
+    }
+
+    fn find(&self, node: &Node) -> Option<usize> {
+        self.index_of(self.owned_table.with_dependent(|_, table| table.find_row(&node.object()?))?)
+    }
 }
 
 impl TableView {
     pub(super) fn len(&self) -> usize {
-        match self.result.as_ref().map(|result| &result.rows) {
-            Some(RowSet::Range(row_range)) => row_range.len(),
-            Some(RowSet::Listed(rows)) => rows.len(),
-            None => 0,
-        }
+        self.result.as_ref().map_or(0, |result| result.selected.as_ref().map_or(result.range.len(), Vec::len))
     }
 
-    /// The row at a place of what is shown.
+    /// The row on a line of the list.
     pub(super) fn row(&self, index: usize) -> Option<RowIndex> {
-        match &self.result.as_ref()?.rows {
-            RowSet::Listed(rows) => rows.get(index).copied(),
-            RowSet::Range(row_range) => row_range.clone().nth(index),
-        }
+        let result = self.result.as_ref()?;
+        result.selected.as_ref().map_or(result.range.clone().nth(index), |rows| rows.get(index).copied())
     }
 
     fn id(&self, index: usize) -> Option<Id> {
@@ -58,120 +48,65 @@ impl TableView {
         result.owned_table.with_dependent(|_, table| Some(table.cursor().seek(row)?.id().clone()))
     }
 
-    pub(super) fn node(&self, index: usize, context: &Context) -> Option<Node> {
-        Some(context.tree().node(self.id(index)?))
+    pub(super) fn node(&self, index: usize, ctx: &Context) -> Option<Node> {
+        Some(ctx.tree().node(self.id(index)?))
     }
 
-    /// Recomputes the rows, in the background unless the table is cached and unfiltered. Cancels earlier work.
-    pub(super) fn run_query(&mut self, context: &Context) {
-        self.task = None;
-        let (kind, scope) = (self.kind, self.scope.clone());
-        let filter = self.filter_input.filter(kind);
-        let sorted = self.sorted;
-        let has_condition = scope.as_ref().is_some_and(|scope| scope.topic.is_none());
-        if filter.is_none()
-            && sorted.is_none()
-            && !has_condition
-            && let Some(owned_table) = context.cached_table(kind)
-        {
-            let row_range = row_range(&owned_table, scope.as_ref());
-            let result = QueryResult { owned_table, total: row_range.len(), rows: RowSet::Range(row_range) };
-            self.set_result(result, context);
-            return;
-        }
-        let shared = context.clone();
-        self.task = Some(context.executor.spawn(move |progress| {
-            let owned_table = shared.table(kind);
-            let row_range = row_range(&owned_table, scope.as_ref());
+    /// Recomputes the rows in the background, and cancels earlier work.
+    pub(super) fn start_query(&mut self, ctx: &Context) {
+        let (kind, sorted, typed) = (self.kind, self.sorted, self.filter_input.filter(self.kind));
+        let topic = self.scope.as_ref().and_then(|scope| scope.topic);
+        let scope = self.scope.iter().filter(|_| topic.is_none());
+        let mut filters: Vec<Filter> = scope.filter_map(|scope| Filter::parse(&scope.condition, kind).ok()).collect();
+        self.task = ctx.spawn(move |ctx, progress| {
+            let owned_table = ctx.table(kind);
             let advance = |done| progress.advance(done);
-            let rows = owned_table.with_dependent(|_, table| {
-                let conditions: Vec<_> = scope
-                    .iter()
-                    .filter(|scope| scope.topic.is_none())
-                    .filter_map(|scope| Filter::parse(&scope.condition, kind).ok())
-                    .collect();
-                let mut all = row_range.len();
-                let mut rows = None;
-                progress.set_total(row_range.len());
-                if !conditions.is_empty() {
-                    let saved = select(table, row_range.clone(), &conditions, &advance)?;
-                    all = saved.len();
-                    rows = Some(saved);
-                }
-                if let Some(filter) = filter {
-                    progress.set_total(row_range.len());
-                    let filters: Vec<_> = conditions.into_iter().chain([filter]).collect();
-                    rows = Some(select(table, row_range.clone(), &filters, &advance)?);
+            owned_table.with_dependent(|_, table| {
+                let range = topic.map_or(table.rows(), |topic| table.topic_rows(topic));
+                let run = |filters: &[Filter]| {
+                    progress.set_total(range.len());
+                    select(table, range.clone(), filters, &advance)
+                };
+                let mut selected = if filters.is_empty() { None } else { Some(run(&filters)?) };
+                let total = selected.as_ref().map_or(range.len(), Vec::len);
+                if let Some(typed) = typed {
+                    filters.push(typed);
+                    selected = Some(run(&filters)?);
                 }
                 if let Some(sorted) = sorted {
-                    let unsorted = match rows {
-                        Some(rows) => rows,
-                        None => row_range.clone().collect(),
-                    };
-                    progress.set_total(unsorted.len());
-                    rows = Some(sort(table, unsorted, &[sorted], &advance)?);
+                    let rows = selected.unwrap_or_else(|| range.clone().collect());
+                    progress.set_total(rows.len());
+                    selected = Some(sort(table, rows, &[sorted], &advance)?);
                 }
-                Some((all, rows.map_or(RowSet::Range(row_range), |rows| RowSet::Listed(rows.into()))))
-            });
-            let (all, rows) = rows?;
-            Some(QueryResult { owned_table, rows, total: all })
-        }));
-    }
-
-    /// Selects the row of a node. Returns whether there is one.
-    pub(super) fn select_node(&mut self, node: &Node) -> bool {
-        let index = self.result.as_ref().and_then(|result| {
-            let id = node.object()?;
-            result.rows.index_of(result.owned_table.with_dependent(|_, table| table.find_row(&id))?)
+                Some(QueryResult { owned_table: owned_table.clone(), range, selected, total })
+            })
         });
-        self.list.select(index.unwrap_or(self.list.cursor()));
-        index.is_some()
     }
 
-    /// Shows what was found, at the row that was selected where it is still there.
-    pub(super) fn set_result(&mut self, result: QueryResult, context: &Context) {
-        let before = self.anchor.or_else(|| self.row(self.list.cursor()));
-        let index = before.and_then(|row| result.rows.index_of(row));
+    /// Shows a result, and stays at the selected row if that is still there.
+    pub(super) fn set_result(&mut self, result: QueryResult, ctx: &Context) {
+        let select_first = std::mem::take(&mut self.select_first);
+        let before = self.anchor.or_else(|| self.row(self.list.cursor())).filter(|_| !select_first);
+        let found = match &self.saved_selection {
+            Some(saved) => ctx.tree().find(&saved.path).first().and_then(|node| result.find(node)),
+            None => before.and_then(|row| result.index_of(row)),
+        };
         self.result = Some(result);
         self.list.fit(self.len(), 0);
-        if std::mem::take(&mut self.select_first) && self.saved_selection.is_none() {
-            self.list.select(0);
-            return;
-        }
-        let Some(saved) = &mut self.saved_selection else {
-            self.list.select(index.unwrap_or(0));
-            return;
-        };
-        let node = context.tree().find(&saved.path).into_iter().next();
-        let index = saved.index;
-        if node.is_some_and(|node| self.select_node(&node)) {
-            self.saved_selection = None;
-            return;
-        }
-        // The object does not exist in this state. Keep the cursor, and look again in the next one.
-        self.list.select(index);
-        if let Some(saved) = &mut self.saved_selection {
-            saved.index = self.list.cursor();
-        }
+        self.list.select(found.or(self.saved_selection.as_ref().map(|saved| saved.index)).unwrap_or(0));
+        // An object that does not exist in this state is looked for again in the next one.
+        let missing = self.saved_selection.take().filter(|_| found.is_none());
+        self.saved_selection = missing.map(|saved| SavedSelection { index: self.list.cursor(), ..saved });
     }
 
     /// The selection to restore in another state.
-    pub(super) fn save_selection(&self, context: &Context) -> Option<SavedSelection> {
+    pub(super) fn save_selection(&self, ctx: &Context) -> Option<SavedSelection> {
         let index = self.list.cursor();
         let pending = self.saved_selection.as_ref().filter(|saved| saved.index == index);
         if pending.is_some() || self.result.is_none() {
             return self.saved_selection.clone();
         }
-        let tree = Tree::new(self.result.as_ref()?.owned_table.borrow_owner(), context.secrets);
-        let path = tree.path(&tree.node(self.id(index)?));
-        Some(SavedSelection { path, index })
+        let tree = Tree::new(self.result.as_ref()?.owned_table.borrow_owner(), ctx.secrets);
+        Some(SavedSelection { path: tree.path(&tree.node(self.id(index)?)), index })
     }
-}
-
-/// The positions of the rows that may be shown.
-fn row_range(owned_table: &OwnedTable, scope: Option<&Scope>) -> Range<RowIndex> {
-    owned_table.with_dependent(|_, table| match scope.and_then(|scope| scope.topic) {
-        Some(topic) => table.topic_rows(topic),
-        None => table.rows(),
-    })
 }

@@ -144,9 +144,7 @@ pub(super) fn draw(log: &EventLog, window: Window, cursor: Option<i64>, canvas: 
         match lane {
             Lane::Axis => draw_axis(window, line, canvas),
             Lane::Leader => draw_leaders(&visible, &unknown, line, canvas),
-            Lane::Brokers(index) => {
-                brokers.get(index).into_iter().for_each(|(name, cells)| draw_cells(name, cells, line, canvas))
-            }
+            Lane::Brokers(index) => draw_cells(&brokers[index].0, &brokers[index].1, line, canvas),
             Lane::OutOfSync => {
                 let mut peaks = vec![0; window.columns];
                 for (interval, columns) in &visible {
@@ -235,9 +233,9 @@ fn broker_lanes(
 
 fn draw_cells(name: &str, cells: &[Cell], line: usize, canvas: &mut Canvas<'_>) {
     let mut pen = canvas.line(line);
-    pen.write_cell(&format!(" {name}"), LABEL_WIDTH, false, theme::TEXT);
+    pen.write_cell(&format!(" {name}"), LABEL_WIDTH, theme::TEXT);
     for run in cells.chunk_by(|a, b| a == b) {
-        let (glyph, style) = run.first().map_or(Cell::Absent, |cell| *cell).glyph();
+        let (glyph, style) = run[0].glyph();
         pen.write(&glyph.repeat(run.len()), style);
     }
 }
@@ -263,7 +261,7 @@ fn draw_leaders(
     draw_cells("leader", &cells, line, canvas);
     for (interval, columns) in visible {
         let IntervalKind::Leader { id: Some(id), .. } = interval.kind else { continue };
-        // The id stands on the line, and hides neither a gap nor the next leader.
+        // The id is drawn on the line, and hides neither a gap nor the next leader.
         let (id, first) = (id.to_string(), columns.clone().find(|column| cells.get(*column) == Some(&Cell::Up)));
         if let Some(first) = first.filter(|first| first + id.len() < *columns.end()) {
             let mut pen = canvas.line(line);
@@ -290,7 +288,7 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[Cell], line:
     {
         let mut pen = canvas.line(line);
         pen.skip(LABEL_WIDTH + column);
-        pen.write("?", theme::DIM.fg(ratatui::style::Color::Reset));
+        pen.write("?", theme::DIM);
     }
 }
 

@@ -1,9 +1,9 @@
 //! The timeline: lanes above, and below them the events, which unfold. One cursor moves through both.
 
 mod lanes;
-mod overview_panels;
+mod panels;
 
-pub(super) use overview_panels::{open_latest, open_strip};
+pub(super) use panels::{open_latest, open_strip};
 
 use super::records::{is_at_offset, record_at};
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
@@ -58,14 +58,14 @@ struct TimelineView {
     details: Option<(usize, Arc<CustomDetails>)>,
 }
 
-pub(super) fn open(context: &Context) -> Box<dyn View> {
+pub(super) fn open() -> Box<dyn View> {
     let grid = Grid::new(vec![Column::number(""), Column::text("")]);
-    Box::new(TimelineView { grid, pending_offset: Some(context.moment.offset), ..TimelineView::default() })
+    Box::new(TimelineView { grid, ..TimelineView::default() })
 }
 
 /// Why there are no events.
-fn empty_message(context: &Context) -> &'static str {
-    match &context.events {
+fn empty_message(ctx: &Context) -> &'static str {
+    match &ctx.events {
         None => "reading the log …",
         Some(log) if log.range.is_none() => "A snapshot without a log has no timeline.",
         Some(_) => "No event in this log.",
@@ -148,7 +148,7 @@ impl TimelineView {
         Some(())
     }
 
-    fn cells(&self, line: usize, context: &Context) -> Option<GridRow> {
+    fn cells(&self, line: usize, ctx: &Context) -> Option<GridRow> {
         let (log, (index, is_unfolded), row) = (self.log.as_ref()?, *self.shown.get(line)?, self.row(line)?);
         let time = row.title.as_ref().map(|_| event_time(row.start.time, log.range.map(|(_, last)| last.time)));
         let (arrow, text) = match (&row.title, is_unfolded) {
@@ -161,7 +161,7 @@ impl TimelineView {
             Span::raw(escape(text).into_owned()),
         ]);
         // At the moment being shown it has not happened yet.
-        let style = if row.start.offset > context.moment.offset { theme::DIM } else { theme::TEXT };
+        let style = if row.start.offset > ctx.moment.offset { theme::DIM } else { theme::TEXT };
         Some(GridRow {
             status: row.status,
             style,
@@ -169,7 +169,7 @@ impl TimelineView {
         })
     }
 
-    fn describe(&self, index: usize, context: &Context) -> Option<CustomDetails> {
+    fn describe(&self, index: usize, ctx: &Context) -> Option<CustomDetails> {
         let log = self.log.as_ref()?;
         // An effect is described by its event.
         let index = log.rows.get(..=index)?.iter().rposition(|row| row.title.is_some())?;
@@ -202,8 +202,7 @@ impl TimelineView {
         rows.push(Row::new("offsets", offsets).with_link(format!("@{}", start.offset)));
         rows.extend(event.object.as_ref().map(|object| Row::new("object", object).with_link(object)));
         page.rows(rows);
-        let record =
-            record_at(context.state.image().log(), start.offset).filter(|at| is_at_offset(context, *at, start.offset));
+        let record = record_at(ctx.state.image().log(), start.offset).filter(|at| is_at_offset(ctx, *at, start.offset));
         Some(CustomDetails { title: "Event".to_owned(), path: event.object.clone().unwrap_or_default(), record, page })
     }
 }
@@ -241,17 +240,17 @@ impl View for TimelineView {
     }
 
     fn selected(&self, _: &Context) -> Option<Selection> {
-        self.details.as_ref().map(|(_, about)| Selection::Custom(about.clone()))
+        self.details.as_ref().map(|(_, details)| Selection::Custom(details.clone()))
     }
 
-    fn handle(&mut self, command: Command, context: &Context, height: usize) -> Response {
+    fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
         let event = self.row(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
         match (command, self.window().zip(self.cursor_time()), event) {
             (Command::Open, Some((_, time)), _) if self.cursor.is_some() => {
                 return Response::Go(Target::Time(Timestamp(time)));
             }
             (Command::Open, _, Some((_, last))) => return Response::Go(Target::Moment(last)),
-            (Command::Diff, ..) if context.mark.is_some() => return Response::Go(Target::View(super::ViewId::Changes)),
+            (Command::Diff, ..) if ctx.mark.is_some() => return Response::Go(Target::View(super::ViewId::Changes)),
             (Command::Diff, _, Some((first, last))) => return Response::Go(Target::Changes(first.plus(-1), last)),
             (Command::Unfold, ..) => drop(self.toggle()),
             (Command::Left, Some((window, time)), _) => drop(self.move_to(window.column(time) as isize - 1)),
@@ -266,23 +265,22 @@ impl View for TimelineView {
         Response::Handled
     }
 
-    fn click(&mut self, (column, line): (usize, usize), double: bool, context: &Context) -> Response {
+    fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
         if line < self.lanes_height {
             column.checked_sub(LABEL_WIDTH).and_then(|column| self.move_to(column as isize));
         } else if self.list.select_line(line) {
             self.cursor = None;
         }
-        if double { self.handle(Command::Open, context, 1) } else { Response::Handled }
+        if double { self.handle(Command::Open, ctx, 1) } else { Response::Handled }
     }
 
-    fn update(&mut self, context: &Context, (width, height): (usize, usize)) {
-        if self.log.as_ref().map(Arc::as_ptr) != context.events.as_ref().map(Arc::as_ptr) {
+    fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
+        if self.log.as_ref().map(Arc::as_ptr) != ctx.events.as_ref().map(Arc::as_ptr) {
             // Indexes mean nothing in another history. The last event stays the last while the log is followed.
             let selected = self.row(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.shown.len());
             self.pending_offset =
-                self.pending_offset.or(selected.map(|row| row.start.offset)).or(Some(context.moment.offset));
-            (self.log, self.toggled, self.details, self.shown) =
-                (context.events.clone(), HashSet::new(), None, Vec::new());
+                self.pending_offset.or(selected.map(|row| row.start.offset)).or(Some(ctx.moment.offset));
+            (self.log, self.toggled, self.details, self.shown) = (ctx.events.clone(), HashSet::new(), None, Vec::new());
             self.event_count = self.log.as_ref().map_or(0, |log| log.top_level().count());
             self.list_rows();
         }
@@ -296,26 +294,21 @@ impl View for TimelineView {
         {
             self.center = time;
         }
-        let lanes = self
-            .log
-            .as_ref()
-            .filter(|log| log.range.is_some() && height >= 8)
-            .map(|log| FIXED_LINES + log.brokers.len() + 1);
+        let log = self.log.as_ref().filter(|log| log.range.is_some() && height >= 8);
         // The lanes also get the room that a short list of events leaves.
         let room = (height * 11 / 20).max(height.saturating_sub(self.shown.len().max(self.event_count) + 1));
-        self.lanes_height = lanes.map_or(0, |lanes| lanes.min(room));
+        self.lanes_height = log.map_or(0, |log| room.min(FIXED_LINES + log.brokers.len() + 1));
         self.list.set_header(self.lanes_height);
         self.list.fit(self.shown.len(), height);
-        self.lines =
-            (self.list.top()..).take(self.list.page(height)).map_while(|line| self.cells(line, context)).collect();
+        self.lines = (self.list.top()..).take(self.list.page(height)).map_while(|line| self.cells(line, ctx)).collect();
         self.grid.measure(&self.lines);
         let index = self.shown.get(self.list.cursor()).map(|(index, _)| *index);
         if index != self.details.as_ref().map(|(index, _)| *index) {
-            self.details = index.and_then(|index| Some((index, Arc::new(self.describe(index, context)?))));
+            self.details = index.and_then(|index| Some((index, Arc::new(self.describe(index, ctx)?))));
         }
     }
 
-    fn draw(&self, context: &Context, canvas: &mut Canvas<'_>) {
+    fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         let (area, focus) = (canvas.area, canvas.focus);
         let upper = (self.lanes_height as u16).min(area.height);
         if let (Some(log), Some(window), 1..) = (&self.log, self.window(), upper) {
@@ -326,14 +319,11 @@ impl View for TimelineView {
             pen.write_right(if pen.remaining() > 60 { legend } else { "" }, theme::DIM);
             pen.write(&"─".repeat(pen.remaining()), theme::DIM);
         }
-        let mut lower = Canvas {
-            buffer: canvas.buffer,
-            area: Rect { y: area.y + upper, height: area.height - upper, ..area },
-            focus,
-        };
+        let area = Rect { y: area.y + upper, height: area.height - upper, ..area };
+        let mut lower = Canvas { buffer: canvas.buffer, area, focus };
         match (self.lines.is_empty(), self.matcher.is_empty()) {
             (false, _) => self.grid.draw(&self.lines, &self.list, &mut lower),
-            (true, true) => Grid::draw_empty(empty_message(context), &mut lower),
+            (true, true) => Grid::draw_empty(empty_message(ctx), &mut lower),
             (true, false) => Grid::draw_empty("no match", &mut lower),
         }
     }
@@ -354,15 +344,17 @@ impl View for TimelineView {
         Some(&self.matcher)
     }
 
-    fn set_filter(&mut self, text: &str, _: &Context) {
+    fn set_filter(&mut self, text: &str) {
         self.matcher = Matcher::new(text);
         self.toggled.clear();
         self.list_rows();
     }
 
-    fn reveal_event(&mut self, offset: Offset, context: &Context) {
-        self.set_filter("", context);
-        self.pending_offset = Some(offset);
+    fn reveal(&mut self, target: &Target, _: &Context) {
+        if let Target::Event(offset) = target {
+            self.set_filter("");
+            self.pending_offset = Some(*offset);
+        }
     }
 
     fn reload(&mut self, _: &Context) {

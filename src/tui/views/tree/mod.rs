@@ -1,6 +1,13 @@
-//! The tree: that of kafka-metadata-shell, and ours beside it.
+//! The tree of kafka-metadata-shell, with our additions.
+//!
+//! ```text
+//! /
+//! ▾ image
+//!   ▾ cluster  ⊘ 1 decommissioned
+//!     ▸ brokers  3
+//!     ▾ controllers  ⊘ 3, 1 decommissioned
+//! ```
 
-mod draw;
 mod rows;
 
 use super::{Response, Selection, Target, View};
@@ -9,35 +16,101 @@ use crate::query::tree::Node;
 use crate::tui::data::context::Context;
 use crate::tui::keys::Command;
 use crate::tui::layout::Placement;
-use crate::tui::widgets::canvas::Canvas;
+use crate::tui::task::{Task, take_result};
+use crate::tui::theme::{self, Status};
+use crate::tui::widgets::canvas::{Canvas, LineWriter};
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::matcher::Matcher;
-use rows::TreeRows;
-use std::collections::HashSet;
+use crate::tui::widgets::truncate::truncate_end;
+use rows::{TreeQuery, TreeRow, TreeRows, ancestors};
 
-/// The tree with its opened directories.
-#[derive(Debug)]
+#[derive(Default)]
 struct TreeView {
-    rows: TreeRows,
-    /// The row to come back to when a filter is dropped.
-    anchor: usize,
+    query: TreeQuery,
+    listed: TreeRows,
+    list: ListCursor,
+    /// The node to select once the rows are listed again. None while they are up to date.
+    pending: Option<Node>,
+    task: Option<Task<TreeRows>>,
+    /// Whether the selection then moves on to the next match.
+    seeks_match: bool,
+    /// Whether the selection then scrolls to the top, to show its entries.
+    scrolls_to_top: bool,
+    /// Whether the rows are those of another state.
+    is_stale: bool,
+    /// The selection when the filter prompt was opened.
+    anchor: Option<Node>,
 }
 
-pub(super) fn open(context: &Context) -> Box<dyn View> {
-    Box::new(TreeView { rows: TreeRows::new(&context.tree(), &HashSet::from([Node::Image])), anchor: 0 })
+pub(super) fn open() -> Box<dyn View> {
+    let query = TreeQuery { open: [Node::Root, Node::Image].into(), ..TreeQuery::default() };
+    Box::new(TreeView { query, pending: Some(Node::Root), ..TreeView::default() })
 }
 
 impl TreeView {
-    fn enter(&mut self, context: &Context) -> Response {
-        let directory = self.rows.selected().is_some_and(|row| row.is_directory);
-        if !directory {
-            return Response::Go(Target::Details);
-        }
-        if !self.rows.open(&context.tree()) && !self.rows.select_first_child() {
-            return Response::Message("nothing in it".to_owned());
-        }
-        Response::Handled
+    fn selected_node(&self) -> Node {
+        let listed = self.listed.rows.get(self.list.cursor()).map(|row| &row.node);
+        self.pending.as_ref().or(listed).cloned().unwrap_or(Node::Root)
     }
+
+    /// Has the rows listed again, and a node selected.
+    fn refresh(&mut self, node: Node) {
+        (self.pending, self.task, self.seeks_match) = (Some(node), None, false);
+    }
+
+    /// Opens the selected directory. Returns whether that shows more.
+    fn expand(&mut self) -> bool {
+        let (node, query) = (self.selected_node(), &mut self.query);
+        let was_filtered = !query.filter.is_empty() && query.unfiltered.insert(node.clone());
+        let shows_more = node.is_directory() && query.open.insert(node.clone()) || was_filtered;
+        if shows_more {
+            self.refresh(node);
+        }
+        shows_more
+    }
+
+    /// Closes the selected directory, unless it is the root. Returns whether it was open.
+    fn collapse(&mut self) -> bool {
+        let node = self.selected_node();
+        let was_open = node != Node::Root && self.query.open.remove(&node);
+        if was_open {
+            self.refresh(node);
+        }
+        was_open
+    }
+
+    fn draw_row(&self, row: &TreeRow, ctx: &Context, mut pen: LineWriter<'_>) {
+        let style = if ctx.changed.contains(&row.node) { theme::CHANGED } else { theme::TEXT };
+        pen.skip(arrow_column(row));
+        let arrow = match row.depth {
+            0 => "",
+            _ if row.is_open => "▾ ",
+            _ if row.node.is_directory() => "▸ ",
+            _ => "  ",
+        };
+        pen.write(arrow, style);
+        let name = if row.name.is_empty() { "\"\"" } else { &row.name };
+        let matched = self.query.filter.find(name).unwrap_or(0..0);
+        pen.write(&escape(&name[..matched.start]), style);
+        pen.write(&escape(&name[matched.clone()]), theme::MATCH);
+        pen.write(&escape(&name[matched.end..]), style);
+        if self.is_stale {
+            return;
+        }
+        let annotation = ctx.tree().annotation(&row.node);
+        let status = ctx.status(&annotation);
+        pen.skip(2);
+        if status != Status::Plain {
+            pen.write(&format!("{} ", status.symbol()), status.symbol_style());
+        }
+        // A config value can have megabytes.
+        let text = truncate_end(&annotation.text, 1000);
+        pen.write(&escape(&text), if status == Status::Plain { theme::DIM } else { status.row_style() });
+    }
+}
+
+fn arrow_column(row: &TreeRow) -> usize {
+    row.depth.saturating_sub(1) * 2 + 1
 }
 
 impl View for TreeView {
@@ -46,142 +119,159 @@ impl View for TreeView {
     }
 
     fn summary(&self, _: &Context) -> Option<String> {
-        Some(match self.rows.hits() {
-            Some(hits) => format!("{hits} with {}", escape(self.rows.filter.text())),
-            None => ":cd :ls :cat :find".to_owned(),
+        Some(match self.query.filter.text() {
+            "" => ":cd :ls :cat :find".to_owned(),
+            text => format!("{} with {}", self.listed.match_count, escape(text)),
         })
     }
 
     fn height(&self) -> usize {
-        usize::MAX
-    }
-
-    fn selected(&self, _: &Context) -> Option<Selection> {
-        self.rows.selected().map(|row| Selection::Node(row.node.clone()))
-    }
-
-    fn handle(&mut self, command: Command, context: &Context, height: usize) -> Response {
-        match command {
-            Command::Open | Command::Right => return self.enter(context),
-            Command::Left => {
-                if !self.rows.close() {
-                    self.rows.select_parent();
-                }
-            }
-            Command::Unfold if self.rows.close() => {}
-            Command::Unfold | Command::Expand => drop(self.rows.open(&context.tree())),
-            Command::NextMatch | Command::PreviousMatch if self.rows.filter.is_empty() => {
-                return Response::Message("no filter: / sets one".to_owned());
-            }
-            Command::NextMatch | Command::PreviousMatch => self.rows.select_hit(command == Command::NextMatch),
-            _ => drop(self.rows.list.handle(command, height)),
-        }
-        if command == Command::Expand {
-            // The contents are what was asked for.
-            self.rows.list.fit(self.rows.len(), 0);
-            self.rows.list.begin_at(self.rows.list.cursor());
-        }
-        Response::Handled
-    }
-
-    fn update(&mut self, _: &Context, (_, height): (usize, usize)) {
-        self.rows.list.fit(self.rows.len(), height);
-    }
-
-    fn draw(&self, context: &Context, canvas: &mut Canvas<'_>) {
-        draw::draw(&self.rows, context, canvas);
+        self.listed.total
     }
 
     fn placement(&self) -> Placement {
         Placement::Beside { from: 80, percent: 45 }
     }
 
-    fn click(&mut self, (column, line): (usize, usize), double: bool, context: &Context) -> Response {
-        let line_index = self.rows.list.top().saturating_add(line);
-        let Some(clicked) = self.rows.get(line_index) else {
-            return Response::Handled;
-        };
-        let on_arrow = column == draw::arrow_column(clicked);
-        let directory = clicked.is_directory;
-        self.rows.select(line_index);
-        // The first click of two on the arrow has done it already.
-        if directory && (on_arrow != double) && !self.rows.close() {
-            self.rows.open(&context.tree());
+    fn selected(&self, _: &Context) -> Option<Selection> {
+        (!self.is_stale).then(|| Selection::Node(self.selected_node()))
+    }
+
+    fn handle(&mut self, command: Command, _: &Context, height: usize) -> Response {
+        let (cursor, len) = (self.list.cursor(), self.list.len());
+        let depth = self.listed.rows.get(cursor).map_or(0, |row| row.depth);
+        match command {
+            Command::Open | Command::Right if !self.selected_node().is_directory() => {
+                return Response::Go(Target::Details);
+            }
+            Command::Open | Command::Right if self.expand() => {}
+            Command::Open | Command::Right => match self.listed.rows.get(cursor + 1) {
+                Some(next) if next.depth > depth => self.list.step(1),
+                _ => return Response::Message("nothing in it".to_owned()),
+            },
+            Command::Left | Command::Unfold if self.collapse() => {}
+            Command::Left => {
+                self.list.select(self.listed.rows[..cursor].iter().rposition(|row| row.depth < depth).unwrap_or(0));
+            }
+            Command::Unfold => drop(self.expand()),
+            Command::Expand => {
+                self.expand();
+                self.scrolls_to_top = true;
+            }
+            Command::NextMatch | Command::PreviousMatch if self.query.filter.is_empty() => {
+                return Response::Message("no filter: / sets one".to_owned());
+            }
+            Command::NextMatch | Command::PreviousMatch => {
+                let mut matches = (cursor + 1..len).chain(0..cursor).filter(|line| self.listed.rows[*line].is_match);
+                let next = if command == Command::NextMatch { matches.next() } else { matches.next_back() };
+                self.list.select(next.unwrap_or(cursor));
+            }
+            _ => drop(self.list.handle(command, height)),
         }
         Response::Handled
     }
 
+    fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
+        if !self.has_rows() || !self.list.select_line(line) {
+            return Response::Handled;
+        }
+        // On the arrow, the first of two clicks has done it already.
+        let toggles = (column == arrow_column(&self.listed.rows[self.list.cursor()])) != double;
+        if toggles { self.handle(Command::Unfold, ctx, 1) } else { Response::Handled }
+    }
+
+    fn update(&mut self, ctx: &Context, (_, height): (usize, usize)) {
+        if let (Some(node), None) = (self.pending.clone(), &self.task) {
+            let (query, seeks_match) = (self.query.clone(), self.seeks_match);
+            self.task = ctx.spawn(move |ctx, progress| query.run(&ctx.tree(), &node, seeks_match, progress));
+        }
+        if let Some(listed) = take_result(&mut self.task) {
+            self.list.fit(listed.rows.len(), 0);
+            self.list.select(listed.cursor);
+            if std::mem::take(&mut self.scrolls_to_top) {
+                self.list.begin_at(listed.cursor);
+            }
+            (self.listed, self.pending, self.is_stale) = (listed, None, false);
+        }
+        self.list.fit(self.listed.rows.len(), height);
+    }
+
+    fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
+        for (line, row) in self.listed.rows[self.list.top()..].iter().take(canvas.height()).enumerate() {
+            self.draw_row(row, ctx, canvas.line(line));
+        }
+        canvas.select(self.list.cursor().saturating_sub(self.list.top()));
+    }
+
     fn list(&self) -> &ListCursor {
-        &self.rows.list
+        &self.list
     }
 
     fn list_mut(&mut self) -> &mut ListCursor {
-        &mut self.rows.list
+        &mut self.list
+    }
+
+    fn has_rows(&self) -> bool {
+        self.pending.is_none()
+    }
+
+    fn progress(&self) -> Option<usize> {
+        self.task.as_ref().map(Task::percent)
     }
 
     fn filter(&self) -> Option<&Matcher> {
-        Some(&self.rows.filter)
+        Some(&self.query.filter)
     }
 
     fn begin_filter(&mut self) {
-        self.anchor = self.rows.selected_index();
+        self.anchor = Some(self.selected_node());
     }
 
-    fn set_filter(&mut self, text: &str, _: &Context) {
-        // From where the prompt was opened, so that an erased letter undoes what it did.
-        if text != self.rows.filter.text() {
-            self.rows.set_filter("");
-            self.rows.select_index(self.anchor);
-            self.rows.set_filter(text);
+    fn set_filter(&mut self, text: &str) {
+        if text != self.query.filter.text() {
+            self.query.filter = Matcher::new(text);
+            self.query.unfiltered.clear();
+            // From where the prompt was opened, so that an erased letter undoes what it did.
+            self.refresh(self.anchor.clone().unwrap_or(Node::Root));
+            self.seeks_match = true;
         }
     }
 
-    fn end_filter(&mut self, keep: bool, context: &Context) -> Response {
-        if !keep {
-            self.set_filter("", context);
-            return Response::Handled;
+    fn end_filter(&mut self, keep: bool) -> Response {
+        let message =
+            format!("no expanded entry matches {}; press : to search everywhere", escape(self.query.filter.text()));
+        let finds_nothing = keep && !self.query.filter.is_empty() && self.listed.match_count == 0;
+        if !keep || finds_nothing {
+            self.set_filter("");
         }
-        if self.rows.hits() != Some(0) {
-            return Response::Handled;
-        }
-        let filter = escape(self.rows.filter.text()).into_owned();
-        self.rows.set_filter("");
-        self.rows.select_index(self.anchor);
-        Response::Message(format!("no expanded entry matches {filter}; press : to search everywhere"))
+        if finds_nothing { Response::Message(message) } else { Response::Handled }
     }
 
     fn filter_hint(&self) -> String {
-        match self.rows.hits() {
-            Some(hits) => format!("{hits} found"),
-            None => "searches expanded entries".to_owned(),
+        if self.query.filter.is_empty() {
+            return "searches expanded entries".to_owned();
+        }
+        format!("{} found", self.listed.match_count)
+    }
+
+    fn reveal(&mut self, target: &Target, ctx: &Context) {
+        if let Target::Node(node) = target {
+            self.set_filter("");
+            self.query.open.extend(ancestors(&ctx.tree(), node).skip(1));
+            self.refresh(node.clone());
+            if std::mem::take(&mut self.is_stale) {
+                (self.listed, self.list) = Default::default();
+            }
         }
     }
 
-    /// Falls back to the nearest existing row.
-    fn reveal(&mut self, object: &Selection, context: &Context) -> bool {
-        matches!(object, Selection::Node(node) if self.rows.reveal(&context.tree(), node))
+    fn reload(&mut self, _: &Context) {
+        self.refresh(self.selected_node());
+        self.is_stale = true;
     }
 
-    fn reload(&mut self, context: &Context) {
-        let tree = context.tree();
-        let filter = self.rows.filter.text().to_owned();
-        let mut node = self.rows.selected().map_or(Node::Root, |row| row.node.clone());
-        self.rows = TreeRows::new(&tree, &self.rows.opened());
-        // What is gone is looked for one directory up.
-        while !self.rows.reveal(&tree, &node) && node != Node::Root {
-            node = tree.parent(&node);
-        }
-        self.rows.set_filter(&filter);
-        self.anchor = self.rows.selected_index();
-    }
-
-    fn command_line(&self, context: &Context) -> Vec<String> {
-        let selected = self.rows.selected();
-        let command = match selected {
-            Some(row) if !row.is_directory => "cat",
-            _ => "ls",
-        };
-        let path = selected.map_or_else(|| "/".to_owned(), |row| context.tree().path(&row.node));
-        vec![command.to_owned(), path]
+    fn command_line(&self, ctx: &Context) -> Vec<String> {
+        let node = self.selected_node();
+        vec![if node.is_directory() { "ls" } else { "cat" }.to_owned(), ctx.tree().path(&node)]
     }
 }

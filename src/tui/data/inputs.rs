@@ -1,0 +1,123 @@
+//! Opens the files that are browsed.
+
+use crate::base::error::Error;
+use crate::base::ids::{Offset, Timestamp};
+use crate::evidence::{Cluster, Evidence, Node, collect};
+use crate::image::{State, Timeline, TimelinePoint};
+use crate::log::{LogOptions, ServerProperties};
+use crate::tui::task::TaskProgress;
+use std::cmp::Reverse;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+
+/// A timeline that background work can use.
+pub(crate) type SharedTimeline = Arc<Mutex<Timeline>>;
+
+/// How the files are read.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ReadOptions {
+    pub(crate) log: LogOptions,
+    /// The files of `--server-properties`.
+    pub(crate) server_properties: Vec<ServerProperties>,
+}
+
+impl ReadOptions {
+    fn collect(&self, paths: &[PathBuf]) -> Evidence {
+        collect(paths, &self.server_properties, &LogOptions { at: None, ..self.log.clone() })
+    }
+}
+
+/// The files that are browsed.
+#[derive(Debug, Default)]
+pub(crate) struct Inputs {
+    /// As the user gave them.
+    pub(crate) paths: Vec<PathBuf>,
+    /// The copies below them, newest first; empty if there is only one.
+    pub(crate) copies: Vec<NodeCopy>,
+    /// The `server.properties` files that were given or found beside the nodes.
+    pub(crate) server_properties: Vec<ServerProperties>,
+    pub(crate) options: ReadOptions,
+    /// None for a state without time travel.
+    pub(crate) timeline: Option<SharedTimeline>,
+    /// What opening found, until the first diagnosis takes it.
+    cluster: Mutex<Option<Cluster>>,
+}
+
+/// One node's copy of the metadata.
+#[derive(Clone, Debug)]
+pub(crate) struct NodeCopy {
+    /// The metadata directory.
+    pub(crate) path: PathBuf,
+    pub(crate) node: Option<i32>,
+    pub(crate) cluster: Option<String>,
+    /// The offset and time of the last record, or why the copy cannot be read.
+    pub(crate) end: Result<(Offset, Timestamp), String>,
+}
+
+impl Inputs {
+    /// Opens `copy`, or else the newest copy below the paths.
+    pub(super) fn open(
+        paths: &[PathBuf],
+        copy: Option<&Path>,
+        options: &ReadOptions,
+        progress: &TaskProgress,
+    ) -> Result<(Self, TimelinePoint), Error> {
+        let mut evidence = options.collect(paths);
+        if evidence.clusters.is_empty() && !evidence.unreadable.is_empty() {
+            return Err(evidence.unreadable.remove(0));
+        }
+        let mut copies = Vec::new();
+        for cluster in &evidence.clusters {
+            let mut nodes: Vec<_> =
+                cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty()).collect();
+            nodes.sort_by_key(|(index, node)| Reverse((*index == cluster.best, node.log_end())));
+            copies.extend(nodes.into_iter().map(|(_, node)| NodeCopy::new(node)));
+        }
+        copies.extend(evidence.unreadable.iter().filter_map(|error| {
+            let path = error.location().file.as_deref()?.to_owned();
+            Some(NodeCopy { path, node: None, cluster: None, end: Err(error.to_string()) })
+        }));
+        let newest = copies.first().map(|copy| &copy.path).or(paths.first()).map_or(Path::new(""), PathBuf::as_path);
+        let (timeline, point) = Timeline::open(copy.unwrap_or(newest), options.log.clone(), progress)?;
+        if copies.len() == 1 {
+            copies.clear();
+        }
+        let cluster = find_cluster(evidence, &point.state);
+        // A given file also counts if its broker's directories are not here.
+        let mut server_properties = options.server_properties.clone();
+        let found = cluster.iter().flat_map(|cluster| &cluster.nodes).filter_map(|node| node.config.clone());
+        server_properties
+            .extend(found.filter(|file| options.server_properties.iter().all(|own| own.path != file.path)));
+        let (timeline, cluster) = (Some(Arc::new(Mutex::new(timeline))), Mutex::new(cluster));
+        Ok((
+            Self { paths: paths.to_vec(), copies, server_properties, options: options.clone(), timeline, cluster },
+            point,
+        ))
+    }
+
+    /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only the log knows.
+    pub(super) fn cluster(&self, state: &State, is_end: bool) -> Cluster {
+        let opened = self.cluster.lock().ok().and_then(|mut cluster| cluster.take());
+        let current = is_end.then(|| opened.or_else(|| find_cluster(self.options.collect(&self.paths), state)));
+        current.flatten().unwrap_or_else(|| Cluster::new(vec![Arc::new(Node::from_log(state.image().log().clone()))]))
+    }
+}
+
+/// The cluster of the node that a state was read from.
+fn find_cluster(evidence: Evidence, state: &State) -> Option<Cluster> {
+    let path = state.image().log().path();
+    evidence.clusters.into_iter().find(|cluster| cluster.nodes.iter().any(|node| node.log.path() == path))
+}
+
+impl NodeCopy {
+    fn new(node: &Node) -> Self {
+        let last = node.log.batches().rfind(|batch| batch.is_applied());
+        let time = last.map_or(Timestamp(-1), |last| last.header().max_timestamp);
+        Self {
+            path: node.log.path().to_owned(),
+            node: node.id().map(|id| id.0),
+            cluster: node.cluster_id().map(str::to_owned),
+            end: Ok((node.log.end().map_or(Offset(-1), |end| end.plus(-1)), time)),
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! A moment of the log, and the change that led to it.
+
+use crate::base::ids::{NodeId, Offset, Timestamp};
+use crate::base::text::{Clock, Thousands, escape};
+use crate::diff::{Action, Difference, diff_change};
+use crate::history::schema_name;
+use crate::image::{State, TimelinePoint};
+use crate::log::Record;
+use crate::model::FieldChange;
+use crate::query::tree::Secrets;
+use crate::render::{action_mark, describe_action, field_rows};
+use std::sync::Arc;
+
+/// The position of a state in its log, and what happened there.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LogPosition {
+    pub(crate) offset: Offset,
+    /// Whether nothing comes after it.
+    pub(crate) is_end: bool,
+    /// When the record there was written, and who led then.
+    pub(crate) time: Option<Timestamp>,
+    pub(crate) leader: Option<NodeId>,
+    /// The first change of the last step.
+    pub(crate) first_change: Option<Arc<Difference>>,
+    /// How many changes it made.
+    pub(crate) change_count: usize,
+    /// The name of the record there.
+    pub(crate) record: Option<&'static str>,
+    /// Whether what the record says waits for its transaction to end.
+    pub(crate) is_pending: bool,
+}
+
+impl LogPosition {
+    pub(crate) fn from_point(point: &TimelinePoint) -> Self {
+        let image = point.state.image();
+        let log = image.log();
+        let batch = log.batch_at_offset(point.offset);
+        let epoch = batch.as_ref().map(|batch| batch.header().epoch);
+        let leader = epoch.and_then(|epoch| image.quorum().leader_of(epoch));
+        let provenance = image.provenance();
+        let time = batch.map_or(provenance.time, |batch| batch.header().max_timestamp);
+        let first = first_difference(point);
+        let mut records = batch.into_iter().flat_map(|batch| batch.records());
+        // Name the record whose change is shown.
+        let record = first.as_ref().and_then(|difference| difference.after_record).or_else(|| {
+            let is_here = |record: &Record<'_>| record.offset() == point.offset;
+            records.find_map(|record| Some(record.ok().filter(is_here)?.reference()))
+        });
+        Self {
+            offset: point.offset,
+            is_end: point.is_end,
+            time: Some(time).filter(|time| time.0 >= 0),
+            leader: leader.map(|leader| leader.leader),
+            change_count: point.changes.total,
+            first_change: first.map(Arc::new),
+            record: record.and_then(|record| schema_name(log, record)),
+            is_pending: point.state.open_transaction().is_some(),
+        }
+    }
+
+    /// The end of a state by itself.
+    pub(crate) fn end_of(state: &State) -> Self {
+        let provenance = state.image().provenance();
+        Self { offset: provenance.offset, is_end: true, time: Some(provenance.time), ..Self::default() }
+    }
+
+    /// `2026-01-01 14:00:03 (offset 1,234)`
+    pub(crate) fn describe(&self) -> String {
+        let offset = Thousands(self.offset.0.unsigned_abs());
+        match self.time {
+            _ if self.offset.0 < 0 => "before the first record".to_owned(),
+            Some(time) => format!("{} (offset {offset})", Clock(time)),
+            None => format!("offset {offset}"),
+        }
+    }
+}
+
+/// The point in time that diffs compare with.
+#[derive(Clone, Debug)]
+pub(crate) struct Mark {
+    pub(crate) state: Arc<State>,
+    pub(crate) moment: LogPosition,
+}
+
+impl Mark {
+    pub(crate) fn from_point(point: TimelinePoint) -> Self {
+        Self { moment: LogPosition::from_point(&point), state: Arc::new(point.state) }
+    }
+}
+
+/// The first difference that the step to a moment made.
+fn first_difference(point: &TimelinePoint) -> Option<Difference> {
+    point.changes.first.iter().find_map(|(_, change)| {
+        let mut first = None;
+        diff_change(change, point.state.image(), &mut |difference, is_side_effect| {
+            first = first.take().or((!is_side_effect).then_some(difference));
+        });
+        first
+    })
+}
+
+/// The object with the sign of its action, and the fields that matter; escaped.
+pub(crate) fn describe_change(difference: &Difference, secrets: Secrets) -> [String; 2] {
+    let all = || difference.fields.iter().filter(|field| !field.is_empty() && field.name != "name");
+    let has_stable = all().any(|field| !field.is_volatile);
+    // An ACL's id does not say what was removed.
+    let is_removed = difference.action == Action::Removed && difference.kind() != crate::model::Kind::Acl;
+    let fields: Vec<&FieldChange> = all().filter(|field| !is_removed && field.is_volatile != has_stable).collect();
+    let rows = field_rows(Some(&difference.id), fields, secrets == Secrets::Revealed);
+    let fields: Vec<String> = rows.iter().map(|row| format!("{} {}", row.label, row.text)).collect();
+    let message = if fields.is_empty() { describe_action(difference.action).to_owned() } else { fields.join(", ") };
+    [format!("{} {}", action_mark(difference.action).0, difference.describe()), message]
+        .map(|text| escape(&text).into_owned())
+}

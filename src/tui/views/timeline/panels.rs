@@ -1,0 +1,103 @@
+//! The latest events and the lanes as small panels, for the overview and for spare room. Both lead to the timeline.
+
+use super::lanes::{self, FIXED_LINES, LABEL_WIDTH, Window};
+use super::{empty_message, event_time};
+use crate::model::Kind;
+use crate::tui::data::context::Context;
+use crate::tui::keys::Command;
+use crate::tui::theme;
+use crate::tui::views::listing::{ListRow, ListView, Listing};
+use crate::tui::views::{Response, Selection, Target, View, round_duration};
+use crate::tui::widgets::canvas::Canvas;
+use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::grid::{Column, Grid};
+
+const MAX_EVENTS: usize = 100;
+const MAX_BROKER_LANES: usize = 6;
+
+/// The events up to the moment being shown, newest first: those about some kinds of object, or all if none is named.
+pub(crate) fn open_latest(kinds: &'static [Kind]) -> Box<dyn View> {
+    let title = if kinds.is_empty() { "Latest events" } else { "Related events" };
+    ListView::open(title, vec![Column::number(""), Column::text("")], &[], move |ctx, _, _| {
+        let events = ctx.events.iter().flat_map(|log| log.top_level().rev());
+        let events = events.filter(|event| kinds.is_empty() || event.kind.is_some_and(|kind| kinds.contains(&kind)));
+        let rows = events.filter(|event| event.start.offset <= ctx.moment.offset).take(MAX_EVENTS).map(|event| {
+            let row = ListRow::new(event.status, [&event_time(event.start.time, ctx.moment.time), &event.summary]);
+            row.styled(0, theme::DIM).with_target(Target::Event(event.start.offset))
+        });
+        // Without rows or a message the panel is hidden.
+        let empty = if kinds.is_empty() && ctx.has_timeline() { empty_message(ctx) } else { "" };
+        Some(Listing::new(rows.collect(), empty).with_summary(""))
+    })
+}
+
+#[derive(Debug, Default)]
+struct TimelineStrip {
+    width: usize,
+    height: usize,
+    list: ListCursor,
+}
+
+pub(crate) fn open_strip() -> Box<dyn View> {
+    Box::new(TimelineStrip::default())
+}
+
+impl View for TimelineStrip {
+    fn title(&self) -> String {
+        "Timeline".to_owned()
+    }
+
+    fn summary(&self, ctx: &Context) -> Option<String> {
+        let (first, last) = ctx.events.as_ref()?.range?;
+        Some(round_duration(last.millis_since(first)).to_string())
+    }
+
+    fn height(&self) -> usize {
+        self.height
+    }
+
+    fn selected(&self, _: &Context) -> Option<Selection> {
+        None
+    }
+
+    fn handle(&mut self, command: Command, ctx: &Context, _: usize) -> Response {
+        if command == Command::Open { Response::Go(Target::Event(ctx.moment.offset)) } else { Response::Handled }
+    }
+
+    fn click(&mut self, (column, _): (usize, usize), _: bool, ctx: &Context) -> Response {
+        let event = ctx.events.as_ref().and_then(|log| {
+            let time = Window::new(log.range?, 0, 0, self.width).time(column.checked_sub(LABEL_WIDTH)? as isize);
+            log.top_level().rfind(|event| event.start.time.0 <= time)
+        });
+        event.map_or(Response::Handled, |event| Response::Go(Target::Event(event.start.offset)))
+    }
+
+    fn update(&mut self, ctx: &Context, (width, _): (usize, usize)) {
+        self.width = width;
+        // While the log is being read, the room for its lanes is kept free.
+        let brokers = match &ctx.events {
+            Some(log) => log.range.map(|_| log.brokers.len()),
+            None => Some(ctx.state.image().cluster().brokers().len()),
+        };
+        self.height = brokers
+            .map_or(0, |brokers| FIXED_LINES - usize::from(ctx.moment.is_end) + brokers.clamp(1, MAX_BROKER_LANES));
+    }
+
+    fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
+        match ctx.events.as_ref().and_then(|log| Some((log, log.range?))) {
+            Some((log, range)) => {
+                let cursor = ctx.moment.time.filter(|_| !ctx.moment.is_end).map(|time| time.0);
+                lanes::draw(log, Window::new(range, 0, 0, self.width), cursor, canvas);
+            }
+            None => Grid::draw_empty(empty_message(ctx), canvas),
+        }
+    }
+
+    fn list(&self) -> &ListCursor {
+        &self.list
+    }
+
+    fn list_mut(&mut self) -> &mut ListCursor {
+        &mut self.list
+    }
+}
