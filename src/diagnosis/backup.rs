@@ -19,10 +19,12 @@ pub struct BackupStatus {
     pub missing: Vec<&'static str>,
     /// Passwords and keys in the current configs, which are stored in plain text.
     pub secret_configs: usize,
+    /// SCRAM credentials, whose keys allow guessing passwords offline.
     pub scram_credentials: usize,
 }
 
 impl BackupStatus {
+    /// Assesses the copy that `state` was read from.
     pub fn from_state(state: &State) -> Self {
         let (image, log) = (state.image(), state.image().log());
         let is_in_snapshot =

@@ -23,9 +23,12 @@ pub enum Scope {
 }
 
 /// A problem that nothing else explains, with those that it explains.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Cause {
+    /// The problem itself.
     pub problem: Problem,
+    /// What it is about.
     pub scope: Scope,
     /// The nodes on which it was found. Empty for a problem of the cluster's state.
     pub nodes: Vec<NodeRef>,
@@ -43,6 +46,11 @@ impl Cause {
     /// Whether it is a warning or an error.
     pub(crate) fn needs_action(&self) -> bool {
         self.problem.severity > Severity::Info
+    }
+
+    /// Whether it is an error in a node's files that costs records.
+    pub(super) fn loses_records(&self) -> bool {
+        self.scope == Scope::Files && self.problem.lost.is_some() && self.problem.severity == Severity::Error
     }
 
     /// The problem and its symptoms.

@@ -86,13 +86,8 @@ fn check_access(log: &Log) -> Option<Defect> {
         access.mode,
         user.uid
     );
-    let problem = Defect::new(Code::WrongOwner, Location::file(path), summary);
-    Some(
-        problem.startup_effect(
-            StartupEffect::Refuses,
-            format!("refuses to start as user {}; no byte is damaged", user.uid),
-        ),
-    )
+    let kafka = format!("refuses to start as user {}; no byte is damaged", user.uid);
+    Some(Defect::new(Code::WrongOwner, Location::file(path), summary).startup_effect(StartupEffect::Refuses, kafka))
 }
 
 /// Orders a node's problems, and gives those that affect its start their effect and their final severity.
@@ -109,6 +104,14 @@ pub(super) fn rank_problems(problems: &Problems, election: &Election<'_>, node: 
         let Some(index) = worst.or_else(|| all.iter().position(|problem| problem.code == event.code)) else { continue };
         let mut problem = all.remove(index).severity(Severity::Error).startup_effect(event.effect, &event.description);
         problem.lost = problem.lost.take().or_else(|| event.lost.clone());
+        // Of several unfinished snapshots Kafka takes the newest, and the reader the fullest.
+        let used = election.cluster.nodes[node].log.snapshot().map(|file| file.path());
+        let is_unfinished =
+            |path| all.iter().any(|other| other.code == Code::NoFooter && other.location.file.as_ref() == Some(path));
+        if let Some(path) = used.filter(|path| problem.code == Code::NoFooter && is_unfinished(path)) {
+            let name = path.file_name().unwrap_or_default().display();
+            problem.details.push(("keep".to_owned(), format!("{name}: it has more of the state than the newer one")));
+        }
         for other in all.iter_mut().filter(|other| is_hidden_by(other, &problem, event)) {
             other.because = Some((problem.location.clone(), problem.summary.clone()));
         }

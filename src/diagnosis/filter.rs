@@ -1,8 +1,8 @@
 //! Selects the causes that a command shows. A filter hides problems; it never changes the plan.
 
 use super::{Cause, Scope};
-use crate::base::problem::Problem;
-use crate::diagnosis::audit::{Baseline, symptom_code};
+use crate::base::problem::{Consequence, Problem};
+use crate::diagnosis::audit::Baseline;
 use crate::evidence::Cluster;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -22,7 +22,7 @@ pub(crate) struct Filter {
 
 impl Filter {
     pub(crate) fn selects(&self, cause: &Cause, cluster: &Cluster) -> bool {
-        let consequences = cause.problem.consequences.iter().filter_map(|consequence| symptom_code(consequence.kind));
+        let consequences = cause.problem.consequences.iter().filter_map(Consequence::code);
         let mut codes = cause.problems().map(|problem| problem.code).chain(consequences);
         (self.scopes.is_empty() || self.scopes.contains(&cause.scope))
             && (self.only.is_empty() || codes.any(|code| self.only.contains(code.as_str())))

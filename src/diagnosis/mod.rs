@@ -8,17 +8,18 @@ mod backup;
 mod cause;
 mod files;
 mod filter;
+mod links;
 mod log_dirs;
 mod quorum;
 pub(crate) mod rules;
 #[cfg(test)]
 mod schema;
 mod situation;
+mod voter_addresses;
 
 pub use backup::BackupStatus;
 pub use cause::{Cause, Scope};
 pub(crate) use filter::{Filter, to_baseline};
-pub(crate) use log_dirs::load_reference_state;
 pub(crate) use quorum::name_voters;
 pub use situation::Situation;
 
@@ -26,9 +27,9 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Problems, Severity};
 use crate::base::text::{Thousands, counted, join_and};
 use crate::evidence::checks::{check_snapshot, total_size};
-use crate::evidence::log_dirs::DiskReport;
 use crate::evidence::{Cluster, Node, NodeRef};
 use crate::image::{Progress, State};
+use crate::predict::replicas::DiskReport;
 use crate::predict::{Election, Startup};
 use audit::{Audit, AuditOptions};
 use serde::Serialize;
@@ -78,12 +79,11 @@ pub(crate) fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &
     let best = cluster.best_node();
     let (mut audit, replayed) = audit_state(best, &parameters_for(best, options), progress)?;
     let election = Election::new(cluster);
-    let metadata = load_reference_state(best.state(), cluster);
     let (mut causes, mut disks) = (Vec::new(), Vec::new());
-    for (index, node) in cluster.nodes.iter().enumerate() {
+    for (index, (report, mut dir_problems)) in log_dirs::check_log_dirs(cluster).into_iter().enumerate() {
+        let node = &cluster.nodes[index];
         let own = (index != cluster.best).then(|| files::open_earliest(&node.log).map(State::read));
         let file_problems = files::check_files(node, own.as_ref().map_or(replayed.as_ref(), Option::as_ref), options);
-        let (report, mut dir_problems) = log_dirs::check_log_dirs(cluster, index, &metadata);
         if index == cluster.best {
             audit.read_problems = file_problems.clone();
             audit.read_problems.extend(dir_problems.clone());
@@ -99,9 +99,12 @@ pub(crate) fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &
         let node = audit::is_about_node(problem.code).then_some(cluster.best);
         Cause::new(problem, if node.is_some() { Scope::Node } else { Scope::State }, node)
     }));
+    let misaddressed = voter_addresses::check_voter_addresses(cluster, &causes);
+    causes.extend(misaddressed);
     let mut causes = cause::merge_nodes(cause::group(causes));
     causes.splice(0..0, quorum::check_quorum(&election));
-    let mut causes = link_causes(causes, cluster);
+    causes.iter_mut().for_each(|cause| adjust_severity(cause, cluster, &situation));
+    let mut causes = links::link_causes(causes);
     causes.sort_by_key(|cause| (Reverse(urgency(cause)), rank(cause)));
     let mut not_seen = not_seen(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
@@ -118,8 +121,8 @@ fn parameters_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
     parameters
 }
 
-/// Runs the rules on a node's state. They see as much of its history as is there, unless the newest snapshot tells
-/// another story. Also returns the state from that longer replay, if there was one.
+/// Runs the rules on a node's state. They see as much of its history as is there, unless the newest snapshot contradicts
+/// it. Also returns the state from that longer replay, if there was one.
 fn audit_state(node: &Node, parameters: &AuditOptions, progress: &dyn Progress) -> Option<(Audit, Option<State>)> {
     let mut replayed = None;
     if let Some(earliest) = files::open_earliest(&node.log) {
@@ -158,68 +161,19 @@ fn node_causes(
     causes
 }
 
-/// Whether a problem of one scope follows from one of another.
-fn follows_from(symptom: &Cause, cause: &Cause) -> bool {
-    let (code, is_on_its_nodes) = (symptom.problem.code, symptom.nodes.iter().all(|node| cause.nodes.contains(node)));
-    let is_of_new_disk =
-        matches!(code, Code::EmptyVoter | Code::NoIdentity | Code::TooFewVoters | Code::REPLACED_VOTER_DIRECTORY);
+/// Sets the severity of the problems that matter more or less depending on what else is here.
+fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &Situation) {
+    let has_others = cluster.nodes.len() > 1;
     match cause.problem.code {
-        Code::DamagedHeader => symptom.scope == Scope::Files && is_on_its_nodes,
-        Code::ReformattedVoter | Code::StandaloneVoter => {
-            (is_of_new_disk || code == Code::ClusterIdMismatch) && (is_on_its_nodes || code == Code::TooFewVoters)
-        }
-        Code::RecordsAtRisk | Code::EmptyVoter => {
-            matches!(code, Code::EmptyVoter | Code::NoIdentity) && is_on_its_nodes
-        }
-        Code::DuplicateNodeId => code == Code::SERVER_PROPERTIES && is_on_its_nodes,
-        Code::AbsentDirectory => {
-            code == Code::NoIdentity && is_on_its_nodes && cause.problem.severity == Severity::Error
-        }
-        Code::TooFewVoters => code == Code::NoIdentity && cause.needs_action(),
-        Code::ClusterIdMismatch => code == Code::NeverElected || code == Code::EmptyVoter && is_on_its_nodes,
-        Code::MetadataBehindData => matches!(
-            code,
-            Code::MetadataBehindData
-                | Code::OrphanDirectory
-                | Code::RecreatedTopic
-                | Code::NotAReplica
-                | Code::MissingReplica
-        ),
-        Code::SnapshotDiffers => code == Code::SnapshotsDisagree || code == Code::UNREGISTERED_BROKER,
-        Code::ELR_WITHOUT_FEATURE => code == Code::VersionAheadOfLevel && cause.problem.severity == Severity::Error,
-        Code::CONFLUENT_SERVER => {
-            matches!(code, Code::UnknownRecordType | Code::UnknownRecordVersion | Code::UnknownTag)
-        }
-        // That some nodes have less than others hardly matters if none has it all.
-        Code::MissingEnd if code == Code::RecordsAtRisk => {
-            is_on_its_nodes && cause.nodes.len() > symptom.nodes.len() && cause.problem.severity == Severity::Error
-        }
-        _ => {
-            let loses_records = cause.problem.lost.is_some() && cause.problem.severity == Severity::Error;
-            code == Code::OrphanDirectory && loses_records && cause.scope == Scope::Files && is_on_its_nodes
-        }
-    }
-}
-
-/// Moves problems under causes that were found by another check.
-fn link_causes(mut causes: Vec<Cause>, cluster: &Cluster) -> Vec<Cause> {
-    for index in (0..causes.len()).rev() {
-        let mut symptom = causes.remove(index);
         // A removed controller that is not started harms no other node.
-        if cluster.nodes.len() > 1 && symptom.problem.code == Code::REMOVED_CONTROLLER {
-            symptom.problem.severity = Severity::Info;
+        Code::REMOVED_CONTROLLER if has_others => cause.problem.severity = Severity::Info,
+        // On a running broker this is normal for a minute after each deletion. But whoever stopped or collected the
+        // nodes within that minute may be trying to undo it, and the next start ends that chance.
+        Code::DeletedTopicData if has_others || !matches!(situation, Situation::Running { closed: false, .. }) => {
+            cause.problem.severity = Severity::Warning;
         }
-        match causes.iter_mut().find(|cause| follows_from(&symptom, cause)) {
-            Some(cause) => {
-                if cause.needs_action() {
-                    cause.problem.severity = cause.problem.severity.max(symptom.problem.severity);
-                }
-                cause.absorb(symptom);
-            }
-            None => causes.insert(index, symptom),
-        }
+        _ => {}
     }
-    causes
 }
 
 /// Nothing in the state can be fixed without a leader, so even a warning about that stands among the errors.
@@ -236,7 +190,7 @@ fn rank(cause: &Cause) -> u8 {
     match cause.scope {
         // A bad copy may cause any other problem.
         _ if cause.problem.code == Code::BadArchive => 0,
-        Scope::Files if cause.problem.lost.is_some() && cause.problem.severity == Severity::Error => 2,
+        _ if cause.loses_records() => 2,
         Scope::Quorum => 1,
         Scope::Files | Scope::Node if cause.problem.effect.is_some() => 3,
         Scope::Files | Scope::Node => 4,
@@ -266,6 +220,9 @@ fn not_seen(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
         phrases.push(format!("the partitions on {noun} {}", join_and(&brokers)));
     } else if causes.iter().any(|cause| cause.problem.code == Code::AbsentDirectory) {
         phrases.push("some log directories".to_owned());
+    }
+    if cluster.log_dirs().any(|dir| dir.omits_messages) {
+        phrases.push("the segments of some partitions".to_owned());
     }
     if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none()) {
         phrases.push("meta.properties".to_owned());
@@ -327,6 +284,9 @@ impl Diagnosis {
             Some(_) => {
                 Some("Kafka 4.x cannot start on this log until a snapshot covers its old metadata.version.".to_owned())
             }
+            None if self.has_code(Code::DeletedTopicData) => {
+                Some("The messages of a deleted topic are still in -delete directories, for a minute.".to_owned())
+            }
             None if self.offline_count() == 0 => self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| {
                 "The metadata was copied from ZooKeeper; the migration can be finished or rolled back.".to_owned()
             }),
@@ -345,6 +305,8 @@ impl Diagnosis {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PointInTime {
+    /// The offset of the record.
     pub offset: Offset,
+    /// The timestamp of its batch.
     pub time: Timestamp,
 }

@@ -7,7 +7,7 @@ use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, DataLoss, Defect, Fix, Problem, Severity, StartupEffect};
 use crate::base::text::{Thousands, Utc, counted, join_and};
 use crate::evidence::log_dirs::registered_dirs;
-use crate::evidence::{Cluster, Fork, ForkKind, NodeRef, compare_snapshots, overlap};
+use crate::evidence::{Cluster, Fork, ForkKind, NodeRef, compare_snapshots, normalize_id, overlap};
 use crate::predict::Election;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -128,7 +128,11 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         }
         Some(match fork.kind {
             ForkKind::Reformatted => cause.with(|problem| {
-                problem.kafka("lets each broker truncate its own log to match, and rename its partitions to -stray")
+                let fix =
+                    Fix::new("put these files on a persistent disk").when("if a controller has temporary storage");
+                problem
+                    .kafka("lets each broker truncate its own log to match, and rename its partitions to -stray")
+                    .fix(fix)
             }),
             ForkKind::UncommittedTail => cause.with(|problem| problem.kafka("truncates them when the node starts")),
             _ => cause,
@@ -161,9 +165,21 @@ fn cluster_ids(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         }
     }
     let report = |(id, nodes): (&str, Vec<NodeRef>)| {
-        let summary =
-            format!("{} {} another cluster.id than the rest", cluster.names(&nodes), verb(&nodes, "has", "have"));
-        let fix = "mount the right disks; if these are right, write the cluster.id of the running nodes into every meta.properties";
+        let (names, has) = (cluster.names(&nodes), verb(&nodes, "has", "have"));
+        let mut summary = format!("{names} {has} another cluster.id than the rest");
+        let mut fix =
+            "mount the right disks; if these are right, write the cluster.id of the running nodes into every \
+                       meta.properties"
+                .to_owned();
+        if normalize_id(id) == Some(cluster_id) {
+            summary = format!("{names} {has} the cluster.id written as {id}, which to Kafka is another id");
+            fix = "write the cluster.id in the same way in every meta.properties, as the running nodes have it"
+                .to_owned();
+        } else if cluster.nodes.iter().all(|node| node.is_blank()) {
+            fix = format!(
+                "write cluster.id={cluster_id} into every meta.properties; no record exists yet, so nothing is lost"
+            );
+        }
         cause(cluster, Code::ClusterIdMismatch, &nodes, summary).with(|problem| {
             let problem = problem.values(format!("cluster.id={cluster_id}"), format!("cluster.id={id}"));
             problem.kafka("refuses all votes and fetches between them").fix(Fix::new(fix))
@@ -234,7 +250,8 @@ fn voter_lists(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
     let each: Vec<String> = lists.iter().map(describe).collect();
     let summary = format!("the nodes do not agree on who votes: {}", each.join(", but "));
     let nodes: Vec<NodeRef> = lists.into_values().flatten().collect();
-    let fix = "give every node the same controller.quorum.voters, and delete quorum-state where it has another list";
+    let fix = "stop all controllers, and give every node the same controller.quorum.voters. Delete quorum-state where it \
+               has another list, and nothing else. Then start them all";
     vec![cause(cluster, Code::VoterListsDiffer, &nodes, summary).with(|problem| {
         problem.kafka("can have two leaders at once, because each list has its own majority").fix(Fix::new(fix))
     })]

@@ -4,10 +4,10 @@
 //! records of the newest epoch that a majority of the voters has are committed (Raft, as `KafkaRaftClient` implements
 //! it). Anything else is only a possibility.
 
-use super::Node;
 use super::damaged_header::find_damaged_header;
 use super::fork::{Fork, find_fork};
-use super::grouping::normalize_id;
+use super::log_dirs::LogDir;
+use super::node::{Node, NodeRef, normalize_id};
 use super::overlap::overlap;
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset, Uuid};
@@ -15,9 +15,6 @@ use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-/// An index into [`Cluster::nodes`].
-pub type NodeRef = usize;
 
 /// The nodes of one cluster that are here. A single copy is a cluster with one node.
 #[derive(Clone, Debug)]
@@ -124,6 +121,7 @@ impl Cluster {
         0..self.nodes.len()
     }
 
+    /// The node with the copy to keep.
     pub fn best_node(&self) -> &Node {
         &self.nodes[self.best]
     }
@@ -156,6 +154,11 @@ impl Cluster {
             by_id.remove(&None);
         }
         by_id.into_values().collect()
+    }
+
+    /// The log directories of all nodes.
+    pub(crate) fn log_dirs(&self) -> impl Iterator<Item = &LogDir> {
+        self.nodes.iter().flat_map(|node| &node.log_dirs)
     }
 
     /// The voters of which no disk is here. They are unknown, not lost.

@@ -17,6 +17,7 @@ const MAX_NODES: usize = 1000;
 /// Everything that was found in a set of paths.
 #[derive(Debug, Default)]
 pub struct Evidence {
+    /// Those with a cluster.id first.
     pub clusters: Vec<Cluster>,
     /// Clusters that share a cluster.id.
     pub collisions: Vec<IdCollision>,
@@ -47,6 +48,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
         collector.add_empty_disks(node, paths);
     }
     assign_configs(&mut nodes, configs);
+    nodes.iter_mut().for_each(|node| collector.add_configured_disks(node));
     nodes.sort_by(|a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     let mut evidence = collector.evidence;
     evidence.clusters = group(nodes.into_iter().map(Arc::new).collect()).into_iter().map(Cluster::new).collect();
@@ -118,15 +120,11 @@ impl Collector<'_> {
         }
         let mut nodes = Vec::new();
         for path in &logs {
-            let parent_log_dir = self
-                .parent_log_dir(path)
-                .and_then(|parent_log_dir| dirs.iter().position(|dir| *dir.path == parent_log_dir));
+            let index = self.parent_log_dir(path).and_then(|parent| dirs.iter().position(|dir| *dir.path == parent));
             // A second copy of the metadata inside a log directory is only a copy.
-            let parent_log_dir = parent_log_dir.filter(|&index| {
-                dirs[index].metadata_dir.as_ref().is_none_or(|own| own.file_name() == path.file_name())
-            });
-            let parent_log_dir = parent_log_dir.map(|index| dirs.remove(index));
-            match Node::load(Some(path), parent_log_dir.into_iter().collect(), self.options) {
+            let is_own = |dir: &LogDir| dir.metadata_dir.as_ref().is_none_or(|own| own.file_name() == path.file_name());
+            let log_dir = index.filter(|&index| is_own(&dirs[index])).map(|index| dirs.remove(index));
+            match Node::load(Some(path), log_dir.into_iter().collect(), self.options) {
                 Ok(node) => nodes.push(node),
                 Err(error) => self.evidence.unreadable.push(error),
             }
@@ -152,7 +150,7 @@ impl Collector<'_> {
         nodes
     }
 
-    /// Takes given paths that look like empty log directories for the disks that a broker has registered, and that are not here.
+    /// Adds given paths that look like empty log directories, if the broker has registered more disks than are here.
     fn add_empty_disks(&mut self, node: &mut Node, paths: &[PathBuf]) {
         let Some(id) = node.id().filter(|_| !node.log_dirs.is_empty()) else { return };
         let is_disk_marker =
@@ -241,7 +239,7 @@ impl Collector<'_> {
         let files = self.files(dir);
         let parent = files.parent(dir);
         let candidates = [Some(dir.to_path_buf()), parent.clone(), parent.map(|parent| parent.join("config"))];
-        let mut paths = candidates.into_iter().flatten().map(|place| place.join("server.properties"));
+        let mut paths = candidates.into_iter().flatten().map(|dir| dir.join("server.properties"));
         let config = paths.find_map(|path| ServerProperties::load(&files, &path).ok())?;
         let is_own = |path: &PathBuf| node.log_dirs.iter().any(|dir| dir.path.file_name() == path.file_name());
         let is_named = config.log_dirs().iter().any(|named| named.file_name() == files.canonical(dir).file_name());
@@ -250,13 +248,37 @@ impl Collector<'_> {
             .then_some(config)
     }
 
-    /// Adds the node of a `server.properties` whose log directory lies beside it, and is empty.
+    /// Whether a directory exists, and has nothing but what a new or wiped disk has.
+    fn is_blank_disk(&self, dir: &Path) -> bool {
+        let is_marker = |path: &PathBuf| path.ends_with("lost+found") || path.ends_with(".lock");
+        self.files(dir).list(dir).is_ok_and(|entries| entries.iter().all(is_marker))
+    }
+
+    /// Adds the blank disks that a node's configuration names. In a copy they are looked for beside its first one.
+    fn add_configured_disks(&mut self, node: &mut Node) {
+        let (Some(config), Some(first)) = (&node.config, node.log_dirs.first().map(|dir| dir.path.clone())) else {
+            return;
+        };
+        let files = self.files(&first);
+        let is_same = |one: &Path, other: &Path| files.canonical(one) == files.canonical(other);
+        let is_in_place = config.log_dirs().iter().any(|dir| dir.is_absolute() && is_same(dir, &first));
+        for dir in config.log_dirs() {
+            let path =
+                if is_in_place { dir.to_owned() } else { first.with_file_name(dir.file_name().unwrap_or_default()) };
+            if self.is_blank_disk(&path) && node.log_dirs.iter().all(|own| !is_same(&own.path, &path)) {
+                node.log_dirs.extend(LogDir::read(&path, self.options));
+                self.evidence.ignored.retain(|error| error.location().file.as_deref() != Some(&path));
+            }
+        }
+    }
+
+    /// Adds the node of a `server.properties` whose log directory is beside it, and is blank.
     fn add_unformatted(&mut self, path: &Path, nodes: &mut Vec<Node>) {
         let files = self.files(path);
         let Ok(config) = ServerProperties::load(&files, path) else { return };
         let dir = config.log_dirs().first().and_then(|dir| Some(path.with_file_name(dir.file_name()?)));
-        let is_empty = |dir: &PathBuf| files.list(dir).is_ok_and(|all| all.iter().all(|p| p.ends_with("lost+found")));
-        let Some(dir) = dir.filter(|dir| is_empty(dir) && nodes.iter().all(|node| node.path() != dir)) else { return };
+        let is_new = |dir: &PathBuf| self.is_blank_disk(dir) && nodes.iter().all(|node| node.path() != dir);
+        let Some(dir) = dir.filter(is_new) else { return };
         let node = LogDir::read(&dir, self.options).and_then(|dir| Node::load(None, vec![dir], self.options));
         if let (Ok(mut node), Some(_)) = (node, config.node_id()) {
             node.config = Some(config);

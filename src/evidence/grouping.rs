@@ -4,7 +4,7 @@
 use super::cluster::split_histories;
 use super::fork::are_clones;
 use super::overlap::overlap;
-use super::{Cluster, Node};
+use super::{Cluster, Node, normalize_id};
 use crate::base::ids::{NodeId, Offset};
 use crate::evidence::log_dirs::registered_dirs;
 use crate::model::analysis::admin_endpoints;
@@ -43,13 +43,6 @@ pub enum Relation {
 }
 
 type NodeGroup = Vec<Arc<Node>>;
-
-/// Normalizes a cluster.id: some installations of 3.7 wrote `Some(id)`.
-pub(super) fn normalize_id(id: &str) -> Option<&str> {
-    let id = id.trim();
-    let id = id.strip_prefix("Some(").and_then(|id| id.strip_suffix(')')).unwrap_or(id);
-    (!id.is_empty()).then_some(id)
-}
 
 fn cluster_id(node: &Node) -> Option<&str> {
     normalize_id(node.cluster_id()?)

@@ -35,17 +35,10 @@ impl IncompleteState {
             return None;
         }
         let log = state.image().log();
-        let mut objects = BTreeSet::new();
-        let mut all_read = unapplied.first.len() as u64 == unapplied.records;
-        for &reference in &unapplied.first {
-            match describe_object(state, log, reference) {
-                Some(name) => {
-                    objects.insert(name);
-                }
-                None => all_read = false,
-            }
-        }
-        let objects: Vec<String> = objects.into_iter().collect();
+        let described: Vec<_> =
+            unapplied.first.iter().filter_map(|&record| describe_object(state, log, record)).collect();
+        let all_read = described.len() as u64 == unapplied.records;
+        let objects: Vec<String> = described.into_iter().collect::<BTreeSet<_>>().into_iter().collect();
         let count = counted(Thousands(unapplied.records), "unknown record", "unknown records");
         let level = unapplied.level.map_or_else(String::new, |level| format!(" at metadata.version {level}"));
         let mut named: Vec<&str> = objects.iter().take(MAX_LISTED).map(String::as_str).collect();

@@ -11,6 +11,9 @@ use crate::record::{Frame, NoOpRecord};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+/// An index into the nodes of a cluster.
+pub type NodeRef = usize;
+
 /// The epoch of a log's last record, and the offset after it. Raft compares logs in this order.
 pub(crate) type LogEnd = (Epoch, Offset);
 
@@ -208,6 +211,13 @@ pub(crate) fn state_changes(log: &Log, from: Offset) -> impl Iterator<Item = Rec
     let records =
         batches.filter(Batch::is_applicable).flat_map(|batch| batch.records().map_while(std::result::Result::ok));
     records.filter(move |record| record.offset() >= from && !is_no_op(record))
+}
+
+/// Normalizes a cluster.id: some installations of 3.7 wrote `Some(id)`.
+pub(crate) fn normalize_id(id: &str) -> Option<&str> {
+    let id = id.trim();
+    let id = id.strip_prefix("Some(").and_then(|id| id.strip_suffix(')')).unwrap_or(id);
+    (!id.is_empty()).then_some(id)
 }
 
 pub(super) fn is_no_op(record: &Record<'_>) -> bool {

@@ -27,7 +27,9 @@ use std::path::PathBuf;
 /// The steps for one cluster, in the order in which to take them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Plan {
+    /// Whether the steps keep everything.
     pub safety: Safety,
+    /// Empty if there is nothing to do.
     pub steps: Vec<Step>,
     /// What the steps lose. If the plan is not to start, what even the best start would lose.
     pub loss: Loss,
@@ -52,6 +54,7 @@ pub enum Safety {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Step {
+    /// What to do.
     pub action: Action,
     /// Null if the step is always taken.
     pub only_if: Option<Condition>,
@@ -63,28 +66,57 @@ pub struct Step {
 #[serde(tag = "kind", rename_all = "kebab-case", rename_all_fields = "camelCase")]
 pub enum Action {
     /// Stop these nodes, and keep them from restarting.
-    Stop { nodes: Vec<NodeRef> },
+    Stop {
+        /// Never empty.
+        nodes: Vec<NodeRef>,
+    },
     /// Copy these directories to a safe place.
     Backup {
+        /// Metadata directories, or log directories if partitions are in danger.
         #[serde(serialize_with = "serialize_paths")]
         paths: Vec<PathBuf>,
     },
     /// Diagnose again, with the files of these voters too. Empty if the voters are unknown.
-    Inspect { voters: Vec<NodeId> },
+    Inspect {
+        /// Their node ids.
+        voters: Vec<NodeId>,
+    },
     /// Look for a better copy of the metadata than any that is here.
     FindCopy,
     /// Change a stopped node's files.
-    Edit { node: NodeRef, edit: FileEdit },
+    Edit {
+        /// Whose files they are.
+        node: NodeRef,
+        /// The change.
+        edit: FileEdit,
+    },
     /// Start these nodes, and no others yet.
-    Start { nodes: Vec<NodeRef> },
+    Start {
+        /// Never empty.
+        nodes: Vec<NodeRef>,
+    },
     /// Wait until a leader has committed this offset, as the command shows.
-    WaitForLeader { offset: Offset, command: Command },
+    WaitForLeader {
+        /// The last offset of the log to keep.
+        offset: Offset,
+        /// Shows the replication status of the quorum.
+        command: Command,
+    },
     /// Give a new machine the identity of a lost voter, and a copy of a node's log.
-    ReplaceVoter { voter: NodeId, directory_id: Option<Uuid>, source: NodeRef },
+    ReplaceVoter {
+        /// Its node id.
+        voter: NodeId,
+        /// Its directory id, in a dynamic quorum (KIP-853).
+        directory_id: Option<Uuid>,
+        /// The node whose log is copied.
+        source: NodeRef,
+    },
     /// Follow the advice of a problem, which is an index into the causes of the diagnosis.
     Fix {
+        /// The index of the problem.
         #[serde(skip)]
         cause: usize,
+        /// Its advice.
         fix: Fix,
     },
 }
@@ -96,34 +128,51 @@ pub enum Action {
 pub enum FileEdit {
     /// Move files or directories out of the log directory, and keep them.
     MoveAway {
+        /// The files or directories.
         #[serde(serialize_with = "serialize_paths")]
         paths: Vec<PathBuf>,
     },
+
+    /// Give a file or directory another name.
     Rename {
+        /// The present path.
         #[serde(serialize_with = "serialize_path")]
         from: PathBuf,
+        /// The path at which Kafka expects it.
         #[serde(serialize_with = "serialize_path")]
         to: PathBuf,
     },
     /// Put a copy of a metadata directory in the place of another, which is moved away if it exists.
     CopyLog {
+        /// The metadata directory to copy.
         #[serde(serialize_with = "serialize_path")]
         from: PathBuf,
+        /// The one to replace.
         #[serde(serialize_with = "serialize_path")]
         to: PathBuf,
     },
     /// Write a `meta.properties` with these lines.
     WriteIdentity {
+        /// The file.
         #[serde(serialize_with = "serialize_path")]
         path: PathBuf,
+        /// Each as `key=value`.
         lines: Vec<String>,
     },
     /// Give a directory and all in it to this user.
     ChangeOwner {
+        /// The directory.
         #[serde(serialize_with = "serialize_path")]
         path: PathBuf,
+        /// The user that Kafka runs as.
         uid: u32,
     },
+}
+
+impl FileEdit {
+    fn moved_paths(&self) -> &[PathBuf] {
+        if let Self::MoveAway { paths } = self { paths } else { &[] }
+    }
 }
 
 /// What only the operator can know.
@@ -134,9 +183,15 @@ pub enum Condition {
     /// The quorum has a leader.
     HasLeader,
     /// The quorum has a leader, which has committed this offset.
-    LeaderHas { offset: Offset },
+    LeaderHas {
+        /// The last offset that the nodes here are known to have had.
+        offset: Offset,
+    },
     /// These voters will never return with their disks.
-    VotersLost { voters: Vec<NodeId> },
+    VotersLost {
+        /// Their node ids.
+        voters: Vec<NodeId>,
+    },
     /// The operator accepts the plan's loss.
     LossAccepted,
 }
@@ -151,8 +206,11 @@ impl Plan {
 /// The whole answer for one cluster. Every command that judges a cluster renders one of these.
 #[derive(Debug)]
 pub struct Assessment {
+    /// What is on the disks.
     pub cluster: Cluster,
+    /// What is wrong.
     pub diagnosis: Diagnosis,
+    /// What to do.
     pub plan: Plan,
 }
 

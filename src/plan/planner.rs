@@ -7,7 +7,7 @@ use crate::base::ids::Offset;
 use crate::base::problem::{Code, Fix, Severity};
 use crate::base::text::clause;
 use crate::diagnosis::audit::means_no_leader;
-use crate::diagnosis::{Cause, Diagnosis, Scope, Situation, load_reference_state};
+use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, Node, NodeRef, Voters};
 use crate::image::State;
 use crate::kafka::tools::AdminCommand;
@@ -35,7 +35,7 @@ pub(crate) fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         Scope::Node => matches!(cause.problem.code, Code::MissingEnd | Code::NoIdentity | Code::BadSideFile),
         Scope::State => false,
     });
-    // Where disks are in the wrong machines, every id that the plan would go by is in doubt.
+    // Where disks are in the wrong machines, every id that the plan would use is in doubt.
     if needs_repair && !planner.current.is_empty() && !planner.has_swapped_disks() {
         planner.plan_repair();
     } else {
@@ -59,7 +59,6 @@ struct Planner<'a> {
 }
 
 /// How the nodes come up after the edits.
-#[derive(Default)]
 struct Restart {
     /// The nodes that have to be down before the first edit.
     stopped: Vec<NodeRef>,
@@ -79,6 +78,23 @@ impl Planner<'_> {
         self.plan.steps.extend((!is_empty).then(|| Step { action, only_if: only_if.into() }));
     }
 
+    /// Adds the simulated edits, except those on nodes that drop their log anyway.
+    fn push_edits(&mut self, except: &[NodeRef], only_if: Option<&Condition>) {
+        for (node, edit) in self.simulation.edits().to_vec().into_iter().filter(|(node, _)| !except.contains(node)) {
+            self.push(Action::Edit { node, edit }, only_if.cloned());
+        }
+    }
+
+    /// Makes the rest of the plan depend on the voters that are not here.
+    fn ask_for_absent_voters(&mut self) {
+        self.plan.safety = Safety::Unknown;
+        self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
+    }
+
+    fn current_where(&self, predicate: impl Fn(NodeRef) -> bool) -> Vec<NodeRef> {
+        self.current.iter().copied().filter(|&node| predicate(node)).collect()
+    }
+
     fn nodes_with(&self, code: Code) -> Vec<NodeRef> {
         let causes = self.diagnosis.problems().filter(|cause| cause.problem.code == code);
         causes.flat_map(|cause| cause.nodes.iter().copied()).collect()
@@ -86,17 +102,14 @@ impl Planner<'_> {
 
     /// The current nodes that have a voter's node id, whatever their disk.
     fn controllers(&self) -> Vec<NodeRef> {
-        let has_voter_id =
-            |&node: &NodeRef| self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id));
-        self.current.iter().copied().filter(has_voter_id).collect()
+        self.current_where(|node| self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id)))
     }
 
     /// The current nodes, without controllers that were removed from the voters.
     fn members(&self) -> Vec<NodeRef> {
         let removed = self.diagnosis.causes.iter().filter(|cause| cause.problem.code == Code::REMOVED_CONTROLLER);
         let removed: Vec<NodeRef> = removed.flat_map(|cause| cause.nodes.iter().copied()).collect();
-        let is_member = |node: &NodeRef| !removed.contains(node) && !self.cluster.nodes[*node].uses_zookeeper();
-        self.current.iter().copied().filter(is_member).collect()
+        self.current_where(|node| !removed.contains(&node) && !self.cluster.nodes[node].uses_zookeeper())
     }
 
     fn has_swapped_disks(&self) -> bool {
@@ -128,10 +141,7 @@ impl Planner<'_> {
             self.simulation = repair_node(self.simulation.clone(), node, &self.diagnosis.causes);
         }
         for node in self.nodes_with(Code::TwoMetadataLogs) {
-            self.edit(
-                node,
-                FileEdit::MoveAway { paths: self.cluster.nodes[node].metadata_dir().into_iter().collect() },
-            );
+            self.edit(node, self.drop_log(node));
         }
         for node in self.current.clone() {
             self.correct_identity(node, false);
@@ -188,11 +198,7 @@ impl Planner<'_> {
             && dir.partitions.is_empty()
             && !self.diagnosis.problems().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&index));
         let voter = self.voters.directories.get(&id).copied();
-        let directory = if needs_vote || node.meta_properties().is_none() {
-            voter.or(node.directory_id())
-        } else {
-            node.directory_id()
-        };
+        let directory = voter.filter(|_| needs_vote || node.meta_properties().is_none()).or(node.directory_id());
         let is_right = node.cluster_id() == Some(cluster_id) && directory == node.directory_id();
         let may_change =
             is_blank && self.cluster.best_node().has_records() || needs_vote && node.cluster_id() == Some(cluster_id);
@@ -214,19 +220,18 @@ impl Planner<'_> {
                 cluster.forks.iter().any(|fork| fork.kind == ForkKind::UncommittedTail && fork.nodes[1] == side);
             !cluster.agrees_with_best(node) && !is_tail
         };
-        let is_broken = |&node: &NodeRef| {
+        self.current_where(|node| {
             !election.has_usable_log(node)
                 || has_diverged(node)
                 || standalone.contains(&node)
                 || source.is_some_and(|source| election.cannot_follow(node, source))
-        };
-        self.current.iter().copied().filter(is_broken).collect()
+        })
     }
 
     /// The plan if the voters that are not here can have a leader without the damaged nodes. That they have one is not
     /// enough: it may lack records that only these nodes have.
     fn rely_on_absent_voters(&mut self, election: &Election<'_>, broken: &[NodeRef]) {
-        let is_affected = |&node: &NodeRef| {
+        let affected = self.current_where(|node| {
             let (own, end) = (&self.cluster.nodes[node], election.startups[node].log_end.1);
             let repaired = &election.cluster.nodes[node];
             let is_empty_voter =
@@ -236,8 +241,7 @@ impl Planner<'_> {
             let has_lost = repaired.log.find_missing_records().is_some_and(|missing| missing.code == Code::MissingEnd)
                 || !loss.is_empty();
             broken.contains(&node) || is_empty_voter || has_lost || self.loses_quorum_state(node)
-        };
-        let affected: Vec<NodeRef> = self.current.iter().copied().filter(is_affected).collect();
+        });
         let edited = self.edited_nodes();
         let all: Vec<NodeRef> =
             self.cluster.node_refs().filter(|node| affected.contains(node) || edited.contains(node)).collect();
@@ -248,15 +252,12 @@ impl Planner<'_> {
         self.back_up(&all);
         let mut condition = None;
         if !affected.is_empty() {
-            self.plan.safety = Safety::Unknown;
-            self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
+            self.ask_for_absent_voters();
             let known = self.cluster.nodes.iter().map(|node| last_known_offset(node));
             condition =
                 Some(known.max().flatten().map_or(Condition::HasLeader, |offset| Condition::LeaderHas { offset }));
         }
-        for (node, edit) in self.simulation.edits().to_vec().into_iter().filter(|(node, _)| !broken.contains(node)) {
-            self.push(Action::Edit { node, edit }, condition.clone());
-        }
+        self.push_edits(broken, condition.as_ref());
         self.push_refetch(broken, condition.clone());
         self.push(Action::Start { nodes: self.only_current(&all) }, condition);
         self.handled = all;
@@ -264,7 +265,7 @@ impl Planner<'_> {
 
     /// Whether an edit removes a voter's quorum-state. It could then vote twice in one epoch.
     fn loses_quorum_state(&self, node: NodeRef) -> bool {
-        let removes_it = |edit: &FileEdit| matches!(edit, FileEdit::MoveAway { paths } if paths.iter().any(|p| p.ends_with("quorum-state")));
+        let removes_it = |edit: &FileEdit| edit.moved_paths().iter().any(|path| path.ends_with("quorum-state"));
         let is_voter = self.voters.ids.len() != 1 && (self.voters.ids.is_empty() || self.controllers().contains(&node));
         is_voter && self.simulation.edits().iter().any(|(own, edit)| *own == node && removes_it(edit))
     }
@@ -273,11 +274,10 @@ impl Planner<'_> {
         self.cluster.node_refs().filter(|node| self.simulation.edits().iter().any(|(own, _)| own == node)).collect()
     }
 
+    /// The current copies of these nodes.
     fn only_current(&self, nodes: &[NodeRef]) -> Vec<NodeRef> {
-        let is_wanted = |&node: &NodeRef| {
-            nodes.iter().any(|&other| self.cluster.nodes[other].id() == self.cluster.nodes[node].id())
-        };
-        self.current.iter().copied().filter(is_wanted).collect()
+        let id = |node: NodeRef| self.cluster.nodes[node].id();
+        self.current_where(|node| nodes.iter().any(|&other| id(other) == id(node)))
     }
 
     fn back_up(&mut self, nodes: &[NodeRef]) {
@@ -288,9 +288,12 @@ impl Planner<'_> {
     /// Adds the steps after which these nodes fetch the whole log from the leader.
     fn push_refetch(&mut self, nodes: &[NodeRef], condition: Option<Condition>) {
         for &node in nodes {
-            let paths = self.cluster.nodes[node].metadata_dir().into_iter().collect();
-            self.push(Action::Edit { node, edit: FileEdit::MoveAway { paths } }, condition.clone());
+            self.push(Action::Edit { node, edit: self.drop_log(node) }, condition.clone());
         }
+    }
+
+    fn drop_log(&self, node: NodeRef) -> FileEdit {
+        FileEdit::MoveAway { paths: self.cluster.nodes[node].metadata_dir().into_iter().collect() }
     }
 
     /// Makes sure that a majority of the voters can elect a leader with the log of `source`.
@@ -367,20 +370,13 @@ impl Planner<'_> {
         // With too few voters here, the others have to join.
         let leader = leaders.last().copied().or_else(|| election.newest_usable().filter(|_| self.has_unknown_voters()));
         let Some(leader) = leader else { return self.plan_without_usable_log(&election) };
-        let (mut loss, mut surviving) = self.record_loss(&election, leader);
         // A leader that lacks nothing that matters stands for the newest log.
-        if let Some(source) =
-            election.newest_usable().filter(|&source| election.first_missing_offset(leader, source).is_none())
-        {
-            (loss, surviving) = self.record_loss(&election, source);
-            if self
-                .cluster
-                .node_refs()
-                .all(|node| election.has_usable_log(node) && self.diagnosis.startups[node].events.is_empty())
-                && self.diagnosis.problems().all(|cause| cause.problem.lost.is_none() && cause.scope != Scope::Quorum)
-            {
-                loss = Loss::default();
-            }
+        let source = election.newest_usable().filter(|&source| election.first_missing_offset(leader, source).is_none());
+        let (mut loss, surviving) = self.record_loss(&election, source.unwrap_or(leader));
+        let loads_all = |node| election.has_usable_log(node) && self.diagnosis.startups[node].events.is_empty();
+        let is_harmless = |cause: &Cause| cause.problem.lost.is_none() && cause.scope != Scope::Quorum;
+        if source.is_some() && self.cluster.node_refs().all(loads_all) && self.diagnosis.problems().all(is_harmless) {
+            loss = Loss::default();
         }
         self.plan.loss = self.replica_loss(&surviving, loss);
         let mut rest = self.members();
@@ -394,17 +390,13 @@ impl Planner<'_> {
         }
         if !is_refused {
             self.push(Action::Stop { nodes: restart.stopped.clone() }, None);
-            let needs_backup = |node: &NodeRef| {
-                restart.stopped.len() == self.current.len()
-                    || self.diagnosis.has_code(Code::RecordsAtRisk)
-                    || self.diagnosis.problems().any(|cause| cause.nodes.contains(node))
-            };
+            let stops_all = restart.stopped.len() == self.current.len();
+            let saves_all = stops_all || self.diagnosis.has_code(Code::RecordsAtRisk);
+            let needs_backup =
+                |node: &NodeRef| saves_all || self.diagnosis.problems().any(|cause| cause.nodes.contains(node));
             self.back_up(&self.cluster.node_refs().filter(needs_backup).collect::<Vec<_>>());
-            if self.has_unknown_voters()
-                && (restart.stopped.len() == self.current.len() || self.diagnosis.has_code(Code::EmptyVoter))
-            {
-                self.plan.safety = Safety::Unknown;
-                self.push(Action::Inspect { voters: self.cluster.absent_voters() }, None);
+            if self.has_unknown_voters() && (stops_all || self.diagnosis.has_code(Code::EmptyVoter)) {
+                self.ask_for_absent_voters();
             }
         }
         let absent = Condition::VotersLost { voters: self.cluster.absent_voters() };
@@ -413,12 +405,12 @@ impl Planner<'_> {
             Safety::Unknown => Some(absent),
             Safety::Safe => None,
         };
-        for (node, edit) in
-            self.simulation.edits().to_vec().into_iter().filter(|(node, _)| !restart.refetching.contains(node))
-        {
-            self.push(Action::Edit { node, edit }, condition.clone());
-        }
-        let waits = !restart.refetching.is_empty() || rest.iter().any(|node| self.controllers().contains(node));
+        self.push_edits(&restart.refetching, condition.as_ref());
+        // A broker that reaches a controller with the wrong log truncates its own, so the controllers go first.
+        let is_copy = |(_, edit): &(NodeRef, FileEdit)| matches!(edit, FileEdit::CopyLog { .. });
+        let waits = !restart.refetching.is_empty()
+            || !rest.is_empty() && self.simulation.edits().iter().any(is_copy)
+            || rest.iter().any(|node| self.controllers().contains(node));
         let first = if waits { restart.first.clone() } else { self.members() };
         self.push(Action::Start { nodes: first }, condition.clone());
         if waits {
@@ -444,9 +436,7 @@ impl Planner<'_> {
         } else if self.plan.safety == Safety::Safe {
             let nodes = self.edited_nodes();
             self.push(Action::Stop { nodes: nodes.clone() }, None);
-            for (node, edit) in self.simulation.edits().to_vec() {
-                self.push(Action::Edit { node, edit }, None);
-            }
+            self.push_edits(&[], None);
             self.push(Action::Start { nodes: nodes.clone() }, None);
             self.handled = nodes;
         }
@@ -468,29 +458,16 @@ impl Planner<'_> {
         let is_suspect = self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node) || !loss.is_empty();
         if is_suspect || !self.cluster.forks.is_empty() {
             let is_behind = !loss.is_empty() || self.diagnosis.has_code(Code::MetadataBehindData);
-            loss.add_replicas(
-                self.cluster,
-                &load_reference_state(surviving, self.cluster),
-                is_behind,
-                &self.emptied_brokers(),
-            );
+            loss.add_replicas(self.cluster, surviving, is_behind, &self.emptied_brokers());
         }
         loss
     }
 
     /// Brokers that lack the only complete replica of a partition.
     fn emptied_brokers(&self) -> Vec<NodeRef> {
-        let mut nodes: Vec<NodeRef> = self
-            .diagnosis
-            .causes
-            .iter()
-            .filter(|cause| lacks_replicas(cause))
-            .flat_map(|cause| cause.nodes.clone())
-            .collect();
-        nodes.retain(|&node| !self.diagnosis.disks[node].last_copies.is_empty());
-        nodes.sort_unstable();
-        nodes.dedup();
-        nodes
+        let is_reported =
+            |node| self.diagnosis.causes.iter().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&node));
+        self.current_where(|node| is_reported(node) && !self.diagnosis.disks[node].last_copies.is_empty())
     }
 
     /// Turns the plan into "do not start" if its loss is one that nobody asked for.
@@ -509,10 +486,8 @@ impl Planner<'_> {
         {
             self.refuse(self.current.clone(), !self.diagnosis.has_code(Code::SplitBrain));
         } else if has_strays || !emptied.is_empty() {
-            let is_affected = |node: &NodeRef| {
-                emptied.contains(node) || has_strays && strays.clone().any(|replica| replica.node == *node)
-            };
-            self.refuse(self.current.iter().copied().filter(is_affected).collect(), false);
+            let is_strayed = |node| has_strays && strays.clone().any(|replica| replica.node == node);
+            self.refuse(self.current_where(|node| emptied.contains(&node) || is_strayed(node)), false);
         }
         self.plan.safety == Safety::DoNotStart
     }
@@ -547,8 +522,7 @@ impl Planner<'_> {
             return;
         }
         if self.plan.has_only_fixes() {
-            self.plan.safety = Safety::Unknown;
-            self.push(Action::Inspect { voters: absent.clone() }, None);
+            self.ask_for_absent_voters();
         }
         let missing = self.voters.majority().saturating_sub(self.controllers().len());
         for &voter in absent.iter().take(missing).filter(|_| self.cluster.best_node().has_records()) {
@@ -591,10 +565,14 @@ impl Planner<'_> {
     }
 
     fn open_fixes(&self, cause: &Cause) -> Vec<Fix> {
-        let has_new_identity = |node: &NodeRef| {
-            let mut steps = self.plan.steps.iter();
-            steps.any(|step| matches!(&step.action, Action::Edit { node: own, edit: FileEdit::WriteIdentity { .. } } if own == node))
+        let edits = || {
+            self.plan.steps.iter().filter_map(|step| match &step.action {
+                Action::Edit { node, edit } => Some((node, edit)),
+                _ => None,
+            })
         };
+        let has_new_identity =
+            |node| edits().any(|(own, edit)| own == node && matches!(edit, FileEdit::WriteIdentity { .. }));
         let code = cause.problem.code;
         let is_of_identity =
             matches!(code, Code::ClusterIdMismatch | Code::NoIdentity | Code::REPLACED_VOTER_DIRECTORY);
@@ -609,12 +587,9 @@ impl Planner<'_> {
                 let is_handled = |node: &NodeRef| self.handled.contains(node) || !self.current.contains(node);
                 has_steps && cause.nodes.iter().all(is_handled) && !code.depends_on_release()
             }
-            Scope::Node => self.plan.steps.iter().any(|step| match &step.action {
-                Action::Edit { edit: FileEdit::MoveAway { paths }, .. } => {
-                    paths.iter().any(|path| Some(&**path) == cause.problem.location.file.as_deref())
-                }
-                _ => false,
-            }),
+            Scope::Node => edits()
+                .flat_map(|(_, edit)| edit.moved_paths())
+                .any(|path| Some(&**path) == cause.problem.location.file.as_deref()),
             Scope::State => false,
         };
         match code.help().filter(|_| cause.problem.fixes.is_empty() && !is_handled) {

@@ -13,7 +13,9 @@ use std::cmp::Reverse;
 /// The nodes of a cluster as they enter an election.
 #[derive(Clone, Debug)]
 pub struct Election<'a> {
+    /// The nodes.
     pub cluster: &'a Cluster,
+    /// According to the copy to keep.
     pub voters: Voters,
     /// How each node starts, by [`NodeRef`].
     pub startups: Vec<Startup>,

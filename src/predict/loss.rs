@@ -1,8 +1,9 @@
 //! What a cluster loses if it goes on from a given log: records, objects, and replicas on the brokers' disks.
 
+use super::replicas::{DirClass, DirFate, DiskReport};
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Severity};
-use crate::evidence::log_dirs::{DirClass, DirFate, DirSuffix, ReferenceState, TopicIdFile, survey};
+use crate::evidence::log_dirs::{DirSuffix, ReferenceState};
 use crate::evidence::{Cluster, ForkKind, Node, NodeRef, first_difference, state_changes};
 use crate::image::{DecodedRecord, State};
 use crate::log::Log;
@@ -57,7 +58,7 @@ impl Loss {
         self.offsets.is_empty() && self.replicas.is_empty()
     }
 
-    /// Compares the metadata of all nodes with `kept`, the state that the cluster would go on from, which ends before
+    /// Compares the metadata of all nodes with `surviving`, the state that the cluster would go on from, which ends before
     /// offset `end`.
     pub(crate) fn add_records(&mut self, cluster: &Cluster, surviving: &State, end: Offset) {
         let mut objects = BTreeSet::new();
@@ -106,62 +107,32 @@ impl Loss {
         self.objects.sort_by_key(|object| !object.starts_with("topic:"));
     }
 
-    /// Compares the partition directories of the current nodes with `kept`. `is_behind` says that this metadata is known
+    /// Compares the partition directories of the current nodes with `surviving`. `is_behind` says that this metadata is known
     /// to be older than the directories, so that it proves nothing about where replicas belong.
-    pub(crate) fn add_replicas(
-        &mut self,
-        cluster: &Cluster,
-        surviving: &ReferenceState,
-        is_behind: bool,
-        emptied: &[NodeRef],
-    ) {
-        let current = cluster.current_nodes();
-        let survey = |&index: &NodeRef| {
-            let node = &cluster.nodes[index];
-            (index, survey(&node.log_dirs, Some(surviving), node.id().map(|id| id.0), node.cluster_id()))
-        };
-        let is_in_kraft = |index: &&NodeRef| {
-            let node = &cluster.nodes[**index];
-            !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records()
-        };
-        let surveys: Vec<_> = current.iter().filter(is_in_kraft).map(survey).collect();
-        let empty_leaders = surveys.iter().filter(|(node, _)| emptied.contains(node));
-        let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, disks)| &disks.last_copies).collect();
-        for (node, disks) in &surveys {
-            let dirs = cluster.nodes[*node].log_dirs.iter().zip(&disks.classifications);
-            for (dir, classifications) in dirs {
-                for (partition_dir, classification) in dir.partitions.iter().zip(classifications) {
-                    let id = match partition_dir.topic_id {
-                        TopicIdFile::Valid(id) => Some(id),
-                        _ => None,
-                    };
-                    let is_live = id.is_some_and(|id| surviving.state.image().topics().by_id(id).is_some());
-                    let fate = if partition_dir.suffix == Some(DirSuffix::Delete) && !is_live {
-                        ReplicaFate::Deleted
-                    } else if classification.fate == DirFate::RenamesToStray {
-                        let is_deleted = id.is_some_and(|id| surviving.deleted_topic(id).is_some());
-                        let has_moved =
-                            matches!(classification.class, DirClass::NotAReplica | DirClass::Future) && !is_behind;
-                        if is_deleted || has_moved {
-                            continue;
-                        }
-                        ReplicaFate::Strayed
-                    } else if partition_dir.suffix.is_none()
-                        && id.is_some_and(|id| last_copies.contains(&(id, partition_dir.partition)))
-                    {
-                        ReplicaFate::Truncated
-                    } else {
-                        continue;
-                    };
-                    let (topic, path) = (partition_dir.topic().to_owned(), dir.path.join(&*partition_dir.name));
-                    self.replicas.push(ReplicaLoss {
-                        node: *node,
-                        topic,
-                        partition: partition_dir.partition,
-                        path,
-                        fate,
-                    });
-                }
+    pub(crate) fn add_replicas(&mut self, cluster: &Cluster, surviving: &State, is_behind: bool, emptied: &[NodeRef]) {
+        let (image, deleted) = (surviving.image(), ReferenceState::new(surviving, cluster.log_dirs()).deleted_topics);
+        let is_in_kraft =
+            |node: &Node| !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records();
+        let nodes = cluster.current_nodes().into_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
+        let reports: Vec<_> = nodes.map(|node| (node, DiskReport::new(&cluster.nodes[node], Some(image)))).collect();
+        let empty_leaders = reports.iter().filter(|(node, _)| emptied.contains(node));
+        let last_copies: BTreeSet<_> = empty_leaders.flat_map(|(_, report)| &report.last_copies).collect();
+        for &(node, ref report) in &reports {
+            for (log_dir, dir, classification) in report.partitions(&cluster.nodes[node].log_dirs) {
+                let (id, partition) = (dir.valid_topic_id(), dir.partition);
+                let is_live = id.is_some_and(|id| image.topics().by_id(id).is_some());
+                let has_moved = matches!(classification.class, DirClass::NotAReplica | DirClass::Future) && !is_behind;
+                let is_obsolete = has_moved || id.is_some_and(|id| deleted.contains_key(&id));
+                let follows_empty_leader = id.is_some_and(|id| last_copies.contains(&(id, partition)));
+                let fate = match dir.suffix {
+                    Some(DirSuffix::Delete) if !is_live && dir.has_messages() => ReplicaFate::Deleted,
+                    _ if classification.fate == DirFate::RenamesToStray && is_obsolete => continue,
+                    _ if classification.fate == DirFate::RenamesToStray => ReplicaFate::Strayed,
+                    None if follows_empty_leader && !dir.has_lost_messages => ReplicaFate::Truncated,
+                    _ => continue,
+                };
+                let (topic, path) = (dir.topic().to_owned(), log_dir.path.join(&*dir.name));
+                self.replicas.push(ReplicaLoss { node, topic, partition, path, fate });
             }
         }
     }

@@ -7,6 +7,7 @@ mod loss;
 pub mod outage;
 mod read_loop;
 mod reapplied_records;
+pub mod replicas;
 mod startup;
 pub mod upgrade;
 

@@ -54,11 +54,6 @@ impl Problem {
         Self { defect: self.defect.values(expected, found), ..self }
     }
 
-    /// Sets the damage that caused it.
-    pub(crate) fn because(self, location: Location, reason: impl Into<String>) -> Self {
-        Self { defect: self.defect.because(location, reason), ..self }
-    }
-
     /// Sets the data that is lost.
     pub(crate) fn lost(self, lost: DataLoss) -> Self {
         Self { defect: self.defect.lost(lost), ..self }
@@ -83,17 +78,6 @@ impl Problem {
     /// Adds a fix.
     pub(crate) fn fix(mut self, fix: Fix) -> Self {
         self.fixes.push(fix);
-        self
-    }
-
-    /// Adds a suggested action.
-    pub(crate) fn step(self, what: impl Into<String>) -> Self {
-        self.step_when(None, what)
-    }
-
-    /// Adds a suggested action that applies under a condition.
-    pub(crate) fn step_when(mut self, when: impl Into<Option<&'static str>>, what: impl Into<String>) -> Self {
-        self.fixes.push(Fix::new(what).when(when));
         self
     }
 }

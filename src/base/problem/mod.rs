@@ -235,12 +235,6 @@ impl Defect {
         Self { rename: Some((path.into(), path.with_file_name(correct_name))), ..self }
     }
 
-    /// Sets the damage that caused this defect.
-    pub(crate) fn because(mut self, location: Location, reason: impl Into<String>) -> Self {
-        self.because = Some((location, reason.into()));
-        self
-    }
-
     /// Sets what distinguishes it from other defects of its code.
     pub(crate) fn circumstance(self, circumstance: Circumstance) -> Self {
         Self { circumstance: Some(circumstance), ..self }

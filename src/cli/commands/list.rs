@@ -1,5 +1,6 @@
 //! `list`: tables for people and scripts.
 
+use crate::base::problem::Code;
 use crate::base::text::{Escaped, Thousands, escape_sentence, join_and};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::node_config::read_all_server_properties;
@@ -7,9 +8,10 @@ use crate::cli::args::when::AtArg;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
 use crate::cli::output::table::{Column, RowBuffer, TableWriter};
-use crate::diagnosis::audit::Acls;
+use crate::diagnosis::audit::{Acls, AuditOptions, audit};
+use crate::image::State;
 use crate::kafka::codes::{AclOperation, AclResourceType};
-use crate::log::{Origin, ServerProperties};
+use crate::log::{Log, Origin, ServerProperties};
 use crate::model::{DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value};
 use crate::query::table::{Filter, FilterError, Table, count, select, sort};
 use crate::render::formats::rows::RowFormat;
@@ -146,7 +148,10 @@ pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_
         Kind::Topic | Kind::Partition | Kind::Broker if shows_offline => {
             stopped_cluster_note(state.image()).map(|note| format!("{note}; --at last-healthy shows the state before"))
         }
-        Kind::EffectiveConfig | Kind::ConfigDifference => describe_static_sources(table.derived(), &files),
+        Kind::EffectiveConfig | Kind::ConfigDifference => {
+            let notes = [describe_refused_configs(&state, &files), describe_static_sources(table.derived(), &files)];
+            notes.into_iter().flatten().reduce(|one, other| format!("{one}; {other}"))
+        }
         Kind::Acl if rows == 0 && !args.filters.is_empty() => Some(
             "prefixed and wildcard ACLs may apply too: `kraftlens list acl:topic:NAME` shows all ACLs for a topic"
                 .into(),
@@ -157,6 +162,17 @@ pub(crate) fn run(args: &ListArgs, common: &GlobalArgs, console: &mut Console<'_
         writeln!(console.err, "kraftlens: {}", escape_sentence(&note))?;
     }
     Ok(Outcome::new(state.defects()))
+}
+
+/// Says which dynamic configs are no longer in force after a restart. Only thread counts depend on earlier values.
+fn describe_refused_configs(state: &State, files: &[ServerProperties]) -> Option<String> {
+    let mut keys = state.image().configs().iter().flat_map(|(_, configs)| configs.iter()).map(|(key, _)| key);
+    keys.find(|key| key.contains("threads") || key.ends_with("fetchers"))?;
+    let mut options = AuditOptions::default();
+    options.use_config(files.first().cloned());
+    let problems = audit(&Arc::new(Log::clone(state.image().log())), &options).rule_problems;
+    let refused = problems.into_iter().find(|problem| problem.code == Code::REFUSED_THREAD_COUNT)?;
+    Some(format!("{}, and drops the dynamic configs beside it", refused.summary))
 }
 
 /// Says where static configs come from, unless all brokers reported theirs.

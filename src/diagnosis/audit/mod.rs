@@ -4,7 +4,6 @@
 //! the first few. All rules share a single pass over the partitions.
 
 mod baseline;
-mod causes;
 mod explanation;
 mod options;
 mod scan;
@@ -14,13 +13,12 @@ pub use super::rules::RULES;
 pub(crate) use super::rules::framework::Acls;
 pub(crate) use super::rules::{means_no_leader, rule};
 pub(crate) use baseline::Baseline;
-pub(crate) use causes::symptom_code;
 pub(crate) use explanation::Explanation;
 pub use options::AuditOptions;
 pub(crate) use server_log::KnownMessage;
 pub use server_log::find_known_messages;
 
-use super::rules::framework::{BrokerState, Check, Context, DecommissionHistory, Rule, Violations, Watcher};
+use super::rules::framework::{Check, Context, DecommissionHistory, Rule, Violations, Watcher};
 use super::rules::{ABSENCE_RULES, LOG_DIR_RULES, SERVER_PROPERTIES_RULE};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
@@ -233,8 +231,7 @@ fn run_rules(state: &State, last_time: Timestamp, watchers: Watchers, options: &
     }
     let rank = |code| RULES.iter().position(|rule| rule.code() == code);
     rule_problems.sort_by_key(|problem| rank(problem.code));
-    causes::link(&mut rule_problems, state.defects(), &context);
-    (rule_problems, accepted)
+    (super::links::link_rules(rule_problems, state.defects()), accepted)
 }
 
 /// Downgrades a problem about an absent object to info, because the object may be in the missing records.

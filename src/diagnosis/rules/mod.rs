@@ -16,8 +16,6 @@ pub(crate) mod static_configs;
 pub(crate) mod topics;
 pub(crate) mod voters;
 
-pub(crate) use brokers::broker_down::is_starting;
-
 use crate::base::problem::Code;
 use framework::Rule;
 
@@ -34,6 +32,7 @@ impl Code {
     pub(crate) const MIGRATION_DUAL_WRITE: Self = migration::migration_dual_write::RULE.code();
     pub(crate) const OFFLINE_PARTITION: Self = partitions::offline_partition::RULE.code();
     pub(crate) const RECOVERING_PARTITION: Self = partitions::recovering_partition::RULE.code();
+    pub(crate) const REFUSED_THREAD_COUNT: Self = configs::refused_thread_count::RULE.code();
     pub(crate) const REMOVED_CONTROLLER: Self = voters::removed_controller::RULE.code();
     pub(crate) const REMOVED_DIRECTORY: Self = log_dirs::removed_directory::RULE.code();
     pub(crate) const REPLACED_VOTER_DIRECTORY: Self = voters::replaced_voter_directory::RULE.code();

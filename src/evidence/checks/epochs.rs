@@ -7,6 +7,7 @@ use crate::base::problem::{Circumstance, Code, Defect, Defects, Severity};
 use crate::image::State;
 use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
 use crate::record::{self, ControlRecord, LeaderChangeMessage};
+use std::collections::BTreeSet;
 
 /// Checks the epochs of a log and the files that record them.
 pub(crate) fn check_epochs(state: &State) -> Defects {
@@ -17,7 +18,12 @@ pub(crate) fn check_epochs(state: &State) -> Defects {
             epochs.add_batch(&batch, &mut defects);
         }
     }
-    epochs.check_side_files(state, &mut defects);
+    if let Some(file) = &log.side_files().leader_epochs {
+        epochs.check_leader_epochs(file, log, &mut defects);
+    }
+    if let Some(file) = &log.side_files().quorum_state {
+        epochs.check_quorum_state(file, state, &mut defects);
+    }
     defects
 }
 
@@ -50,18 +56,21 @@ impl EpochTracker {
         };
         let is_same_epoch = self.epoch == Some(epoch);
         let leader = leader_change(batch);
-        match leader {
+        let mismatch = |message| {
+            Defect::new(Code::LeaderChangeMismatch, batch.location(), message).kafka("does not look for it at start")
+        };
+        match (leader, self.leader) {
             // Kafka: up to 3.5 the first leader could write its bootstrap records first (KAFKA-15345).
-            None if is_epoch_start && base > Offset(0) => {
-                let message = format!("epoch {epoch} begins without a leader change record");
-                defects.push(
-                    Defect::new(Code::LeaderChangeMismatch, batch.location(), message)
-                        .values("a leader change", "another record")
-                        .kafka("does not look for it at start"),
-                );
+            (None, _) if is_epoch_start && base > Offset(0) => {
+                let defect = mismatch(format!("epoch {epoch} begins without a leader change record"));
+                defects.push(defect.values("a leader change", "another record"));
             }
-            Some(leader) if is_same_epoch && (self.leader.is_some() || self.starts.len() > 1) => {
-                self.report_second_leader_change(batch, leader, defects);
+            (Some(leader), Some(before)) if is_same_epoch && leader != before => {
+                let defect = mismatch(format!("epoch {epoch} has a second leader, {leader}, after {before}"));
+                defects.push(defect.values(before.to_string(), leader.to_string()).severity(Severity::Error));
+            }
+            (Some(_), before) if is_same_epoch && (before.is_some() || self.starts.len() > 1) => {
+                defects.push(mismatch(format!("a leader change inside epoch {epoch}, which has begun already")));
             }
             _ => {}
         }
@@ -74,91 +83,40 @@ impl EpochTracker {
         self.next = Some(header.last_offset().plus(1));
     }
 
-    fn report_second_leader_change(&self, batch: &Batch<'_>, leader: NodeId, defects: &mut Defects) {
-        let epoch = batch.header().epoch;
-        let defect = match self.leader {
-            Some(before) if before != leader => Defect::new(
-                Code::LeaderChangeMismatch,
-                batch.location(),
-                format!("epoch {epoch} has a second leader, {leader}, after {before}"),
-            )
-            .values(before.0.to_string(), leader.0.to_string())
-            .severity(Severity::Error),
-            _ => Defect::new(
-                Code::LeaderChangeMismatch,
-                batch.location(),
-                format!("a leader change inside epoch {epoch}, which has begun already"),
-            ),
-        };
-        defects.push(defect.kafka("does not look for it at start"));
-    }
-
-    /// Compares `leader-epoch-checkpoint` and `quorum-state` with the log.
-    fn check_side_files(&self, state: &State, defects: &mut Defects) {
-        let log = state.image().log();
-        if let Some(file) = &log.side_files().leader_epochs {
-            self.check_leader_epochs(file, log, defects);
-        }
-        if let Some(file) = &log.side_files().quorum_state {
-            self.check_quorum_state(file, state, defects);
-        }
-    }
-
     // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
     // to a leader that has not written yet.
     fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
-        let start = log
-            .segments()
-            .first()
-            .and_then(|segment| log.batch(segment.batches().start))
-            .map(|batch| batch.header().base_offset);
-        let (Some(start), Some(end)) = (start, log.log_end()) else {
-            return;
-        };
-        let mut wrong = Vec::new();
+        let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batches().start));
+        let Some((start, end)) = first_batch.map(|batch| batch.header().base_offset).zip(log.log_end()) else { return };
         let first = file.entries.first().map_or(start, |entry| entry.1);
-        for &(epoch, offset) in &file.entries {
-            // Entries past the end of the log are reported separately.
-            if offset < start || offset >= end {
-                continue;
-            }
-            if let Some(batch) = log.batch_at_offset(offset) {
-                let found = batch.header();
-                // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
-                if found.epoch != epoch || (found.base_offset != offset && offset != first) {
-                    wrong.push(format!(
-                        "epoch {epoch} from offset {offset}, but the log has epoch {} there, in a batch from {}",
-                        found.epoch, found.base_offset
-                    ));
-                }
+        let mut wrong = Vec::new();
+        // Entries past the end of the log are reported separately.
+        for &(epoch, offset) in file.entries.iter().filter(|(_, offset)| (start..end).contains(offset)) {
+            let Some(batch) = log.batch_at_offset(offset) else { continue };
+            let (actual, base) = (batch.header().epoch, batch.header().base_offset);
+            // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
+            if actual != epoch || (base != offset && offset != first) {
+                wrong.push(format!(
+                    "epoch {epoch} from offset {offset}, but the log has epoch {actual} there, in a batch from {base}"
+                ));
             }
         }
         let last = file.entries.last().map(|entry| entry.0);
-        let mut missing = 0u64;
-        for start in &self.starts {
-            if file.entries.contains(start) || start.1 < first {
-            } else if last.is_none_or(|last| start.0 > last) {
-                missing = missing.saturating_add(1);
-            } else {
-                wrong.push(format!("no epoch {} from offset {}, but the log has it", start.0, start.1));
-            }
-        }
-        let defect = |message: String| {
-            Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message)
-                .kafka("rebuilds the entries from the log at start")
-        };
+        let unlisted = self.starts.iter().filter(|start| start.1 >= first && !file.entries.contains(start));
+        let (later, skipped): (Vec<&(Epoch, Offset)>, Vec<_>) = unlisted.partition(|(epoch, _)| Some(*epoch) > last);
+        wrong.extend(
+            skipped
+                .iter()
+                .map(|&&(epoch, offset)| format!("no epoch {epoch} from offset {offset}, but the log has it")),
+        );
+        let defect = |message: String| Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message);
         if let Some(first) = wrong.first() {
-            let more = match wrong.len() {
-                1 => String::new(),
-                n => format!(" ({} more like it)", n.saturating_sub(1)),
-            };
+            let more = if wrong.len() == 1 { String::new() } else { format!(" ({} more like it)", wrong.len() - 1) };
             defects.push(defect(format!("leader-epoch-checkpoint says: {first}{more}")).kafka("keeps the entries"));
         }
-        if missing > 0 {
-            let last = match missing {
-                1 => "the last epoch".to_owned(),
-                n => format!("the last {n} epochs"),
-            };
+        if !later.is_empty() {
+            let last =
+                if later.len() == 1 { "the last epoch".to_owned() } else { format!("the last {} epochs", later.len()) };
             let message = format!("leader-epoch-checkpoint does not have {last} of the log yet");
             defects.push(defect(message).severity(Severity::Info).kafka("adds what is missing at start"));
         }
@@ -192,11 +150,7 @@ impl EpochTracker {
                         .kafka("does not compare them: one epoch then has two leaders"),
                 );
             }
-            let sorted = |ids: &[NodeId]| {
-                let mut ids = ids.to_vec();
-                ids.sort();
-                ids
-            };
+            let sorted = |ids: &[NodeId]| ids.iter().copied().collect::<BTreeSet<_>>();
             if let Some(voters) = &file.current_voters
                 && !voters.is_empty()
                 && sorted(voters) != sorted(&leader.voters)

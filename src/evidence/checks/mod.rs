@@ -3,8 +3,6 @@
 //!
 //! Nothing here affects the state, which `image` builds.
 
-#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
-
 mod epochs;
 mod records;
 mod snapshot;

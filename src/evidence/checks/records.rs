@@ -109,12 +109,10 @@ fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut De
     };
     let location = || batch.record_location(record);
     if !parsed.leftover.is_empty() {
-        let message =
-            format!("a control record of type {} with {} bytes after its end", parsed.type_id, parsed.leftover.len());
+        let (kind, count) = (parsed.type_id, parsed.leftover.len());
+        let message = format!("a control record of type {kind} with {count} bytes after its end");
         defects.push(
-            Defect::new(Code::LeftoverBytes, location(), message)
-                .values("0", parsed.leftover.len().to_string())
-                .kafka("ignores them"),
+            Defect::new(Code::LeftoverBytes, location(), message).values("0", count.to_string()).kafka("ignores them"),
         );
     }
     strings.report("control record", location, defects);

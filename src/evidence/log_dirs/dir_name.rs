@@ -4,7 +4,7 @@ use crate::base::text::named;
 
 /// The topic of the metadata log.
 // Kafka: Topic.CLUSTER_METADATA_TOPIC_NAME.
-pub(super) const METADATA_TOPIC: &str = "__cluster_metadata";
+pub(crate) const METADATA_TOPIC: &str = "__cluster_metadata";
 
 /// A directory that Kafka skips: the cache of indexes of tiered storage.
 // Kafka: RemoteIndexCache.DIR_NAME.

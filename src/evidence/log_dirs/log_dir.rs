@@ -2,16 +2,18 @@
 
 use super::dir_name::{DirName, DirSuffix};
 use crate::base::error::{Error, Result};
-use crate::base::ids::{Epoch, Uuid};
+use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::log::{LeaderEpochs, LogOptions, MetaProperties, PartitionMetadata, SideFileError, parse_log_file_offset};
 use crate::source::{DirEntry, EntryKind, Files};
-use std::collections::BTreeSet;
+use rayon::prelude::*;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// The topic id from a directory's `partition.metadata`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TopicIdFile {
+    /// The file has this id.
     Valid(Uuid),
     /// There is no such file.
     Missing,
@@ -33,26 +35,83 @@ pub enum IdentityError {
 /// A partition directory on disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionDir {
+    /// Its file name, such as `orders-0`.
     pub name: Box<str>,
-    topic: usize,
+    topic_len: usize,
     /// Parsed from the name.
     pub partition: i32,
     /// Parsed from the name.
     pub suffix: Option<DirSuffix>,
+    /// What its `partition.metadata` says.
     pub topic_id: TopicIdFile,
     /// The last leader epoch in its `leader-epoch-checkpoint`.
     pub leader_epoch: Option<Epoch>,
+    /// A file whose name lacks the offset that Kafka expects.
+    pub misnamed_file: Option<PathBuf>,
+    /// The base offset of its newest segment or index, and whether that segment has any bytes.
+    newest_segment: Option<(Offset, bool)>,
+    /// Whether its log ends before an offset that the broker has checkpointed: segments were emptied or deleted.
+    pub has_lost_messages: bool,
 }
 
 impl PartitionDir {
     /// The topic part of the name.
     pub(crate) fn topic(&self) -> &str {
-        self.name.get(..self.topic).unwrap_or_default()
+        &self.name[..self.topic_len]
+    }
+
+    pub(crate) fn valid_topic_id(&self) -> Option<Uuid> {
+        if let TopicIdFile::Valid(id) = self.topic_id { Some(id) } else { None }
+    }
+
+    /// Whether it may have messages. Only its newest segment is looked at.
+    pub(crate) fn has_messages(&self) -> bool {
+        self.newest_segment.is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
+    }
+
+    /// `None` if it is something else, or is gone since the listing: a running node renames and deletes directories.
+    fn read(storage: &Files, entry: &DirEntry) -> Option<Self> {
+        let name = entry.path.file_name()?.to_string_lossy();
+        let DirName::Partition { topic, partition, suffix } = DirName::parse(&name) else { return None };
+        let mut dir = Self {
+            name: name.as_ref().into(),
+            topic_len: topic.len(),
+            partition,
+            suffix,
+            topic_id: TopicIdFile::Unread(SYMLINK_REASON.into()),
+            leader_epoch: None,
+            misnamed_file: None,
+            newest_segment: None,
+            has_lost_messages: false,
+        };
+        if entry.kind == EntryKind::Link {
+            return Some(dir);
+        }
+        dir.topic_id = read_topic_id(storage, &entry.path)?;
+        let epochs = LeaderEpochs::load(storage, &entry.path).ok().flatten();
+        dir.leader_epoch = epochs.and_then(|file| Some(file.entries.last()?.0));
+        let mut newest = None;
+        for file in storage.entries(&entry.path).unwrap_or_default() {
+            let name = file.path.file_name().unwrap_or_default().to_string_lossy();
+            match parse_log_file_offset(&name) {
+                // Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which terminates the broker.
+                Some(Err(())) if file.kind == EntryKind::File => dir.misnamed_file = Some(file.path),
+                Some(Ok(base)) if name.ends_with(".log") || name.ends_with(".index") => {
+                    newest = newest.max(Some((base, file.path)));
+                }
+                _ => {}
+            }
+        }
+        let has_bytes = |path: PathBuf| storage.size(&path.with_extension("log")) > Some(0);
+        dir.newest_segment = newest.map(|(base, path)| (base, has_bytes(path)));
+        Some(dir)
     }
 }
 
+/// A directory that `log.dirs` or `metadata.log.dir` names.
 #[derive(Clone, Debug)]
 pub struct LogDir {
+    /// As it was given or found.
     pub path: Arc<Path>,
     /// Its `meta.properties`; `Ok(None)` if the file is absent.
     pub identity: std::result::Result<Option<MetaProperties>, IdentityError>,
@@ -60,14 +119,14 @@ pub struct LogDir {
     pub partitions: Vec<PartitionDir>,
     /// Directories that Kafka would not create here.
     pub unexpected_dirs: Vec<Box<str>>,
-    /// Files whose names lack the offset that Kafka expects: the first in each partition directory.
-    pub misnamed_files: Vec<PathBuf>,
     /// The metadata log, when it is here.
     pub metadata_dir: Option<PathBuf>,
     /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
     pub clean_shutdown: Option<i64>,
-    /// The partitions that the broker last had here, by its offset files.
-    pub checkpointed: BTreeSet<(String, i32)>,
+    /// The partitions that the broker last had here, each with the highest offset in its offset checkpoints.
+    pub checkpointed: BTreeMap<(String, i32), Offset>,
+    /// Whether this is a copy of only the small files: partitions had messages, but none has a segment or an index.
+    pub omits_messages: bool,
     /// Offset files that Kafka cannot parse.
     pub malformed_checkpoints: Vec<&'static str>,
 }
@@ -79,70 +138,74 @@ impl LogDir {
     /// If it cannot be listed.
     pub(crate) fn read(path: &Path, options: &LogOptions) -> Result<Self> {
         let storage = options.storage(path)?;
-        let entries = storage.entries(path).map_err(|e| Error::io(e, path))?;
+        let mut entries = storage.entries(path).map_err(|error| Error::io(error, path))?;
+        entries.retain(|entry| matches!(entry.kind, EntryKind::Dir | EntryKind::Link));
+        let partitions = entries.par_iter().with_min_len(500).filter_map(|entry| PartitionDir::read(&storage, entry));
         let mut dir = Self {
             path: path.into(),
             identity: read_identity(&storage, &path.join("meta.properties")),
-            partitions: Vec::new(),
+            partitions: partitions.collect(),
             unexpected_dirs: Vec::new(),
-            misnamed_files: Vec::new(),
             metadata_dir: None,
             clean_shutdown: read_clean_shutdown(&storage, path),
-            checkpointed: BTreeSet::new(),
+            checkpointed: BTreeMap::new(),
+            omits_messages: false,
             malformed_checkpoints: Vec::new(),
         };
-        for name in ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"]
-        {
-            const MAX_BYTES: u64 = 4 << 20;
-            let file = Some(path.join(name)).filter(|file| !storage.is_link(file) && storage.is_file(file));
-            let read = file
-                .and_then(|file| storage.head(&file, MAX_BYTES).ok())
-                .filter(|(bytes, _)| (bytes.len() as u64) < MAX_BYTES);
-            match read.map(|(bytes, _)| parse_offset_checkpoint(&String::from_utf8_lossy(&bytes))) {
-                Some(Some(listed)) => dir.checkpointed.extend(listed),
-                Some(None) => dir.malformed_checkpoints.push(name),
-                None => {}
+        for entry in &entries {
+            let name = entry.path.file_name().unwrap_or_default().to_string_lossy();
+            match DirName::parse(&name) {
+                DirName::Metadata => dir.metadata_dir = Some(entry.path.clone()),
+                // A symlink may point to a file, so report only real directories.
+                DirName::Unexpected if entry.kind == EntryKind::Dir => dir.unexpected_dirs.push(name.into()),
+                _ => {}
             }
         }
-        for (entry, contents) in read_subdirs(&storage, entries) {
-            dir.misnamed_files.extend(contents.misnamed);
-            dir.add(entry, contents.topic_id, contents.leader_epoch);
-        }
-        dir.misnamed_files.sort();
         dir.partitions.sort_by(|a, b| {
-            let key = |f: &PartitionDir| (f.partition, f.suffix);
-            let topics = a.topic().cmp(b.topic());
-            topics.then_with(|| key(a).cmp(&key(b)).then_with(|| a.name.cmp(&b.name)))
+            (a.topic(), a.partition, a.suffix, &a.name).cmp(&(b.topic(), b.partition, b.suffix, &b.name))
         });
         dir.unexpected_dirs.sort();
+        dir.read_offset_checkpoints(&storage);
+        dir.find_lost_messages();
         Ok(dir)
     }
 
-    fn add(&mut self, entry: DirEntry, topic_id: Option<TopicIdFile>, leader_epoch: Option<Epoch>) {
-        let Some(name) = entry.path.file_name() else {
-            return;
-        };
-        let name = name.to_string_lossy();
-        match DirName::parse(&name) {
-            DirName::Partition { topic, partition, suffix } => {
-                // Gone since the listing: a running node renames and deletes directories.
-                let Some(topic_id) = topic_id else { return };
-                self.partitions.push(PartitionDir {
-                    topic: topic.len(),
-                    partition,
-                    suffix,
-                    topic_id,
-                    leader_epoch,
-                    name: name.into(),
-                });
+    fn read_offset_checkpoints(&mut self, storage: &Files) {
+        const MAX_BYTES: u64 = 4 << 20;
+        for name in ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"]
+        {
+            let file = Some(self.path.join(name)).filter(|file| !storage.is_link(file) && storage.is_file(file));
+            let head = file.and_then(|file| storage.head(&file, MAX_BYTES).ok());
+            let Some((bytes, _)) = head.filter(|(bytes, _)| (bytes.len() as u64) < MAX_BYTES) else { continue };
+            let Some(entries) = parse_offset_checkpoint(&String::from_utf8_lossy(&bytes)) else {
+                self.malformed_checkpoints.push(name);
+                continue;
+            };
+            for (partition, offset) in entries {
+                self.checkpointed.entry(partition).and_modify(|known| *known = offset.max(*known)).or_insert(offset);
             }
-            DirName::Metadata => self.metadata_dir = Some(entry.path),
-            // A symlink may point to a file, so report only real directories.
-            DirName::Unexpected if entry.kind == EntryKind::Dir => {
-                self.unexpected_dirs.push(name.into());
-            }
-            DirName::Unexpected | DirName::Ignored => {}
         }
+    }
+
+    // Checked with Kafka 4.4.0: it does not compare a log with its checkpoints, and starts with what is left.
+    fn find_lost_messages(&mut self) {
+        let has_segments = self.partitions.iter().any(|dir| dir.newest_segment.is_some());
+        for dir in self.partitions.iter_mut().filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some()) {
+            let (base, has_bytes) = dir.newest_segment.unwrap_or_default();
+            if !has_bytes && self.checkpointed.get(&(dir.topic().to_owned(), dir.partition)) > Some(&base) {
+                (dir.has_lost_messages, self.omits_messages) = (has_segments, !has_segments);
+            }
+        }
+    }
+
+    /// Whether it has neither partitions nor a metadata log.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.partitions.is_empty() && self.metadata_dir.is_none()
+    }
+
+    /// Whether it looks like a separate `metadata.log.dir`.
+    pub(crate) fn has_only_metadata(&self) -> bool {
+        self.partitions.is_empty() && self.metadata_dir.is_some()
     }
 
     /// Its directory id, when it has one.
@@ -187,76 +250,6 @@ fn read_clean_shutdown(storage: &Files, log_dir: &Path) -> Option<i64> {
     content.get("brokerEpoch")?.as_i64()
 }
 
-/// What was found in a subdirectory of a log directory.
-#[derive(Default)]
-struct DirContents {
-    /// `None` if the directory has disappeared.
-    topic_id: Option<TopicIdFile>,
-    misnamed: Option<PathBuf>,
-    leader_epoch: Option<Epoch>,
-}
-
-/// The directories and links of a log directory, with what was found in them.
-fn read_subdirs(storage: &Files, entries: Vec<DirEntry>) -> Vec<(DirEntry, DirContents)> {
-    /// The reads are I/O-bound, and a disk serves several at once.
-    const MAX_THREADS: usize = 8;
-    /// Directories per chunk of work.
-    const CHUNK_SIZE: usize = 500;
-    let mut dirs: Vec<(DirEntry, DirContents)> = entries
-        .into_iter()
-        .filter(|entry| matches!(entry.kind, EntryKind::Dir | EntryKind::Link))
-        .map(|entry| (entry, DirContents::default()))
-        .collect();
-    let read = |chunk: &mut [(DirEntry, DirContents)]| {
-        for (entry, contents) in chunk {
-            let is_link = entry.kind == EntryKind::Link;
-            contents.topic_id = match is_link {
-                true => Some(TopicIdFile::Unread(SYMLINK_REASON.into())),
-                false => read_topic_id(storage, &entry.path),
-            };
-            contents.misnamed = (!is_link).then(|| find_misnamed_file(storage, &entry.path)).flatten();
-            let epochs = (!is_link).then(|| LeaderEpochs::load(storage, &entry.path).ok().flatten()).flatten();
-            contents.leader_epoch = epochs.and_then(|file| Some(file.entries.last()?.0));
-        }
-    };
-    let threads = (dirs.len() / CHUNK_SIZE).min(MAX_THREADS);
-    let chunks = Mutex::new(dirs.chunks_mut(CHUNK_SIZE));
-    let next = || {
-        let mut chunks = chunks.lock().unwrap_or_else(PoisonError::into_inner);
-        chunks.next()
-    };
-    let work = || {
-        while let Some(chunk) = next() {
-            read(chunk);
-        }
-    };
-    std::thread::scope(|scope| {
-        for _ in 0..threads {
-            let thread = std::thread::Builder::new().name("folders".to_owned());
-            // If spawning fails, the current thread does the work.
-            let _ = thread.spawn_scoped(scope, work);
-        }
-        work();
-    });
-    dirs
-}
-
-/// Finds a file in a partition directory whose name stops Kafka.
-// Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which terminates the broker.
-fn find_misnamed_file(storage: &Files, dir: &Path) -> Option<PathBuf> {
-    let name = dir.file_name()?.to_string_lossy();
-    if !matches!(DirName::parse(&name), DirName::Partition { .. }) {
-        return None;
-    }
-    let entries = storage.entries(dir).ok()?;
-    let mut files = entries.into_iter().filter(|entry| entry.kind == EntryKind::File);
-    let found = files.find(|entry| {
-        let name = entry.path.file_name().unwrap_or_default().to_string_lossy();
-        matches!(parse_log_file_offset(&name), Some(Err(())))
-    });
-    found.map(|entry| entry.path)
-}
-
 fn read_topic_id(storage: &Files, dir: &Path) -> Option<TopicIdFile> {
     let path = dir.join("partition.metadata");
     if storage.is_link(&path) {
@@ -273,18 +266,16 @@ fn read_topic_id(storage: &Files, dir: &Path) -> Option<TopicIdFile> {
     })
 }
 
-/// The partitions in an offset file; none if it is malformed.
+/// The entries of an offset checkpoint; `None` if it is malformed.
 // Kafka: CheckpointFile.CheckpointReadBuffer, which accepts a file that ends before the count.
-fn parse_offset_checkpoint(text: &str) -> Option<Vec<(String, i32)>> {
+fn parse_offset_checkpoint(text: &str) -> Option<Vec<((String, i32), Offset)>> {
     let mut lines = text.lines();
     if lines.next().is_some_and(|version| version != "0") {
         return None;
     }
     let count: usize = lines.next().unwrap_or("0").parse().ok()?;
     let entries = lines.map(|line| match line.split_whitespace().collect::<Vec<_>>()[..] {
-        [topic, partition, offset] if offset.parse::<i64>().is_ok() => {
-            Some((topic.to_owned(), partition.parse().ok()?))
-        }
+        [topic, partition, offset] => Some(((topic.to_owned(), partition.parse().ok()?), Offset(offset.parse().ok()?))),
         _ => None,
     });
     entries.collect::<Option<Vec<_>>>().filter(|entries| entries.len() == count)

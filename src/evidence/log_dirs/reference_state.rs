@@ -1,9 +1,10 @@
 //! The metadata to compare log directories with: the state, and the topics deleted during replay.
 
+use super::{LogDir, PartitionDir};
 use crate::base::ids::{Offset, Uuid};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::image::{Change, State};
-use crate::log::{Log, Origin};
+use crate::log::{BaseSnapshot, Origin};
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -19,44 +20,33 @@ pub(crate) struct DeletedTopic {
 #[derive(Clone, Debug)]
 pub(crate) struct ReferenceState {
     pub state: State,
-    deleted_topic: HashMap<Uuid, DeletedTopic>,
-    has_full_history: bool,
+    pub deleted_topics: HashMap<Uuid, DeletedTopic>,
+    /// Whether the log is readable from the cluster's creation to its end, and so has every topic up to that point.
+    pub has_full_history: bool,
 }
 
 impl ReferenceState {
-    /// Adds to `state` the deletions in a log. Only those in replayed records are seen, so the earliest base finds the most.
-    pub(crate) fn with_deletions(log: Arc<Log>, state: State) -> Self {
-        let mut deleted = HashMap::new();
-        let replayed = State::read_with_changes(Arc::clone(&log), &mut |by, change| {
-            if let Change::TopicRemoved { before, .. } = change {
-                let name = before.name().clone();
-                deleted.insert(before.id(), DeletedTopic { name, origin: log.origin(by) });
-            }
+    /// Replays the log again for its deletions, but only if one of these directories has a topic that `state` lacks.
+    pub(crate) fn new<'a>(state: &State, dirs: impl Iterator<Item = &'a LogDir>) -> Self {
+        let (image, mut deleted_topics) = (state.image(), HashMap::new());
+        let mut topic_ids = dirs.flat_map(|dir| &dir.partitions).filter_map(PartitionDir::valid_topic_id);
+        let has_unknown = topic_ids.any(|id| image.topics().by_id(id).is_none());
+        let earliest = has_unknown.then(|| image.log().reopen(image.log().until(), BaseSnapshot::Earliest).ok());
+        let replayed = earliest.flatten().map(Arc::new).map(|log| {
+            State::read_with_changes(Arc::clone(&log), &mut |record, change| {
+                if let Change::TopicRemoved { before, .. } = change {
+                    let topic = DeletedTopic { name: before.name().clone(), origin: log.origin(record) };
+                    deleted_topics.insert(before.id(), topic);
+                }
+            })
         });
-        let has_full_history = has_full_history(&replayed);
-        Self { state, deleted_topic: deleted, has_full_history }
-    }
-
-    /// Wraps a state without deletion history. Sufficient if every topic of interest still exists.
-    pub(crate) fn from_state(state: State) -> Self {
-        let has_full_history = has_full_history(&state);
-        Self { state, deleted_topic: HashMap::new(), has_full_history }
-    }
-
-    /// Looks up a topic whose deletion is in the log.
-    pub(crate) fn deleted_topic(&self, id: Uuid) -> Option<&DeletedTopic> {
-        self.deleted_topic.get(&id)
+        let has_full_history = has_full_history(replayed.as_ref().unwrap_or(state));
+        Self { state: state.clone(), deleted_topics, has_full_history }
     }
 
     /// The error that reports missing records, which may contain topics.
     pub(crate) fn missing_records(&self) -> Option<&Defect> {
         self.state.image().log().find_missing_records().filter(|problem| problem.severity == Severity::Error)
-    }
-
-    /// Whether the log is readable from the cluster's creation to its end, and so contains every topic up to that
-    /// point.
-    pub(crate) fn has_full_history(&self) -> bool {
-        self.has_full_history
     }
 }
 

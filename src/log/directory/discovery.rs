@@ -96,7 +96,9 @@ impl DiscoveredDirs {
             self.emptied_dirs.push(dir.into());
             return Vec::new();
         }
-        let is_new_disk = entries.len() == 1 && has("lost+found");
+        // `rm -rf *` leaves .lock behind.
+        let markers = ["lost+found", ".lock"].into_iter().filter(|name| has(name)).count();
+        let is_new_disk = markers > 0 && markers == entries.len();
         let has_own_files = LOG_DIR_FILES.iter().any(|name| has(name));
         let is_dir = |entry: &DirEntry| {
             entry.kind == EntryKind::Dir || entry.kind == EntryKind::Link && storage.is_dir(&entry.path)

@@ -1,10 +1,9 @@
 //! The nodes of a cluster side by side: their logs for `compare`, their files and log directories for `verify`.
 
 use crate::base::text::{ByteSize, Thousands, counted, join_and};
-use crate::evidence::log_dirs::DirClass;
 use crate::evidence::{Cluster, CommitProof, NodeRef, state_changes};
-use crate::log::LogFile;
 use crate::plan::Assessment;
+use crate::predict::replicas::DirClass;
 use crate::render::{Page, Row, Tone};
 use std::collections::BTreeMap;
 
@@ -52,15 +51,9 @@ impl Page {
             let files = node.log.files().len() + node.log.snapshot_paths().count()
                 - usize::from(node.snapshot_end().is_some_and(|end| end.0 > 0));
             let size = ByteSize(crate::evidence::checks::total_size(&node.log));
-            let batches = counted(
-                Thousands(node.log.files().iter().map(LogFile::batches).map(|range| range.len() as u64).sum()),
-                "batch",
-                "batches",
-            );
-            let mut rows = vec![Row::new(
-                "checked",
-                format!("{}, {size:#}; the state has {batches}", counted(files, "file", "files")),
-            )];
+            let batches = counted(Thousands(node.log.batch_count() as u64), "batch", "batches");
+            let checked = format!("{}, {size:#}; the state has {batches}", counted(files, "file", "files"));
+            let mut rows = vec![Row::new("checked", checked)];
             let events = &diagnosis.startups[index].events;
             rows.extend(events.iter().map(|event| Row::new("at start", format!("Kafka {}", event.description))));
             let is_refused =

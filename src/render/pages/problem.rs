@@ -80,7 +80,7 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     rows.extend(object_rows(problem, MAX_LISTED));
     if problem.affected.is_none()
         && problem.location != Location::default()
-        && (problem.details.is_empty() || problem.location.offset.is_some())
+        && (problem.details.is_empty() || problem.location.offset.is_some() || problem.location.position.is_some())
     {
         // Files in the metadata directory need no path.
         let dir = problem.location.file.as_deref().and_then(Path::parent);

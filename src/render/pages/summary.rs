@@ -4,8 +4,8 @@ use super::plan::{fix_rows, loss_rows, step_rows};
 use super::problem::evidence_rows;
 use crate::base::problem::Severity;
 use crate::base::text::{Thousands, counted, join_and, sentence};
-use crate::diagnosis::Situation;
-use crate::evidence::log_dirs::Roles;
+use crate::diagnosis::{Situation, name_voters};
+use crate::evidence::log_dirs::is_controller;
 use crate::evidence::{IdCollision, Node, Relation, short_path};
 use crate::history::activity::Stop;
 use crate::image::{Image, State};
@@ -176,25 +176,26 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
     let Assessment { cluster, diagnosis, plan } = assessment;
     if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
         let start = assessment.next_step().filter(|_| plan.steps.len() == 1);
-        return Some(
-            format!("{} {}", super::nodes::describe_agreement(cluster), start.unwrap_or_default())
-                .trim_end()
-                .to_owned(),
-        );
+        let agreement = super::nodes::describe_agreement(cluster);
+        return Some(start.map_or(agreement.clone(), |start| format!("{agreement} {start}")));
     }
     match diagnosis.situation {
         Situation::NeverStarted | Situation::AwaitingLeader | Situation::FormatFile => {
-            let level = level_name(formatted_level(cluster.best_node().state())?);
-            Some(match cluster.best_node().state().image().quorum().voters().map(|_| cluster.voters().ids) {
-                None => format!(
-                    "In a new cluster the first leader writes metadata.version {level}. In an existing one this node \
-                     copies the log from the leader."
-                ),
-                Some(ids) => format!(
-                    "The first leader writes metadata.version {level} and the {}.",
-                    crate::diagnosis::name_voters(&ids)
-                ),
-            })
+            let state = cluster.best_node().state();
+            let mut records = vec![format!("metadata.version {}", level_name(formatted_level(state)?))];
+            let bootstrap = state.image().log().open_bootstrap().map(|log| State::read(Arc::new(log)));
+            let credentials =
+                [Some(state), bootstrap.as_ref()].into_iter().flatten().flat_map(|state| state.image().scram().iter());
+            let users: BTreeSet<String> = credentials.map(|((_, user), _)| format!("the SCRAM user {user}")).collect();
+            records.extend(users);
+            if state.image().quorum().voters().is_some() {
+                records.push(format!("the {}", name_voters(&cluster.voters().ids)));
+                return Some(format!("The first leader writes {}.", join_and(&records)));
+            }
+            Some(format!(
+                "In a new cluster the first leader writes {}. In an existing one this node copies the log from the leader.",
+                join_and(&records)
+            ))
         }
         Situation::Stopped { how: Stop::Clean, .. } if diagnosis.caveat().is_none() && plan.loss.is_empty() => {
             let partitions_text = match diagnosis.audited_state.image().topics().partition_count() {
@@ -267,9 +268,7 @@ pub(crate) fn not_seen_row(Assessment { diagnosis, .. }: &Assessment) -> Option<
 /// `controller`, `broker`, both or neither, according to `image`.
 pub(crate) fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
     let Some(id) = node.id() else { return Vec::new() };
-    let roles = Roles::from_image(image, id.0);
-    let has_voted = image.quorum().voter_history().iter().flat_map(|set| &set.voters).any(|voter| voter.id == id);
-    let all = [(roles.controller || roles.voter || has_voted, "controller"), (roles.broker, "broker")];
+    let all = [(is_controller(image, id), "controller"), (image.cluster().brokers().contains_key(&id.0), "broker")];
     all.into_iter().filter_map(|(has, role)| has.then_some(role)).collect()
 }
 

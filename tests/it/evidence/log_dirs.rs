@@ -5,12 +5,12 @@ use crate::assessed::{assess_changed, assess_only, assess_path, assess_paths, de
 use crate::support::builder::{D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write};
 use crate::support::{case, copy_dir};
 use crate::support::{has_facts, samples};
-use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::base::ids::{Timestamp, Uuid};
 use kraftlens::internal::base::problem::{Problem, Severity, StartupEffect};
 use kraftlens::internal::diagnosis::{DiagnoseOptions, Scope};
-use kraftlens::internal::evidence::log_dirs::{Classification, ElectionRisk, ReplicaRecovery};
 use kraftlens::internal::log::ServerProperties;
 use kraftlens::internal::plan::Assessment;
+use kraftlens::internal::predict::replicas::{Classification, ElectionRisk, ReplicaRecovery};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
 
@@ -50,7 +50,7 @@ fn can_start(answer: &Assessment) -> bool {
 fn dir_without_topic_id_is_only_problem() {
     let answer = assess_path(&case("disks/partition-without-topic-id/data"));
     assert_eq!(codes(&answer), ["warning no-topic-id"]);
-    assert_eq!(dirs(&answer), [["orders-0", "right", "opens"], ["orders-1", "no-topic-id", "puts-aside"]]);
+    assert_eq!(dirs(&answer), [["orders-0", "expected", "opens"], ["orders-1", "no-topic-id", "renames-to-stray"]]);
     // The id by its name is a guess, and told as one.
     assert_eq!(classifications(&answer)[1].1.expected_id.unwrap().to_string(), "SLv6ZqGcT4a0qgAT-nhGQQ");
     let summary = &find(&answer, "no-topic-id").unwrap().summary;
@@ -63,13 +63,13 @@ fn seven_dirs_get_seven_classes() {
     assert_eq!(
         dirs(&answer),
         [
-            ["billing-0", "not-a-replica", "puts-aside"],
-            ["gone-0", "unknown-topic", "puts-aside"],
+            ["billing-0", "not-a-replica", "renames-to-stray"],
+            ["gone-0", "unknown-topic", "renames-to-stray"],
             ["orders-0.26c13a46b2188ad7f01d83e2bfe25a77-stray", "stray", "leaves"],
             ["orders-1.099af53f601532dbd31e0ea99ffdeb64-delete", "delete", "deletes"],
-            ["orders-2.da907a1b8f74e6922d93b025eecfb852-future", "future", "takes-over"],
-            ["orders-3", "right", "opens"],
-            ["test-topic-3", "recreated", "puts-aside"],
+            ["orders-2.da907a1b8f74e6922d93b025eecfb852-future", "future", "promotes"],
+            ["orders-3", "expected", "opens"],
+            ["test-topic-3", "recreated", "renames-to-stray"],
         ]
     );
     let missing = answer.diagnosis.disks[0].missing.iter();
@@ -124,7 +124,7 @@ fn healthy_broker_has_no_problem() {
         assert!(problems(&answer).all(|problem| problem.severity == Severity::Info), "{}", describe(&answer));
         let all = dirs(&answer);
         let count = |class: &str| all.iter().filter(|[_, of, _]| *of == class).count();
-        assert_eq!((count("right"), count("delete"), all.len()), (right, delete, right + delete), "{sample}");
+        assert_eq!((count("expected"), count("delete"), all.len()), (right, delete, right + delete), "{sample}");
     }
 }
 
@@ -192,7 +192,7 @@ fn expected_outcome(codes: &[&str], dir: &str, can_start: bool) -> (Vec<String>,
 #[test]
 fn dirs_are_checked_against_assignments() {
     let disks = TestBroker::new(&[]);
-    assert_eq!(disks.outcome("t-0"), expected_outcome(&[], "right opens", true));
+    assert_eq!(disks.outcome("t-0"), expected_outcome(&[], "expected opens", true));
 
     // On the other disk of the broker.
     fs::rename(disks.path("d1/t-0"), disks.path("d2/t-0")).unwrap();
@@ -208,10 +208,10 @@ fn dirs_are_checked_against_assignments() {
     // Of a partition that another broker has, and of one that nobody has.
     disks.partition("d1/t-2", T);
     let code = ["warning not-a-replica"];
-    assert_eq!(disks.outcome("t-2"), expected_outcome(&code, "not-a-replica puts-aside", true));
+    assert_eq!(disks.outcome("t-2"), expected_outcome(&code, "not-a-replica renames-to-stray", true));
     fs::rename(disks.path("d1/t-2"), disks.path("d1/t-9")).unwrap();
     let code = ["warning orphan-directory"];
-    assert_eq!(disks.outcome("t-9"), expected_outcome(&code, "unknown-partition puts-aside", true));
+    assert_eq!(disks.outcome("t-9"), expected_outcome(&code, "unknown-partition renames-to-stray", true));
     // Put aside by a broker it is left as it is.
     fs::rename(disks.path("d1/t-9"), disks.path("d1/t-9.ab-stray")).unwrap();
     assert_eq!(disks.outcome("t-9.ab-stray"), expected_outcome(&["info stray-directory"], "stray leaves", true));
@@ -219,7 +219,7 @@ fn dirs_are_checked_against_assignments() {
 
     // A copy for a move to the other disk, before the controller knows of it.
     disks.partition("d2/t-1.ab-future", T);
-    assert_eq!(disks.outcome("t-1.ab-future"), expected_outcome(&[], "future goes-on-copying", true));
+    assert_eq!(disks.outcome("t-1.ab-future"), expected_outcome(&[], "future continues-copying", true));
 }
 
 #[test]
@@ -260,7 +260,7 @@ fn empty_replica_may_win_election() {
             }
         }
         let answer = disks.assess();
-        (codes(&answer).join(", "), answer.diagnosis.disks[0].missing[0].refill.clone())
+        (codes(&answer).join(", "), answer.diagnosis.disks[0].missing[0].recovery.clone())
     };
     let [error, warning] = ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
     let raced = |cause| (error.clone(), ReplicaRecovery::Raced(vec![2], cause));
@@ -341,7 +341,7 @@ fn unreadable_topic_ids_are_reported() {
     fs::write(disks.path("d1/t-0/partition.metadata"), "garbage\n").unwrap();
     let code = ["error bad-side-file"];
     assert_eq!(disks.outcome("t-0"), expected_outcome(&code, "bad-topic-id fails-directory", true));
-    assert_eq!(disks.outcome("t-1"), expected_outcome(&code, "right fails-directory", true));
+    assert_eq!(disks.outcome("t-1"), expected_outcome(&code, "expected fails-directory", true));
     #[cfg(unix)]
     {
         disks.partition("elsewhere/t-0", U);
@@ -458,4 +458,121 @@ fn renamed_metadata_dir_is_reported() {
     assert!(find(&renamed, "misnamed-file").is_some(), "{}", describe(&renamed));
     let copied = assess_changed(&node, |node| copy_dir(&names(node)[0], &names(node)[1]));
     assert!(find(&copied, "misnamed-file").is_none(), "{}", describe(&copied));
+}
+
+const SEGMENT: &str = "00000000000000000000.log";
+
+/// Kafka 4.4.0 starts on such a replica without an error, and serves nothing if the other replicas are empty too.
+#[test]
+fn segments_that_end_before_checkpoint_are_missing_replica() {
+    let disks = TestBroker::new(&[]);
+    let write = |name: &str, content: &str| fs::write(disks.path("d1").join(name), content).unwrap();
+    write("replication-offset-checkpoint", "0\n2\nt 0 70\nt 1 70\n");
+    let answer = disks.assess();
+    assert!(codes(&answer).is_empty(), "a copy of only the small files: {}", describe(&answer));
+    assert!(answer.cluster.nodes[0].log_dirs[0].omits_messages);
+
+    write(&format!("t-0/{SEGMENT}"), "messages");
+    assert_eq!(codes(&disks.assess()), ["warning missing-replica"], "t-1 has no segment, and broker 2 is in sync");
+    // Retention leaves an empty segment that begins at the checkpoint.
+    write("t-1/00000000000000000070.log", "");
+    assert!(codes(&disks.assess()).is_empty());
+    write("t-0/00000000000000000050.index", "");
+    assert_eq!(codes(&disks.assess()), ["error missing-replica"], "the newest segment of the only replica is gone");
+    fs::remove_file(disks.path("d1/t-0/00000000000000000050.index")).unwrap();
+    write(&format!("t-0/{SEGMENT}"), "");
+    assert_eq!(codes(&disks.assess()), ["error missing-replica"]);
+}
+
+#[test]
+fn replica_emptied_on_all_brokers_is_lost() {
+    let recoveries = |emptied: &[&str]| {
+        let answer = assess_changed(&case("quorum/only-controller-lost-its-disk/kept"), |root| {
+            for broker in ["broker-0", "broker-1"] {
+                fs::write(root.join(broker).join("replication-offset-checkpoint"), "0\n1\norders 0 70\n").unwrap();
+                let content = if emptied.contains(&broker) { "" } else { "messages" };
+                fs::write(root.join(broker).join("orders-0").join(SEGMENT), content).unwrap();
+            }
+        });
+        let missing = answer.diagnosis.disks.iter().flat_map(|report| &report.missing);
+        missing.map(|replica| replica.recovery.clone()).collect::<Vec<_>>()
+    };
+    assert_eq!(recoveries(&["broker-1"]), [ReplicaRecovery::Copied]);
+    assert_eq!(recoveries(&["broker-0", "broker-1"]), [ReplicaRecovery::Lost, ReplicaRecovery::Lost]);
+}
+
+#[test]
+fn disk_with_only_lock_file_is_unformatted() {
+    let answer = assess_changed(&case("quorum/only-controller-lost-its-disk/kept"), |root| {
+        fs::remove_dir_all(root.join("broker-1")).unwrap();
+        fs::create_dir(root.join("broker-1")).unwrap();
+        fs::write(root.join("broker-1/.lock"), "").unwrap();
+    });
+    assert_eq!(codes(&answer), ["error no-identity"]);
+}
+
+/// Kafka 4.4.0: "No `meta.properties` found in ...".
+#[test]
+fn unformatted_entry_of_log_dirs_prevents_start() {
+    let disks = TestBroker::new(&[]);
+    fs::create_dir(disks.path("d3")).unwrap();
+    for (log_dirs, starts) in [("/data/d1,/data/d2", true), ("/data/d1,/data/d2,/data/d3", false)] {
+        fs::write(disks.path("server.properties"), format!("node.id=1\nlog.dirs={log_dirs}\n")).unwrap();
+        assert_eq!(can_start(&disks.assess()), starts, "{log_dirs}");
+    }
+}
+
+#[test]
+fn wrong_voter_port_is_reported() {
+    for (address, controller_port, expected) in [
+        ("ctl-9.example:9093", None, &[][..]),
+        ("ctl-9.example:9094", None, &["error server-properties"]),
+        ("proxy.example:9094", None, &[]),
+        // The controller is about to move too.
+        ("ctl-9.example:9094", Some(9094), &[]),
+        ("ctl-9.example:9093", Some(9094), &["error server-properties"]),
+    ] {
+        let answer = assess_changed(&case("quorum/only-controller-lost-its-disk/kept"), |root| {
+            let config = format!("node.id=1\nprocess.roles=broker\ncontroller.quorum.voters=9@{address}\n");
+            fs::write(root.join("broker-1/server.properties"), config).unwrap();
+            if let Some(port) = controller_port {
+                let config =
+                    format!("node.id=9\nprocess.roles=controller\ncontroller.quorum.voters=9@ctl-9.example:{port}\n");
+                fs::write(root.join("controller-9/server.properties"), config).unwrap();
+            }
+        });
+        assert_eq!(codes(&answer), expected, "{address} {controller_port:?}");
+    }
+}
+
+#[test]
+fn messages_of_deleted_topic_are_warning_unless_broker_runs() {
+    let deleted = |dir: &std::path::Path, messages: &str| {
+        let dir = dir.join("gone-0.ab-delete");
+        fs::create_dir(&dir).unwrap();
+        fs::write(dir.join("partition.metadata"), format!("version: 0\ntopic_id: {U}\n")).unwrap();
+        fs::write(dir.join(SEGMENT), messages).unwrap();
+    };
+    for (messages, expected) in [("", &[][..]), ("messages", &["warning deleted-topic-data"])] {
+        let nodes = case("quorum/only-controller-lost-its-disk/kept");
+        assert_eq!(codes(&assess_changed(&nodes, |root| deleted(&root.join("broker-1"), messages))), expected);
+    }
+    let running = TestBroker::new(&[]);
+    deleted(&running.path("d1"), "messages");
+    let answer = running.assess();
+    assert_eq!(codes(&answer), ["info deleted-topic-data"]);
+    assert!(answer.diagnosis.caveat().is_some());
+}
+
+/// Broker 1 is stopped first in this copy, and has the only replica of a partition. The others follow seconds later.
+#[test]
+fn partition_waiting_a_minute_for_stopped_broker_is_warning() {
+    let node = case("brokers/healthy-restarts/kafka-4.4.0/k1");
+    let end = assess_path(&node).cluster.best_node().state().image().provenance().time;
+    for (seconds, expected) in [(5, Severity::Info), (90, Severity::Warning)] {
+        let mut options = DiagnoseOptions::default();
+        options.rules.now = Some(Timestamp(end.0 + seconds * 1000));
+        let answer = assess_only(evidence(std::slice::from_ref(&node), &[]), &options);
+        assert_eq!(find(&answer, "broker-down").unwrap().severity, expected, "{}", describe(&answer));
+    }
 }

@@ -177,3 +177,9 @@ fn only_what_one_side_lacks_is_lost() {
     );
     assert!(assess_dir(&case("migration/controller-with-broker-id/disk-of-broker-2")).plan.loss.is_empty());
 }
+
+#[test]
+fn wiped_controller_starts_before_brokers() {
+    let assessment = assess_dir(&case("quorum/only-controller-lost-its-disk/wiped"));
+    assert_eq!(crate::assessed::starts(&assessment), [vec![9], vec![0, 1]]);
+}

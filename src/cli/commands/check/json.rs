@@ -5,15 +5,13 @@ use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Problem, Severity};
 use crate::cli::outcome::Failure;
 use crate::cli::output::console::Console;
-use crate::cli::output::table::{Column, RowBuffer, TableWriter};
-use crate::diagnosis::{BackupStatus, Cause, Scope, Situation};
-use crate::evidence::log_dirs::{MissingReplica, TopicIdFile};
+use crate::diagnosis::{BackupStatus, Cause, Situation};
 use crate::evidence::{Fork, History, IdCollision, NodeRef, Subject};
-use crate::model::FieldType;
 use crate::plan::{Assessment, Safety, Step};
+use crate::predict::replicas::MissingReplica;
 use crate::predict::{Loss, StartupEvent};
+use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::json;
-use crate::render::formats::rows::RowFormat;
 use crate::render::roles;
 use serde::Serialize;
 
@@ -39,7 +37,7 @@ struct ClusterEntry<'a> {
     #[serde(flatten)]
     situation: &'a Situation,
     /// What the command selects, worst first, including info-level notes.
-    problems: Vec<CauseEntry<'a>>,
+    problems: Vec<&'a Cause>,
     /// How many warnings and errors the command or its filters leave out.
     hidden: usize,
     /// How many objects and places the baseline accepts.
@@ -57,19 +55,6 @@ struct ClusterEntry<'a> {
     forks: &'a [Fork],
     /// Other fields refer to these by index.
     nodes: Vec<NodeEntry<'a>>,
-}
-
-#[derive(Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-struct CauseEntry<'a> {
-    problem: &'a Problem,
-    scope: Scope,
-    /// Where it was found; empty for a problem of the cluster's state.
-    nodes: &'a [NodeRef],
-    /// Problems that follow from it, or repeat it in another place.
-    symptoms: &'a [Problem],
-    /// How many more of them were counted, but not kept.
-    uncounted: u64,
 }
 
 #[derive(Serialize)]
@@ -106,7 +91,7 @@ struct NodeEntry<'a> {
     /// The path of its server.properties.
     config: Option<String>,
     log_dirs: Vec<LogDirEntry<'a>>,
-    /// Replicas of this broker that have no directory.
+    /// Replicas of this broker that have no directory, or have lost segments.
     missing_replicas: &'a [MissingReplica],
 }
 
@@ -134,12 +119,6 @@ struct PartitionDirEntry<'a> {
     at_start: &'static str,
 }
 
-impl<'a> CauseEntry<'a> {
-    fn new(Cause { problem, scope, nodes, symptoms, omitted: uncounted }: &'a Cause) -> Self {
-        Self { problem, scope: *scope, nodes, symptoms, uncounted: *uncounted }
-    }
-}
-
 impl<'a> ClusterEntry<'a> {
     fn new(report: &'a Report<'_>, assessment: &'a Assessment) -> Self {
         let Assessment { cluster, diagnosis, plan } = assessment;
@@ -152,7 +131,7 @@ impl<'a> ClusterEntry<'a> {
             situation: &diagnosis.situation,
             hidden: diagnosis.problems().count() - causes.clone().filter(|cause| cause.needs_action()).count(),
             accepted: report.accepted(assessment),
-            problems: causes.map(CauseEntry::new).collect(),
+            problems: causes.collect(),
             plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },
             not_seen: &diagnosis.not_seen,
             best: cluster.best,
@@ -172,7 +151,7 @@ impl<'a> NodeEntry<'a> {
             let partitions =
                 dir.partitions.iter().zip(classifications).map(|(partition_dir, classification)| PartitionDirEntry {
                     name: &partition_dir.name,
-                    topic_id: if let TopicIdFile::Valid(id) = partition_dir.topic_id { Some(id) } else { None },
+                    topic_id: partition_dir.valid_topic_id(),
                     class: classification.class.name(),
                     at_start: classification.fate.name(),
                 });
@@ -232,28 +211,9 @@ pub(super) fn print_lines(report: &Report<'_>, console: &mut Console<'_>) -> Res
 }
 
 pub(super) fn print_csv(report: &Report<'_>, console: &mut Console<'_>) -> Result<(), Failure> {
-    let rows: Vec<ProblemRow<'_>> = rows(report).collect();
-    let text =
-        ["cluster", "nodes", "severity", "code", "cause", "summary", "file"].map(|name| Column(name, FieldType::Text));
-    let columns = [text.as_slice(), &[Column("offset", FieldType::Number)]].concat();
-    let write = |page: &mut RowBuffer<'_>| {
-        while let Some(ProblemRow { cluster, nodes, cause, problem }) = page.next_row(&rows) {
-            page.cell(|to| to.put(*cluster));
-            page.cell(|to| to.put(nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")));
-            page.cell(|to| to.put(problem.severity.to_string()));
-            page.cell(|to| to.put(problem.code.as_str()));
-            page.cell(|to| to.put(*cause));
-            page.cell(|to| to.put(&*problem.summary));
-            page.cell(|to| to.put(problem.location.file.as_ref().map(|file| file.to_string_lossy())));
-            page.cell(|to| to.put(problem.location.offset));
-        }
-    };
-    TableWriter { format: RowFormat::Csv, document: ["", ""], columns: &columns, reveal: false }.print(
-        rows.len(),
-        &write,
-        console,
-    )?;
-    Ok(())
+    let writer =
+        CsvWriter::new(&["cluster", "nodes", "severity", "code", "cause", "summary", "file", "offset"], console.out)?;
+    Ok(rows(report).try_for_each(|row| writer.row(&row, console.out))?)
 }
 
 #[cfg(test)]

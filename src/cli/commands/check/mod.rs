@@ -1,7 +1,5 @@
 //! `info`, `audit`, `verify` and `compare`. They make the same call, and differ only in what they select and show.
 
-#![allow(clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "the indexes and counts are our own")]
-
 mod args;
 mod json;
 mod junit;

@@ -1,5 +1,6 @@
 use super::stale_broker::is_gone;
 use super::stalled_reassignments::find_stalled_reassignments;
+use super::stopping_broker::is_left_behind;
 use crate::base::ids::{Epoch, NodeId};
 use crate::base::text::{Thousands, counted, join_and};
 use crate::diagnosis::rules::framework::*;
@@ -57,13 +58,22 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let all = context.down_impact;
     violations.add_consequence(ConsequenceKind::Offline, all.offline, offline.map(|name| name.to_string()));
     violations.add_replica_shortage(all);
+    // Kafka 3.x lets a broker register again while it still leads.
+    let starting = down.iter().filter(|(broker, ..)| is_starting(context, broker));
+    violations.add_consequence(ConsequenceKind::LeaderDown, starting.map(|(_, own, _)| own.leads).sum(), None);
+    if all.offline > 0 && !is_expected && brokers.clone().all(|broker| broker.fenced && !broker.in_controlled_shutdown)
+    {
+        let after_crash = "are down, and none of them by a controlled shutdown";
+        violations.set_summary(Summary::Named("broker", ["is down", after_crash]));
+    }
     // A snapshot in which all brokers are fenced could show either an outage or a start.
     let is_only_in_snapshot = |broker: &Broker| {
         let origin = context.log().origin(broker.fenced_by);
         origin.is_some_and(|o| o.in_snapshot && context.uptime_since(broker.fenced_by) < MIN_OBSERVED_MS)
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
-        violations.set_severity(Severity::Info);
+        let is_outage = down.iter().any(|(broker, own, _)| own.offline > 0 && is_left_behind(context, broker));
+        violations.set_severity(if is_outage { Severity::Warning } else { Severity::Info });
     } else if all.offline > 0 || all.read_only > 0 {
         violations.set_severity(Severity::Error);
     }
@@ -109,6 +119,13 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
     }
     let start = Fix::new(format!("start {brokers} {} with {disks}; nothing needs to be reassigned", join_and(ids)));
     violations.add_fix(start.starting(ids.iter().map(|id| NodeId(*id))));
+    // The quorum outlived the brokers of most of its nodes, so their controllers still run.
+    let voters = context.image().quorum().voter_ids();
+    let has_lost_role = voters.iter().filter(|voter| ids.contains(&voter.0)).count() > voters.len() / 2;
+    if has_lost_role && voters.len() > 1 && offline.is_none() && stopped_majority(context.image()).is_none() {
+        let action = "move their replicas to other brokers first, and only then unregister them";
+        violations.add_fix_when("if they are only controllers now", action);
+    }
     let Some(name @ PartitionName(topic, id)) = offline else { return };
     let Some(partition) = topic.partition(id) else { return };
 
@@ -131,7 +148,7 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
 }
 
 /// Whether the broker registered recently and has not been unfenced yet.
-pub(crate) fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
+fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
     let Some(registered) = context.log().origin(broker.registration) else { return false };
     let is_still_fenced =
         context.log().origin(broker.fenced_by).is_none_or(|fenced| fenced.offset <= registered.offset);

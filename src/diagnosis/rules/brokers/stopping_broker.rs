@@ -32,6 +32,15 @@ pub(super) fn describe_leaderships(placement: &Placement<'_>) -> String {
     }
 }
 
+/// Whether a broker began its controlled shutdown a while ago, and others still serve clients. Partitions that wait for
+/// it are then an outage. For a few seconds that is how every cluster looks that is being shut down.
+pub(super) fn is_left_behind(context: &Context<'_>, broker: &Broker) -> bool {
+    const MIN_OUTAGE_MS: i64 = 60_000;
+    broker.in_controlled_shutdown
+        && context.uptime_since(broker.shutdown_by) >= MIN_OUTAGE_MS
+        && context.registered_brokers().any(|other| !other.fenced && !other.in_controlled_shutdown)
+}
+
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
         if shutdown_ms(context, broker).is_some_and(|shutdown_ms| shutdown_ms < STUCK_AFTER_MS) {
@@ -42,5 +51,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if !context.has_fenced_broker() {
         violations.add_consequence(ConsequenceKind::Offline, context.down_impact.offline, None);
         violations.add_replica_shortage(context.down_impact);
+        if context.down_impact.offline > 0 && context.registered_brokers().any(|broker| is_left_behind(context, broker))
+        {
+            violations.set_severity(Severity::Warning);
+        }
     }
 }

@@ -52,10 +52,11 @@ impl Watcher for UnregistrationWatcher {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let (mut ids, mut offline, mut first) = (Vec::new(), 0u64, None);
+    let (mut ids, mut offline, mut led, mut first) = (Vec::new(), 0u64, 0, None);
     for (&id, placement) in &context.placements {
         if id >= 0 && context.brokers.state(id) == BrokerState::Unregistered {
             violations.add(Id::Broker(id), None, describe(placement));
+            led += placement.leads;
             if placement.offline > 0 {
                 ids.push(id);
                 offline += placement.offline;
@@ -63,6 +64,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             }
         }
     }
+    violations.add_consequence(ConsequenceKind::LeaderDown, led, None);
     if !context.has_fenced_broker() {
         violations.add_replica_shortage(context.down_impact);
     }

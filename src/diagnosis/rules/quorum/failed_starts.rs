@@ -38,11 +38,13 @@ pub(super) fn starts<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
         image.cluster().brokers().contains_key(&voter.0)
             || context.identity.is_some_and(|(own, _)| own == voter) && has_broker_files(context.log())
     };
-    match activity.failed_elections() {
-        failed if failed.len() >= MIN_STARTS => failed,
-        _ if starts.len() >= MIN_STARTS && is_broker() => starts,
-        _ => &[],
+    if activity.failed_elections().len() >= MIN_STARTS {
+        // The very first start gets as far as writing the bootstrap records.
+        let has_led =
+            |start: &LeaderElection| start.active_until.is_some_and(|end| end.0.abs_diff(start.time.0) >= 1000);
+        return activity.elections.rsplit(has_led).next().unwrap_or_default();
     }
+    if starts.len() >= MIN_STARTS && is_broker() { starts } else { &[] }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

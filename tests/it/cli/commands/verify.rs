@@ -68,7 +68,7 @@ fn thousands_of_one_kind_are_counted_on_one_screen() {
 
     let cluster = only_cluster(&["verify", arg(dir.path())]);
     let count =
-        |cause: &serde_json::Value| 1 + items(&cause["symptoms"]).len() as u64 + cause["uncounted"].as_u64().unwrap();
+        |cause: &serde_json::Value| 1 + items(&cause["symptoms"]).len() as u64 + cause["omitted"].as_u64().unwrap();
     let reported: u64 = items(&cluster["problems"]).iter().map(count).sum();
     let log = kraftlens::internal::log::Log::open(dir.path(), &Default::default()).unwrap();
     let found: u64 =

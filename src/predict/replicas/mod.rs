@@ -3,14 +3,17 @@
 //! Follows broker startup: `LogManager.loadLog` with the stray rule of `BrokerMetadataPublisher`, then
 //! `recoverAbandonedFutureLogs`, then `ReplicaManager`, which creates missing replicas.
 
-use super::dir_name::{DirSuffix, METADATA_TOPIC};
-use super::log_dir::{LogDir, PartitionDir, TopicIdFile};
-use super::recovery::{BrokerRestart, ReplicaRecovery};
-use super::reference_state::ReferenceState;
+mod recovery;
+
+pub use recovery::{ElectionRisk, ReplicaRecovery};
+
 use crate::base::ids::Uuid;
 use crate::base::text::named;
+use crate::evidence::Node;
+use crate::evidence::log_dirs::{DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs};
 use crate::image::{Image, PartitionView};
 use crate::log::EMPTY_FILE_MESSAGE;
+use recovery::BrokerRestart;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
 
@@ -19,7 +22,7 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum DirClass {
         /// A replica that belongs here.
-        Expected = "right",
+        Expected = "expected",
         /// A replica of this broker that is assigned to another of its log directories.
         WrongDirectory = "wrong-directory",
         /// One of several directories of one partition.
@@ -44,9 +47,10 @@ named! {
         Future = "future",
         /// Renamed to `-stray` by a broker.
         Stray = "stray",
+        /// Renamed to `-delete` by a broker.
         Delete = "delete",
         /// There is no metadata to compare it with, or its node is unknown.
-        Unclassified = "unjudged",
+        Unclassified = "unclassified",
     }
 }
 
@@ -57,13 +61,15 @@ named! {
         /// Opens it as the replica.
         Opens = "opens",
         /// Renames it to `-stray`, which takes it out of use.
-        RenamesToStray = "puts-aside",
+        RenamesToStray = "renames-to-stray",
+        /// Leaves it alone.
         Leaves = "leaves",
+        /// Deletes it.
         Deletes = "deletes",
         /// Promotes the future replica.
-        Promotes = "takes-over",
+        Promotes = "promotes",
         /// Continues copying into it.
-        ContinuesCopying = "goes-on-copying",
+        ContinuesCopying = "continues-copying",
         /// Marks the whole log directory as failed.
         FailsDirectory = "fails-directory",
         /// Does not start.
@@ -76,26 +82,36 @@ named! {
 /// A directory's classification, and what a broker does with it at startup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Classification {
+    /// How it fits the metadata.
     pub class: DirClass,
+    /// What the broker does with it.
     pub fate: DirFate,
     /// The id that the metadata expects: the current id of the topic with this name, or the assigned directory.
     pub expected_id: Option<Uuid>,
 }
 
-/// A replica that should be in a log directory and is not.
+/// A replica that should be in a log directory, and is not, or not completely.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct MissingReplica {
+    /// The name of its topic.
     pub topic: String,
+    /// The id of its topic.
     pub topic_id: Uuid,
+    /// The partition index.
     pub partition: i32,
     /// The directory that it is assigned to; may be a reserved id.
     pub directory: Uuid,
     /// Whether and how its records are recovered.
-    pub refill: ReplicaRecovery,
+    pub recovery: ReplicaRecovery,
     /// Whether a future replica replaces it at the next start.
-    pub copy: bool,
+    pub has_future_replica: bool,
+    /// Whether its directory is there, but has lost segments.
+    pub has_directory: bool,
+    /// Whether the broker's offset checkpoints list it, so that it is not merely on another disk.
+    #[serde(skip)]
+    pub was_here: bool,
     /// A `-stray` or `-delete` directory that still has its data.
     #[serde(skip)]
     pub renamed_dir: Option<(PathBuf, DirSuffix)>,
@@ -103,41 +119,24 @@ pub struct MissingReplica {
 
 /// Replicas assigned to a registered directory that is not among those given.
 #[derive(Debug, Default)]
-pub(super) struct AbsentDirReplicas {
-    pub(super) count: u64,
+pub(crate) struct AbsentDirReplicas {
+    pub count: u64,
     /// The first few partitions with no other complete replica.
-    pub(super) last_copies: Vec<String>,
+    pub last_copies: Vec<String>,
 }
 
-/// What a node's log directories hold and lack.
+/// What a node's log directories hold and lack, compared with the metadata.
 #[derive(Debug, Default)]
-pub(super) struct DiskSurvey {
+pub struct DiskReport {
     /// Indexed by log directory, then by partition directory.
-    pub(super) classifications: Vec<Vec<Classification>>,
-    pub(super) missing: Vec<MissingReplica>,
-    pub(super) absent_dirs: BTreeMap<Uuid, AbsentDirReplicas>,
-    pub(super) last_copies: Vec<(Uuid, i32)>,
-}
-
-/// Checks the log directories of one node.
-pub(super) fn classify_dirs(node: Option<i32>, dirs: &[&LogDir], metadata: Option<&ReferenceState>) -> DiskSurvey {
-    let image = metadata.map(|metadata| metadata.state.image()).zip(node);
-    let all = dirs.iter().map(|dir| {
-        let classified = |partition_dir: &PartitionDir| match image {
-            Some((image, node)) => classify(partition_dir, dir.directory_id(), image, node),
-            None => classify_without_metadata(partition_dir).unwrap_or(UNCLASSIFIED),
-        };
-        dir.partitions.iter().map(classified).collect()
-    });
-    let mut classified = DiskSurvey { classifications: all.collect(), ..DiskSurvey::default() };
-    classified.fail_directories();
-    classified.mark_duplicates(dirs);
-    if let Some((image, node)) = image
-        && image.cluster().brokers().contains_key(&node)
-    {
-        classified.find_missing(image, node, dirs);
-    }
-    classified
+    pub classifications: Vec<Vec<Classification>>,
+    /// Sorted by topic and partition.
+    pub missing: Vec<MissingReplica>,
+    /// By directory id.
+    pub(crate) absent_dirs: BTreeMap<Uuid, AbsentDirReplicas>,
+    /// Partitions, as topic id and index, whose only complete replica should be on this node and is not, while other
+    /// brokers have incomplete ones.
+    pub last_copies: Vec<(Uuid, i32)>,
 }
 
 const fn classification(class: DirClass, fate: DirFate) -> Classification {
@@ -217,7 +216,56 @@ fn assigned_directory(view: &PartitionView<'_>, node: i32) -> Option<Uuid> {
     replicas.find(|(id, _)| *id == node).map(|(_, dir)| dir)
 }
 
-impl DiskSurvey {
+impl DiskReport {
+    /// Compares a node's log directories with `image`, if there is one that applies to them.
+    pub(crate) fn new(node: &Node, image: Option<&Image>) -> Self {
+        let known = image.zip(node.id().map(|id| id.0)).filter(|_| !node.log_dirs.is_empty());
+        let classifications = node.log_dirs.iter().map(|dir| {
+            let classify = |partition_dir| match known {
+                Some((image, id)) => classify(partition_dir, dir.directory_id(), image, id),
+                None => classify_without_metadata(partition_dir).unwrap_or(UNCLASSIFIED),
+            };
+            dir.partitions.iter().map(classify).collect()
+        });
+        let mut report = Self { classifications: classifications.collect(), ..Self::default() };
+        report.fail_directories();
+        report.mark_duplicates(&node.log_dirs);
+        if let Some((image, id)) = known.filter(|(image, id)| image.cluster().brokers().contains_key(id)) {
+            report.find_missing(image, id, &node.log_dirs);
+        }
+        report
+    }
+
+    /// Each partition directory in `dirs`, the log directories that this report is about.
+    pub(crate) fn partitions<'a>(
+        &self,
+        dirs: &'a [LogDir],
+    ) -> impl Iterator<Item = (&'a LogDir, &'a PartitionDir, &Classification)> {
+        let dirs = dirs.iter().zip(&self.classifications);
+        dirs.flat_map(|(dir, all)| dir.partitions.iter().zip(all).map(move |(partition, own)| (dir, partition, own)))
+    }
+
+    /// Marks replicas as lost if all brokers that they would be copied from lack them too. `reports` has broker ids.
+    pub(crate) fn mark_shared_losses(reports: &mut [(i32, &mut Self)], image: &Image) {
+        let mut lacking = HashSet::new();
+        for (id, report) in
+            reports.iter().filter(|(_, report)| report.classifications.iter().any(|all| !all.is_empty()))
+        {
+            let missing = report.missing.iter().filter(|replica| replica.was_here && !replica.has_future_replica);
+            lacking.extend(missing.map(|replica| (replica.topic_id, replica.partition, *id)));
+        }
+        for replica in reports.iter_mut().flat_map(|(_, report)| &mut report.missing).filter(|own| own.was_here) {
+            let partition = image.topics().by_id(replica.topic_id).and_then(|topic| topic.partition(replica.partition));
+            let Some(view) = partition.map(|partition| image.partition(partition)) else { continue };
+            let mut complete = view.isr.iter().chain(view.elr.iter()).peekable();
+            if complete.peek().is_some()
+                && complete.all(|id| lacking.contains(&(replica.topic_id, replica.partition, id)))
+            {
+                replica.recovery = ReplicaRecovery::Lost;
+            }
+        }
+    }
+
     /// A partition directory that cannot be opened fails its whole log directory.
     // Kafka: LogDirFailureChannel, ReplicaManager.handleLogDirFailure.
     fn fail_directories(&mut self) {
@@ -231,7 +279,7 @@ impl DiskSurvey {
 
     /// Finds partitions that several directories claim.
     // Kafka: LogManager.loadLog throws an IllegalStateException at the second.
-    fn mark_duplicates(&mut self, dirs: &[&LogDir]) {
+    fn mark_duplicates(&mut self, dirs: &[LogDir]) {
         let mut seen: HashMap<_, &mut Classification> = HashMap::new();
         for (dir, all) in dirs.iter().zip(&mut self.classifications) {
             for (partition_dir, classified) in dir.partitions.iter().zip(all) {
@@ -255,24 +303,24 @@ impl DiskSurvey {
     }
 
     /// Finds the replicas without a directory, in one pass over all partitions.
-    fn find_missing(&mut self, image: &Image, node: i32, dirs: &[&LogDir]) {
+    fn find_missing(&mut self, image: &Image, node: i32, dirs: &[LogDir]) {
         /// The maximum number of last copies listed per directory.
         const MAX_LISTED: usize = 5;
-        let (mut present, mut named, mut copies) = (HashSet::new(), HashSet::new(), HashSet::new());
+        let (mut present, mut named, mut futures) = (HashSet::new(), HashSet::new(), HashSet::new());
         let mut renamed_dirs = HashMap::new();
-        let folders = dirs.iter().zip(&self.classifications);
-        let folders = folders.flat_map(|(dir, all)| dir.partitions.iter().zip(all).map(move |(f, j)| (dir, f, j)));
-        for (dir, partition_dir, classified) in folders {
+        let mut incomplete = HashSet::new();
+        for (dir, partition_dir, classified) in self.partitions(dirs) {
             match (&partition_dir.topic_id, classified.class) {
                 (TopicIdFile::Valid(id), DirClass::Stray | DirClass::Delete) => {
                     let suffix = partition_dir.suffix.unwrap_or(DirSuffix::Stray);
                     renamed_dirs.insert((*id, partition_dir.partition), (dir.path.join(&*partition_dir.name), suffix));
                 }
                 (TopicIdFile::Valid(id), DirClass::Expected | DirClass::WrongDirectory | DirClass::Duplicate) => {
-                    present.insert((*id, partition_dir.partition));
+                    let set = if partition_dir.has_lost_messages { &mut incomplete } else { &mut present };
+                    set.insert((*id, partition_dir.partition));
                 }
                 (TopicIdFile::Valid(id), DirClass::Future) if classified.fate == DirFate::Promotes => {
-                    copies.insert((*id, partition_dir.partition));
+                    futures.insert((*id, partition_dir.partition));
                 }
                 // Counts as present by name; its problem is reported separately.
                 (_, DirClass::NoTopicId | DirClass::BadTopicId | DirClass::Unread) => {
@@ -295,36 +343,32 @@ impl DiskSurvey {
                 if present.contains(&key) || named.contains(&(&**topic.name(), partition.id())) {
                     continue;
                 }
-                let refill = restart.predict_recovery(topic, &view);
-                if refill == ReplicaRecovery::Lost && view.replicas.len() > 1 && !copies.contains(&key) {
+                let recovery = restart.predict_recovery(topic, &view);
+                if recovery == ReplicaRecovery::Lost && view.replicas.len() > 1 && !futures.contains(&key) {
                     self.last_copies.push(key);
                 }
-                if !here.contains(&directory) && registered_dirs.contains(&directory) {
+                if !incomplete.contains(&key) && !here.contains(&directory) && registered_dirs.contains(&directory) {
                     let absent_dir = self.absent_dirs.entry(directory).or_default();
-                    absent_dir.count = absent_dir.count.saturating_add(1);
-                    if absent_dir.last_copies.len() < MAX_LISTED && refill == ReplicaRecovery::Lost {
+                    absent_dir.count += 1;
+                    if absent_dir.last_copies.len() < MAX_LISTED && recovery == ReplicaRecovery::Lost {
                         absent_dir.last_copies.push(format!("{}-{}", topic.name(), partition.id()));
                     }
                     continue;
                 }
+                let name = (topic.name().to_string(), partition.id());
                 self.missing.push(MissingReplica {
-                    topic: topic.name().to_string(),
+                    was_here: dirs.iter().any(|dir| dir.checkpointed.contains_key(&name)),
+                    topic: name.0,
                     topic_id: topic.id(),
                     partition: partition.id(),
                     directory,
-                    refill,
-                    copy: copies.contains(&key),
+                    recovery,
+                    has_future_replica: futures.contains(&key),
+                    has_directory: incomplete.contains(&key),
                     renamed_dir: renamed_dirs.get(&key).cloned(),
                 });
             }
         }
         self.missing.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
     }
-}
-
-/// The directories that a broker registered.
-pub(crate) fn registered_dirs(image: &Image, node: i32) -> Vec<Uuid> {
-    let broker = image.cluster().brokers().get(&node);
-    let view = broker.and_then(|broker| image.broker(broker));
-    view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect())
 }

@@ -1,9 +1,10 @@
 //! Predicts how a replica without a directory recovers its records once the broker has recreated it.
 
-use super::log_dir::LogDir;
+use crate::evidence::log_dirs::LogDir;
 use crate::image::{Image, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::model::analysis::{EffectiveConfigs, UncleanElections};
+use crate::record::Array;
 
 /// What happens to the records of a missing replica. The lists contain broker ids.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
@@ -43,11 +44,11 @@ pub(super) struct BrokerRestart<'a> {
 }
 
 impl<'a> BrokerRestart<'a> {
-    pub(super) fn new(image: &'a Image, node: i32, dirs: &[&LogDir]) -> Self {
+    pub(super) fn new(image: &'a Image, node: i32, dirs: &[LogDir]) -> Self {
         // Kafka: ClusterControlManager.registerBroker checks the previous broker epoch, which
         // LogManager.readBrokerEpochFromCleanShutdownFiles returns only if all log directories have it.
         let epoch = image.cluster().brokers().get(&node).map(|b| b.epoch);
-        let clean = |dir: &&LogDir| dir.clean_shutdown.is_some() && dir.clean_shutdown == epoch;
+        let clean = |dir: &LogDir| dir.clean_shutdown.is_some() && dir.clean_shutdown == epoch;
         Self {
             image,
             node,
@@ -63,9 +64,8 @@ impl<'a> BrokerRestart<'a> {
         if leader != -1 && leader != self.node {
             return ReplicaRecovery::Copied;
         }
-        let others =
-            |all: crate::record::Array<'_, i32>| -> Vec<i32> { all.iter().filter(|id| *id != self.node).collect() };
-        let has = |all: crate::record::Array<'_, i32>| all.iter().any(|id| id == self.node);
+        let others = |all: Array<'_, i32>| -> Vec<i32> { all.iter().filter(|id| *id != self.node).collect() };
+        let has = |all: Array<'_, i32>| all.iter().any(|id| id == self.node);
         // The broker leaves the ISR when it registers, unless it is the last member and ELR is off.
         let in_sync = others(view.isr);
         let (stays_eligible, holders) = match (in_sync.is_empty(), self.has_elr) {
@@ -81,21 +81,17 @@ impl<'a> BrokerRestart<'a> {
         if holders.iter().any(is_active) {
             return ReplicaRecovery::Copied;
         }
-        match holders.is_empty() {
-            false if stays_eligible => ReplicaRecovery::Raced(holders, ElectionRisk::CleanShutdown),
-            false if self.unclean.is_enabled(topic) => ReplicaRecovery::Raced(holders, ElectionRisk::UncleanElection),
-            false => ReplicaRecovery::Later(holders),
-            true => {
-                // If this replica was not known to be complete either, the others may have just as much.
-                let was_complete = has(view.isr) || has(view.elr) || has(view.last_known_elr);
-                match others(view.replicas) {
-                    others if others.is_empty() || was_complete => ReplicaRecovery::Lost,
-                    others if self.unclean.is_enabled(topic) => {
-                        ReplicaRecovery::Raced(others, ElectionRisk::UncleanElection)
-                    }
-                    others => ReplicaRecovery::Later(others),
-                }
-            }
+        // If this replica was not known to be complete either, the others may have just as much.
+        let was_complete = has(view.isr) || has(view.elr) || has(view.last_known_elr);
+        let sources = if holders.is_empty() && !was_complete { others(view.replicas) } else { holders };
+        if sources.is_empty() {
+            ReplicaRecovery::Lost
+        } else if stays_eligible {
+            ReplicaRecovery::Raced(sources, ElectionRisk::CleanShutdown)
+        } else if self.unclean.is_enabled(topic) {
+            ReplicaRecovery::Raced(sources, ElectionRisk::UncleanElection)
+        } else {
+            ReplicaRecovery::Later(sources)
         }
     }
 }

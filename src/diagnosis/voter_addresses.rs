@@ -1,0 +1,83 @@
+//! Compares the ports at which each node looks for the controllers with those on which they listen.
+
+use super::{Cause, Scope};
+use crate::base::error::Location;
+use crate::base::problem::{Code, Fix, Problem, Severity};
+use crate::evidence::{Cluster, NodeRef};
+use crate::log::{STATIC_VOTERS, ServerProperties};
+
+const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
+
+/// A controller's id, and a host and port at which it can be reached.
+type Endpoint = (i32, String, u16);
+
+/// Finds nodes whose `server.properties` has the host of a controller with another port. Other hosts prove nothing:
+/// they may be aliases or proxies. Files in which `known` has found a mistake are skipped.
+// Checked with Kafka 4.4.0: a broker with wrong ports for all voters never catches up. With one it can start.
+pub(super) fn check_voter_addresses(cluster: &Cluster, known: &[Cause]) -> Vec<Cause> {
+    let is_reported = |node| known.iter().any(|c| c.problem.code == Code::SERVER_PROPERTIES && c.nodes.contains(&node));
+    let check = |node: NodeRef| {
+        let file = cluster.nodes[node].config.as_ref().filter(|_| !is_reported(node))?;
+        let is_dynamic = cluster.best_node().state().image().quorum().voters().is_some();
+        let key = if is_dynamic && file.get(BOOTSTRAP_SERVERS).is_some() { BOOTSTRAP_SERVERS } else { STATIC_VOTERS };
+        let endpoints = controller_endpoints(cluster, file);
+        let entries: Vec<_> = addresses(file, key).collect();
+        let mut wrong = entries.iter().filter_map(|&(voter, host, port)| {
+            let is_meant = |(id, own, _): &&Endpoint| own == host && voter.is_none_or(|voter| voter == id.to_string());
+            let (id, _, actual) = endpoints.iter().find(is_meant)?;
+            let is_served = |(id, ..): &Endpoint| endpoints.iter().any(|(other, _, own)| other == id && *own == port);
+            (!endpoints.iter().filter(is_meant).any(is_served))
+                .then(|| format!("{key} has {host}:{port}, but controller {id} listens on port {actual}"))
+        });
+        let summary = wrong.next()?;
+        let (severity, kafka) = if wrong.count() + 1 == entries.len() {
+            (Severity::Error, "never reaches the quorum from this node, and gives up")
+        } else if is_dynamic {
+            // Any one address leads to the others.
+            return None;
+        } else {
+            (Severity::Warning, "loses contact with the quorum whenever that controller is the leader")
+        };
+        let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary);
+        let fix = Fix::new(format!("correct the ports in {key}"));
+        Some(Cause::new(problem.severity(severity).kafka(kafka).fix(fix), Scope::Node, [node]))
+    };
+    cluster.current_nodes().into_iter().filter_map(check).collect()
+}
+
+/// Where the controllers listen: by their own files, or else by their registrations. Those may be out of date if
+/// `asking` is the file of a controller, because the ports of all may be about to change.
+fn controller_endpoints(cluster: &Cluster, asking: &ServerProperties) -> Vec<Endpoint> {
+    let is_controller =
+        |file: &&ServerProperties| file.get("process.roles").is_some_and(|roles| roles.contains("controller"));
+    let files = cluster.nodes.iter().filter_map(|node| node.config.as_ref()).filter(is_controller);
+    let mut endpoints: Vec<Endpoint> = Vec::new();
+    for (file, id) in files.filter_map(|file| Some((file, file.node_id()?))) {
+        let names = file.get("controller.listener.names").unwrap_or_default();
+        let listeners = ["listeners", "advertised.listeners"].into_iter().flat_map(|key| addresses(file, key));
+        let listeners = listeners.filter(|(name, ..)| names.split(',').any(|own| Some(own.trim()) == *name));
+        let own_entry = addresses(file, STATIC_VOTERS).filter(|(voter, ..)| *voter == Some(&*id.to_string()));
+        endpoints.extend(listeners.chain(own_entry).map(|(_, host, port)| (id, host.to_owned(), port)));
+    }
+    let image = cluster.best_node().state().image();
+    for controller in image.cluster().controllers().values().filter(|_| !is_controller(&asking)) {
+        if endpoints.iter().all(|(id, ..)| *id != controller.id) {
+            let registered = image.records().controller(controller.registration);
+            let registered = registered.into_iter().flat_map(|record| record.end_points.iter());
+            endpoints.extend(registered.map(|own| (controller.id, own.host.to_str().into_owned(), own.port)));
+        }
+    }
+    endpoints
+}
+
+/// The entries of a setting, `ID@HOST:PORT`, `LISTENER://HOST:PORT` or `HOST:PORT`, as id or listener, host and port.
+fn addresses<'a>(
+    file: &'a ServerProperties,
+    key: &str,
+) -> impl Iterator<Item = (Option<&'a str>, &'a str, u16)> + use<'a> {
+    file.get(key).unwrap_or_default().split(',').filter_map(|entry| {
+        let (rest, port) = entry.trim().rsplit_once(':')?;
+        let (label, host) = rest.split_once('@').or_else(|| rest.split_once("://")).unzip();
+        Some((label, host.unwrap_or(rest), port.parse().ok()?))
+    })
+}
