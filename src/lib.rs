@@ -1,7 +1,111 @@
-//! Reads Apache Kafka KRaft metadata logs and snapshots, offline and read-only.
+//! Reads the metadata of an Apache Kafka cluster (KRaft) from disk, offline and without changing a file.
+//!
+//! A [`Log`] is one node's `__cluster_metadata-0` directory: snapshots and segments. Replaying it gives a [`State`],
+//! whose [`Image`] is what Kafka calls the `MetadataImage`. To judge a cluster, [`collect`] finds all its nodes,
+//! [`diagnose`] says what is wrong, and [`plan`] says what to do.
+//!
+//! The examples run on the demo cluster in `sample-snapshots`. Use `default-features = false` to leave out the command
+//! line and the browser.
+//!
+//! # Opening
+//!
+//! Opening fails only if there is nothing to read. Damage is no [`Error`]: it is recorded as a [`Defect`], with its
+//! file, byte and offset, and reading continues.
+//!
+//! ```
+//! use kraftlens::{Log, LogOptions, State};
+//!
+//! let log = Log::open("sample-snapshots/demo/controller-3001".as_ref(), &LogOptions::default())?;
+//! let state = State::read(log.into());
+//! assert!(!state.defects().is_damaged());
+//!
+//! let audit = state.image().topics().by_name("audit").expect("the demo has this topic");
+//! assert_eq!(audit.partitions()[0].leader().0, -1, "its only broker is down");
+//! # Ok::<(), kraftlens::Error>(())
+//! ```
+//!
+//! # Listing objects
+//!
+//! Every [`Kind`] of object has named fields, the same as in `kraftlens list` and `docs/fields.md`. A password
+//! is a [`Value::Secret`].
+//!
+//! ```
+//! use kraftlens::{Id, Kind, Object, Value, ids};
+//! # use kraftlens::{Log, LogOptions, State};
+//! # let log = Log::open("sample-snapshots/demo/controller-3001".as_ref(), &LogOptions::default())?;
+//! # let state = State::read(log.into());
+//!
+//! let brokers = ids(&state, Kind::Broker).into_iter().filter_map(|id| Object::find(&state, id));
+//! let fenced = brokers.filter(|broker| broker.get("fenced") == Some(Value::Bool(true)));
+//! assert_eq!(fenced.map(|broker| broker.id().clone()).collect::<Vec<_>>(), [Id::Broker(2)]);
+//! # Ok::<(), kraftlens::Error>(())
+//! ```
+//!
+//! # Diffing
+//!
+//! [`LogOptions::at`] gives an earlier state. [`diff`] streams the differences, so their number costs no memory.
+//!
+//! ```
+//! use kraftlens::{DiffAction, Kind, Log, LogOptions, Moment, Selection, State, Timestamp, diff};
+//!
+//! let read = |at| {
+//!     let options = LogOptions { at, ..LogOptions::default() };
+//!     Log::open("sample-snapshots/demo/controller-3001".as_ref(), &options).map(|log| State::read(log.into()))
+//! };
+//! let noon = Timestamp(1_796_644_800_000); // 2026-12-07T12:00:00Z
+//! let (before, after) = (read(Some(Moment::Time(noon)))?, read(None)?);
+//!
+//! let mut deleted = Vec::new();
+//! diff(&before, &after, &Selection::default(), &mut |difference| {
+//!     if (difference.kind(), difference.action) == (Kind::Topic, DiffAction::Removed) {
+//!         deleted.push(difference.notation());
+//!     }
+//!     Ok::<(), kraftlens::Error>(())
+//! })?;
+//! assert_eq!(deleted, ["topic:invoices"]);
+//! # Ok::<(), kraftlens::Error>(())
+//! ```
+//!
+//! # Diagnosing
+//!
+//! Pass the directories or archives of all nodes together: some problems, such as a split brain, show only between
+//! them. Match on a problem's [`Code`], never on its text.
+//!
+//! ```
+//! use kraftlens::{DiagnoseOptions, LogOptions, collect, diagnose};
+//!
+//! let evidence = collect(&["sample-snapshots/demo".into()], &[], &LogOptions::default());
+//! assert!(evidence.unreadable.is_empty(), "a node that cannot be read could change any conclusion");
+//! let cluster = &evidence.clusters[0];
+//! assert_eq!(cluster.nodes.len(), 3);
+//!
+//! let diagnosis = diagnose(cluster, &DiagnoseOptions::default(), &()).expect("`()` never cancels");
+//! assert_eq!(diagnosis.causes[0].problem.code.as_str(), "broker-down");
+//! ```
+//!
+//! # Planning
+//!
+//! A [`Plan`] is a list of typed steps. It has been simulated on the files, and states what it loses. [`assess`] does
+//! both this and the diagnosis, as the commands do.
+//!
+//! ```
+//! use kraftlens::{Safety, plan};
+//! # use kraftlens::{DiagnoseOptions, LogOptions, collect, diagnose};
+//! # let evidence = collect(&["sample-snapshots/demo".into()], &[], &LogOptions::default());
+//! # let cluster = &evidence.clusters[0];
+//! # let diagnosis = diagnose(cluster, &DiagnoseOptions::default(), &()).unwrap();
+//!
+//! let plan = plan(cluster, &diagnosis);
+//! assert_eq!(plan.safety, Safety::Safe);
+//! assert!(!plan.steps.is_empty());
+//! for step in &plan.steps {
+//!     println!("{}", step.describe(cluster));
+//! }
+//! ```
 
-#![cfg_attr(not(feature = "tui"), allow(dead_code, unused_imports, reason = "the screens and commands use the rest"))]
+#![deny(missing_docs)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+#![cfg_attr(not(feature = "tui"), allow(dead_code, unused_imports, reason = "the screens and commands use the rest"))]
 
 // Read: every input byte, records, batches and directories.
 mod base;
@@ -34,6 +138,24 @@ mod render;
 mod cli;
 #[cfg(feature = "tui")]
 mod tui;
+
+pub use base::error::{Error, ErrorKind, Location, Result};
+pub use base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
+pub use base::problem::{
+    AffectedObject, AffectedObjects, Circumstance, Code, Command, Consequence, ConsequenceKind, DataLoss, Defect,
+    Defects, Fix, Problem, Severity, StartupEffect,
+};
+pub use diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation, diagnose};
+pub use diff::{Action as DiffAction, Difference, Selection, SelectionTerm, diff};
+pub use evidence::{Cluster, Evidence, Node, NodeRef, collect};
+pub use image::{
+    Broker, BrokerList, Cluster as ClusterImage, Controller, Features, Image, Partition, PartitionView, Progress,
+    Provenance, Quorum, State, Topic, Topics, Voter, VoterSet,
+};
+pub use log::{BaseSnapshot, Log, LogOptions, Moment, ServerProperties, Trust};
+pub use model::{FieldChange, Id, Kind, Object, Value, ids};
+pub use plan::{Action, Assessment, Condition, FileEdit, Plan, Safety, Step, assess, plan};
+pub use predict::{Loss, ReplicaFate, ReplicaLoss};
 
 /// For this package's binary, tests, benchmarks and fuzz targets. It is not part of the library's interface.
 #[doc(hidden)]

@@ -75,7 +75,7 @@ pub struct Diagnosis {
 /// Runs every check on a cluster. Returns `None` if `progress` cancels.
 ///
 /// The rules about the state run once, on the copy to keep: in the others it may be out of date.
-pub(crate) fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
+pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
     let best = cluster.best_node();
     let (mut audit, replayed) = audit_state(best, &parameters_for(best, options), progress)?;
     let election = Election::new(cluster);

@@ -24,6 +24,7 @@ pub struct ClusterHistory {
 /// What to include in a [`ClusterHistory`].
 #[derive(Clone, Debug, Default)]
 pub struct HistoryOptions {
+    /// Which part of the log it covers.
     pub bounds: HistoryBounds,
     /// If it selects partitions, only these are counted, and the broker events that affected them are included.
     pub selection: Selection,
@@ -48,20 +49,34 @@ pub struct Interval {
 /// What was the case during an interval.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum IntervalKind {
-    /// A controller led the metadata log. Its id is unknown if it was elected before the log begins.
-    Leader { id: Option<NodeId>, epoch: Epoch },
+    /// A controller led the metadata log.
+    Leader {
+        /// The controller; `None` if it was elected before the log begins.
+        id: Option<NodeId>,
+        /// The epoch that it led.
+        epoch: Epoch,
+    },
     /// No leader wrote a record, although an idle one writes two a second (KIP-835).
     NoLeader,
     /// A broker's intervals follow each other without a gap for as long as it is registered.
-    Broker { id: i32, state: BrokerPhase },
+    Broker {
+        /// Its node.id.
+        id: i32,
+        /// Whether it was up, and if not, why.
+        state: BrokerPhase,
+    },
     /// Partitions that went offline for one cause, until the last of them has a leader. These may overlap.
     Offline {
+        /// How many went offline.
         partitions: u64,
         /// The first few: `orders-3`.
         names: Vec<String>,
     },
-    /// Partitions had replicas out of sync; `peak` of them at most.
-    OutOfSync { peak: u64 },
+    /// Partitions had replicas out of sync.
+    OutOfSync {
+        /// The most partitions at any one time.
+        peak: u64,
+    },
     /// Records are missing, or there was no leader for long. Other intervals that span this time assume no change.
     Unknown,
 }

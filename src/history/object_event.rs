@@ -74,6 +74,7 @@ impl ObjectEventKind {
 /// One entry in the history of an object.
 #[derive(Clone, Debug)]
 pub struct ObjectEvent<'a> {
+    /// What happened to the object.
     pub kind: ObjectEventKind,
     /// The affected object.
     pub about: Subject<'a>,
@@ -83,11 +84,13 @@ pub struct ObjectEvent<'a> {
     pub origin: Option<Origin>,
     /// The leader of the record's epoch, if known.
     pub leader: Option<NodeId>,
+    /// The fields that changed.
     pub fields: Vec<FieldChange>,
     /// Additional human-readable detail.
     pub note: Option<String>,
     /// The offset of the record, or of what the note is about.
     pub offset: Offset,
+    /// When that record was written, if known.
     pub time: Option<Timestamp>,
 }
 

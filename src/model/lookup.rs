@@ -8,7 +8,7 @@ use itertools::Itertools;
 
 impl<'a> Object<'a> {
     /// Looks up an object in `state`.
-    pub(crate) fn find(state: &'a State, id: Id) -> Option<Self> {
+    pub fn find(state: &'a State, id: Id) -> Option<Self> {
         let data = find_data(state, &id)?;
         Some(Self::new(state.image().log(), id, data))
     }

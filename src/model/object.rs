@@ -81,7 +81,7 @@ impl ObjectData<'_> {
 
 /// A view of one object that decodes its records lazily.
 #[derive(Debug)]
-pub(crate) struct Object<'a> {
+pub struct Object<'a> {
     log: &'a Log,
     id: Id,
     data: ObjectData<'a>,
@@ -123,7 +123,8 @@ impl<'a> Object<'a> {
         }
     }
 
-    pub(crate) fn id(&self) -> &Id {
+    /// What identifies it in a state.
+    pub fn id(&self) -> &Id {
         &self.id
     }
 

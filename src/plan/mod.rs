@@ -11,7 +11,7 @@ pub mod restore;
 mod simulation;
 pub(crate) mod upgrade;
 
-pub(crate) use planner::plan;
+pub use planner::plan;
 pub(crate) use simulation::Simulation;
 
 use crate::base::ids::{NodeId, Offset, Uuid};

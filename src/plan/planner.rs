@@ -17,7 +17,7 @@ use crate::predict::{Election, Loss, ReplicaFate};
 use std::sync::Arc;
 
 /// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
-pub(crate) fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
+pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
     let mut planner = Planner {
         cluster,
         diagnosis,

@@ -33,10 +33,14 @@ pub struct Loss {
 pub struct ReplicaLoss {
     /// The index of the node that has it.
     pub node: NodeRef,
+    /// The topic, as the directory's name gives it.
     pub topic: String,
+    /// The partition's number.
     pub partition: i32,
+    /// The directory.
     #[serde(serialize_with = "crate::base::text::serialize_path")]
     pub path: PathBuf,
+    /// What happens to it.
     pub fate: ReplicaFate,
 }
 
@@ -54,6 +58,7 @@ pub enum ReplicaFate {
 }
 
 impl Loss {
+    /// Whether neither records nor replicas are lost.
     pub fn is_empty(&self) -> bool {
         self.offsets.is_empty() && self.replicas.is_empty()
     }

@@ -12,5 +12,6 @@ mod startup;
 pub mod upgrade;
 
 pub use election::Election;
-pub(crate) use loss::{Loss, ReplicaFate, lost_objects};
+pub(crate) use loss::lost_objects;
+pub use loss::{Loss, ReplicaFate, ReplicaLoss};
 pub use startup::{Startup, StartupEvent};

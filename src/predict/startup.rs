@@ -26,6 +26,7 @@ pub struct Startup {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct StartupEvent {
+    /// What Kafka does.
     pub effect: StartupEffect,
     /// The kind of defect that leads to it.
     pub code: Code,

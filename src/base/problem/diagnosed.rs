@@ -228,6 +228,7 @@ impl Fix {
 /// The objects that a problem affects. All are counted, but only the first few are listed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AffectedObjects {
+    /// How many there are, listed or not.
     pub count: u64,
     /// The first few objects.
     pub objects: Vec<AffectedObject>,

@@ -8,8 +8,7 @@ mod list;
 
 pub use code::Code;
 pub(crate) use code::RuleCode;
-pub(crate) use diagnosed::{AffectedObject, AffectedObjects, Command};
-pub use diagnosed::{Consequence, ConsequenceKind, Fix, Problem};
+pub use diagnosed::{AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem};
 pub use list::Defects;
 pub(crate) use list::Problems;
 

@@ -22,7 +22,9 @@ use framework::Rule;
 /// The codes of the rules that other code refers to.
 impl Code {
     pub(crate) const AT_MIN_ISR: Self = partitions::at_min_isr::RULE.code();
+    /// A registered broker is fenced.
     pub const BROKER_DOWN: Self = brokers::broker_down::RULE.code();
+    /// Confluent Server wrote the log.
     pub const CONFLUENT_SERVER: Self = features::confluent_server::RULE.code();
     pub(crate) const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
@@ -39,7 +41,9 @@ impl Code {
     pub(crate) const SERVER_PROPERTIES: Self = static_configs::server_properties::RULE.code();
     pub(crate) const STUCK_SHUTDOWN: Self = brokers::stuck_shutdown::RULE.code();
     pub(crate) const UNAVAILABLE_PARTITION: Self = partitions::unavailable_partition::RULE.code();
+    /// Partitions refuse writes with acks=all.
     pub const UNDER_MIN_ISR: Self = partitions::under_min_isr::RULE.code();
+    /// Partitions have replicas out of sync.
     pub const UNDER_REPLICATED_PARTITION: Self = partitions::under_replicated_partition::RULE.code();
     pub(crate) const UNFOLLOWED_LEADER: Self = quorum::leader_without_followers::RULE.code();
     pub(crate) const UNREGISTERED_BROKER: Self = brokers::unregistered_broker::RULE.code();

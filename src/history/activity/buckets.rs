@@ -23,6 +23,7 @@ pub enum RecordType {
 pub struct TimeBucket {
     /// When it begins.
     pub start: Timestamp,
+    /// The batches that were written in it.
     pub batch_count: u64,
     /// Record counts and bytes on disk, by type.
     pub types: BTreeMap<RecordType, TypeTally>,

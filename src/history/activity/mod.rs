@@ -31,6 +31,7 @@ use std::path::Path;
 pub struct LogActivity {
     /// The first and the last batch, by offset.
     pub span: Option<LogSpan>,
+    /// The batches in the log, control batches included.
     pub batch_count: u64,
     /// Record counts and bytes on disk, by type.
     pub types: BTreeMap<RecordType, TypeTally>,
@@ -84,7 +85,9 @@ pub struct Silence {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct LeaderElection {
+    /// The epoch that the election began.
     pub epoch: Epoch,
+    /// The controller that won.
     pub leader: NodeId,
     /// The offset of the LeaderChangeMessage.
     pub offset: Offset,
@@ -102,6 +105,7 @@ pub struct SnapshotInfo {
     pub end: Offset,
     /// The epoch of that record.
     pub epoch: Epoch,
+    /// The file's size.
     pub bytes: u64,
     /// When that record was written, if it is still in the log.
     pub time: Option<Timestamp>,

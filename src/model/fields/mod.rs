@@ -386,7 +386,7 @@ impl<'a> Object<'a> {
     }
 
     /// The value of a field that does not depend on the whole state, or `None` if the kind has no such field.
-    pub(crate) fn get(&self, name: &str) -> Option<Value> {
+    pub fn get(&self, name: &str) -> Option<Value> {
         Some(self.id().kind().fields().find(|field| field.name == name)?.value(self, None))
     }
 }
