@@ -4,8 +4,7 @@ use crate::assessed::{
     assess_all, assess_changed, assess_log, assess_only, assess_path, codes, describe, edits, evidence, find, starts,
 };
 use crate::cli::{arg, kraftlens};
-use crate::support::{case, copy_dir};
-use crate::support::{samples, walk};
+use crate::support::{case, copy_dir, samples, walk};
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::diagnosis::{BackupStatus, DiagnoseOptions, Situation};

@@ -3,8 +3,7 @@
 
 use crate::assessed::{assess_changed, assess_only, assess_path, assess_paths, describe, evidence, find};
 use crate::support::builder::{D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write};
-use crate::support::{case, copy_dir};
-use crate::support::{has_facts, samples};
+use crate::support::{case, copy_dir, has_facts, samples};
 use kraftlens::internal::base::ids::{Timestamp, Uuid};
 use kraftlens::internal::base::problem::{Problem, Severity, StartupEffect};
 use kraftlens::internal::diagnosis::{DiagnoseOptions, Scope};

@@ -3,8 +3,7 @@
 use crate::cli::inputs::archives::write_tar;
 use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::run_json;
-use crate::support::samples;
-use crate::support::{all_cases, copy_dir, subdirs};
+use crate::support::{all_cases, copy_dir, samples, subdirs};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,8 +1,7 @@
 //! `preflight` on the samples and cases: what their READMEs promise, through the command.
 
 use crate::cli::{arg, kraftlens};
-use crate::support::samples;
-use crate::support::{builder, case};
+use crate::support::{builder, case, samples};
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 use serde_json::{Value, json};
 use std::path::Path;

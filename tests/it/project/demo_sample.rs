@@ -1,8 +1,7 @@
 //! `sample-snapshots/demo` is what its script writes, and kraftlens finds the story in it and nothing else.
 
 use crate::cli::{codes, items, kraftlens, run_json};
-use crate::support::demo;
-use crate::support::{samples, walk};
+use crate::support::{demo, samples, walk};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

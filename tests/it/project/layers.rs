@@ -75,6 +75,31 @@ fn only_plan_builds_steps_and_edits() {
     assert!(!modules.is_empty() && modules.iter().all(|module| module == "plan"), "{modules:?}");
 }
 
+/// Readers record defects. Whatever is downstream of the diagnosis only reads its problems.
+#[test]
+fn only_diagnosis_builds_or_changes_problems() {
+    let writes = regex::Regex::new(
+        r"\bProblems?::(new|from|default|without_advice)\b|[(=,\[] ?Problem \{|&mut (\[|Vec<)?Problems?\b|\.problem\.\w+ = ",
+    )
+    .unwrap();
+    assert!(writes.is_match("cause.problem.severity = worst") && !writes.is_match("cause.problem.code == code"));
+    let src = project().join("src");
+    let files = walk(&src).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
+    let mut writers: Vec<_> = files.filter(|path| writes.is_match(&std::fs::read_to_string(path).unwrap())).collect();
+    assert!(writers.iter().any(|path| path.starts_with(src.join("diagnosis"))));
+    writers.retain(|path| !path.starts_with(src.join("diagnosis")) && !path.starts_with(src.join("base/problem")));
+    assert!(writers.is_empty(), "{writers:?}");
+}
+
+#[test]
+fn module_directories_have_at_most_15_entries() {
+    let src = project().join("src");
+    let mut dirs: Vec<_> = walk(&src).iter().map(|file| file.parent().unwrap().to_owned()).collect();
+    dirs.retain(|dir| *dir != src && dir.read_dir().unwrap().count() > 15);
+    dirs.dedup();
+    assert!(dirs.is_empty(), "group the files of {dirs:?} by subject");
+}
+
 fn rank(module: &str) -> Option<usize> {
     ROWS.iter().flat_map(|row| row.iter()).position(|name| *name == module)
 }
@@ -159,7 +184,7 @@ fn segments(tokens: &[(usize, String)], from: usize, found: &mut Vec<(usize, Str
 
 /// Words, `::` and single marks of Rust source, each with its line; comments, strings and characters
 /// left out.
-fn tokens(text: &str) -> Vec<(usize, String)> {
+pub(super) fn tokens(text: &str) -> Vec<(usize, String)> {
     let chars: Vec<char> = text.chars().collect();
     let index = |i: usize| chars.get(i).copied().unwrap_or('\0');
     let mut out = Vec::new();

@@ -1,4 +1,4 @@
-//! Every sentence of the program is in `tests/words.txt`, which this writes: a change of words is read there as prose.
+//! Every sentence of the program is in `tests/messages.txt`, which this writes: a change of words is read there as prose.
 
 use crate::support::project;
 use regex::{Regex, RegexSet};
@@ -100,6 +100,66 @@ fn messages_use_plain_terms() {
             wrong.extend(better(line).map(|ours| format!("help: {line}\n  better: {ours}")));
         }
     }
-    std::fs::write(project().join("tests/words.txt"), &page).unwrap();
+    std::fs::write(project().join("tests/messages.txt"), &page).unwrap();
     assert!(wrong.is_empty(), "say it in other words:\n{}", wrong.join("\n"));
+}
+
+/// Words that do not belong in a name, and what to write instead.
+const BANNED_IN_NAMES: &[(&str, &str)] = &[
+    ("words", "message, description, args"),
+    ("tell|tells|told|teller|say|says|said|unsaid", "report, describe"),
+    ("look|looks", "check, poll, diagnose"),
+    ("folders?", "dir"),
+    ("findings?", "problem"),
+    ("anew", "again"),
+    ("whole", "intact, complete"),
+    ("furthest", "newest"),
+    ("weigh|settle|vouch(es)?", "a verb that says what it does"),
+    ("stands|lies", "is"),
+    ("goes_on|went_on", "continues"),
+    ("passed_over", "ignored"),
+    ("leaderless", "offline"),
+    ("kin|befallen|hindrances?|witness(es)?|astray|stillborn|learnt", "Kafka's term"),
+];
+
+/// What to write instead of the banned words in a name, which may be in any case style.
+fn better_for_name(name: &str) -> impl Iterator<Item = &'static str> {
+    static BOUNDARY: LazyLock<Regex> = LazyLock::new(|| Regex::new("([a-z0-9])([A-Z])").unwrap());
+    static BANNED: LazyLock<RegexSet> = LazyLock::new(|| {
+        RegexSet::new(BANNED_IN_NAMES.iter().map(|(word, _)| format!("(^|[^a-z])({word})($|[^a-z])"))).unwrap()
+    });
+    let name = BOUNDARY.replace_all(name, "${1}_$2").to_lowercase().replace('-', "_");
+    BANNED.matches(&name).into_iter().map(|index| BANNED_IN_NAMES[index].1)
+}
+
+#[test]
+fn banned_terms_are_found_in_every_case_style() {
+    for name in ["log_folder", "LogFolder", "MAX_FOLDERS", "log-folder.rs", "goesOn"] {
+        assert_eq!(better_for_name(name).count(), 1, "{name}");
+    }
+    for name in ["lookup", "passwords", "kind", "families"] {
+        assert_eq!(better_for_name(name).count(), 0, "{name}");
+    }
+}
+
+#[test]
+fn identifiers_and_file_names_use_standard_terms() {
+    let mut wrong = std::collections::BTreeSet::new();
+    let roots = ["src", "tests", "benches", "fuzz/src", "fuzz/fuzz_targets"];
+    for file in roots.iter().flat_map(|root| crate::support::walk(&project().join(root))) {
+        let path = file.strip_prefix(project()).unwrap().to_str().unwrap();
+        wrong.extend(better_for_name(path).map(|better| format!("{path}: the file's name; better: {better}")));
+        if !path.ends_with(".rs") {
+            continue;
+        }
+        let tokens = super::layers::tokens(&std::fs::read_to_string(&file).unwrap());
+        let names: std::collections::BTreeSet<&str> = tokens.iter().map(|(_, token)| token.as_str()).collect();
+        for name in names {
+            wrong.extend(better_for_name(name).map(|better| format!("{path}: {name}; better: {better}")));
+        }
+        if tokens.windows(2).any(|pair| pair[0].1 == "fn" && pair[1].1 == "of") {
+            wrong.insert(format!("{path}: fn of; better: new, from_*, load, find_*"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.into_iter().collect::<Vec<_>>().join("\n"));
 }

@@ -1,8 +1,7 @@
 //! Logs that end like a shutdown or a fresh cluster, but are neither; and the near misses that are.
 
 use super::{alarms, assert_alarms, audit_case, fixes, open, problem, reported_objects};
-use crate::support::{case, copy_dir};
-use crate::support::{has_facts, numbers};
+use crate::support::{case, copy_dir, has_facts, numbers};
 use kraftlens::internal::base::ids::{NodeId, Offset};
 use kraftlens::internal::base::problem::Severity::{Error, Warning};
 use kraftlens::internal::diagnosis::Situation;

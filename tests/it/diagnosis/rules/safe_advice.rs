@@ -3,8 +3,7 @@
 use super::{alarms, assert_alarms, audit_case, audit_records, fixes, open, problem, reported, reported_objects};
 use crate::cli::{arg, kraftlens};
 use crate::support::builder::{cluster, config};
-use crate::support::{case, copy_dir};
-use crate::support::{has_facts, numbers};
+use crate::support::{case, copy_dir, has_facts, numbers};
 use kraftlens::internal::base::problem::Severity::{Error, Info, Warning};
 use kraftlens::internal::diagnosis::Situation;
 use kraftlens::internal::diagnosis::audit::{AuditOptions, audit};

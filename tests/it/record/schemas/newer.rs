@@ -2,8 +2,7 @@
 
 use super::{Fixture, PARTITION, schema_file};
 use crate::cli::{RunOutput, arg, kraftlens};
-use crate::support::builder;
-use crate::support::has_facts;
+use crate::support::{builder, has_facts};
 use kraftlens::internal::base::ids::{Offset, Uuid};
 use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::record::record;
