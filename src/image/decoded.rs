@@ -181,7 +181,8 @@ impl<'a> DecodedRecord<'a> {
     }
 }
 
-pub(super) fn type_name(api_key: i16) -> &'static str {
+/// The name of a built-in record type, or `record` for an unknown one.
+pub(crate) fn type_name(api_key: i16) -> &'static str {
     Schemas::builtin().metadata(api_key).map_or("record", |schema| schema.name())
 }
 

@@ -21,7 +21,7 @@ mod timeline;
 
 pub use change::Change;
 pub(crate) use conflict::{Conflict, record_location};
-pub(crate) use decoded::{DecodedRecord, parse_error_defect, unknown_tags_defect};
+pub(crate) use decoded::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 pub use live::{LiveState, LiveUpdate};
 pub use objects::broker_lists::BrokerList;
 pub use objects::cluster::{Broker, Cluster, Controller};

@@ -1321,39 +1321,4 @@ impl<'a> MetadataRecord<'a> {
             _ => Err(ParseError::unknown(Schemas::builtin(), frame)),
         }
     }
-
-    /// The schema name, such as `TopicRecord`.
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::RegisterBroker(_) => "RegisterBrokerRecord",
-            Self::UnregisterBroker(_) => "UnregisterBrokerRecord",
-            Self::Topic(_) => "TopicRecord",
-            Self::Partition(_) => "PartitionRecord",
-            Self::Config(_) => "ConfigRecord",
-            Self::PartitionChange(_) => "PartitionChangeRecord",
-            Self::AccessControl(_) => "AccessControlRecord",
-            Self::FenceBroker(_) => "FenceBrokerRecord",
-            Self::UnfenceBroker(_) => "UnfenceBrokerRecord",
-            Self::RemoveTopic(_) => "RemoveTopicRecord",
-            Self::DelegationToken(_) => "DelegationTokenRecord",
-            Self::UserScramCredential(_) => "UserScramCredentialRecord",
-            Self::FeatureLevel(_) => "FeatureLevelRecord",
-            Self::ClientQuota(_) => "ClientQuotaRecord",
-            Self::ProducerIds(_) => "ProducerIdsRecord",
-            Self::BrokerRegistrationChange(_) => "BrokerRegistrationChangeRecord",
-            Self::AccessControlEntry(_) => "AccessControlEntryRecord",
-            Self::RemoveAccessControlEntry(_) => "RemoveAccessControlEntryRecord",
-            Self::NoOp(_) => "NoOpRecord",
-            Self::ZkMigrationState(_) => "ZkMigrationStateRecord",
-            Self::RemoveUserScramCredential(_) => "RemoveUserScramCredentialRecord",
-            Self::BeginTransaction(_) => "BeginTransactionRecord",
-            Self::EndTransaction(_) => "EndTransactionRecord",
-            Self::AbortTransaction(_) => "AbortTransactionRecord",
-            Self::RemoveDelegationToken(_) => "RemoveDelegationTokenRecord",
-            Self::RegisterController(_) => "RegisterControllerRecord",
-            Self::ClearElr(_) => "ClearElrRecord",
-            Self::UnregisterController(_) => "UnregisterControllerRecord",
-            Self::MirrorTopicStateChange(_) => "MirrorTopicStateChangeRecord",
-        }
-    }
 }

@@ -4,7 +4,7 @@ use super::transactions::TransactionSpan;
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::{Code, Defect};
-use crate::image::{DecodedRecord, parse_error_defect, unknown_tags_defect};
+use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 use crate::log::{Batch, Log, Origin, Record};
 use crate::model::{Id, Selector, Subject, TopicNames};
 use crate::record::{
@@ -62,8 +62,7 @@ impl<'l> RecordContent<'l> {
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         match self {
             Self::Data(Ok(parsed)) if parsed.unknown_tags > 0 => {
-                let (name, tags) = (parsed.record.name(), parsed.unknown_tags);
-                Some(unknown_tags_defect(location(), name, tags))
+                Some(unknown_tags_defect(location(), type_name(parsed.frame.api_key), parsed.unknown_tags))
             }
             Self::Data(Err(error)) => Some(parse_error_defect(location(), error)),
             Self::External(external) => external.defect(location),

@@ -364,9 +364,5 @@ fn dispatch(out: &mut String, records: &[Arc<Record>]) {
     each(out, &|r, v| {
         format!("({}, ..={}) => read_body(frame, value, spans, Self::{v}),", r.key, r.versions.highest())
     });
-    out.push_str("_ => Err(ParseError::unknown(Schemas::builtin(), frame)),\n}\n}\n\n");
-    out.push_str("/// The schema name, such as `TopicRecord`.\n");
-    out.push_str("pub fn name(&self) -> &'static str { match self {\n");
-    each(out, &|r, v| format!("Self::{v}(_) => {:?},", r.name()));
-    out.push_str("} }\n}\n");
+    out.push_str("_ => Err(ParseError::unknown(Schemas::builtin(), frame)),\n}\n}\n}\n");
 }

@@ -38,18 +38,6 @@ impl CivilTime {
             time: timestamp.0.rem_euclid(DAY_MS),
         }
     }
-
-    fn millis(&self) -> i64 {
-        self.time % 1000
-    }
-
-    /// `-11-14T22:13:20`: all but the year and the fraction.
-    fn write_after_year(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let seconds = self.time / 1000;
-        let (hour, minute, second) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
-        let Self { month, day, .. } = self;
-        write!(f, "-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}")
-    }
 }
 
 /// A time in RFC 3339, with milliseconds only if nonzero: `2026-01-01T00:00:03.250Z`. Outside the years 0 to 9999 that
@@ -144,15 +132,15 @@ pub(crate) struct JavaTime(pub Timestamp);
 
 impl fmt::Display for JavaTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let civil = CivilTime::from_timestamp(self.0);
-        let sign = match civil.year {
+        let CivilTime { year, month, day, time } = CivilTime::from_timestamp(self.0);
+        let (hour, minute, second) = (time / 3_600_000, time / 60_000 % 60, time / 1000 % 60);
+        let sign = match year {
             ..0 => "-",
             0..=9999 => "",
             _ => "+",
         };
-        write!(f, "{sign}{:04}", civil.year.unsigned_abs())?;
-        civil.write_after_year(f)?;
-        match civil.millis() {
+        write!(f, "{sign}{:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}", year.unsigned_abs())?;
+        match time % 1000 {
             0 => {}
             ms if ms % 100 == 0 => write!(f, ".{}", ms / 100)?,
             ms if ms % 10 == 0 => write!(f, ".{:02}", ms / 10)?,
