@@ -2,7 +2,7 @@
 //!
 //! Data flows one way: the terminal and background tasks send events, the keymap turns them into an `Action`,
 //! `Model::update` applies it, and `frame` draws the result. Only `terminal` touches the terminal, so everything else
-//! is tested without one. See `docs/architecture.md` for how to add a view.
+//! is tested without one. See `docs/extending.md` for how to add a view.
 
 mod app;
 mod data;

@@ -4,6 +4,7 @@ mod case_index;
 #[cfg(feature = "cli")]
 pub(crate) mod demo_sample;
 pub(crate) mod doc_examples;
+mod doc_references;
 pub(crate) mod fuzz;
 pub(crate) mod layers;
 pub(crate) mod module_list;
