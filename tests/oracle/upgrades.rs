@@ -299,7 +299,11 @@ fn preflight_matches_kafka() {
         for _ in 0..QUESTIONS {
             let changes = request(random);
             let requests = changes.iter().map(|c| {
-                let kind = c.kind.name().replace('-', "_").to_uppercase();
+                let kind = match c.kind {
+                    UpgradeType::Upgrade => "UPGRADE",
+                    UpgradeType::SafeDowngrade => "SAFE_DOWNGRADE",
+                    UpgradeType::UnsafeDowngrade => "UNSAFE_DOWNGRADE",
+                };
                 format!("{}={}={kind}", c.feature, c.level)
             });
             let line = [

@@ -76,11 +76,11 @@ pub(crate) fn run(args: &CompletionsArgs, console: &mut Console<'_>) -> CommandR
 pub(crate) struct CompleteArgs {
     /// The arguments typed so far
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-    words: Vec<String>,
+    tokens: Vec<String>,
 }
 
 pub(crate) fn complete(args: &CompleteArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let (last, before) = match args.words.split_last() {
+    let (last, before) = match args.tokens.split_last() {
         Some((last, before)) => (last.as_str(), before),
         None => ("", [].as_slice()),
     };

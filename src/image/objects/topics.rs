@@ -165,7 +165,8 @@ impl Topics {
         self.by_id.len()
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    /// Whether there is no topic.
+    pub fn is_empty(&self) -> bool {
         self.by_id.is_empty()
     }
 

@@ -37,7 +37,7 @@ pub(crate) struct ShellArgs {
 
     /// A command and its arguments; omit it to open a prompt
     #[arg(value_name = "COMMAND", trailing_var_arg = true)]
-    words: Vec<OsString>,
+    tokens: Vec<OsString>,
 
     /// Same as PATH, for compatibility with Kafka's shell
     #[arg(long, short, value_name = "FILE")]
@@ -58,7 +58,7 @@ pub(crate) fn run(args: &ShellArgs, common: &GlobalArgs, console: &mut Console<'
         (None, Some(path)) => (Path::new(path), None),
         (None, None) => return Err(usage("PATH is missing")),
     };
-    let tokens = first.map(|token| token.as_os_str()).into_iter().chain(args.words.iter().map(OsString::as_os_str));
+    let tokens = first.map(|token| token.as_os_str()).into_iter().chain(args.tokens.iter().map(OsString::as_os_str));
     let tokens: Vec<String> = tokens.map(|token| token.to_string_lossy().into_owned()).collect();
     if tokens.is_empty() && path == Path::new(STDIN) {
         return Err(usage("stdin is used for the metadata, so there is no prompt: add a COMMAND"));
