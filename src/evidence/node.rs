@@ -78,7 +78,7 @@ impl Node {
     }
 
     /// The state that its newest complete snapshot and its log give. It is read on first use.
-    pub(crate) fn state(&self) -> &State {
+    pub fn state(&self) -> &State {
         self.state.get_or_init(|| {
             let mut state = State::read(Arc::clone(&self.log));
             state.add_defects(check_epochs(&state));
