@@ -33,7 +33,6 @@ use std::sync::atomic::Ordering;
 #[command(after_help = "\
 Examples:
   kraftlens diff monday.checkpoint tuesday.checkpoint
-  kraftlens diff /var/lib/kafka --from last-healthy
   kraftlens diff A B -o commands > back.sh               # from B back to A
 
   # Drift on a live node, for cron. The baseline contains secrets.
@@ -52,7 +51,7 @@ pub(crate) struct DiffArgs {
     #[arg(required = true, num_args = 1..=2, value_name = "PATH")]
     paths: Vec<PathBuf>,
 
-    /// The first state; also last-healthy, or -24h before the log ends
+    /// Offset or time of the first state, or last-healthy
     #[arg(long, value_name = "WHEN", value_parser = parse_when, allow_hyphen_values = true)]
     from: Option<When>,
 
@@ -67,7 +66,7 @@ pub(crate) struct DiffArgs {
     #[arg(long, value_name = "RISK", value_enum, default_value_t = FailOn::Any, hide_possible_values = true, hide_default_value = true)]
     fail_on: FailOn,
 
-    /// List each change with its fields; -vv adds its records
+    /// List each change and its fields; -vv adds records
     #[arg(long, short, action = ArgAction::Count)]
     verbose: u8,
 
@@ -79,7 +78,7 @@ pub(crate) struct DiffArgs {
     #[arg(long)]
     exact: bool,
 
-    /// The PATHs are two clusters: ignore ids, addresses and placement
+    /// Two clusters: ignore ids, addresses and placement
     #[arg(long, conflicts_with = "exact")]
     by_name: bool,
 

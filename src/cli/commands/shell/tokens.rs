@@ -180,7 +180,7 @@ mod tests {
             ("list topics --sort name", 2),
             ("list -o csv topics", 4),
             ("diff other --risk", 2),
-            ("diff --limit 3 other", 4),
+            ("diff --fail-on high other", 4),
             ("diff --from 3 --to 9", 1),
             ("whatif 3", 1),
         ] {

@@ -184,8 +184,8 @@ fn newest_snapshot_damage_is_reported_even_if_log_covers_it() {
     let dir = tempfile::tempdir().unwrap();
     let from = project().join("tests/cases/segments/three-segments-two-snapshots/node");
     crate::support::copy_dir(&from, dir.path());
-    let folder = dir.path().join("__cluster_metadata-0");
-    let newest = folder.join("00000000000000000016-0000000002.checkpoint");
+    let metadata_dir = dir.path().join("__cluster_metadata-0");
+    let newest = metadata_dir.join("00000000000000000016-0000000002.checkpoint");
     let intact = std::fs::read(&newest).unwrap();
     let mut flipped = intact.clone();
     flipped[300] ^= 1;
