@@ -13,7 +13,7 @@ use std::time::Duration;
 /// The state of a log that a node writes to.
 ///
 /// [`advance`](Self::advance) polls once for new records and applies them; it never waits. To show a live state, call
-/// it every [`POLL_INTERVAL`](Self::POLL_INTERVAL).
+/// it every `POLL_INTERVAL`.
 ///
 /// Each returned [`State`] is independent and immutable, like one from [`State::read`], and shares unchanged data with
 /// the previous one. To observe each change, call [`poll`](Self::poll) and then [`read`](Self::read) with an

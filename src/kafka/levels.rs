@@ -1,7 +1,7 @@
 //! metadata.version: its levels, what each gates, and which release knows it.
 //!
 //! Kafka: `MetadataVersion` of 4.4.0 for levels 7 to 34, of 3.9.2 for those below, and of 3.3 to 4.4 for which release
-//! calls which level unstable. The data for 4.5 is a draft: see [`NEXT_RELEASE`].
+//! calls which level unstable. The data for 4.5 is a draft: see `NEXT_RELEASE`.
 
 use super::releases::Release;
 use std::fmt;
@@ -23,7 +23,7 @@ pub struct Level {
     pub register_broker: i16,
     /// The version of RegisterControllerRecord; controllers do not register below level 15.
     pub register_controller: Option<i16>,
-    /// The version of PartitionRecord, and below [`EXPLICIT_LEADER_EPOCHS`] also of PartitionChangeRecord.
+    /// The version of PartitionRecord, and below `EXPLICIT_LEADER_EPOCHS` also of PartitionChangeRecord.
     pub partition: i16,
     /// The earlier release that already knows this level as unstable. Its meaning may change before it is released:
     /// level 22 of 3.9 became level 23 of 4.0.

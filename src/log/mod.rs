@@ -77,7 +77,7 @@ pub struct LogOptions {
     pub schemas: Option<Arc<Schemas>>,
     /// Whether to apply a record of an unknown newer version if the highest known layout consumes all its bytes.
     pub assume_compatible: bool,
-    /// Whether the log will be followed; see [`Follower`]. The last segment is then never mapped, since the node may
+    /// Whether the log will be followed; see `Follower`. The last segment is then never mapped, since the node may
     /// truncate it, and a partial batch at its end is skipped instead of reported.
     pub follow: bool,
     /// Changes to the files that exist only in memory.

@@ -37,7 +37,7 @@ pub enum Selector {
     All,
     /// All objects of a kind, and everything that belongs to them.
     Kind(Kind),
-    /// A named object and everything that belongs to it. The name is that of [`Id::name`], or its part before or after
+    /// A named object and everything that belongs to it. The name is that of `Id::name`, or its part before or after
     /// a slash.
     Named(Kind, NamePattern),
     /// A partition of a topic by name or id.

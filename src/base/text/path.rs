@@ -5,7 +5,7 @@ use std::borrow::Cow;
 
 /// Quotes a component if it is empty, is `.` or `..`, contains a slash or invisible characters, or starts with a quote.
 /// Inside quotes, quotes and backslashes are backslash-escaped, and invisible characters are written as by
-/// [`crate::base::text::Escaped`].
+/// `Escaped`.
 pub fn quote(name: &str) -> Cow<'_, str> {
     let is_visible = |part| matches!(escape(part), Cow::Borrowed(_));
     let is_plain = !name.is_empty()

@@ -28,7 +28,7 @@ impl ClusterHistory {
     }
 }
 
-/// Reads the longest history of the directory of `log` and returns [`ClusterHistory::last_healthy_offset`]. Also `None` if it
+/// Reads the longest history of the directory of `log` and returns `ClusterHistory::last_healthy_offset`. Also `None` if it
 /// is canceled, or the files can no longer be read.
 pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
     let log = Arc::new(log.reopen(log.until(), BaseSnapshot::History).ok()?);

@@ -1,6 +1,6 @@
 //! A tree view of a state. `/image` mirrors Kafka's names and nesting; the other top-level directories are ours.
 //!
-//! This module defines the directories, and [`model`](crate::model) the objects in them. Children are created on
+//! This module defines the directories, and `model` the objects in them. Children are created on
 //! demand, so two million partitions cost nothing until they are listed.
 
 mod annotation;

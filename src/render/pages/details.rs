@@ -19,7 +19,7 @@ const MAX_CHANGES: usize = 5;
 /// a broker with its dynamic configs; these rows link to their objects.
 ///
 /// `verbose` adds the fields that are empty, derived or about the record's position, and lifts the limit on rows. Times that
-/// only a snapshot has read "before ...", unless `derived` is [`DerivedState::with_history`] and the log has the record.
+/// only a snapshot has read "before ...", unless `derived` is `DerivedState::with_history` and the log has the record.
 pub fn details<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, verbose: bool) -> Page {
     let mut details = DetailsBuilder { tree, derived, verbose, page: Page::default(), changes: Vec::new() };
     let fields = tree.fields(node, derived);
