@@ -129,7 +129,9 @@ mod evidence;
 mod plan;
 mod predict;
 
-// Write: pages and machine-readable formats.
+// Write: files for others, pages and machine-readable formats.
+#[cfg(feature = "cli")]
+mod export;
 #[cfg(feature = "cli")]
 mod render;
 
@@ -170,7 +172,7 @@ pub mod internal {
 
     expose!(base, source, record, log, kafka, image, model, query, diff, history, evidence, predict, diagnosis, plan);
     #[cfg(feature = "cli")]
-    expose!(render, cli);
+    expose!(export, render, cli);
     #[cfg(feature = "tui")]
     expose!(tui);
 }

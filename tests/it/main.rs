@@ -10,6 +10,8 @@ mod cli;
 mod diagnosis;
 mod diff;
 mod evidence;
+#[cfg(feature = "cli")]
+mod export;
 mod history;
 #[cfg(all(feature = "cli", not(feature = "exhaustive")))]
 #[path = "../support/hostile/mod.rs"]

@@ -2,9 +2,7 @@
 
 pub(crate) mod browse;
 pub(crate) mod check;
-pub(crate) mod completions;
 pub(crate) mod diff;
-pub(crate) mod explain;
 pub(crate) mod growth;
 pub(crate) mod help;
 pub(crate) mod history;
@@ -19,6 +17,7 @@ use super::args::global::GlobalArgs;
 use super::args::when::When;
 use super::outcome::CommandResult;
 use super::output::console::Console;
+use help::{completions, explain};
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {

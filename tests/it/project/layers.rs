@@ -9,7 +9,7 @@ const ROWS: &[&[&str]] = &[
     &["kafka", "image"],
     &["model", "query", "diff", "history"],
     &["evidence", "predict", "diagnosis", "plan"],
-    &["render"],
+    &["export", "recover", "render"],
     &["tui", "cli"],
 ];
 

@@ -7,17 +7,19 @@ use crate::base::text::parse_time;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::node_config::{Voters, parse_voters};
 use crate::cli::args::when::AtArg;
-use crate::cli::commands::explain;
+use crate::cli::commands::help::explain;
 use crate::cli::commands::preflight::parse_release;
 use crate::cli::outcome::{Failure, usage};
 use crate::diagnosis::audit::{AuditOptions, Baseline};
 use crate::diagnosis::{Filter, to_baseline};
+use crate::export::{OutputFile, OutputOptions};
 use crate::kafka::releases::Release;
 use crate::predict::upgrade::VoterSource;
 use crate::source::Files;
 use clap::{Args, ValueEnum};
 use std::collections::BTreeSet;
 use std::fs::File;
+use std::io::Write as _;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
@@ -187,9 +189,9 @@ impl AuditArgs {
             return Err(usage(format!("{} exists and is not a baseline: choose another name", path.display())));
         }
         let text = to_baseline(report.causes()).to_json()?;
-        Ok(std::fs::write(path, text + "\n").map_err(|error| {
-            Error::new(crate::base::error::ErrorKind::Io(error), crate::base::error::Location::file(path.as_path()))
-        })?)
+        let mut file = OutputFile::create(path, OutputOptions { replace: true, has_secrets: false })?;
+        writeln!(file, "{text}").map_err(|error| file.error(error))?;
+        Ok(file.commit()?)
     }
 }
 

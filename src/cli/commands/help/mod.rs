@@ -1,5 +1,8 @@
 //! Help: a screen for the program, one for each command, and pages about what all commands share.
 
+pub(crate) mod completions;
+pub(crate) mod explain;
+
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::Console;

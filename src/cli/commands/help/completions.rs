@@ -1,10 +1,10 @@
 //! `completions`: shell completion, using the engine of our own prompt.
 
-use super::shell::complete::{self, Candidates};
-use super::shell::tokens::{ENTRY_COMMANDS, operands};
-use super::tree::entries::WorkingDir;
 use crate::base::problem::Code;
 use crate::cli::args::global::GlobalArgs;
+use crate::cli::commands::shell::complete::{self, Candidates};
+use crate::cli::commands::shell::tokens::{ENTRY_COMMANDS, operands};
+use crate::cli::commands::tree::entries::WorkingDir;
 use crate::cli::outcome::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::diagnosis::audit::codes;

@@ -1,0 +1,3 @@
+//! Files for other people and other tools.
+
+mod file;
