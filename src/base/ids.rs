@@ -20,7 +20,7 @@ macro_rules! number {
 number!(
     /// Offset of a record in the metadata log. Inside a snapshot, offsets restart at 0 and mean
     /// nothing for the log.
-    #[derive(serde::Serialize)]
+    #[derive(serde::Serialize, serde::Deserialize)]
     #[cfg_attr(test, derive(schemars::JsonSchema))]
     Offset(i64)
 );
@@ -32,7 +32,7 @@ number!(
 );
 number!(
     /// Epoch of a Raft leader: `partitionLeaderEpoch` of a batch. -1 is unknown.
-    #[derive(serde::Serialize)]
+    #[derive(serde::Serialize, serde::Deserialize)]
     #[cfg_attr(test, derive(schemars::JsonSchema))]
     Epoch(i32)
 );

@@ -9,6 +9,10 @@ use std::sync::Arc;
 /// The name that Kafka gives the metadata directory.
 pub(crate) const METADATA_DIR: &str = "__cluster_metadata-0";
 
+/// The file that marks a metadata directory as masked. Kafka refuses to start with it, since it expects an offset in
+/// the name of every `.snapshot`.
+pub(crate) const MASKED_MARKER: &str = "masked-do-not-restore.snapshot";
+
 /// What a file of a log is, usually according to its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]

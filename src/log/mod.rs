@@ -23,8 +23,8 @@ mod tests;
 
 pub(crate) use available_offsets::OffsetRange;
 pub use batch::codec::decompress;
-pub(crate) use batch::header::TimestampType;
 pub use batch::header::{BatchHeader, Codec};
+pub(crate) use batch::header::{HEADER_SIZE, TimestampType};
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::control_type;
 pub(crate) use batch::table::{Batch, Origin};
@@ -204,6 +204,11 @@ impl Log {
     /// The metadata directory; `None` if a single file was opened.
     pub fn dir(&self) -> Option<&Path> {
         self.dir.as_deref()
+    }
+
+    /// Whether it comes from a masked bundle, so that its secrets are gone and Kafka must not run on it.
+    pub fn is_masked(&self) -> bool {
+        self.storage.is_file(&self.dir().or(self.path.parent()).unwrap_or(&self.path).join(file::MASKED_MARKER))
     }
 
     /// Where its files are.

@@ -130,6 +130,16 @@ impl Files {
         }
     }
 
+    /// Opens a regular file for reads at any position, without loading or mapping it.
+    pub(crate) fn reader(&self, path: &Path) -> io::Result<FileReader> {
+        Ok(match self.resolve(path) {
+            Target::Disk(path) => FileReader::open(&path)?,
+            Target::Member(archive, path) => FileReader::Memory(archive.bytes(&path, None)?.0),
+            Target::Memory(content) => FileReader::Memory(Bytes::Owned(content.into())),
+            Target::Missing => return Err(io::ErrorKind::NotFound.into()),
+        })
+    }
+
     /// What is at a path, following links, and its size in bytes. `None` if nothing is.
     fn stat(&self, path: &Path) -> Option<(EntryKind, u64)> {
         match self.resolve(path) {
@@ -270,16 +280,50 @@ fn is_pipe(metadata: &std::fs::Metadata) -> bool {
 
 /// Reads at most `limit` bytes, from the position that `start` computes from the size. Also returns the size.
 fn read_range(path: &Path, start: impl FnOnce(u64) -> u64, limit: u64) -> io::Result<(Vec<u8>, u64)> {
-    // Opening a pipe could block forever.
-    if !path.metadata()?.is_file() {
-        return Err(io::Error::other("not a regular file"));
+    let file = FileReader::open(path)?;
+    Ok((file.read_at(start(file.size()), limit)?, file.size()))
+}
+
+/// An open file. It stays readable if it is renamed or deleted.
+pub(crate) enum FileReader {
+    /// With its size when it was opened.
+    Disk(File, u64),
+    Memory(Bytes),
+}
+
+impl FileReader {
+    fn open(path: &Path) -> io::Result<Self> {
+        // Opening a pipe could block forever.
+        if !path.metadata()?.is_file() {
+            return Err(io::Error::other("not a regular file"));
+        }
+        let file = File::open(path)?;
+        let size = file.metadata()?.len();
+        Ok(Self::Disk(file, size))
     }
-    let mut file = File::open(path)?;
-    let size = file.metadata()?.len();
-    file.seek(SeekFrom::Start(start(size)))?;
-    let mut bytes = Vec::new();
-    file.take(limit).read_to_end(&mut bytes)?;
-    Ok((bytes, size))
+
+    pub(crate) fn size(&self) -> u64 {
+        match self {
+            Self::Disk(_, size) => *size,
+            Self::Memory(bytes) => bytes.len() as u64,
+        }
+    }
+
+    /// Reads `limit` bytes from `position`, or fewer at the end of the file.
+    pub(crate) fn read_at(&self, position: u64, limit: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = Vec::with_capacity(limit.min(self.size().saturating_sub(position)) as usize);
+        match self {
+            Self::Disk(file, _) => {
+                let mut file: &File = file;
+                file.seek(SeekFrom::Start(position))?;
+                file.take(limit).read_to_end(&mut bytes)?
+            }
+            Self::Memory(all) => {
+                all.get(position as usize..).unwrap_or_default().take(limit).read_to_end(&mut bytes)?
+            }
+        };
+        Ok(bytes)
+    }
 }
 
 /// Changes that exist only in memory, so that a plan can be tried without touching a disk. A change to a directory

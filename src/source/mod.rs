@@ -16,7 +16,7 @@ mod pipe;
 
 pub(crate) use archive::{Archive, ArchiveOptions, OVER_LIMIT, RetainPolicy, TOPIC_DATA};
 pub(crate) use budget::{BudgetLease, MemoryBudget};
-pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, Files, Overlay};
+pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, FileReader, Files, Overlay};
 pub(crate) use growing::GrowingFile;
 
 use crate::base::ids::Position;

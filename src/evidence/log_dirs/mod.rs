@@ -1,14 +1,16 @@
 //! A node's log directories as they are on disk, and what the metadata says about their owner.
 //!
-//! Only names, sizes and small files are read, never the messages.
+//! A diagnosis reads only names, sizes and small files. A [`PartitionSummary`] also reads the last few batches.
 
 mod dir_name;
 mod log_dir;
 mod reference_state;
+mod summary;
 
 pub(crate) use dir_name::{DirSuffix, METADATA_TOPIC};
 pub(crate) use log_dir::{IdentityError, LogDir, PartitionDir, TopicIdFile};
 pub(crate) use reference_state::ReferenceState;
+pub use summary::PartitionSummary;
 
 use crate::base::ids::{NodeId, Uuid};
 use crate::image::Image;

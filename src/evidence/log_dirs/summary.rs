@@ -1,0 +1,148 @@
+//! Where the log of a partition begins and ends. The cost does not grow with the number of messages: the offset index
+//! leads to the last few batches.
+
+use crate::base::bytes::{Cursor, crc32c};
+use crate::base::ids::{Epoch, Offset};
+use crate::log::{BatchHeader, HEADER_SIZE, LeaderEpochs, LogOptions, SideFileError, parse_log_file_offset};
+use crate::source::{FileReader, Files};
+use serde::{Deserialize, Serialize};
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// How many bytes of a segment have their CRC checked. Any other batch counts if it is complete and in sequence.
+const MAX_CHECKED_BYTES: u64 = 24 << 10;
+/// More than a million producers.
+const MAX_PRODUCER_SNAPSHOT_BYTES: u64 = 64 << 20;
+
+/// What recovery needs to know about one partition directory. It is the same for the directory and for its bundle.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct PartitionSummary {
+    /// The base offset of the oldest segment.
+    pub start_offset: Offset,
+    /// The offset after the last valid batch, or the base offset of the newest segment if that is higher.
+    pub end_offset: Offset,
+    /// The leader epoch of the last valid batch; `None` if there is no batch.
+    pub last_epoch: Option<Epoch>,
+    /// The epochs in `leader-epoch-checkpoint` with their start offsets; empty if it is absent or malformed.
+    pub epochs: Vec<(Epoch, Offset)>,
+    /// The highest id in the newest intact producer snapshot and in the batches from the last index entry on.
+    pub max_producer_id: Option<i64>,
+    /// The base offset of the newest segment and its size in bytes; `None` if there is no segment.
+    pub newest_segment: Option<(Offset, u64)>,
+}
+
+impl PartitionSummary {
+    /// Reads a partition directory.
+    ///
+    /// # Errors
+    /// The reason why a part of it cannot be read.
+    pub fn read(dir: &Path, options: &LogOptions) -> Result<Self, String> {
+        Self::load(&options.storage(dir).map_err(|error| error.kind().to_string())?, dir)
+    }
+
+    pub(crate) fn load(files: &Files, dir: &Path) -> Result<Self, String> {
+        let mut result = Self::scan(files, dir);
+        // A running broker deletes segments at any time.
+        for _ in 0..3 {
+            if result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
+                result = Self::scan(files, dir);
+            }
+        }
+        result.map_err(|error| error.to_string())
+    }
+
+    fn scan(files: &Files, dir: &Path) -> io::Result<Self> {
+        let paths = files.list(dir)?;
+        let segments = newest_first(&paths, "log");
+        let mut summary =
+            Self { start_offset: segments.last().map_or(Offset(0), |(base, _)| *base), ..Self::default() };
+        for (base, path) in segments {
+            let segment = files.reader(path)?;
+            summary.newest_segment.get_or_insert((base, segment.size()));
+            summary.end_offset = summary.end_offset.max(base);
+            let index = files.reader(&path.with_extension("index")).ok();
+            summary.read_segment_end(&segment, base, index.as_ref())?;
+            if summary.last_epoch.is_some() {
+                break;
+            }
+        }
+        for (_, path) in newest_first(&paths, "snapshot") {
+            if let Some(ids) = parse_producer_ids(&files.head(path, MAX_PRODUCER_SNAPSHOT_BYTES)?.0) {
+                summary.max_producer_id = ids.chain(summary.max_producer_id).max();
+                break;
+            }
+        }
+        summary.epochs = match LeaderEpochs::load(files, dir) {
+            Ok(file) => file.map(|file| file.entries).unwrap_or_default(),
+            Err(SideFileError::Invalid(_)) => Vec::new(),
+            Err(SideFileError::Denied(_)) => return Err(io::ErrorKind::PermissionDenied.into()),
+        };
+        Ok(summary)
+    }
+
+    /// Reads from the last index entry on. After a crash that may point at lost data, so earlier ones are tried too.
+    fn read_segment_end(&mut self, segment: &FileReader, base: Offset, index: Option<&FileReader>) -> io::Result<()> {
+        let position = |entry: u64| {
+            let bytes = index?.read_at(entry * 8 + 4, 4).ok()?;
+            Cursor::new(&bytes).u32().ok().map(u64::from).filter(|position| (1..segment.size()).contains(position))
+        };
+        // The index of an active segment is padded with zeros. No entry points at a batch twice.
+        let (mut used, mut end) = (0, index.map_or(0, |index| (index.size() / 8).min(segment.size() / 8)));
+        while used < end {
+            let middle = used.midpoint(end);
+            if position(middle).is_some() { used = middle + 1 } else { end = middle }
+        }
+        let earlier = (0..u64::BITS).map_while(|step| used.checked_sub(1 << step)).filter_map(position);
+        for start in earlier.chain([0]) {
+            self.read_batches(segment, base, start)?;
+            if self.last_epoch.is_some() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Follows the batch headers from `position` up to the first invalid one.
+    // Kafka: LogSegment.recover.
+    fn read_batches(&mut self, segment: &FileReader, mut next: Offset, mut position: u64) -> io::Result<()> {
+        let mut unchecked = MAX_CHECKED_BYTES;
+        while let Ok(header) = BatchHeader::parse_any_magic(&segment.read_at(position, HEADER_SIZE as u64)?) {
+            let length = u64::from(header.length);
+            let min_length = if header.magic == 2 { HEADER_SIZE as u64 } else { 26 };
+            let fits = length >= min_length && position + length <= segment.size();
+            if !fits || !(0..=2).contains(&header.magic) || header.base_offset < next || header.last_offset_delta < 0 {
+                break;
+            }
+            if let Some(left) = unchecked.checked_sub(length) {
+                unchecked = left;
+                if header.compute_crc(&segment.read_at(position, length)?) != header.crc {
+                    break;
+                }
+            }
+            (position, next) = (position + length, header.next_offset());
+            self.end_offset = self.end_offset.max(next);
+            self.last_epoch = Some(header.epoch);
+            self.max_producer_id = self.max_producer_id.max(Some(header.producer_id).filter(|id| *id >= 0));
+        }
+        Ok(())
+    }
+}
+
+/// The files with this extension, each with the offset in its name.
+fn newest_first<'a>(paths: &'a [PathBuf], extension: &str) -> Vec<(Offset, &'a Path)> {
+    let paths = paths.iter().filter(|path| path.extension().is_some_and(|own| own == extension));
+    let with_offset = |path: &'a PathBuf| Some((parse_log_file_offset(path.file_name()?.to_str()?)?.ok()?, &**path));
+    let mut found: Vec<_> = paths.filter_map(with_offset).collect();
+    found.sort_unstable_by(|a, b| b.cmp(a));
+    found
+}
+
+/// The producer ids in a producer snapshot; `None` if it is damaged.
+// Kafka: ProducerSnapshot.json, version 1.
+fn parse_producer_ids(bytes: &[u8]) -> Option<impl Iterator<Item = i64> + '_> {
+    const ENTRY_SIZE: usize = 46;
+    let mut cursor = Cursor::new(bytes);
+    let is_intact = cursor.i16() == Ok(1) && cursor.u32().ok()? == crc32c(cursor.rest()) && cursor.i32().is_ok();
+    is_intact.then(|| cursor.rest().chunks(ENTRY_SIZE).filter_map(|entry| Cursor::new(entry).i64().ok()))
+}

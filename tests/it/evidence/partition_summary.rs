@@ -1,0 +1,109 @@
+//! The summary of a partition directory, on logs as a crash leaves them.
+
+use kraftlens::internal::evidence::log_dirs::PartitionSummary;
+use kraftlens::internal::log::writer::{BatchWriter, segment_name, update_crc};
+use kraftlens::{Epoch, LogOptions, Offset, Timestamp};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+const BATCH_BYTES: usize = 5070;
+
+/// Writes batches of one message each, with an index entry for all but the first, as Kafka does at this size. A batch
+/// has the epoch `offset / 10` and the producer id `1000 + offset`.
+fn write_segment(dir: &Path, offsets: std::ops::Range<i64>) -> PathBuf {
+    let (mut log, mut index) = (Vec::new(), Vec::new());
+    for offset in offsets.clone() {
+        let start = log.len();
+        if start > 0 {
+            index.extend(((offset - offsets.start) as u32).to_be_bytes());
+            index.extend((start as u32).to_be_bytes());
+        }
+        let batch = BatchWriter::new(Offset(offset), Epoch(offset as i32 / 10), Timestamp(1));
+        batch.record(None, Some(&[7; 5000])).write(&mut log);
+        log[start + 43..start + 51].copy_from_slice(&(1000 + offset).to_be_bytes());
+        update_crc(&mut log[start..]);
+        assert_eq!(log.len() - start, BATCH_BYTES);
+    }
+    index.resize(4096, 0);
+    let path = dir.join(segment_name(Offset(offsets.start)));
+    fs::write(&path, log).unwrap();
+    fs::write(path.with_extension("index"), index).unwrap();
+    path
+}
+
+fn read(dir: &Path) -> PartitionSummary {
+    PartitionSummary::read(dir, &LogOptions::default()).unwrap()
+}
+
+#[test]
+fn empty_active_segment_takes_the_epoch_of_the_one_before() {
+    let dir = tempfile::tempdir().unwrap();
+    assert_eq!(read(dir.path()), PartitionSummary::default());
+    write_segment(dir.path(), 5..20);
+    write_segment(dir.path(), 20..42);
+    write_segment(dir.path(), 42..42);
+    fs::write(dir.path().join("leader-epoch-checkpoint"), "0\n2\n4 40\n7 42\n").unwrap();
+    let expected = PartitionSummary {
+        start_offset: Offset(5),
+        end_offset: Offset(42),
+        last_epoch: Some(Epoch(4)),
+        epochs: vec![(Epoch(4), Offset(40)), (Epoch(7), Offset(42))],
+        max_producer_id: Some(1041),
+        newest_segment: Some((Offset(42), 0)),
+    };
+    assert_eq!(read(dir.path()), expected);
+}
+
+#[test]
+fn log_ends_at_the_last_valid_batch() {
+    type Damage = fn(&mut Vec<u8>);
+    let damages: [(Damage, i64); 6] = [
+        (|_| {}, 41),
+        (|log| log.truncate(log.len() - 1), 40),
+        (|log| log.truncate(BATCH_BYTES * 7 + 30), 7),
+        (|log| log[BATCH_BYTES * 40 + 100] ^= 1, 40),
+        (|log| log[BATCH_BYTES * 22..].fill(0), 22),
+        (|log| log.extend([0; 9000]), 41),
+    ];
+    for (damage, end) in damages {
+        let dir = tempfile::tempdir().unwrap();
+        let path = write_segment(dir.path(), 0..41);
+        let mut log = fs::read(&path).unwrap();
+        damage(&mut log);
+        fs::write(&path, log).unwrap();
+        let summary = read(dir.path());
+        assert_eq!((summary.end_offset, summary.last_epoch), (Offset(end), Some(Epoch((end as i32 - 1) / 10))));
+    }
+}
+
+#[test]
+fn missing_or_corrupt_index_gives_the_same_summary() {
+    let dir = tempfile::tempdir().unwrap();
+    let index = write_segment(dir.path(), 0..30).with_extension("index");
+    let expected = read(dir.path());
+    fs::write(&index, [0, 0, 0, 9, 0, 0, 1, 1].repeat(50)).unwrap();
+    assert_eq!(read(dir.path()), expected);
+    fs::remove_file(index).unwrap();
+    assert_eq!(read(dir.path()), expected);
+}
+
+#[test]
+fn unreadable_segment_is_an_error() {
+    let dir = tempfile::tempdir().unwrap();
+    fs::create_dir(dir.path().join(segment_name(Offset(0)))).unwrap();
+    assert!(PartitionSummary::read(dir.path(), &LogOptions::default()).is_err());
+}
+
+#[test]
+fn newest_intact_producer_snapshot_counts() {
+    let dir = tempfile::tempdir().unwrap();
+    write_segment(dir.path(), 0..3);
+    let snapshot = |ids: [i64; 2]| {
+        let entries = ids.map(|id| [&id.to_be_bytes()[..], &[0x7f; 38]].concat()).concat();
+        let body = [&2i32.to_be_bytes()[..], &entries].concat();
+        [&[0, 1][..], &crc32c::crc32c(&body).to_be_bytes(), &body].concat()
+    };
+    fs::write(dir.path().join("00000000000000000002.snapshot"), snapshot([4, 5000])).unwrap();
+    fs::write(dir.path().join("00000000000000000003.snapshot"), &snapshot([9000, 4])[..60]).unwrap();
+    assert_eq!(read(dir.path()).max_producer_id, Some(5000));
+}
