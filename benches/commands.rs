@@ -3,6 +3,7 @@
 //!     cargo bench --bench commands                 # inputs by our own encoder
 //!     cargo bench --bench commands -- --kafka      # inputs by Kafka's writers, and Kafka's tools beside ours; needs Java
 //!     cargo bench --bench commands -- OTHER        # beside another build of kraftlens
+//!     cargo bench --bench commands -- --export     # only `export`
 //!     cargo bench --bench commands -- --count      # instructions, compared with those in instructions.txt
 //!
 //! Output is read from a pipe and dropped.
@@ -61,6 +62,10 @@ fn main() -> ExitCode {
         return count(&large::write_snapshot(dir.path(), FEW_TOPICS, PARTITIONS));
     }
     let with_kafka = arguments.iter().any(|arg| arg == "--kafka");
+    if arguments.iter().any(|arg| arg == "--export") {
+        exports(&write_snapshot(&dir.path().join("large"), TOPICS, with_kafka), &dir.path().join("tables"));
+        return ExitCode::SUCCESS;
+    }
     let other = arguments.iter().find(|arg| !arg.starts_with("--"));
     let snapshot = write_snapshot(&dir.path().join("large"), TOPICS, with_kafka);
     // All take turns, because the speed of a shared machine drifts.
@@ -93,6 +98,7 @@ fn main() -> ExitCode {
     let (directory, state) = (snapshot.parent().unwrap(), Log::open(&snapshot, &LogOptions::default()).unwrap());
     let topics: Vec<_> = State::read(state.into()).image().topics().iter().map(|topic| topic.id()).collect();
     println!("memory beside the files: {} MiB", memory(&snapshot, READ));
+    exports(&snapshot, &dir.path().join("tables"));
     diffs(&dir.path().join("diffs"));
     for times in [1, 3] {
         large::write_partition_changes(directory, &topics, PARTITIONS, times);
@@ -119,6 +125,18 @@ fn main() -> ExitCode {
     let small = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");
     println!("info of a small directory: {:.1} ms", median(KRAFTLENS, &small, &["info", "PATH"]) * 1e3);
     ExitCode::SUCCESS
+}
+
+/// Parquet should take at most 10 reads, and at most 200 MiB more than reading does.
+fn exports(snapshot: &Path, out: &Path) {
+    for format in ["parquet", "csv", "jsonl"] {
+        let command = ["export", "PATH", "-o", format, "--out", out.to_str().unwrap(), "--cluster-id", "c", "--force"];
+        let rounds = [(); 5].map(|()| (median(KRAFTLENS, snapshot, READ), run(KRAFTLENS, snapshot, &command)));
+        let (seconds, reads) = (middle(rounds.map(|(_, ours)| ours)), middle(rounds.map(|(read, ours)| ours / read)));
+        let more = memory(snapshot, &command).saturating_sub(memory(snapshot, READ));
+        println!("export -o {format:8} {seconds:.2} s, {reads:.1} reads, {more} MiB more than reading");
+        fs::remove_dir_all(out).unwrap();
+    }
 }
 
 /// Compares two snapshots in which few partitions differ, and two in which all do. The first should take at most 2.5

@@ -11,6 +11,7 @@ use super::node::{Node, NodeRef, normalize_id};
 use super::overlap::overlap;
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset, Uuid};
+use crate::log::ServerProperties;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -131,6 +132,15 @@ impl Cluster {
         let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
         let ids = nodes.filter_map(|node| Some((node.has_records(), node.cluster_id()?)));
         ids.min_by_key(|(has_records, id)| (!has_records, normalize_id(id) != Some(id))).map(|(_, id)| id)
+    }
+
+    /// The `server.properties` of its nodes, followed by the `given` ones of other nodes.
+    pub(crate) fn server_properties(&self, given: &[ServerProperties]) -> Vec<ServerProperties> {
+        let mut files: Vec<_> =
+            self.current_nodes().into_iter().filter_map(|node| self.nodes[node].config.clone()).collect();
+        let ids: Vec<_> = files.iter().map(ServerProperties::node_id).collect();
+        files.extend(given.iter().filter(|file| !ids.contains(&file.node_id())).cloned());
+        files
     }
 
     /// The voters, according to the copy to keep. If it does not know them, according to any node that does.

@@ -19,11 +19,11 @@ mod value_writer;
 
 pub(crate) use change::{ObjectChange, for_each_change};
 pub use derived::DerivedState;
-pub(crate) use fields::UnknownField;
 pub use fields::diff::FieldChange;
 pub(crate) use fields::diff::diff_fields;
 pub(crate) use fields::origin::origin_fields;
 pub(crate) use fields::problems::problem_fields;
+pub(crate) use fields::{Column, UnknownField};
 pub use fields::{Field, FieldType};
 pub use id::Id;
 pub(crate) use id::{entity_name, mechanism_name};

@@ -7,12 +7,12 @@ use crate::cli::args::node_config::read_all_server_properties;
 use crate::cli::args::when::AtArg;
 use crate::cli::outcome::{CommandResult, Outcome, usage};
 use crate::cli::output::console::{Console, Tone};
-use crate::cli::output::table::{Column, RowBuffer, TableWriter};
+use crate::cli::output::table::{RowBuffer, TableWriter};
 use crate::diagnosis::audit::{Acls, AuditOptions, audit};
 use crate::image::State;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::log::{Log, Origin, ServerProperties};
-use crate::model::{DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value};
+use crate::model::{Column, DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value};
 use crate::query::table::{Filter, FilterError, Table, count, select, sort};
 use crate::render::formats::rows::RowFormat;
 use crate::render::{Page, Row, stopped_cluster_note, wrap_text};
@@ -332,7 +332,7 @@ fn print(
             let Some(object) = cursor.seek(*row) else { continue };
             let same_topic = topic.is_some() && topic == object.id().topic();
             topic = object.id().topic();
-            let same_snapshot = has_snapshot_fields && is_same_snapshot(origin.as_ref(), object.origin());
+            let same_snapshot = has_snapshot_fields && Origin::is_same_snapshot(origin.as_ref(), object.origin());
             if has_snapshot_fields && !same_snapshot {
                 origin = object.origin().cloned();
             }
@@ -358,13 +358,6 @@ fn print(
         }
     };
     writer("rows", &columns).print(rows.len(), &write, console).map(|()| rows.len())
-}
-
-/// Whether two records are in the same snapshot.
-fn is_same_snapshot(one: Option<&Origin>, other: Option<&Origin>) -> bool {
-    one.zip(other).is_some_and(|(a, b)| {
-        (a.in_snapshot, a.offset, a.epoch, a.time) == (true, b.offset, b.epoch, b.time) && Arc::ptr_eq(&a.file, &b.file)
-    })
 }
 
 /// `list --help`, and `list KIND --help`.

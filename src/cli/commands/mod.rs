@@ -9,6 +9,7 @@ pub(crate) mod history;
 pub(crate) mod list;
 pub(crate) mod preflight;
 pub(crate) mod records;
+pub(crate) mod share;
 pub(crate) mod shell;
 pub(crate) mod tree;
 pub(crate) mod whatif;
@@ -36,6 +37,7 @@ pub(super) enum Command {
     Growth(growth::GrowthArgs),
     Explain(explain::ExplainArgs),
     Verify(check::VerifyArgs),
+    Export(share::export::ExportArgs),
     Completions(completions::CompletionsArgs),
     Help(help::HelpArgs),
     #[command(hide = true)]
@@ -55,6 +57,7 @@ impl Command {
             Self::Audit(args) => args.at.at,
             Self::Preflight(args) => args.at.at,
             Self::Whatif(args) => args.at.at,
+            Self::Export(args) => args.at.at,
             _ => None,
         }
     }
@@ -75,6 +78,7 @@ impl Command {
             Self::Growth(args) => growth::run(args, common, console),
             Self::Explain(args) => explain::run(args, console),
             Self::Verify(args) => check::verify(args, common, console),
+            Self::Export(args) => share::export::run(args, common, console),
             Self::Completions(args) => completions::run(args, console),
             Self::Help(args) => help::run(args, console),
             Self::Complete(args) => completions::complete(args, common, console),

@@ -11,6 +11,7 @@ const DELAY: Duration = Duration::from_millis(500);
 /// Shows the bytes of each pass over a log, if stderr is a terminal. It ends the pass once `stop` is set.
 pub(crate) struct ReplayProgress<'a> {
     message: &'static str,
+    template: &'static str,
     stop: &'a AtomicBool,
     started: Instant,
     bar: OnceCell<ProgressBar>,
@@ -20,7 +21,16 @@ pub(crate) struct ReplayProgress<'a> {
 
 impl<'a> ReplayProgress<'a> {
     pub(crate) fn new(message: &'static str, stop: &'a AtomicBool) -> Self {
-        Self { message, stop, started: Instant::now(), bar: OnceCell::new(), bytes: Cell::default() }
+        let template = "{msg} {wide_bar} {bytes} of {total_bytes}, {eta} left";
+        Self { message, template, stop, started: Instant::now(), bar: OnceCell::new(), bytes: Cell::default() }
+    }
+
+    /// Counts the rows of a table in place of bytes.
+    pub(crate) fn rows(table: &'static str, stop: &'a AtomicBool) -> Self {
+        Self {
+            template: "writing {msg} {wide_bar} {human_pos} of {human_len} rows, {eta} left",
+            ..Self::new(table, stop)
+        }
     }
 }
 
@@ -34,7 +44,7 @@ impl crate::image::Progress for ReplayProgress<'_> {
         if self.started.elapsed() >= DELAY {
             let (done, total) = self.bytes.get();
             let bar = self.bar.get_or_init(|| {
-                let style = ProgressStyle::with_template("{msg} {wide_bar} {bytes} of {total_bytes}, {eta} left");
+                let style = ProgressStyle::with_template(self.template);
                 let bar = ProgressBar::with_draw_target(Some(total as u64), ProgressDrawTarget::stderr_with_hz(10));
                 bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar())).with_message(self.message)
             });

@@ -2,7 +2,8 @@
 
 use super::console::{Console, Tone};
 use crate::base::text::{Append as _, display_width};
-use crate::model::{Field, FieldType, ValueFormat, ValueSink, ValueWriter};
+use crate::export::tables::CellWriter;
+use crate::model::{Column, FieldType, ValueFormat, ValueSink, ValueWriter};
 use crate::render::formats::chunks::{CHUNK_BYTES, chunk_buffer, format_in_order};
 use crate::render::formats::csv::quote_csv_cell;
 use crate::render::formats::json::VERSION;
@@ -17,16 +18,6 @@ const MAX_BATCH_BYTES: usize = 8 << 20;
 /// The width below which a column is not shrunk on a narrow terminal.
 const MIN_COLUMN_WIDTH: usize = 8;
 const GAP: usize = 2;
-
-/// The name and the type of a column.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Column(pub(crate) &'static str, pub(crate) FieldType);
-
-impl From<&Field> for Column {
-    fn from(field: &Field) -> Self {
-        Self(field.name, field.value_type)
-    }
-}
 
 /// The format and columns of a table to print.
 pub(crate) struct TableWriter<'s> {
@@ -59,7 +50,7 @@ pub(crate) struct CellPosition {
 impl RowBuffer<'_> {
     /// The next of `rows` to write, or `None` if the buffer is full.
     pub(crate) fn next_row<'r, T>(&mut self, rows: &'r [T]) -> Option<&'r T> {
-        if self.text.len() < CHUNK_BYTES { rows.get(self.rows.next()?) } else { None }
+        rows.get(self.next_index()?)
     }
 
     /// Appends a cell, and ends the row after its last column.
@@ -116,6 +107,17 @@ impl RowBuffer<'_> {
     fn cells(&self) -> Vec<&str> {
         let from = [0].into_iter().chain(self.ends.iter().copied());
         from.zip(&self.ends).map(|(from, &end)| &self.text[from..end]).collect()
+    }
+}
+
+impl CellWriter for RowBuffer<'_> {
+    #[inline]
+    fn next_index(&mut self) -> Option<usize> {
+        if self.text.len() < CHUNK_BYTES { self.rows.next() } else { None }
+    }
+
+    fn write_cell(&mut self, write: &dyn Fn(&mut dyn ValueSink)) {
+        self.cell(write);
     }
 }
 

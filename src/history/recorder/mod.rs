@@ -26,6 +26,15 @@ impl ClusterHistory {
         let mut pass = Pass::new(log, HistoryRecorder::new(log, options.clone()));
         pass.read_with_progress(0..log.batch_count(), progress).then(|| pass.finish_with_observer().1.finish())
     }
+
+    /// Replays the longest history that the files of `log` have, up to where `log` ends. Returns `None` if canceled.
+    pub(crate) fn replay_longest(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
+        // A running node may have written more since `log` was opened.
+        let until = log.until().or(log.end().map(|end| end.plus(-1)));
+        let longest = log.has_older_history().then(|| log.reopen(until, BaseSnapshot::History).ok()).flatten();
+        let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
+        if log.segments().is_empty() { Some(Self::default()) } else { Self::replay(&log, options, progress) }
+    }
 }
 
 /// Reads the longest history of the directory of `log` and returns `ClusterHistory::last_healthy_offset`. Also `None` if it

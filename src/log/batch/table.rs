@@ -251,3 +251,14 @@ pub struct Origin {
     /// Whether the record is in a snapshot.
     pub in_snapshot: bool,
 }
+
+impl Origin {
+    /// Whether two records are in the same snapshot.
+    #[inline]
+    pub(crate) fn is_same_snapshot(one: Option<&Self>, other: Option<&Self>) -> bool {
+        one.zip(other).is_some_and(|(a, b)| {
+            (a.in_snapshot, a.offset, a.epoch, a.time) == (true, b.offset, b.epoch, b.time)
+                && Arc::ptr_eq(&a.file, &b.file)
+        })
+    }
+}

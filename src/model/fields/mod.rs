@@ -106,6 +106,16 @@ pub struct Field {
     getter: Getter,
 }
 
+/// The name and the type of a column.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Column(pub(crate) &'static str, pub(crate) FieldType);
+
+impl From<&Field> for Column {
+    fn from(field: &Field) -> Self {
+        Self(field.name, field.value_type)
+    }
+}
+
 /// How a field's value is obtained.
 #[derive(Clone, Copy)]
 enum Getter {

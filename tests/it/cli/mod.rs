@@ -7,7 +7,7 @@ mod generated_docs;
 pub(crate) mod inputs;
 mod json_schemas;
 mod samples;
-mod secrets;
+pub(crate) mod secrets;
 
 use crate::support::project;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};

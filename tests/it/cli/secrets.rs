@@ -43,7 +43,7 @@ fn canary(value: &str) -> &str {
     &rest[..end.unwrap_or(rest.len())]
 }
 
-fn write_secrets(dir: &Path) {
+pub(crate) fn write_secrets(dir: &Path) {
     let mut values = vec![
         record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16).to_bytes().unwrap(),
         record("UserScramCredentialRecord", 0)
@@ -97,7 +97,7 @@ fn write_secrets(dir: &Path) {
 
 /// The word as it is, and as hex and base64 would carry it. Of base64 the inner part for each of the
 /// three ways in which bytes before it may shift it.
-fn encodings(word: &str) -> Vec<String> {
+pub(crate) fn encodings(word: &str) -> Vec<String> {
     let mut all = vec![word.to_owned()];
     let hex: String = word.bytes().map(|b| format!("{b:02x}")).collect();
     all.extend([hex.to_uppercase(), hex]);
@@ -114,7 +114,7 @@ fn encodings(word: &str) -> Vec<String> {
     all
 }
 
-fn canaries() -> Vec<&'static str> {
+pub(crate) fn canaries() -> Vec<&'static str> {
     let configs = SHOWN_WHEN_REVEALED.iter().map(|(_, value)| canary(value));
     SCRAM.into_iter().chain(configs).chain(STATIC.map(|(_, value)| canary(value))).chain(UNREAD).collect()
 }

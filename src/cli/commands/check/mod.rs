@@ -59,35 +59,54 @@ impl<'a> Request<'a> {
     }
 
     fn assess(&self, common: &GlobalArgs) -> Result<Report<'_>, Failure> {
-        let configs = crate::cli::args::node_config::read_all_server_properties(&self.shared.server_properties)?;
-        let Evidence { clusters, collisions, mut unreadable, ignored } =
-            collect_evidence(&self.shared.paths, &configs, common)?;
-        if clusters.is_empty() && unreadable.len() == 1 {
-            return Err(unreadable.remove(0).into());
-        }
-        ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
-        let dirs = clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
-        let is_given = |dir: &Path| self.shared.paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
-        for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
-            common.note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
-        }
-        let progress = ReplayProgress::new("checking", &common.stop);
-        let clusters = clusters.into_iter().map(|cluster| assess(cluster, &self.options, &progress));
-        let mut clusters: Vec<Assessment> = clusters.collect::<Option<_>>().ok_or_else(stopped)?;
-        // What could not be read may contradict an all-clear, so that is no reason to start anything.
-        for assessment in clusters
-            .iter_mut()
-            .filter(|assessment| !unreadable.is_empty() && assessment.diagnosis.worst_severity().is_none())
-        {
-            assessment.plan =
-                Plan { safety: Safety::Unknown, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
-        }
+        let Assessed { clusters, collisions, unreadable, .. } =
+            assess_paths(&self.shared.paths, &self.shared.server_properties, &self.options, common)?;
         Ok(Report { request: self, clusters, collisions, unreadable })
     }
 
     fn run(&self, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         common.leak_on_exit(self.assess(common)?).print(common, console)
     }
+}
+
+/// The clusters in some paths, each with its diagnosis and plan.
+pub(crate) struct Assessed {
+    pub(crate) clusters: Vec<Assessment>,
+    pub(crate) collisions: Vec<IdCollision>,
+    pub(crate) unreadable: Vec<Error>,
+    /// The files of `--server-properties`.
+    pub(crate) server_properties: Vec<ServerProperties>,
+}
+
+/// Judges all paths together.
+pub(crate) fn assess_paths(
+    paths: &[PathBuf],
+    server_properties: &[PathBuf],
+    options: &DiagnoseOptions,
+    common: &GlobalArgs,
+) -> Result<Assessed, Failure> {
+    let configs = crate::cli::args::node_config::read_all_server_properties(server_properties)?;
+    let Evidence { clusters, collisions, mut unreadable, ignored } = collect_evidence(paths, &configs, common)?;
+    if clusters.is_empty() && unreadable.len() == 1 {
+        return Err(unreadable.remove(0).into());
+    }
+    ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
+    let dirs = clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
+    let is_given = |dir: &Path| paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
+    for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
+        common.note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
+    }
+    let progress = ReplayProgress::new("checking", &common.stop);
+    let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
+    let mut clusters: Vec<Assessment> = clusters.collect::<Option<_>>().ok_or_else(stopped)?;
+    // What could not be read may contradict an all-clear, so that is no reason to start anything.
+    for assessment in clusters
+        .iter_mut()
+        .filter(|assessment| !unreadable.is_empty() && assessment.diagnosis.worst_severity().is_none())
+    {
+        assessment.plan = Plan { safety: Safety::Unknown, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
+    }
+    Ok(Assessed { clusters, collisions, unreadable, server_properties: configs })
 }
 
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
@@ -194,7 +213,7 @@ pub(crate) fn state_with_problems(
 }
 
 /// The prompt treats this like output that Ctrl-C cut short.
-fn stopped() -> Failure {
+pub(crate) fn stopped() -> Failure {
     Failure::Write(std::io::Error::other("stopped"))
 }
 

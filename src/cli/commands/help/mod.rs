@@ -18,9 +18,10 @@ pub(crate) struct HelpArgs {
 }
 
 /// The commands on the first screen.
-const GROUPS: [(&str, &[&str]); 3] = [
+const GROUPS: [(&str, &[&str]); 4] = [
     ("Look", &["info", "list", "records", "history", "cat", "growth", "shell"]),
     ("Check", &["audit", "verify", "compare", "preflight", "whatif", "diff", "explain"]),
+    ("Share", &["export"]),
     ("More", &["completions", "help"]),
 ];
 

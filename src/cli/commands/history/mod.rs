@@ -2,7 +2,7 @@
 
 mod cluster;
 mod object;
-mod rows;
+pub(super) mod rows;
 
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::Clock;

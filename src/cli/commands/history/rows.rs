@@ -2,9 +2,10 @@
 
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::Severity;
+use crate::export::tables::RowField;
 use crate::history::{ClusterEvent, ClusterEventKind, Interval, IntervalKind, ObjectEvent, ObjectEventKind};
 use crate::log::Log;
-use crate::model::{ObjectKey, Value};
+use crate::model::{FieldType as T, ObjectKey, Value};
 use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
@@ -41,7 +42,7 @@ pub(super) struct Tail {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(super) struct EventRow<'a> {
+pub(crate) struct EventRow<'a> {
     /// docs/json.md lists the values.
     event: String,
     /// Of its first record.
@@ -82,7 +83,36 @@ pub(super) struct EventRow<'a> {
     parent: Option<usize>,
 }
 
-impl EventRow<'_> {
+impl<'a> EventRow<'a> {
+    /// The same fields with their types, for `export`.
+    pub(crate) const FIELDS: &'a [RowField<Self>] = &[
+        ("time", T::Time, |row, to| to.put(row.time)),
+        ("offset", T::Number, |row, to| to.put(row.offset)),
+        ("endOffset", T::Number, |row, to| to.put(row.end_offset)),
+        ("event", T::Text, |row, to| to.put(&*row.event)),
+        ("kind", T::Text, |row, to| to.put(row.object.as_ref().map(|key| key.kind))),
+        ("object", T::Text, |row, to| to.put(row.object.as_ref().map(|key| &*key.object))),
+        ("topic", T::Text, |row, to| to.put(row.object.as_ref().and_then(|key| key.topic.as_deref()))),
+        ("node", T::Number, |row, to| to.put(row.object.as_ref().and_then(|key| key.node))),
+        ("resourceType", T::Text, |row, to| to.put(row.object.as_ref().and_then(|key| key.resource_type.as_deref()))),
+        ("resource", T::Text, |row, to| to.put(row.object.as_ref().and_then(|key| key.resource.as_deref()))),
+        ("name", T::Text, |row, to| to.put(row.object.as_ref().and_then(|key| key.name.as_deref()))),
+        ("summary", T::Text, |row, to| to.put(&*row.summary)),
+        ("severity", T::Text, |row, to| to.put(row.severity.map(|severity| severity.to_string()))),
+        ("durationMs", T::Number, |row, to| to.put(row.duration_ms)),
+        ("ongoing", T::Bool, |row, to| to.put(row.ongoing)),
+        ("moved", T::Number, |row, to| to.put(row.moved)),
+        ("offline", T::Number, |row, to| to.put(row.offline)),
+        ("offlineMs", T::Number, |row, to| to.put(row.offline_ms)),
+        ("stillOffline", T::Bool, |row, to| to.put(row.still_offline)),
+        ("online", T::Number, |row, to| to.put(row.online)),
+        ("unclean", T::Number, |row, to| to.put(row.unclean)),
+        ("before", T::Text, |row, to| to.put(row.before)),
+        ("after", T::Text, |row, to| to.put(row.after)),
+        ("id", T::Number, |row, to| to.put(row.id)),
+        ("parent", T::Number, |row, to| to.put(row.parent)),
+    ];
+
     pub(super) const COLUMNS: &'static [&'static str] = &[
         "time",
         "offset",
@@ -106,7 +136,7 @@ impl EventRow<'_> {
 }
 
 /// A row for each event and each of its parts, in log order. Groups exist only to save lines, and have no row.
-pub(super) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) -> Vec<EventRow<'a>> {
+pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) -> Vec<EventRow<'a>> {
     let mut rows = Vec::new();
     let mut pending = Vec::from_iter(events.iter().rev().map(|event| (event, None)));
     while let Some((event, mut parent)) = pending.pop() {
@@ -145,7 +175,7 @@ pub(super) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub(super) struct IntervalRow {
+pub(crate) struct IntervalRow {
     /// docs/json.md lists the values.
     interval: &'static str,
     /// The id of the broker or of the leader.
@@ -170,6 +200,23 @@ pub(super) struct IntervalRow {
 }
 
 impl IntervalRow {
+    /// The same fields with their types, for `export`.
+    pub(crate) const FIELDS: &'static [RowField<Self>] = &[
+        ("interval", T::Text, |row, to| to.put(row.interval)),
+        ("node", T::Number, |row, to| to.put(row.node)),
+        ("partitions", T::Number, |row, to| to.put(row.partitions)),
+        ("start", T::Time, |row, to| to.put(row.start)),
+        ("startOffset", T::Number, |row, to| to.put(row.start_offset)),
+        ("end", T::Time, |row, to| to.put(row.end)),
+        ("endOffset", T::Number, |row, to| to.put(row.end_offset)),
+        ("durationMs", T::Number, |row, to| to.put(row.duration_ms)),
+        ("beganEarlier", T::Bool, |row, to| to.put(row.began_earlier)),
+        ("ongoing", T::Bool, |row, to| to.put(row.ongoing)),
+        ("cause", T::Text, |row, to| to.put(row.cause.as_deref())),
+        ("causeObject", T::Text, |row, to| to.put(row.cause_object.as_deref())),
+        ("summary", T::Text, |row, to| to.put(&*row.summary)),
+    ];
+
     pub(super) const COLUMNS: &'static [&'static str] = &[
         "start",
         "end",
@@ -186,7 +233,7 @@ impl IntervalRow {
         "endOffset",
     ];
 
-    pub(super) fn new(interval: &Interval, cause: Option<&ClusterEvent>) -> Self {
+    pub(crate) fn new(interval: &Interval, cause: Option<&ClusterEvent>) -> Self {
         let (node, partitions) = match interval.kind {
             IntervalKind::Leader { id, .. } => (id.map(|id| id.0), None),
             IntervalKind::Broker { id, .. } => (Some(id), None),

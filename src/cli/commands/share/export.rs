@@ -1,0 +1,195 @@
+//! `export`: tables of many clusters in one directory, for DuckDB, Spark or Trino.
+
+use super::check_outside_inputs;
+use crate::base::error::{Error, ErrorKind, Location};
+use crate::base::text::{Escaped, Thousands, counted};
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::when::AtArg;
+use crate::cli::commands::check::{Assessed, assess_paths, stopped};
+use crate::cli::commands::history::rows::{EventRow, IntervalRow, event_rows};
+use crate::cli::outcome::{CommandResult, Failure, Outcome, print_error, usage};
+use crate::cli::output::console::Console;
+use crate::cli::output::progress::ReplayProgress;
+use crate::cli::output::table::TableWriter;
+use crate::diagnosis::{Cause, DiagnoseOptions};
+use crate::export::tables::{ExportTable, table_dir, write_parquet};
+use crate::export::{OutputFile, OutputOptions};
+use crate::history::{ClusterHistory, HistoryOptions};
+use crate::image::Progress;
+use crate::model::{DerivedState, Kind};
+use crate::plan::Assessment;
+use crate::render::formats::rows::RowFormat;
+use clap::{Args, ValueEnum};
+use std::io::{self, Write};
+use std::path::PathBuf;
+
+/// Write tables of one or many clusters, for DuckDB, Spark or Trino
+///
+/// Writes a table for each kind in `kraftlens list`, and the tables events, intervals and clusters, each as
+/// DIR/TABLE/cluster_id=ID/log_offset=N/data.parquet. Many clusters and days can share one directory, also at the same
+/// time. The file in clusters appears last, and marks the export as complete. docs/fleet.md has queries.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens export /var/lib/kafka --out fleet
+  kraftlens export backups/*.tar.gz --out fleet
+  kraftlens export /var/lib/kafka --at yesterday -o csv --out tables")]
+#[allow(clippy::doc_markdown, reason = "this is help text")]
+pub(crate) struct ExportArgs {
+    /// Directories, files or archives, or - for stdin
+    #[arg(required = true, value_name = "PATH")]
+    paths: Vec<PathBuf>,
+
+    /// The directory to write to; created if needed
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
+
+    /// File format
+    #[arg(short = 'o', long, value_enum, default_value_t = ExportFormat::Parquet)]
+    format: ExportFormat,
+
+    /// Use this name in place of the cluster.id
+    #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    cluster_id: Option<String>,
+
+    /// A node's file, if it is not beside its log directory (repeatable)
+    #[arg(long, value_name = "FILE")]
+    server_properties: Vec<PathBuf>,
+
+    /// Replace an export of the same cluster and offset
+    #[arg(long)]
+    force: bool,
+
+    #[command(flatten)]
+    pub(crate) at: AtArg,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum ExportFormat {
+    Parquet,
+    Csv,
+    Jsonl,
+}
+
+pub(crate) fn run(args: &ExportArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let options = DiagnoseOptions::default();
+    let assessed = common.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, common)?);
+    check_outside_inputs(&args.out, &assessed)?;
+    if assessed.clusters.len() > 1 && (args.cluster_id.is_some() || !args.server_properties.is_empty()) {
+        return Err(usage("these are several clusters, but --cluster-id and --server-properties apply to one"));
+    }
+    assessed.unreadable.iter().for_each(|error| print_error(error, console.err));
+    let mut outcome = Outcome { failed: !assessed.unreadable.is_empty(), ..Outcome::default() };
+    for assessment in &assessed.clusters {
+        let state = assessment.cluster.best_node().state();
+        common.warnings.add(state);
+        outcome.defects.extend(state.defects().clone());
+        // One cluster that fails must not cost the others their export.
+        match export_cluster(args, &assessed, assessment, common) {
+            Ok(summary) => writeln!(console.out, "{}", Escaped(&summary))?,
+            Err(Failure::Error(error)) => {
+                print_error(&error, console.err);
+                outcome.failed = true;
+            }
+            Err(failure) => return Err(failure),
+        }
+    }
+    Ok(outcome)
+}
+
+/// The name that a cluster is filed under. Clusters must never be mixed up, so there is no default.
+fn cluster_id<'a>(args: &'a ExportArgs, all: &Assessed, assessment: &'a Assessment) -> Result<&'a str, Error> {
+    let is_shared = |id| all.clusters.iter().filter(|other| other.cluster.id() == Some(id)).count() > 1;
+    let reason = match args.cluster_id.as_deref().or(assessment.cluster.id()) {
+        None | Some("") => "its cluster.id is unknown: name the cluster with --cluster-id",
+        Some(id) if is_shared(id) => "another cluster has the same cluster.id: export it alone, with --cluster-id",
+        Some(id) => return Ok(id),
+    };
+    Err(Error::new(ErrorKind::Usage(reason.to_owned()), Location::file(assessment.cluster.best_node().path())))
+}
+
+/// Writes all tables under temporary names, and only then renames them. Returns a line about the result.
+fn export_cluster(
+    args: &ExportArgs,
+    all: &Assessed,
+    assessment: &Assessment,
+    common: &GlobalArgs,
+) -> Result<String, Failure> {
+    let (id, node) = (cluster_id(args, all, assessment)?, assessment.cluster.best_node());
+    let offset = node.state().image().provenance().offset;
+    let file_name = match args.format {
+        ExportFormat::Parquet => "data.parquet",
+        ExportFormat::Csv => "data.csv",
+        ExportFormat::Jsonl => "data.jsonl",
+    };
+    let create = |table: &str| {
+        let dir = args.out.join(table_dir(table, id, offset));
+        std::fs::create_dir_all(&dir).map_err(|error| Error::new(ErrorKind::Io(error), Location::file(&*dir)))?;
+        OutputFile::create(&dir.join(file_name), OutputOptions { replace: args.force, has_secrets: common.reveal })
+    };
+    // This fails at once if the export exists.
+    let marker = create("clusters")?;
+    let (mut files, mut rows) = (Vec::new(), 0);
+    let mut write = |name: &'static str, mut file: OutputFile, table: ExportTable<'_>| {
+        let progress = ReplayProgress::rows(name, &common.stop);
+        write_table(&table, args.format, common.reveal, &mut file, &progress).map_err(|error| file.error(error))?;
+        rows += table.row_count as u64;
+        files.push(file);
+        Ok::<_, Error>(())
+    };
+
+    let problems = assessment.diagnosis.causes.iter().flat_map(Cause::problems).cloned().collect();
+    let state = node.state().with_problems(&problems);
+    let configs = assessment.cluster.server_properties(&all.server_properties);
+    for &kind in Kind::ALL {
+        let derived = DerivedState::with_files(&state, &configs).with_history();
+        write(kind.plural(), create(kind.plural())?, ExportTable::from_objects(derived, kind))?;
+    }
+    let options = HistoryOptions { reveal: common.reveal, ..HistoryOptions::default() };
+    let progress = ReplayProgress::new("reading the history", &common.stop);
+    let history = ClusterHistory::replay_longest(&node.log, &options, &progress).ok_or_else(stopped)?;
+    drop(progress);
+    write("events", create("events")?, ExportTable::from_rows(event_rows(&history.events, &mut 0), EventRow::FIELDS))?;
+    let intervals = history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
+    write("intervals", create("intervals")?, ExportTable::from_rows(intervals.collect(), IntervalRow::FIELDS))?;
+    let unread: Vec<String> = all.unreadable.iter().map(ToString::to_string).collect();
+    write("clusters", marker, ExportTable::from_assessment(assessment, &unread))?;
+
+    let (tables, rows) = (files.len(), counted(Thousands(rows), "row", "rows"));
+    files.into_iter().try_for_each(OutputFile::commit)?;
+    Ok(format!("cluster {id} up to offset {offset}: {rows} in {tables} tables. {}", assessment.headline()))
+}
+
+fn write_table(
+    table: &ExportTable<'_>,
+    format: ExportFormat,
+    reveal: bool,
+    file: &mut OutputFile,
+    progress: &dyn Progress,
+) -> io::Result<()> {
+    progress.set_total(table.row_count);
+    let format = match format {
+        ExportFormat::Parquet => return write_parquet(table, reveal, &mut *file, progress).and_then(|()| file.flush()),
+        ExportFormat::Csv => RowFormat::Csv,
+        ExportFormat::Jsonl => RowFormat::Jsonl,
+    };
+    let writer = TableWriter { format, document: ["", ""], columns: &table.columns, reveal };
+    let (mut out, mut err) = (LineCounter(file, progress), io::sink());
+    writer.print(table.row_count, &|rows| (table.write_rows)(rows), &mut Console::new(&mut out, &mut err, false))?;
+    out.flush()
+}
+
+/// Reports each line that is written as one row of progress.
+struct LineCounter<'a>(&'a mut OutputFile, &'a dyn Progress);
+
+impl Write for LineCounter<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.write_all(bytes)?;
+        let is_wanted = self.1.advance(memchr::memchr_iter(b'\n', bytes).count());
+        if is_wanted { Ok(bytes.len()) } else { Err(io::Error::other("stopped")) }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}

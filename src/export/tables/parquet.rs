@@ -1,0 +1,308 @@
+//! Writes a table as Parquet. Row groups are encoded in parallel, and only their compressed pages are kept in memory.
+
+use super::{CellWriter, ExportTable};
+use crate::base::ids::Uuid;
+use crate::image::Progress;
+use crate::kafka::{codes, secrets};
+use crate::model::{Column, FieldType as T, Value, ValueFormat, ValueSink, ValueWriter};
+use crate::record::Array;
+use bytes::Bytes;
+use parquet::basic::Compression;
+use parquet::column::writer::{ColumnCloseResult, ColumnWriter, get_column_writer};
+use parquet::data_type::ByteArray;
+use parquet::errors::{ParquetError, Result};
+use parquet::file::properties::{EnabledStatistics, WriterProperties, WriterPropertiesPtr};
+use parquet::file::writer::{SerializedFileWriter, SerializedPageWriter, TrackedWrite};
+use parquet::schema::parser::parse_message_type;
+use parquet::schema::types::SchemaDescriptor;
+use rayon::prelude::*;
+use std::collections::HashMap;
+use std::io::{self, Write};
+use std::ops::Range;
+use std::sync::Arc;
+
+const ROWS_PER_GROUP: usize = 1 << 16;
+/// How many rows are buffered before they are encoded. They should fit into the CPU's cache.
+const ROWS_PER_BATCH: usize = 1 << 10;
+/// Limits the memory on machines with many cores.
+const MAX_PARALLEL_GROUPS: usize = 8;
+/// The end of the year 9999. Spark and DuckDB fail on times near `i64::MAX`, which a token's expiry can be.
+const MAX_TIME: i64 = 253_402_300_799_999;
+
+/// Writes the table, and reports its rows to `progress`. Secrets are masked unless `reveal` is set.
+pub(crate) fn write_parquet(
+    table: &ExportTable<'_>,
+    reveal: bool,
+    out: impl Write + Send,
+    progress: &dyn Progress,
+) -> io::Result<()> {
+    write_groups(table, reveal, out, progress).map_err(|error| match error {
+        ParquetError::External(cause) => cause.downcast().map_or_else(io::Error::other, |error| *error),
+        error => io::Error::other(error),
+    })
+}
+
+fn write_groups(table: &ExportTable<'_>, reveal: bool, out: impl Write + Send, progress: &dyn Progress) -> Result<()> {
+    let fields: String = table.columns.iter().map(schema_text).collect();
+    let schema = Arc::new(parse_message_type(&format!("message kraftlens {{ {fields} }}"))?);
+    // Engines skip files by the names of their directories; within one file, statistics would save little.
+    let properties = WriterProperties::builder().set_statistics_enabled(EnabledStatistics::None);
+    let properties = Arc::new(properties.set_compression(Compression::SNAPPY).build());
+    let mut file = SerializedFileWriter::new(out, Arc::clone(&schema), Arc::clone(&properties))?;
+    let schema = SchemaDescriptor::new(schema);
+    let starts = (0..table.row_count).step_by(ROWS_PER_GROUP);
+    let groups: Vec<_> = starts.map(|start| start..table.row_count.min(start + ROWS_PER_GROUP)).collect();
+    for groups in groups.chunks((2 * rayon::current_num_threads()).min(MAX_PARALLEL_GROUPS)) {
+        let encode = |rows: &Range<usize>| encode_group(table, rows.clone(), reveal, &schema, &properties);
+        for chunks in groups.par_iter().map(encode).collect::<Result<Vec<_>>>()? {
+            let mut group = file.next_row_group()?;
+            chunks.into_iter().try_for_each(|(pages, summary)| group.append_column(&pages, summary))?;
+            group.close()?;
+        }
+        if !progress.advance(groups.iter().map(Range::len).sum()) {
+            return Err(io::Error::other("stopped").into());
+        }
+    }
+    file.close().map(drop)
+}
+
+/// A column in Parquet's schema notation. [`ColumnBuffer`] relies on the order of the leaves, and on their levels.
+fn schema_text(&Column(name, kind): &Column) -> String {
+    const RANGE: &str = "required int64 min; required int64 max;";
+    const ENDPOINT: &str =
+        "required binary host (STRING); required int64 port; optional binary securityProtocol (STRING);";
+    let list = |element| format!("optional group {name} (LIST) {{ repeated group list {{ {element} }} }}");
+    let map = |value| {
+        let entry = format!("required binary key (STRING); required group value {{ {value} }}");
+        format!("optional group {name} (MAP) {{ repeated group key_value {{ {entry} }} }}")
+    };
+    match kind {
+        T::Number | T::Size => format!("optional int64 {name};"),
+        T::Real => format!("optional double {name};"),
+        T::Bool => format!("optional boolean {name};"),
+        T::Time => format!("optional int64 {name} (TIMESTAMP(MILLIS,true));"),
+        T::Text | T::Id => format!("optional binary {name} (STRING);"),
+        T::Fields => format!("optional binary {name} (JSON);"),
+        T::Range => format!("optional group {name} {{ {RANGE} }}"),
+        T::Numbers => list("required int64 element;"),
+        T::Texts | T::Ids => list("required binary element (STRING);"),
+        T::Endpoints => map(ENDPOINT),
+        T::Ranges => map(RANGE),
+    }
+}
+
+/// Returns the pages of each leaf column.
+fn encode_group(
+    table: &ExportTable<'_>,
+    rows: Range<usize>,
+    reveal: bool,
+    schema: &SchemaDescriptor,
+    properties: &WriterPropertiesPtr,
+) -> Result<Vec<(Bytes, ColumnCloseResult)>> {
+    let mut pages: Vec<_> = schema.columns().iter().map(|_| TrackedWrite::new(Vec::new())).collect();
+    let new_column = |&Column(_, kind)| ColumnBuffer { kind, reveal, leaves: Vec::new(), texts: TextCache::default() };
+    let mut batch = Batch { columns: table.columns.iter().map(new_column).collect(), rows: 0..0, next_column: 0 };
+    let mut writers = Vec::new();
+    for (index, (leaf, out)) in schema.columns().iter().zip(&mut pages).enumerate() {
+        let buffer = Leaf { max_level: leaf.max_def_level(), is_repeated: leaf.max_rep_level() > 0, ..Leaf::default() };
+        batch.columns[schema.get_column_root_idx(index)].leaves.push(buffer);
+        let out = Box::new(SerializedPageWriter::new(out));
+        writers.push(get_column_writer(Arc::clone(leaf), Arc::clone(properties), out));
+    }
+    for start in rows.clone().step_by(ROWS_PER_BATCH) {
+        batch.rows = start..rows.end.min(start + ROWS_PER_BATCH);
+        (table.write_rows)(&mut batch);
+        let leaves = batch.columns.iter_mut().flat_map(|column| &mut column.leaves);
+        leaves.zip(&mut writers).try_for_each(|(leaf, writer)| leaf.flush(writer))?;
+    }
+    let summaries = writers.into_iter().map(ColumnWriter::close).collect::<Result<Vec<_>>>()?;
+    pages.into_iter().zip(summaries).map(|(pages, summary)| Ok((pages.into_inner()?.into(), summary))).collect()
+}
+
+/// Rows that wait to be encoded.
+struct Batch {
+    columns: Vec<ColumnBuffer>,
+    rows: Range<usize>,
+    next_column: usize,
+}
+
+impl CellWriter for Batch {
+    fn next_index(&mut self) -> Option<usize> {
+        self.next_column = 0;
+        self.rows.next()
+    }
+
+    fn write_cell(&mut self, write: &dyn Fn(&mut dyn ValueSink)) {
+        let column = &mut self.columns[self.next_column];
+        self.next_column += 1;
+        if column.kind != T::Fields {
+            return write(column);
+        }
+        let mut json = String::new();
+        write(&mut ValueWriter::new(&mut json, ValueFormat::Json, column.reveal));
+        if json == "null" { column.null() } else { column.text(&json) }
+    }
+
+    fn repeat_cell(&mut self, write: &dyn Fn(&mut dyn ValueSink)) {
+        match self.columns[self.next_column].leaves.as_mut_slice() {
+            [leaf] if !leaf.is_repeated && !leaf.definitions.is_empty() => {
+                leaf.repeat_last();
+                self.next_column += 1;
+            }
+            _ => self.write_cell(write),
+        }
+    }
+}
+
+/// The buffered values of a primitive column. Only the list for its type is used.
+#[derive(Default)]
+struct Leaf {
+    /// The definition level of a value that is present.
+    max_level: i16,
+    is_repeated: bool,
+    /// The repetition level of the next value: 1 within a list or map, after its first element.
+    next_repetition: i16,
+    definitions: Vec<i16>,
+    repetitions: Vec<i16>,
+    bools: Vec<bool>,
+    ints: Vec<i64>,
+    reals: Vec<f64>,
+    texts: Vec<ByteArray>,
+}
+
+impl Leaf {
+    fn push_level(&mut self, definition: i16) {
+        self.definitions.push(definition);
+        if self.is_repeated {
+            self.repetitions.push(self.next_repetition);
+            self.next_repetition = i16::from(definition > 1);
+        }
+    }
+
+    /// Counts a value, which the caller adds to the list for its type.
+    fn present(&mut self) -> &mut Self {
+        self.push_level(self.max_level);
+        self
+    }
+
+    fn repeat_last(&mut self) {
+        if self.definitions.last() != Some(&self.max_level) {
+            return self.push_level(0);
+        }
+        match (self.ints.last(), self.texts.last(), self.bools.last(), self.reals.last()) {
+            (Some(&number), ..) => self.ints.push(number),
+            (_, Some(text), ..) => self.texts.push(text.clone()),
+            (.., Some(&flag), _) => self.bools.push(flag),
+            (.., number) => self.reals.extend(number.copied()),
+        }
+        self.present();
+    }
+
+    fn flush(&mut self, writer: &mut ColumnWriter<'_>) -> Result<()> {
+        let (definitions, repetitions) = (Some(&*self.definitions), self.is_repeated.then_some(&*self.repetitions));
+        match writer {
+            ColumnWriter::BoolColumnWriter(out) => out.write_batch(&self.bools, definitions, repetitions)?,
+            ColumnWriter::Int64ColumnWriter(out) => out.write_batch(&self.ints, definitions, repetitions)?,
+            ColumnWriter::DoubleColumnWriter(out) => out.write_batch(&self.reals, definitions, repetitions)?,
+            ColumnWriter::ByteArrayColumnWriter(out) => out.write_batch(&self.texts, definitions, repetitions)?,
+            _ => return Err(ParquetError::General("the schema has an unsupported type".to_owned())),
+        };
+        self.definitions.clear();
+        self.repetitions.clear();
+        self.bools.clear();
+        self.ints.clear();
+        self.reals.clear();
+        self.texts.clear();
+        Ok(())
+    }
+}
+
+/// Avoids an allocation for each value that repeats.
+#[derive(Default)]
+struct TextCache {
+    last: Option<ByteArray>,
+    ids: HashMap<Uuid, ByteArray, foldhash::fast::RandomState>,
+}
+
+/// Splits the values of one column among its leaves: one for most types, the key and each member for a map.
+struct ColumnBuffer {
+    kind: T,
+    reveal: bool,
+    leaves: Vec<Leaf>,
+    texts: TextCache,
+}
+
+impl ValueSink for ColumnBuffer {
+    fn scalar(&mut self, value: &Value) {
+        match (value, self.leaves.as_mut_slice()) {
+            (Value::Null | Value::Before(_), _) => self.null(),
+            (Value::Uuid(id) | Value::Directory(id), [leaf]) => {
+                let text = self.texts.ids.entry(*id).or_insert_with(|| id.to_string().into_bytes().into());
+                leaf.present().texts.push(text.clone());
+            }
+            // The old and new value of an event can have any type.
+            _ if self.kind == T::Text => self.text(&value.format(ValueFormat::Plain)),
+            (Value::Bool(flag), _) => self.bool(*flag),
+            (Value::Real(number), [leaf]) => leaf.present().reals.push(*number),
+            (Value::Time(time), _) if time.0 >= 0 => self.int(time.0.min(MAX_TIME)),
+            (Value::Int(_) | Value::Count(_) | Value::Size(_), _) => self.int(value.as_i64().unwrap_or(i64::MAX)),
+            (Value::Range(min, max), [.., min_leaf, max_leaf]) => {
+                min_leaf.present().ints.push((*min).into());
+                max_leaf.present().ints.push((*max).into());
+            }
+            (Value::Endpoint(host, port, protocol), [_, host_leaf, port_leaf, protocol_leaf]) => {
+                host_leaf.present().texts.push(host.as_str().into());
+                port_leaf.present().ints.push((*port).into());
+                match protocol.map(|code| codes::SecurityProtocol(code).readable().to_string()) {
+                    Some(name) => protocol_leaf.present().texts.push(name.into_bytes().into()),
+                    None => protocol_leaf.push_level(protocol_leaf.max_level - 1),
+                }
+            }
+            _ => self.null(),
+        }
+    }
+
+    fn null(&mut self) {
+        self.leaves.iter_mut().for_each(|leaf| leaf.push_level(0));
+    }
+
+    fn bool(&mut self, flag: bool) {
+        self.leaves[0].present().bools.push(flag);
+    }
+
+    fn int(&mut self, number: i64) {
+        self.leaves[0].present().ints.push(number);
+    }
+
+    fn ints(&mut self, numbers: Array<'_, i32>) {
+        numbers.iter().for_each(|number| self.int(number.into()));
+        self.end();
+    }
+
+    fn text(&mut self, text: &str) {
+        let last = self.texts.last.take().filter(|last| last.data() == text.as_bytes());
+        self.leaves[0].present().texts.push(self.texts.last.insert(last.unwrap_or_else(|| text.into())).clone());
+    }
+
+    fn secret(&mut self, text: &str) {
+        self.text(if self.reveal { text } else { secrets::REDACTED });
+    }
+
+    fn list(&mut self) {}
+
+    fn fields(&mut self) {}
+
+    fn name(&mut self, name: &str) {
+        self.text(name);
+    }
+
+    fn end(&mut self) {
+        for leaf in &mut self.leaves {
+            // The collection is empty.
+            if leaf.next_repetition == 0 {
+                leaf.push_level(1);
+            }
+            leaf.next_repetition = 0;
+        }
+    }
+}
