@@ -143,7 +143,7 @@ impl Seeds {
             "codecs" => self.compressed(),
             "side_files" => self.side_files(),
             "schema" => schemas(),
-            "directory" => self.dirs(),
+            "directory" | "bundle" => self.dirs(),
             "archive" => self.archives(),
             "properties" => self.properties(),
             "server_log" => {

@@ -6,6 +6,7 @@ use kraftlens::internal::base::text;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::diff::{Selection, diff};
 use kraftlens::internal::evidence::collect;
+use kraftlens::internal::export::bundle::{BundleOptions, Contents, write_bundle};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
 use kraftlens::internal::log::{self, BatchHeader, Codec, Log, LogOptions, Trust};
@@ -36,6 +37,7 @@ pub const ALL: &[Target] = &[
     ("properties", properties),
     ("directory", directory),
     ("archive", archive),
+    ("bundle", bundle),
     ("server_log", server_log),
     ("glob", glob),
     ("filter", filter),
@@ -517,8 +519,25 @@ pub fn directory(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
     };
+    let files = named_files(choice, rest);
+    let options = options(choice);
+    let state = |dir: &Path| Log::open(dir, &options).map(|log| State::read(Arc::new(log)));
+    with_files(&files, |dir| match choice >> 5 {
+        0 | 1 | 3 => assess(dir, &options),
+        2 => drop(collect(&[dir.into()], &[], &options)),
+        4 => {
+            let Ok(state) = state(dir) else { return };
+            let same = diff(&state, &state, &Selection::default(), &mut |found| Err(Box::new(found)));
+            assert_eq!(same, Ok(()), "a state is equal to itself");
+        }
+        _ => read_frames(dir, &options),
+    });
+}
+
+/// Pairs of a name and a content.
+fn named_files(choice: u8, rest: &[u8]) -> Vec<(String, Vec<u8>)> {
     let parts = parts(rest);
-    let files: Vec<_> = parts
+    parts
         .chunks(2)
         .take(12)
         .filter_map(|pair| {
@@ -532,18 +551,40 @@ pub fn directory(data: &[u8]) {
             }
             Some((name.to_owned(), bytes))
         })
-        .collect();
-    let options = options(choice);
-    let state = |dir: &Path| Log::open(dir, &options).map(|log| State::read(Arc::new(log)));
-    with_files(&files, |dir| match choice >> 5 {
-        0 | 1 | 3 => assess(dir, &options),
-        2 => drop(collect(&[dir.into()], &[], &options)),
-        4 => {
-            let Ok(state) = state(dir) else { return };
-            let same = diff(&state, &state, &Selection::default(), &mut |found| Err(Box::new(found)));
-            assert_eq!(same, Ok(()), "a state is equal to itself");
+        .collect()
+}
+
+/// Files as in [`directory`]. Their bundle matches its manifest and has the same logs, and no part of it passes for all.
+pub fn bundle(data: &[u8]) {
+    let Some((choice, rest)) = choice(data) else {
+        return;
+    };
+    let log = LogOptions::default();
+    let options = BundleOptions { reveal: choice & 1 != 0, name: "b".into(), time: Timestamp(0), log: log.clone() };
+    let logs = |path: &Path| {
+        let evidence = collect(&[path.into()], &[], &LogOptions::default());
+        let nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log.dir().is_some());
+        let mut ends: Vec<_> = nodes.map(|node| (node.log.end(), node.log.batch_count())).collect();
+        ends.sort();
+        (ends, evidence.unreadable.len())
+    };
+    let files =
+        named_files(choice, rest).into_iter().map(|(name, bytes)| (format!("node/__cluster_metadata-0/{name}"), bytes));
+    with_files(&files.filter(|(name, _)| name.matches('/').count() == 2).collect::<Vec<_>>(), |dir| {
+        let (node, path, mut bytes) = (dir.join("node"), dir.join("b.tar.gz"), Vec::new());
+        let Ok(contents) = Contents::find(std::slice::from_ref(&node), &[], &log) else { return };
+        if write_bundle(&contents, &options, &mut bytes, &()).is_err() {
+            return;
         }
-        _ => read_frames(dir, &options),
+        std::fs::write(&path, &bytes).expect("a temporary file");
+        assert_eq!(logs(&path), logs(&node));
+        bytes.truncate(bytes.len() * usize::from(choice >> 3) / 32);
+        std::fs::write(&path, &bytes).expect("a temporary file");
+        let evidence = collect(&[path], &[], &LogOptions::default());
+        let is_damaged = |node: &Arc<kraftlens::Node>| node.defects().is_damaged();
+        assert!(
+            !evidence.unreadable.is_empty() || evidence.clusters.iter().all(|all| all.nodes.iter().any(is_damaged))
+        );
     });
 }
 

@@ -36,6 +36,7 @@ impl BackupStatus {
             gap.and_then(|gap| gap.lost.as_ref().and_then(|lost| Some(lost.offsets?.0)).or(gap.location.offset));
         let end = first_lost.map(|first| first.plus(-1)).into_iter().fold(image.provenance().offset, Offset::min);
         let needed = [
+            (log.is_masked(), "the original files in place of this masked copy"),
             (log.side_files().meta_properties.is_none(), "meta.properties"),
             (lacks_start, "a complete snapshot"),
             (image.kraft_level() == Some(0), "controller.quorum.voters"),
@@ -48,8 +49,8 @@ impl BackupStatus {
         Self {
             complete_up_to: (!lacks_start && end >= Offset(0)).then_some(end),
             missing: needed.into_iter().filter_map(|(is_missing, what)| is_missing.then_some(what)).collect(),
-            secret_configs: secrets.count(),
-            scram_credentials: image.scram().len(),
+            secret_configs: if log.is_masked() { 0 } else { secrets.count() },
+            scram_credentials: if log.is_masked() { 0 } else { image.scram().len() },
         }
     }
 

@@ -202,6 +202,9 @@ fn rank(cause: &Cause) -> u8 {
 fn not_seen(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
     let image = audit.effective_state().image();
     let mut phrases = Vec::new();
+    if cluster.nodes.iter().any(|node| node.log.is_masked()) {
+        phrases.push("the masked secrets, so whatever depends on their values was not checked".to_owned());
+    }
     if cluster.best_node().log.until().is_some() {
         phrases.push("the other nodes and the partition directories at that time".to_owned());
         return phrases;

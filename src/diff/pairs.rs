@@ -3,6 +3,7 @@
 use crate::base::ids::Uuid;
 use crate::image::{Image, KRAFT_VERSION, Topic};
 use crate::model::{Id, Kind, Object, ObjectData, diff_fields, find_data_in_image, ids_in_image};
+use crate::record::Frame;
 use crate::record::MetadataRecord;
 use itertools::merge_join_by;
 use rayon::prelude::*;
@@ -69,7 +70,8 @@ impl<'a> ImagePair<'a> {
     pub(super) fn have_same_record(self, before: ObjectData<'_>, after: ObjectData<'_>) -> bool {
         let (Some(old), Some(new)) = (before.only_record(), after.only_record()) else { return false };
         let old = self.before.log().value(old);
-        old.is_some() && old == self.after.log().value(new)
+        // Equal masks do not mean equal secrets.
+        old.is_some_and(|old| old.first() != Some(&Frame::MASKED_VERSION)) && old == self.after.log().value(new)
     }
 
     fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = Pair<'a>> {

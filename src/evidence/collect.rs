@@ -1,10 +1,11 @@
 //! Finds the nodes in a set of paths, and decides which directories and files belong to which node.
 
 use super::grouping::{IdCollision, find_collisions, group};
+use super::manifest::Manifest;
 use super::{Cluster, Node};
 use crate::base::error::{Error, ErrorKind};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
-use crate::log::{DiscoveredDirs, Log, LogOptions, ServerProperties, discover};
+use crate::log::{DiscoveredDirs, GIVEN_CONFIG, Log, LogOptions, ServerProperties, discover};
 use crate::source::Files;
 use std::collections::BTreeSet;
 use std::io;
@@ -85,6 +86,9 @@ impl Collector<'_> {
                 Ok(inside) => found.append(inside),
                 Err(error) => self.evidence.unreadable.push(error),
             }
+        }
+        for manifest in &found.manifests {
+            self.evidence.unreadable.extend(Manifest::check(&self.files(manifest), manifest));
         }
         if found.has_nodes() || !found.unreadable_dirs.is_empty() {
             return self.discovery.append(found);
@@ -235,6 +239,9 @@ impl Collector<'_> {
 
     /// The `server.properties` in or beside a node's log directory. One that other nodes share must name this node.
     fn find_config(&self, node: &Node) -> Option<ServerProperties> {
+        if let Ok(given) = ServerProperties::load(node.log.storage(), &node.config_dir()?.join(GIVEN_CONFIG)) {
+            return Some(given);
+        }
         let dir = &node.log_dirs.first()?.path;
         let files = self.files(dir);
         let parent = files.parent(dir);

@@ -71,6 +71,11 @@ impl Node {
         }
     }
 
+    /// Where a bundle keeps the `server.properties` that was given for it.
+    pub(crate) fn config_dir(&self) -> Option<&Path> {
+        self.log_dirs.first().map(|dir| &*dir.path).or(self.log.dir()).or(self.path().parent())
+    }
+
     /// Where its metadata log is, or would be. `None` for a single file, on which no node can start.
     pub(crate) fn metadata_dir(&self) -> Option<PathBuf> {
         let expected = || Some(self.log_dirs.first()?.path.join(METADATA_DIR));

@@ -2,7 +2,9 @@
 
 use super::node::is_no_op;
 use crate::base::ids::{Epoch, Offset};
+use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{Batch, Log, Record, Records};
+use crate::record::Frame;
 use crate::source::RecordRef;
 
 /// What two logs have in common.
@@ -105,7 +107,16 @@ fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &
         && batch_x.header().is_control() == batch_y.header().is_control()
         && x.timestamp() == y.timestamp()
         && x.key() == y.key()
-        && x.value() == y.value()
+        && (x.value() == y.value()
+            || (batch_x.header().is_masked() || batch_y.header().is_masked())
+                && are_equal_unless_masked(x.value().unwrap_or_default(), y.value().unwrap_or_default()))
+}
+
+/// Masking replaces bytes in place, and a mask matches any byte.
+fn are_equal_unless_masked(x: &[u8], y: &[u8]) -> bool {
+    let is_mask = |byte: &u8| [MASK_BYTE, 0xff].contains(byte);
+    let frame_version = usize::from([x, y].iter().any(|value| value.first() == Some(&Frame::MASKED_VERSION)));
+    x.len() == y.len() && x.iter().zip(y).skip(frame_version).all(|(a, b)| a == b || is_mask(a) || is_mask(b))
 }
 
 /// A cursor over one log that advances by batch, or by record within a batch.

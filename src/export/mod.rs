@@ -1,5 +1,6 @@
 //! Files for other people and other tools.
 
+pub mod bundle;
 mod file;
 pub(crate) mod tables;
 

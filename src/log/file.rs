@@ -140,12 +140,12 @@ pub(crate) fn has_partition_name(dir: &Path) -> bool {
 }
 
 /// Parses the offset in a log file's name, as leniently as Kafka does. Returns `Err` if it is invalid, and `None` for
-/// other file types.
+/// other file types, and for [`MASKED_MARKER`], which was not on the node.
 // Kafka: LogLoader, ProducerStateManager.
 pub(crate) fn parse_log_file_offset(name: &str) -> Option<Result<Offset, ()>> {
     const SUFFIXES: [&str; 7] = [".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"];
     let digits = name.split('.').next().filter(|_| SUFFIXES.iter().any(|suffix| name.ends_with(suffix)))?;
-    Some(digits.parse().map(Offset).map_err(|_| ()))
+    Some(digits.parse().map(Offset).map_err(|_| ())).filter(|_| name != MASKED_MARKER)
 }
 
 /// Parses the end offset and epoch in the name of a snapshot, finished or not, as leniently as Kafka does. Returns

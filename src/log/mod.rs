@@ -24,21 +24,25 @@ mod tests;
 pub(crate) use available_offsets::OffsetRange;
 pub use batch::codec::decompress;
 pub use batch::header::{BatchHeader, Codec};
-pub(crate) use batch::header::{HEADER_SIZE, TimestampType};
+pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_ATTRIBUTE, TimestampType};
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
-pub(crate) use batch::scan::control_type;
-pub(crate) use batch::table::{Batch, Origin};
-pub(crate) use directory::discovery::{DiscoveredDirs, discover};
+pub(crate) use batch::scan::{ScannedFile, Tail, control_type};
+pub(crate) use batch::table::{Batch, BatchEntry, Origin};
+pub(crate) use directory::content::{FileContent, may_be_log_file};
+pub(crate) use directory::discovery::{BUNDLE_MANIFEST, DiscoveredDirs, LOG_DIR_FILES, discover};
 pub use directory::listing::IgnoredFile;
-pub(crate) use directory::server_properties::STATIC_VOTERS;
+pub(crate) use directory::server_properties::{GIVEN_CONFIG, STATIC_VOTERS};
 pub use directory::server_properties::{ServerProperties, parse_voter_ids};
-pub(crate) use directory::side_files::{EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SideFileError, SideFiles};
+pub(crate) use directory::side_files::{
+    EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SideFileError, SideFiles, is_valid_side_file,
+};
 pub use directory::side_files::{MetaProperties, PartitionMetadata};
 pub use file::{FileKind, LogFile};
-pub(crate) use file::{METADATA_DIR, parse_log_file_offset};
+pub(crate) use file::{MASKED_MARKER, METADATA_DIR, file_name, parse_log_file_offset};
 pub use follow::Divergence;
 pub(crate) use follow::{Follower, LogUpdate};
 pub use moment::Moment;
+pub(crate) use open::scan_file;
 pub use recovery::recover;
 pub(crate) use salvage::trust::Truncation;
 pub use salvage::trust::Trust;
@@ -49,9 +53,8 @@ use crate::base::problem::{Defects, Severity};
 use crate::record::schema::Schemas;
 use crate::source::{ArchiveCache, ArchiveOptions, BudgetLease, BufferId, Files, Overlay, RecordRef, Source};
 use batch::chunked_list::ChunkedList;
-use batch::table::BatchEntry;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// How a log is opened.
 #[derive(Clone, Debug)]
@@ -169,6 +172,7 @@ pub struct Log {
     unreadable_dirs: Vec<PathBuf>,
     defects: Defects,
     side_files: SideFiles,
+    is_masked: OnceLock<bool>,
 }
 
 impl Log {
@@ -208,7 +212,11 @@ impl Log {
 
     /// Whether it comes from a masked bundle, so that its secrets are gone and Kafka must not run on it.
     pub fn is_masked(&self) -> bool {
-        self.storage.is_file(&self.dir().or(self.path.parent()).unwrap_or(&self.path).join(file::MASKED_MARKER))
+        let dir = self.dir().or_else(|| self.files.first()?.path.parent());
+        *self.is_masked.get_or_init(|| {
+            dir.is_some_and(|dir| self.storage.is_file(&dir.join(MASKED_MARKER)))
+                || self.batches().any(|batch| batch.header.is_masked() && batch.has_valid_crc())
+        })
     }
 
     /// Where its files are.

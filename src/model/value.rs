@@ -115,7 +115,11 @@ impl dyn ValueSink + '_ {
     }
 
     pub(crate) fn text_or_secret(&mut self, text: &str, is_secret: bool) {
-        if is_secret { self.secret(text) } else { self.text(text) }
+        if is_secret {
+            self.secret(if secrets::is_mask(text) { secrets::REDACTED } else { text })
+        } else {
+            self.text(text)
+        }
     }
 }
 

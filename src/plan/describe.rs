@@ -58,6 +58,11 @@ impl Action {
             Self::FindCopy => {
                 "look for a complete copy of the metadata, on any broker or in a backup, and audit it together with these".to_owned()
             }
+            Self::UseOriginal { node } => format!(
+                "run `kraftlens audit` again with the original files of {}, or a bundle made with --reveal: the repair \
+                 copies its metadata, and this copy is masked",
+                cluster.name(*node)
+            ),
             Self::Edit { edit, .. } => edit.describe(),
             Self::Start { nodes } => format!("start {}", name_every_node(cluster, nodes)),
             Self::WaitForLeader { offset, .. } => {

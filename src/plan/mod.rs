@@ -83,6 +83,11 @@ pub enum Action {
     },
     /// Look for a better copy of the metadata than any that is here.
     FindCopy,
+    /// Diagnose again with the original files: the repair copies this node's metadata, of which only a masked copy is here.
+    UseOriginal {
+        /// The node whose metadata is masked.
+        node: NodeRef,
+    },
     /// Change a stopped node's files.
     Edit {
         /// Whose files they are.

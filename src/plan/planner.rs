@@ -42,6 +42,7 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         planner.plan_plain_start();
     }
     planner.replace_lost_voters();
+    planner.exclude_masked_sources();
     planner.add_fixes();
     planner.plan
 }
@@ -83,6 +84,26 @@ impl Planner<'_> {
         for (node, edit) in self.simulation.edits().to_vec().into_iter().filter(|(node, _)| !except.contains(node)) {
             self.push(Action::Edit { node, edit }, only_if.cloned());
         }
+    }
+
+    /// Ends the plan before it copies masked metadata. Half a repair may be unsafe, so its earlier edits go too.
+    fn exclude_masked_sources(&mut self) {
+        let nodes = &self.cluster.nodes;
+        let source = |step: &Step| match &step.action {
+            Action::ReplaceVoter { source, .. } => Some(*source),
+            Action::Edit { edit: FileEdit::CopyLog { from, .. }, .. } => {
+                nodes.iter().position(|node| node.metadata_dir().as_ref() == Some(from))
+            }
+            _ => None,
+        };
+        let masked =
+            |step: &Step| Some((source(step).filter(|&node| nodes[node].log.is_masked())?, step.only_if.clone()));
+        let Some((node, only_if)) = self.plan.steps.iter().find_map(masked) else { return };
+        let steps = &mut self.plan.steps;
+        let first_edit =
+            steps.iter().position(|step| source(step).is_some() || matches!(step.action, Action::Edit { .. }));
+        steps.truncate(first_edit.unwrap_or_default());
+        self.push(Action::UseOriginal { node }, only_if);
     }
 
     /// Makes the rest of the plan depend on the voters that are not here.

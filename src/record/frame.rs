@@ -7,7 +7,7 @@ use std::fmt;
 /// The frame of a value, with its body not yet read.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Frame<'a> {
-    /// Always 1.
+    /// Always 1, also for a masked record.
     pub frame_version: u32,
     /// The record type.
     pub api_key: i16,
@@ -55,6 +55,10 @@ impl fmt::Debug for Frame<'_> {
 }
 
 impl<'a> Frame<'a> {
+    /// The frame version of a record that was changed for a masked bundle. It reads like version 1 here, but Kafka
+    /// refuses it, and so never loads a mask in place of a secret.
+    pub(crate) const MASKED_VERSION: u8 = b'm';
+
     /// Parses the frame of a value. Pass an empty slice for null.
     ///
     /// # Errors
@@ -80,7 +84,7 @@ impl<'a> Frame<'a> {
             i16::try_from(n).map_err(|_| FrameError::OutOfRange(field, n))
         };
         match number(FrameField::FrameVersion)? {
-            1 => {}
+            version if version == 1 || version == i16::from(Self::MASKED_VERSION) => {}
             0 => return Err(FrameError::Preview),
             other => return Err(FrameError::Version(u32::from(other.unsigned_abs()))),
         }

@@ -14,7 +14,9 @@ mod growing;
 
 mod pipe;
 
-pub(crate) use archive::{Archive, ArchiveOptions, OVER_LIMIT, RetainPolicy, TOPIC_DATA};
+pub(crate) use archive::{
+    Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT, RetainPolicy, TOPIC_DATA,
+};
 pub(crate) use budget::{BudgetLease, MemoryBudget};
 pub(crate) use files::{ArchiveCache, DirEntry, EntryKind, FileReader, Files, Overlay};
 pub(crate) use growing::GrowingFile;

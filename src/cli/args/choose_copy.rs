@@ -63,6 +63,9 @@ impl GlobalArgs {
         let log = Log::open(path, &options)?;
         self.check_at_in_range(&log)?;
         log.trust_note().into_iter().chain(log.deleted_files_note()).for_each(|note| self.note(note));
+        if self.reveal && log.is_masked() {
+            self.note("there is nothing to reveal: these files are from a masked bundle".to_owned());
+        }
         let denied: Vec<_> = log.unreadable_dirs().iter().map(|dir| dir.display()).collect();
         if !denied.is_empty() {
             self.note(format!(

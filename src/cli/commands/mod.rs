@@ -38,6 +38,7 @@ pub(super) enum Command {
     Explain(explain::ExplainArgs),
     Verify(check::VerifyArgs),
     Export(share::export::ExportArgs),
+    Bundle(share::bundle::BundleArgs),
     Completions(completions::CompletionsArgs),
     Help(help::HelpArgs),
     #[command(hide = true)]
@@ -79,6 +80,7 @@ impl Command {
             Self::Explain(args) => explain::run(args, console),
             Self::Verify(args) => check::verify(args, common, console),
             Self::Export(args) => share::export::run(args, common, console),
+            Self::Bundle(args) => share::bundle::run(args, common, console),
             Self::Completions(args) => completions::run(args, console),
             Self::Help(args) => help::run(args, console),
             Self::Complete(args) => completions::complete(args, common, console),

@@ -8,6 +8,11 @@ use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Value, json};
 use std::path::Path;
 
+#[test]
+fn manifest_schema_matches_type() {
+    check_file("manifest", generator().into_root_schema_for::<crate::evidence::Manifest>().to_value());
+}
+
 fn generator() -> SchemaGenerator {
     SchemaSettings::draft2020_12().for_serialize().into_generator()
 }

@@ -1,6 +1,7 @@
 //! Reads a log directory's identity and partition directories from disk, without consulting the metadata.
 
 use super::dir_name::{DirName, DirSuffix};
+use super::summary::BundledPartition;
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::log::{LeaderEpochs, LogOptions, MetaProperties, PartitionMetadata, SideFileError, parse_log_file_offset};
@@ -49,7 +50,7 @@ pub struct PartitionDir {
     /// A file whose name lacks the offset that Kafka expects.
     pub misnamed_file: Option<PathBuf>,
     /// The base offset of its newest segment or index, and whether that segment has any bytes.
-    newest_segment: Option<(Offset, bool)>,
+    pub(super) newest_segment: Option<(Offset, bool)>,
     /// Whether its log ends before an offset that the broker has checkpointed: segments were emptied or deleted.
     pub has_lost_messages: bool,
 }
@@ -88,10 +89,18 @@ impl PartitionDir {
             return Some(dir);
         }
         dir.topic_id = read_topic_id(storage, &entry.path)?;
+        let files = storage.entries(&entry.path).unwrap_or_default();
+        if let Some(bundled) = BundledPartition::load(storage, files.iter().map(|file| &*file.path)) {
+            match bundled {
+                Ok(bundled) => bundled.restore(&mut dir, &entry.path),
+                Err(error) => dir.topic_id = TopicIdFile::Unread(error.to_string().into()),
+            }
+            return Some(dir);
+        }
         let epochs = LeaderEpochs::load(storage, &entry.path).ok().flatten();
         dir.leader_epoch = epochs.and_then(|file| Some(file.entries.last()?.0));
         let mut newest = None;
-        for file in storage.entries(&entry.path).unwrap_or_default() {
+        for file in files {
             let name = file.path.file_name().unwrap_or_default().to_string_lossy();
             match parse_log_file_offset(&name) {
                 // Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which terminates the broker.
@@ -268,7 +277,7 @@ fn read_topic_id(storage: &Files, dir: &Path) -> Option<TopicIdFile> {
 
 /// The entries of an offset checkpoint; `None` if it is malformed.
 // Kafka: CheckpointFile.CheckpointReadBuffer, which accepts a file that ends before the count.
-fn parse_offset_checkpoint(text: &str) -> Option<Vec<((String, i32), Offset)>> {
+pub(crate) fn parse_offset_checkpoint(text: &str) -> Option<Vec<((String, i32), Offset)>> {
     let mut lines = text.lines();
     if lines.next().is_some_and(|version| version != "0") {
         return None;

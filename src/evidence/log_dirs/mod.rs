@@ -8,9 +8,10 @@ mod reference_state;
 mod summary;
 
 pub(crate) use dir_name::{DirSuffix, METADATA_TOPIC};
-pub(crate) use log_dir::{IdentityError, LogDir, PartitionDir, TopicIdFile};
+pub(crate) use log_dir::{IdentityError, LogDir, PartitionDir, TopicIdFile, parse_offset_checkpoint};
 pub(crate) use reference_state::ReferenceState;
 pub use summary::PartitionSummary;
+pub(crate) use summary::{BundledPartition, SUMMARY_FILE};
 
 use crate::base::ids::{NodeId, Uuid};
 use crate::image::Image;

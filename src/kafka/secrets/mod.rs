@@ -3,8 +3,11 @@
 //!
 //! When in doubt, it hides the value: a leak cannot be undone, but a wrongly hidden value only takes a flag to reveal.
 
+mod fields;
 mod names;
 mod values;
+
+pub(crate) use fields::{field_value, hides_field, masks_field};
 
 use super::codes::ConfigResourceType;
 use super::configs::{self, Scope, Type};
@@ -15,6 +18,25 @@ use std::sync::OnceLock;
 /// The placeholder for a hidden value.
 // Kafka: RecordRedactor, MetadataNode.
 pub(crate) const REDACTED: &str = "[redacted]";
+
+/// What a masked bundle has in place of each byte of a secret: ASCII DEL, which no real value consists of.
+pub(crate) const MASK_BYTE: u8 = 0x7f;
+
+/// Whether a value is what a masked bundle has in place of a secret.
+pub(crate) fn is_mask(value: impl AsRef<[u8]>) -> bool {
+    let value = value.as_ref();
+    value == REDACTED.as_bytes() || !value.is_empty() && value.iter().all(|byte| *byte == MASK_BYTE)
+}
+
+/// Whether a masked bundle leaves out a config value. Nobody reads a bundle before passing it on, so this includes any
+/// text under a broker key that Kafka does not define.
+pub(crate) fn masks_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
+    /// Kafka's authorizer and drafts define these, outside the broker's own list.
+    const OTHER_KEYS: [&str; 2] = ["super.users", "client.configs.policy.class.name"];
+    let is_known = configs::definition(resource, key).is_some() || OTHER_KEYS.contains(&key);
+    let is_scalar = value.parse::<bool>().is_ok() || value.parse::<i64>().is_ok();
+    is_secret_config(resource, key, value) || resource == ConfigResourceType::BROKER && !is_known && !is_scalar
+}
 
 /// Whether a config value is secret, because of its key or its content.
 ///
@@ -27,7 +49,7 @@ pub(crate) const REDACTED: &str = "[redacted]";
 /// Under any key, a value is secret if it contains a password in a URL or option, an Authorization header, or something
 /// that looks like a key or token.
 pub(crate) fn is_secret_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
-    is_secret_key(resource, key) || values::has_secret(value)
+    is_secret_key(resource, key) || values::has_secret(value) || is_mask(value)
 }
 
 /// Whether the value of a static config of a broker (RegisterBrokerRecord, StaticConfigs) is secret.

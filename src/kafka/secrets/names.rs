@@ -1,7 +1,7 @@
 //! Names that suggest a secret, used for undefined config keys and for names inside values.
 
 /// Matched anywhere in a name, ignoring separators such as dots, hyphens and underscores.
-const SENSITIVE_SUBSTRINGS: [&str; 13] = [
+const SENSITIVE_SUBSTRINGS: [&str; 14] = [
     "password",
     "passwd",
     "passphrase",
@@ -14,6 +14,7 @@ const SENSITIVE_SUBSTRINGS: [&str; 13] = [
     "private",
     "apikey",
     "accesskey",
+    "license",
     // basic.auth.user.info of schema registries: a user name and password.
     "userinfo",
 ];

@@ -19,6 +19,9 @@ pub(crate) const MIN_SIZE: i32 = 14;
 /// The minimum value of the size field for magic 2.
 pub(crate) const MIN_SIZE_V2: i32 = 49;
 
+/// The attribute of a batch whose records were changed for a masked bundle. Kafka uses only the lower byte.
+pub(crate) const MASKED_ATTRIBUTE: i16 = 0x4000;
+
 /// How the records of a batch are compressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Codec {
@@ -190,6 +193,11 @@ impl BatchHeader {
     /// Whether all records of the batch are control records.
     pub fn is_control(&self) -> bool {
         self.magic >= 2 && self.attributes & 0x20 != 0
+    }
+
+    /// Whether some of its bytes were replaced for a masked bundle.
+    pub(crate) fn is_masked(&self) -> bool {
+        self.magic == 2 && self.attributes & MASKED_ATTRIBUTE != 0
     }
 
     /// Whether it belongs to a producer's transaction; never in metadata logs.

@@ -281,15 +281,22 @@ fn end_of_records(bytes: &[u8], buffer: BufferId) -> Option<Position> {
     (0..header.count).all(|_| matches!(records.next(), Some(Ok(_)))).then(|| records.next_position())
 }
 
-/// The count and bytes of the uncompressed records that can add to the image.
+/// The count and bytes of the uncompressed records that can add to the image. Five records about partitions count as
+/// one, since they have no name and need a fifth of the memory at most.
 fn measure_records(batch: &[u8], buffer: BufferId) -> (u64, u64) {
-    /// Frame version 1, and the key of NoOpRecord. Most records of an idle log are no-ops.
-    const NO_OP: [u8; 2] = [1, 20];
     let records =
         uncompressed_records(batch, buffer).into_iter().flat_map(|(_, records)| records.map_while(Result::ok));
-    records
-        .filter(|record| !record.value().is_some_and(|value| value.starts_with(&NO_OP)))
-        .fold((0, 0), |(count, bytes), record| (count.saturating_add(1), bytes.saturating_add(record.length().into())))
+    let (fifths, bytes) = records.fold((0u64, 0u64), |(fifths, bytes), record| {
+        let weight = match record.value() {
+            // Frame version 1, and the key of NoOpRecord. Most records of an idle log are no-ops.
+            Some([1, 20, ..]) => return (fifths, bytes),
+            // PartitionRecord and PartitionChangeRecord.
+            Some([1, 3 | 5, ..]) => 1,
+            _ => 5,
+        };
+        (fifths.saturating_add(weight), bytes.saturating_add(record.length().into()))
+    });
+    (fifths.div_ceil(5), bytes)
 }
 
 /// Returns how many bytes of a growing file are ready to scan. `bytes` starts at file position `from`.

@@ -1,5 +1,6 @@
 //! Classifies files by content first and name second.
 
+use super::discovery::{BUNDLE_MANIFEST, LOG_DIR_FILES};
 use super::side_files::is_data_partition;
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::error::{Error, Result};
@@ -8,6 +9,7 @@ use crate::log::batch::records::Record;
 use crate::log::batch::scan::{ScannedFile, control_type};
 use crate::log::batch::table::BatchEntry;
 use crate::log::file::{FileKind, file_name, has_metadata_name};
+use crate::record::Frame;
 use crate::source::{Files, RetainPolicy};
 use std::path::Path;
 
@@ -90,7 +92,9 @@ pub(crate) fn retain_policy(path: &Path, head: &[u8]) -> RetainPolicy {
     let name = file_name(path);
     if path.parent().is_some_and(has_metadata_name)
         || describe_extension(&name).is_some()
-        || name == "server.properties"
+        || name.ends_with("server.properties")
+        || name == BUNDLE_MANIFEST
+        || LOG_DIR_FILES.contains(&&*name)
     {
         return RetainPolicy::Retain;
     }
@@ -132,16 +136,8 @@ fn is_metadata_record(is_control: bool, record: &Record<'_>) -> bool {
     if is_control {
         matches!(record.key().and_then(control_type), Some(2..=6))
     } else {
-        record.key().is_none() && record.value().is_some_and(is_metadata_frame)
+        record.key().is_none() && record.value().is_some_and(|value| Frame::parse(value).is_ok())
     }
-}
-
-/// Frame version 1, then an api key and a version as varints.
-fn is_metadata_frame(value: &[u8]) -> bool {
-    let mut cursor = Cursor::new(value);
-    cursor.uvarint() == Ok(1)
-        && cursor.uvarint().is_ok_and(|key| key <= 0x7fff)
-        && cursor.uvarint().is_ok_and(|version| version <= 0x7fff)
 }
 
 fn classify_by_signature(bytes: &[u8]) -> Option<FileContent> {

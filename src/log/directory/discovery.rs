@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 /// Files that only a log directory has.
 // Kafka: MetaPropertiesEnsemble, LogManager, ReplicaManager, CleanShutdownFileHandler.
-const LOG_DIR_FILES: [&str; 7] = [
+pub(crate) const LOG_DIR_FILES: [&str; 7] = [
     "meta.properties",
     "bootstrap.checkpoint",
     "recovery-point-offset-checkpoint",
@@ -21,6 +21,9 @@ const LOG_DIR_FILES: [&str; 7] = [
     "cleaner-offset-checkpoint",
     ".kafka_cleanshutdown",
 ];
+
+/// The file in the top directory of a bundle that lists all others.
+pub(crate) const BUNDLE_MANIFEST: &str = "kraftlens-manifest.json";
 
 const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zip"];
 
@@ -63,14 +66,16 @@ pub(crate) struct DiscoveredDirs {
     pub archives: Vec<PathBuf>,
     /// Files named `server.properties`.
     pub configs: Vec<PathBuf>,
+    /// The manifests of bundles.
+    pub manifests: Vec<PathBuf>,
     /// Directories that the current user cannot list, which may contain more.
     pub unreadable_dirs: Vec<PathBuf>,
 }
 
 impl DiscoveredDirs {
-    fn lists(&mut self) -> [&mut Vec<PathBuf>; 7] {
-        let Self { metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, unreadable_dirs } = self;
-        [metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, unreadable_dirs]
+    fn lists(&mut self) -> [&mut Vec<PathBuf>; 8] {
+        let Self { metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, manifests, unreadable_dirs } = self;
+        [metadata_dirs, emptied_dirs, log_dirs, files, archives, configs, manifests, unreadable_dirs]
     }
 
     pub(crate) fn append(&mut self, mut other: Self) {
@@ -124,6 +129,8 @@ impl DiscoveredDirs {
             let name = file_name(&entry.path);
             if name == "server.properties" {
                 self.configs.push(entry.path);
+            } else if name == BUNDLE_MANIFEST {
+                self.manifests.push(entry.path);
             } else if !is_log_dir
                 && name.ends_with(".checkpoint")
                 && matches!(sniff_content(storage, &entry.path), Ok(FileContent::Snapshot))

@@ -10,6 +10,9 @@ use std::sync::Arc;
 /// The key of the static voters.
 pub(crate) const STATIC_VOTERS: &str = "controller.quorum.voters";
 
+/// What a bundle calls a node's `server.properties` if that was given, and not found beside its log directory.
+pub(crate) const GIVEN_CONFIG: &str = "given-server.properties";
+
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 16 << 20;
 

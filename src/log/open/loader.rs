@@ -20,7 +20,7 @@ use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, T
 use crate::source::{BufferId, Files, GrowingFile, OVER_LIMIT, Source, TOPIC_DATA};
 use std::io;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// A log that is being opened. It has no files until [`LogLoader::finish`].
 pub(super) struct LogLoader {
@@ -60,6 +60,7 @@ impl LogLoader {
             unreadable_dirs: Vec::new(),
             defects: storage.defects(dir.unwrap_or(path)),
             side_files: SideFiles::default(),
+            is_masked: OnceLock::new(),
         };
         Self { log, limits }
     }

@@ -12,7 +12,7 @@ use super::directory::discovery::{DiscoveredDirs, discover};
 use super::directory::listing::DirListing;
 use super::directory::side_files::{MetaProperties, SideFiles};
 use super::salvage::trust;
-use super::{Log, LogOptions};
+use super::{Log, LogOptions, ScannedFile, Trust};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Position;
 use crate::base::problem::Severity;
@@ -50,6 +50,11 @@ impl Log {
             Ok(log)
         })
     }
+}
+
+/// Reads one file by itself, with the intact batches that follow damage.
+pub(crate) fn scan_file(storage: &Files, path: &Path, options: &LogOptions) -> Result<(FileContent, ScannedFile)> {
+    LogLoader::new(storage, path, None, &LogOptions { trust: Trust::Untrusted, ..options.clone() }).read(path, false)
 }
 
 fn open_in(storage: &Files, path: &Path, options: &LogOptions) -> Result<Log> {

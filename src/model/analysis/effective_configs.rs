@@ -4,6 +4,7 @@ use crate::base::text::named;
 use crate::image::{Image, Resource, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
+use crate::kafka::secrets::is_mask;
 use crate::log::ServerProperties;
 use crate::record::{Array, BrokerStaticConfig, Text};
 use crate::source::RecordRef;
@@ -65,6 +66,11 @@ pub struct Setting {
 }
 
 impl Setting {
+    /// Whether its value was left out of a masked bundle.
+    pub(crate) fn is_masked(&self) -> bool {
+        self.value.as_deref().is_some_and(is_mask)
+    }
+
     pub(super) fn new(source: ConfigSource, key: &str, value: Option<String>, record: Option<RecordRef>) -> Self {
         Self { source, key: key.to_owned(), value, record }
     }

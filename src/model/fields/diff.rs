@@ -1,5 +1,6 @@
 //! The fields that differ between two versions of an object.
 
+use crate::kafka::secrets::is_mask;
 use crate::model::{Kind, Object, Value};
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
@@ -33,7 +34,8 @@ pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option
         }
         let value = |object: Option<&Object<'_>>| object.map(|object| field.value(object, None));
         let (old, new) = (value(before), value(after));
-        if old == new {
+        let is_same = if is_masked(&old, &new) { !is_overwritten(kind, before, after) } else { old == new };
+        if is_same {
             continue;
         }
         let change = |name, before, after| FieldChange { name, before, after, is_volatile: field.volatile };
@@ -54,6 +56,18 @@ pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option
         changes.extend(removed.map(|(name, value)| change(name.into(), Some(value), None)));
     }
     changes
+}
+
+/// Whether both are texts, and a masked bundle lacks one of them.
+fn is_masked(old: &Option<Value>, new: &Option<Value>) -> bool {
+    matches!((old, new), (Some(Value::Secret(text)), Some(Value::Secret(_) | Value::Text(_))) if is_mask(text))
+        || matches!((old, new), (Some(Value::Secret(_) | Value::Text(_)), Some(Value::Secret(text))) if is_mask(text))
+}
+
+/// Whether one log sets a credential or a config a second time, which shows a change without the values.
+fn is_overwritten(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> bool {
+    let is_set_again = |(a, b): (&Object<'_>, &Object<'_>)| std::ptr::eq(a.log(), b.log()) && a.set_by() != b.set_by();
+    matches!(kind, Kind::Scram | Kind::Config) && before.zip(after).is_some_and(is_set_again)
 }
 
 /// Splits a field into named subfields. If a record repeats a name, the second becomes `NAME#2`.

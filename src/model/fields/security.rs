@@ -4,6 +4,7 @@ use super::{Field, FieldType as T};
 use crate::base::ids::Timestamp;
 use crate::base::text::Hex;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism};
+use crate::kafka::secrets::{REDACTED, is_mask};
 use crate::model::{Id, Object, ValueSink};
 use crate::record::{
     AccessControlEntryRecord, DelegationTokenRecord, FeatureLevelRecord, Frame, MetadataRecord,
@@ -103,6 +104,7 @@ fn token<'o, 'a>(object: &'o Object<'a>) -> Option<&'o DelegationTokenRecord<'a>
 
 fn write_secret(bytes: Option<&[u8]>, to: &mut dyn ValueSink) {
     match bytes {
+        Some(bytes) if is_mask(bytes) => to.secret(REDACTED),
         Some(bytes) => to.secret(&Hex(bytes).to_string()),
         None => to.null(),
     }

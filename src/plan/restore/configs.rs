@@ -6,6 +6,7 @@ use crate::base::text::JavaDouble;
 use crate::image::{Entity, Resource};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, config as defined};
+use crate::kafka::secrets::is_mask;
 use crate::kafka::tools::{AdminCommand, ConfigChange};
 use crate::model::Value;
 use std::collections::BTreeMap;
@@ -45,6 +46,7 @@ impl RestorePlanner<'_> {
         };
         let reason = match difference.field("value").map(|field| &field.before) {
             Some(None) => return self.add_edit(Configs, target, key, None),
+            Some(Some(Value::Secret(value))) if is_mask(value) => "the first state is masked, and lacks the value",
             Some(Some(Value::Secret(_))) if !self.reveal => "the value is a secret; add --reveal to restore it",
             Some(Some(_)) if !known => "Kafka 4.4 rejects this config as unknown",
             Some(Some(Value::Text(value) | Value::Secret(value))) => {

@@ -279,6 +279,7 @@ fn describe_node(node: &Node, image: &Image) -> String {
         (Some(id), roles) => format!("node {id} ({})", roles.join(" and ")),
         (None, _) => "unknown node (no readable meta.properties)".to_owned(),
     };
+    let name = if node.log.is_masked() { format!("{name}, masked") } else { name };
     let (offset, last) = (node.state().image().provenance().offset, node.log_end().1.plus(-1));
     match node.log.until() {
         _ if !node.has_records() => format!("{name}, no records"),

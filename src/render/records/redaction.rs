@@ -1,45 +1,17 @@
 //! Decides which parts of a record to redact. [`secrets`] defines what is secret.
 
-use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets;
 use crate::log::{Batch, Record};
-use crate::record::dynamic::{self, DynamicRecord, Struct, Value};
+use crate::record::dynamic::{self, DynamicRecord};
 use crate::record::json::RedactFn;
-use crate::record::schema::{Schemas, Type};
-use crate::record::{Field, Frame, control_type};
+use crate::record::schema::Schemas;
+use crate::record::{Frame, control_type};
 
-pub(crate) use secrets::REDACTED;
+pub(crate) use secrets::{REDACTED, field_value, hides_field};
 
 /// The redaction callback for a built-in record type, or `None` if nothing needs redacting.
 pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
     (!reveal && secrets::carries_secrets(api_key)).then_some(hides_field)
-}
-
-/// Whether to redact field `index` of `data`.
-pub(crate) fn hides_field(data: &Struct<'_>, index: usize) -> bool {
-    let Some(field) = data.layout().fields.get(index) else { return true };
-    let text = |name| if let Some(Value::Text(text)) = field_value(data, name) { Some(text.to_str()) } else { None };
-    let own = || text(&field.name).unwrap_or_default();
-    match (data.name(), field.name.as_str()) {
-        ("ConfigRecord", "Value") => {
-            let Some(Value::Int(kind)) = field_value(data, "ResourceType") else { return true };
-            let resource_and_key = i8::try_from(kind).ok().map(ConfigResourceType).zip(text("Name"));
-            resource_and_key.is_none_or(|(resource, key)| secrets::is_secret_config(resource, &key, &own()))
-        }
-        ("BrokerStaticConfig", "Value") => {
-            text("Name").is_none_or(|key| secrets::is_secret_static_config(&key, &own()))
-        }
-        (record, name) if secrets::is_builtin_field(record, name) => secrets::is_secret_field(record, name),
-        (record, name) => {
-            let can_hold_secret = match field.kind {
-                Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_) => true,
-                Type::Int8 | Type::Int16 | Type::Uint16 | Type::Int32 | Type::Uint32 | Type::Int64 => false,
-                Type::Bool | Type::Float64 | Type::Uuid => false,
-            };
-            let key = text("Name").or_else(|| text("Key"));
-            can_hold_secret && secrets::is_secret_supplied_field(record, name, key.as_deref(), Some(&own()))
-        }
-    }
 }
 
 /// Whether a user-supplied schema reuses a secret-carrying apiKey for a different record, so that no field rules apply.
@@ -55,13 +27,6 @@ pub(crate) fn hides_external(has_valid_crc: bool, record: &DynamicRecord<'_>) ->
     (secret && (!has_valid_crc || !record.leftover.is_empty()))
         || (!has_valid_crc && !record.leftover.is_empty())
         || secrets::redacts_supplied_record(key, record.schema.name())
-}
-
-pub(super) fn field_value<'a>(data: &Struct<'a>, name: &str) -> Option<Value<'a>> {
-    match data.get(name)?.value {
-        Field::Present(value) => Some(value),
-        _ => None,
-    }
 }
 
 /// Whether to redact a whole value because its fields cannot be identified reliably: its type may carry secrets or may

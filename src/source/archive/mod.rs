@@ -33,6 +33,8 @@ use tar::{CountingReader, TarReader};
 const BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
 /// Budget added per further archive byte. Metadata compresses about tenfold.
 const BUDGET_PER_BYTE: u64 = 128;
+/// The comment in the gzip header of a bundle.
+pub(crate) const BUNDLE_COMMENT: &[u8] = b"kraftlens bundle";
 /// The initial budget for probing the start of deflated members.
 const INITIAL_PROBE_BUDGET: u64 = 1 << 30;
 /// Bytes of a pipe needed to detect its format, including a tar header inside a gzip.
@@ -172,6 +174,7 @@ impl Archive {
         let bytes: &[u8] = &contents;
         let format = ArchiveFormat::detect(bytes).ok_or_else(|| io::Error::other("not an archive"))?;
         let mut archive = Self::new(path, format, options);
+        archive.credit_bundle(bytes);
         archive.grow_budgets(bytes.len() as u64);
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let name = name.strip_suffix(".gz").or(name.strip_suffix(".zst")).unwrap_or("content");
@@ -200,6 +203,7 @@ impl Archive {
         let format = if is_empty_tar { Some(ArchiveFormat::Tar) } else { ArchiveFormat::detect(head) };
         let format = format.filter(|format| *format != ArchiveFormat::Zip).unwrap_or(ArchiveFormat::File);
         let mut archive = Self::new(path, format, options);
+        archive.credit_bundle(head);
         archive.index_stream(piped, Path::new(""), MAX_PIPED_TAR_BYTES);
         Ok(archive)
     }
@@ -212,6 +216,14 @@ impl Archive {
             CompressedTar(codec) => self.index_tar(TarReader::new(Decompressor::new(codec, input), max_bytes), None),
             Compressed(codec) => self.index_single_file(name, Decompressor::new(codec, input)),
             Zip | File => self.index_single_file(name, CountingReader::new(input)),
+        }
+    }
+
+    /// A bundle has no topic data to earn budget with, so its first 1 MiB counts like any other.
+    fn credit_bundle(&mut self, head: &[u8]) {
+        const GZIP_HEADER_BYTES: usize = 10;
+        if head.get(GZIP_HEADER_BYTES..).is_some_and(|rest| rest.starts_with(BUNDLE_COMMENT)) {
+            self.credited_bytes = 0;
         }
     }
 

@@ -3,4 +3,4 @@
 pub(crate) mod checks;
 pub(crate) mod copies;
 pub(crate) mod log_dirs;
-mod partition_summary;
+pub(crate) mod partition_summary;

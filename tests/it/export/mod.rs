@@ -1,5 +1,7 @@
 //! Files for other people and other tools.
 
+#[cfg(feature = "cli")]
+mod bundle;
 mod file;
 mod tables;
 

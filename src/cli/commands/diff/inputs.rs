@@ -108,6 +108,10 @@ impl<'a> DiffInputs<'a> {
         self.before.is_damaged() || self.after.is_damaged()
     }
 
+    pub(super) fn is_masked(&self) -> bool {
+        [&self.before, &self.after].iter().any(|input| input.state.image().log().is_masked())
+    }
+
     /// Whether finding no change proves that there is none.
     pub(super) fn is_complete(&self) -> bool {
         self.gaps.is_empty() && !self.is_damaged()

@@ -19,6 +19,9 @@ pub(super) struct Head<'a> {
     /// The states are from different clusters, so ids, epochs and addresses are ignored.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     by_name: bool,
+    /// A state is from a masked bundle, so secrets were not compared.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    masked: bool,
     /// Why the comparison is incomplete. If there is anything here, the exit status is 2.
     damage: Vec<Damage<'a>>,
     /// What the logs do not cover of `--from` and `--to`. With any, the exit status is not 0.
@@ -40,7 +43,8 @@ struct Damage<'a> {
 }
 
 impl<'a> Head<'a> {
-    pub(super) fn new(DiffInputs { before, after, by_name, gaps }: &'a DiffInputs<'_>) -> Self {
+    pub(super) fn new(inputs: &'a DiffInputs<'_>) -> Self {
+        let DiffInputs { before, after, by_name, gaps } = inputs;
         let damage = [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
             damage_problems(&input.state).map(move |defect| Damage {
                 state,
@@ -52,7 +56,7 @@ impl<'a> Head<'a> {
             })
         });
         let [before, after] = [before, after].map(|input| Subject::new(&input.state, input.path));
-        Self { before, after, by_name: *by_name, damage: damage.collect(), gaps }
+        Self { before, after, by_name: *by_name, masked: inputs.is_masked(), damage: damage.collect(), gaps }
     }
 }
 

@@ -35,9 +35,9 @@ Examples:
   kraftlens diff monday.checkpoint tuesday.checkpoint
   kraftlens diff A B -o commands > back.sh               # from B back to A
 
-  # Drift on a live node, for cron. The baseline contains secrets.
-  cp -R /var/lib/kafka/__cluster_metadata-0 baseline
-  kraftlens diff baseline /var/lib/kafka --only settings --ignore 'topic:__*'
+  # Drift on a live node, against a baseline without secrets.
+  kraftlens bundle /var/lib/kafka --out base.tgz
+  kraftlens diff base.tgz /var/lib/kafka --only settings --ignore 'topic:__*'
   # A gate in CI: show all changes, fail on risky ones.
   kraftlens diff before after --only settings --fail-on high
   # Production against its standby.
@@ -175,6 +175,9 @@ pub(crate) fn run(args: &DiffArgs, common: &GlobalArgs, console: &mut Console<'_
     }
     if inputs.is_damaged() {
         common.note("the comparison is incomplete: an input is damaged, or partly unreadable".to_owned());
+    }
+    if inputs.is_masked() && !common.quiet {
+        common.note("secrets were not compared: an input is masked".to_owned());
     }
     if totals.withheld > 0 {
         let count = counted(Thousands(totals.withheld), "difference", "differences");

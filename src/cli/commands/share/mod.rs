@@ -1,5 +1,6 @@
 //! Commands that write files for other people and other tools.
 
+pub(crate) mod bundle;
 pub(crate) mod export;
 
 use super::check::Assessed;
@@ -10,11 +11,8 @@ use std::path::Path;
 /// Refuses to write into a directory of Kafka: a broker does not start with an unknown directory among its partitions,
 /// and `--force` could replace an input.
 fn check_outside_inputs(out: &Path, assessed: &Assessed) -> Result<(), Failure> {
-    let absolute = std::path::absolute(out)?;
-    let existing = absolute.ancestors().find(|path| Files::Disk.size(path).is_some()).unwrap_or(&absolute);
-    let existing = Files::Disk.canonical(existing);
     let nodes = assessed.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes);
-    let mut inputs = nodes.flat_map(|node| {
+    let inputs = nodes.flat_map(|node| {
         let files = [
             node.log.storage().archive().map(|archive| &**archive.path()),
             node.config.as_ref().map(|file| &*file.path),
@@ -25,6 +23,13 @@ fn check_outside_inputs(out: &Path, assessed: &Assessed) -> Result<(), Failure> 
             .chain([node.log.dir().unwrap_or(node.log.path())])
             .chain(files.into_iter().flatten())
     });
+    check_outside(out, inputs)
+}
+
+fn check_outside<'a>(out: &Path, mut inputs: impl Iterator<Item = &'a Path>) -> Result<(), Failure> {
+    let absolute = std::path::absolute(out)?;
+    let existing = absolute.ancestors().find(|path| Files::Disk.size(path).is_some()).unwrap_or(&absolute);
+    let existing = Files::Disk.canonical(existing);
     match inputs.find(|input| existing.starts_with(Files::Disk.canonical(input))) {
         Some(input) => {
             Err(usage(format!("--out would change {}, which is an input: choose another place", input.display())))

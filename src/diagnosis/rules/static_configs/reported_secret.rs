@@ -21,7 +21,9 @@ pub(crate) const RULE: Rule = Rule {
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
         for (key, setting) in context.static_configs.reported(broker.id).into_iter().flatten() {
-            if setting.value.as_ref().is_some_and(|value| !value.is_empty() && is_secret_static_config(key, value)) {
+            // A bundle also masks values that only might be secret, so then the key alone decides.
+            let is_secret = |value: &str| is_secret_static_config(key, if setting.is_masked() { "" } else { value });
+            if setting.value.as_ref().is_some_and(|value| !value.is_empty() && is_secret(value)) {
                 violations.add(
                     Id::StaticConfig(broker.id, key.clone()),
                     broker.registration,

@@ -37,7 +37,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let is_default = definition(ConfigResourceType::BROKER, key).is_some_and(|known| known.is_default(text));
             let is_outlier = || common.as_ref().is_some_and(|common| common.value != value && common.brokers.len() > 1);
             let is_same = if configs.is_secret(own) { effective.value == own.value } else { value == effective_value };
-            if is_same || is_default && !is_outlier() {
+            if is_same || [own, &effective].iter().any(|setting| setting.is_masked()) || is_default && !is_outlier() {
                 continue;
             }
             let is_own = effective.source == ConfigSource::Broker;

@@ -1,5 +1,6 @@
 use super::client_push_policy::{POLICY_KEY, SIZE_KEY, describe_others};
 use crate::diagnosis::rules::framework::*;
+use crate::kafka::secrets::is_secret_static_config;
 use crate::model::analysis::{ConfigAgreement, KeyComparison, ValueGroup};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,7 +35,13 @@ pub(super) fn differing_keys(context: &Context<'_>) -> Vec<(Arc<str>, Releases)>
     // Most keys are the same everywhere, which is much cheaper to see than a comparison.
     let value = |report: usize, key: &str| reports[report].get(key).map(|setting| &setting.value);
     let differs = |key: &str| (1..reports.len()).any(|report| value(report, key) != value(0, key));
-    let keys = keys.into_iter().filter(|key| ![POLICY_KEY, SIZE_KEY].contains(&&***key) && differs(key));
+    // Secrets count as equal. A value that is masked only in a bundle would differ from the same one elsewhere.
+    let is_masked = |key: &str| {
+        let mut settings = reports.iter().filter_map(|report| report.get(key));
+        settings.any(|setting| setting.is_masked()) && !is_secret_static_config(key, "")
+    };
+    let keys =
+        keys.into_iter().filter(|key| ![POLICY_KEY, SIZE_KEY].contains(&&***key) && differs(key) && !is_masked(key));
     let comparisons = keys.map(|key| configs.compare(Arc::clone(key)));
     let comparisons =
         comparisons.filter(|key| key.agreement != ConfigAgreement::PerNode && key.overridden_by.is_none());

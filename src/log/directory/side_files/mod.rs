@@ -151,6 +151,18 @@ impl SideFiles {
     }
 }
 
+/// Whether the bytes are a valid `meta.properties`, `quorum-state`, `leader-epoch-checkpoint` or `partition.metadata`,
+/// according to the name.
+pub(crate) fn is_valid_side_file(path: &Path, bytes: &[u8]) -> bool {
+    match &*file_name(path) {
+        "meta.properties" => parse_meta_properties(path.into(), bytes).is_ok(),
+        "quorum-state" => parse_quorum_state(path.into(), bytes).is_ok(),
+        "leader-epoch-checkpoint" => parse_leader_epochs(path.into(), bytes).is_ok(),
+        "partition.metadata" => parse_partition_metadata(path.into(), bytes).is_ok(),
+        _ => false,
+    }
+}
+
 /// The directory of a file, if that is a metadata directory.
 pub(crate) fn enclosing_metadata_dir<'a>(storage: &Files, file: &'a Path) -> Option<&'a Path> {
     file.parent().filter(|dir| storage.is_file(&dir.join("quorum-state")))

@@ -1,0 +1,128 @@
+//! `bundle`: the evidence of some nodes in one small file.
+
+use crate::base::ids::Timestamp;
+use crate::base::text::{ByteSize, Escaped, Thousands, counted, join_and};
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::node_config::read_all_server_properties;
+use crate::cli::outcome::{CommandResult, Failure, Outcome, usage};
+use crate::cli::output::console::Console;
+use crate::cli::output::progress::ReplayProgress;
+use crate::export::bundle::{BundleError, BundleOptions, Contents, Packed, write_bundle};
+use crate::export::{OutputFile, OutputOptions};
+use crate::log::file_name;
+use crate::source::{Files, STDIN};
+use clap::Args;
+use std::path::{Path, PathBuf};
+
+/// How many warnings are printed.
+const MAX_WARNINGS: usize = 5;
+
+/// Pack the evidence of some nodes into one small file
+///
+/// The bundle is a tar.gz with the metadata, the identity and offset files, server.properties, and a summary of each
+/// partition directory. It never has a message. Every command reads it, and `verify` checks it against its manifest.
+/// The nodes may be running, and their volumes may be read-only.
+///
+/// Secrets and damaged bytes are masked, but the names of topics, users and hosts stay. With --reveal the metadata is
+/// copied exactly. Only that is a backup, and only that can be the source for a repair.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens bundle /var/lib/kafka --out node1.tar.gz
+  kraftlens audit node1.tar.gz node2.tar.gz node3.tar.gz
+  kraftlens bundle /disk1 /disk2 --server-properties k.conf --out node4.tar.gz
+  kraftlens bundle /var/lib/kafka --reveal --out backup.tar.gz
+  ssh node1 sudo kraftlens bundle /var/lib/kafka --out - > node1.tar.gz")]
+pub(crate) struct BundleArgs {
+    /// The log directories of one node or several, or a directory above them
+    #[arg(required = true, value_name = "PATH")]
+    paths: Vec<PathBuf>,
+
+    /// The .tar.gz file to write, or - for standard output
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+
+    /// Replace the file if it exists
+    #[arg(long)]
+    force: bool,
+
+    /// A node's server.properties, if it is not beside its log directory; can be repeated
+    #[arg(long, value_name = "FILE")]
+    server_properties: Vec<PathBuf>,
+}
+
+pub(crate) fn run(args: &BundleArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let is_stream = args.out == Path::new(STDIN);
+    if is_stream && (console.is_terminal || common.quiet) {
+        return Err(usage("--out - writes an archive: redirect it to a file or a pipe, without -t and --quiet"));
+    }
+    let configs = read_all_server_properties(&args.server_properties)?;
+    let contents = Contents::find(&args.paths, &configs, &common.options())?;
+    contents.ignored.iter().for_each(|error| common.note(format!("ignored {error}")));
+    if !is_stream {
+        let archives = args.paths.iter().map(PathBuf::as_path).filter(|path| Files::Disk.is_file(path));
+        super::check_outside(&args.out, contents.inputs().chain(archives))?;
+    }
+    let output = OutputOptions { replace: args.force, has_secrets: common.reveal };
+    let file = (!is_stream).then(|| OutputFile::create(&args.out, output)).transpose()?;
+
+    let time = Timestamp(jiff::Timestamp::now().as_millisecond());
+    let options =
+        BundleOptions { reveal: common.reveal, name: top_dir_name(args, &contents), time, log: common.options() };
+    let progress = ReplayProgress::new("packing", &common.stop);
+    let written = match file {
+        None => write_bundle(&contents, &options, console.out, &progress),
+        Some(mut file) => match write_bundle(&contents, &options, &mut file, &progress) {
+            Ok(packed) => file.commit().map(|()| packed).map_err(BundleError::Read),
+            Err(BundleError::Write(error)) => Err(file.error(error).into()),
+            Err(error) => Err(error),
+        },
+    };
+    drop(progress);
+    let packed = written.map_err(|error| match error {
+        BundleError::Read(error) => Failure::Error(error),
+        BundleError::Write(error) => Failure::Write(error),
+    })?;
+
+    packed.warnings.iter().take(MAX_WARNINGS).for_each(|error| common.note(format!("not packed: {error}")));
+    if let more @ 1.. = packed.warnings.len().saturating_sub(MAX_WARNINGS) {
+        common.note(format!("not packed: {} more", Thousands(more as u64)));
+    }
+    let out = if is_stream { &mut *console.err as &mut dyn std::io::Write } else { &mut *console.out };
+    for line in describe(args, &contents, &packed, common.reveal) {
+        writeln!(out, "{}", Escaped(&line))?;
+    }
+    Ok(Outcome::default())
+}
+
+/// The name of the file without its extensions, so that bundles can be unpacked side by side.
+fn top_dir_name(args: &BundleArgs, contents: &Contents) -> String {
+    let name = file_name(&args.out);
+    match (name.trim_end_matches(".gz").trim_end_matches(".tar").trim_end_matches(".tgz"), &contents.nodes[..]) {
+        (name, _) if name.starts_with(char::is_alphanumeric) => name.to_owned(),
+        (_, [Some(id)]) => format!("node{id}"),
+        _ => "bundle".to_owned(),
+    }
+}
+
+fn describe(args: &BundleArgs, contents: &Contents, packed: &Packed, reveal: bool) -> Vec<String> {
+    let nodes = match contents.nodes.iter().copied().collect::<Option<Vec<_>>>() {
+        Some(ids) if ids.len() == 1 => format!("node {}", ids[0]),
+        Some(ids) if !ids.is_empty() => format!("nodes {}", join_and(&ids)),
+        _ => counted(contents.nodes.len().max(1), "copy of the metadata", "copies of the metadata"),
+    };
+    let partitions = counted(Thousands(packed.partitions as u64), "partition directory", "partition directories");
+    let size = Files::Disk.size(&args.out).filter(|_| args.out != Path::new(STDIN));
+    let target = size.map_or_else(String::new, |size| format!(" into {} ({:#})", args.out.display(), ByteSize(size)));
+    let secrets = if reveal {
+        "It has every password and SCRAM key: keep it as safe as the node."
+    } else {
+        "Secrets are masked; the names of topics, users and hosts are not. For a backup, add --reveal."
+    };
+    let mut lines = vec![format!("Packed {nodes} with {partitions}{target}."), secrets.to_owned()];
+    if contents.configured_nodes < contents.nodes.len() {
+        let which = if contents.configured_nodes == 0 { "" } else { " for some nodes" };
+        lines.push(format!("No server.properties was found{which}. For more checks, add --server-properties FILE."));
+    }
+    lines
+}

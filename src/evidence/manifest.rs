@@ -1,0 +1,91 @@
+//! The manifest of a bundle, and the check that its files are still the ones that were packed.
+
+use crate::base::error::Error;
+use crate::base::problem::Defects;
+use crate::base::text::{Hex, counted};
+use crate::source::{EntryKind, Files, Source};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+/// The last member of a bundle. It detects accidents: it is not signed, so whoever changes a file can change it too.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Manifest {
+    /// The version of the bundle format.
+    pub version: u32,
+    /// The version of kraftlens that wrote the bundle.
+    pub kraftlens_version: String,
+    /// When it was packed, as in RFC 3339.
+    pub created: String,
+    /// Whether secrets and unreadable bytes were left out. Only a bundle that is not masked is a backup.
+    pub masked: bool,
+    /// The SHA-256 of each file as packed, by its path from the manifest. Null for a file that could not be read.
+    pub files: BTreeMap<String, Option<String>>,
+}
+
+/// The SHA-256 of some bytes, as `sha256sum` prints it.
+pub(crate) fn sha256(bytes: &[u8]) -> String {
+    Hex(&Sha256::digest(bytes)).to_string()
+}
+
+impl Manifest {
+    pub(crate) const VERSION: u32 = 1;
+
+    /// Returns an error if a file beside or below the manifest at `path` was changed, removed or added.
+    pub(super) fn check(files: &Files, path: &Path) -> Option<Error> {
+        let message = match Self::load(files, path).and_then(|manifest| manifest.find_changes(files, path)) {
+            Ok(changes) => {
+                let more = counted(changes.len().checked_sub(1)?, "more file", "more files");
+                let more = if changes.len() > 1 { format!(", and {more}") } else { String::new() };
+                format!("the bundle differs from its manifest: {}{more}; copy or pack it again", changes[0])
+            }
+            Err(error) => format!("the bundle cannot be checked against its manifest: {error}"),
+        };
+        Some(Error::io(io::Error::other(message), path.parent().unwrap_or(path)))
+    }
+
+    fn load(files: &Files, path: &Path) -> io::Result<Self> {
+        const MAX_BYTES: u64 = 256 << 20;
+        let manifest: Self = serde_json::from_slice(&files.head(path, MAX_BYTES)?.0)?;
+        if manifest.version > Self::VERSION {
+            return Err(io::Error::other(format!("it needs kraftlens {}", manifest.kraftlens_version)));
+        }
+        Ok(manifest)
+    }
+
+    /// Walks the directories instead of opening the listed paths, which could lead anywhere.
+    fn find_changes(mut self, files: &Files, own_path: &Path) -> io::Result<Vec<String>> {
+        let root = own_path.parent().unwrap_or(own_path);
+        let (mut changes, mut pending) = (Vec::new(), files.entries(root)?);
+        while let Some(entry) = pending.pop() {
+            if entry.kind == EntryKind::Dir {
+                pending.extend(files.entries(&entry.path)?);
+                continue;
+            }
+            let name = entry.path.strip_prefix(root).unwrap_or(&entry.path).to_string_lossy();
+            let change = match self.files.remove(&*name) {
+                // File managers leave hidden files behind.
+                None if entry.path == own_path || crate::log::file_name(&entry.path).starts_with('.') => continue,
+                None => "was added".to_owned(),
+                Some(None) if !files.is_file(&entry.path) || files.head(&entry.path, 1).is_err() => continue,
+                Some(_) if entry.kind != EntryKind::File => "is no longer a regular file".to_owned(),
+                Some(expected) => {
+                    let source = Source::default();
+                    match files.open(&source, &entry.path, true, &mut Defects::default()) {
+                        Ok(buffer) if Some(sha256(source.bytes(buffer))) == expected => continue,
+                        Ok(_) => "was changed".to_owned(),
+                        Err(error) => format!("cannot be read ({})", error.kind()),
+                    }
+                }
+            };
+            changes.push(format!("{name} {change}"));
+        }
+        changes.extend(self.files.keys().map(|name| format!("{name} is missing")));
+        changes.sort();
+        Ok(changes)
+    }
+}

@@ -1,0 +1,116 @@
+//! Writes the members of a bundle, and its manifest after them.
+
+use crate::base::ids::Timestamp;
+use crate::base::text::Rfc3339;
+use crate::evidence::{Manifest, sha256};
+use crate::log::BUNDLE_MANIFEST;
+use crate::source::{BUNDLE_COMMENT, FilePermissions};
+use flate2::write::GzEncoder;
+use flate2::{Compression, GzBuilder};
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use tar::{EntryType, Header};
+
+/// A tar.gz with one top directory. Names are relative to that.
+pub(super) struct ArchiveWriter<'a> {
+    tar: tar::Builder<GzEncoder<Detachable<'a>>>,
+    top: PathBuf,
+    time: Timestamp,
+    manifest: Manifest,
+}
+
+/// The tar and gzip writers finish their output when they are dropped. After an error that would make a stream look
+/// complete, so the output is detached first.
+struct Detachable<'a>(Option<&'a mut dyn Write>);
+
+impl Write for Detachable<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.as_mut().map_or(Ok(bytes.len()), |out| out.write(bytes))
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.as_mut().map_or(Ok(()), |out| out.flush())
+    }
+}
+
+impl Drop for ArchiveWriter<'_> {
+    fn drop(&mut self) {
+        self.tar.get_mut().get_mut().0 = None;
+    }
+}
+
+impl<'a> ArchiveWriter<'a> {
+    pub(super) fn new(out: &'a mut dyn Write, top: &str, time: Timestamp, masked: bool) -> Self {
+        let manifest = Manifest {
+            version: Manifest::VERSION,
+            kraftlens_version: env!("CARGO_PKG_VERSION").to_owned(),
+            created: Rfc3339(time).to_string(),
+            masked,
+            files: BTreeMap::new(),
+        };
+        let gzip = GzBuilder::new().comment(BUNDLE_COMMENT).write(Detachable(Some(out)), Compression::fast());
+        Self { tar: tar::Builder::new(gzip), top: top.into(), time, manifest }
+    }
+
+    /// Adds the top directory. Unpacked secrets are safe in it, whatever the modes of their files.
+    pub(super) fn add_top_dir(&mut self) -> io::Result<()> {
+        let mode = if self.manifest.masked { 0o755 } else { 0o700 };
+        self.add_dir(Path::new(""), Some(FilePermissions { uid: 0, gid: 0, mode }))
+    }
+
+    pub(super) fn add_dir(&mut self, name: &Path, permissions: Option<FilePermissions>) -> io::Result<()> {
+        let mut header = self.header(EntryType::Directory, permissions, 0);
+        self.tar.append_data(&mut header, self.top.join(name), io::empty())
+    }
+
+    /// Adds a file, unless there is one of this name already.
+    pub(super) fn add_file(
+        &mut self,
+        name: &Path,
+        permissions: Option<FilePermissions>,
+        bytes: &[u8],
+    ) -> io::Result<()> {
+        if !self.register(name, || Some(sha256(bytes))) {
+            return Ok(());
+        }
+        let mut header = self.header(EntryType::Regular, permissions, bytes.len());
+        self.tar.append_data(&mut header, self.top.join(name), bytes)
+    }
+
+    /// Adds a dangling link, which fails to open like the file that it represents.
+    pub(super) fn add_unreadable(&mut self, name: &Path) -> io::Result<()> {
+        if !self.register(name, || None) {
+            return Ok(());
+        }
+        let mut header = self.header(EntryType::Symlink, None, 0);
+        self.tar.append_link(&mut header, self.top.join(name), "unreadable-when-packed")
+    }
+
+    fn register(&mut self, name: &Path, hash: impl FnOnce() -> Option<String>) -> bool {
+        let name = name.to_string_lossy().into_owned();
+        !self.manifest.files.contains_key(&name) && self.manifest.files.insert(name, hash()).is_none()
+    }
+
+    fn header(&self, kind: EntryType, permissions: Option<FilePermissions>, size: usize) -> Header {
+        let mode = if kind.is_dir() { 0o755 } else { 0o644 };
+        let FilePermissions { uid, gid, mode } = permissions.unwrap_or(FilePermissions { uid: 0, gid: 0, mode });
+        let mut header = Header::new_gnu();
+        header.set_entry_type(kind);
+        header.set_size(size as u64);
+        header.set_uid(uid.into());
+        header.set_gid(gid.into());
+        // No setuid bit, in case root unpacks it.
+        header.set_mode(mode & 0o777);
+        header.set_mtime(u64::try_from(self.time.0 / 1000).unwrap_or(0));
+        header
+    }
+
+    pub(super) fn finish(mut self) -> io::Result<()> {
+        let manifest = serde_json::to_vec_pretty(&self.manifest)?;
+        self.add_file(Path::new(BUNDLE_MANIFEST), None, &manifest)?;
+        self.tar.finish()?;
+        self.tar.get_mut().try_finish()?;
+        self.tar.get_mut().get_mut().flush()
+    }
+}

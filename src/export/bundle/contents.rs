@@ -1,0 +1,127 @@
+//! Decides which directories and files go into a bundle, and what they are called there.
+
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::ids::NodeId;
+use crate::base::problem::Severity;
+use crate::evidence::{Node, collect};
+use crate::log::{GIVEN_CONFIG, LogOptions, ServerProperties, discover};
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Component, Path, PathBuf};
+
+/// What is packed of a path.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Part {
+    MetadataDir,
+    LogDir,
+    /// Only the identity files of a directory that is not read as a log directory.
+    Identity,
+    /// A segment or snapshot by itself.
+    LogFile,
+    Config,
+}
+
+/// The evidence in some paths, ready to be packed.
+#[derive(Debug, Default)]
+pub struct Contents {
+    /// The path to read for each part, by its absolute place. The places keep their relation in the bundle, so that a
+    /// reader assigns disks and configs to the same nodes.
+    pub(super) parts: BTreeMap<(Part, PathBuf), PathBuf>,
+    /// The id of each node, if it is known.
+    pub nodes: Vec<Option<NodeId>>,
+    /// How many of the nodes have a `server.properties`.
+    pub configured_nodes: usize,
+    /// The first copy that is masked already.
+    pub masked_input: Option<PathBuf>,
+    /// Given paths that hold nothing of Kafka's.
+    pub ignored: Vec<Error>,
+}
+
+impl Contents {
+    /// Finds the nodes as a diagnosis does, and also those whose metadata is too damaged to open.
+    ///
+    /// # Errors
+    /// If there is nothing to pack, or a path cannot be read. A bundle would hide that from whoever reads it.
+    pub fn find(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Result<Self> {
+        let mut evidence = collect(paths, configs, options);
+        let mut contents = Self { ignored: evidence.ignored, ..Self::default() };
+        for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
+            contents.add_node(node, configs);
+        }
+        for path in paths {
+            let files = options.storage(path)?;
+            if let Some(damage) = files.defects(path).stored().iter().find(|defect| defect.severity == Severity::Error)
+            {
+                return Err(Error::io(io::Error::other(damage.summary.clone()), path));
+            }
+            let found = discover(&files, path).unwrap_or_default();
+            found.metadata_dirs.iter().for_each(|dir| contents.add(Part::MetadataDir, dir));
+            found.log_dirs.iter().for_each(|dir| contents.add(Part::LogDir, dir));
+        }
+        evidence.unreadable.retain(|error| {
+            let is_packed = |path| contents.parts.contains_key(&(Part::MetadataDir, absolute(path)));
+            !matches!(error.kind(), ErrorKind::NotMetadata { .. })
+                || !error.location().file.as_deref().is_some_and(is_packed)
+        });
+        match evidence.unreadable.into_iter().next() {
+            Some(error) => Err(error),
+            None if contents.parts.is_empty() => Err(Error::new(ErrorKind::NoMetadata, Location::default())),
+            None => Ok(contents),
+        }
+    }
+
+    /// The directories and files that are read.
+    pub(crate) fn inputs(&self) -> impl Iterator<Item = &Path> {
+        self.parts.iter().filter(|((part, _), _)| *part != Part::Identity).map(|(_, path)| &**path)
+    }
+
+    fn add(&mut self, part: Part, path: &Path) {
+        self.parts.insert((part, absolute(path)), path.to_owned());
+    }
+
+    fn add_node(&mut self, node: &Node, given: &[ServerProperties]) {
+        let log = &node.log;
+        self.nodes.push(node.id());
+        self.masked_input = self.masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
+        node.log_dirs.iter().for_each(|dir| self.add(Part::LogDir, &dir.path));
+        match (log.dir(), log.files().first()) {
+            (Some(dir), _) => self.add(Part::MetadataDir, dir),
+            (None, Some(file)) if node.log_dirs.is_empty() => self.add(Part::LogFile, file.path()),
+            _ => {}
+        }
+        if let Some(parent) = log.dir().and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {
+            self.add(Part::Identity, if parent == Path::new("") { Path::new(".") } else { &parent });
+        }
+        let Some(config) = &node.config else { return };
+        self.configured_nodes += 1;
+        let place = match node.config_dir().filter(|_| given.contains(config)) {
+            Some(dir) => dir.join(GIVEN_CONFIG),
+            None => config.path.to_path_buf(),
+        };
+        self.parts.insert((Part::Config, absolute(&place)), config.path.to_path_buf());
+    }
+
+    /// The directory that becomes the top of the bundle: the deepest one above all nodes.
+    pub(super) fn base(&self) -> PathBuf {
+        let mut parents = self.parts.keys().map(|(part, place)| {
+            let levels = if *part == Part::LogFile { 2 } else { 1 };
+            place.ancestors().take(levels + 1).last().unwrap_or(place)
+        });
+        let first = parents.next().unwrap_or(Path::new(""));
+        let common =
+            parents.fold(first, |base, other| base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base));
+        common.to_owned()
+    }
+}
+
+/// An absolute path without `..`. Links are not resolved, since Kafka knows a directory by the name of its link.
+fn absolute(path: &Path) -> PathBuf {
+    let mut result = PathBuf::new();
+    for component in std::path::absolute(Path::new(".").join(path)).as_deref().unwrap_or(path).components() {
+        match component {
+            Component::ParentDir => drop(result.pop()),
+            other => result.push(other),
+        }
+    }
+    result
+}

@@ -1,0 +1,198 @@
+//! Rewrites a segment or snapshot without its secrets, and without any byte that cannot be parsed.
+//!
+//! Bytes are replaced in place, so offsets, positions and sizes stay, and damage is found where it was. The exception
+//! is a compressed batch with a secret, which Kafka never writes: it is stored uncompressed.
+
+use crate::base::bytes::Cursor;
+use crate::kafka::secrets::{self, MASK_BYTE};
+use crate::log::writer::update_crc;
+use crate::log::{
+    BatchEntry, BatchHeader, FileKind, HEADER_SIZE, LOG_OVERHEAD, MASKED_ATTRIBUTE, Record, ScannedFile, Tail,
+};
+use crate::record::dynamic::{self, Struct, Value};
+use crate::record::schema::Schemas;
+use crate::record::{self, Field, Frame, FrameError};
+use std::ops::Range;
+
+/// Replaces bytes that cannot be parsed. A run of it is not a valid length or varint, so it cannot be parsed either.
+const FILLER: u8 = 0xff;
+
+/// The fields of a damaged batch's header that are kept: offset, length, epoch, attributes, last offset delta, both
+/// timestamps, and the record count. The CRC is not among them, since it would confirm a guessed password.
+const KEPT_FIELDS: [Range<usize>; 8] = [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
+const MAGIC: usize = 16;
+
+/// Returns the masked bytes of a file.
+pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
+    let bytes = file.bytes();
+    let mut out = Vec::with_capacity(bytes.len());
+    let mut end = 0;
+    for entry in file.entries.iter().filter(|entry| !entry.has_flag(BatchEntry::TRUNCATED)) {
+        let Some(header) = entry.header(bytes) else { continue };
+        out.extend(blank_garbage(&bytes[end..entry.position.0 as usize]));
+        end = entry.end().0 as usize;
+        let batch = &bytes[entry.position.0 as usize..end];
+        if entry.is_readable() {
+            out.extend(mask_batch(file, entry, &header, batch, schemas));
+        } else {
+            out.extend(blank_batch(file, entry, &header, batch));
+        }
+    }
+    let tail = &bytes[end..];
+    out.extend(if file.tail == Tail::Truncated { keep_header(tail, &KEPT_FIELDS) } else { blank_garbage(tail) });
+    out
+}
+
+/// Zeros stay zeros. Anything else becomes bytes that are neither a batch nor text.
+fn blank_garbage(bytes: &[u8]) -> Vec<u8> {
+    let mut out = vec![0; bytes.len()];
+    if bytes.iter().any(|byte| *byte != 0) {
+        out[1..].fill(FILLER);
+    }
+    out
+}
+
+/// Blanks all but these header fields and the magic. A field that is no small number may be text, and is replaced.
+fn keep_header(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
+    let mut out = vec![FILLER; batch.len()];
+    for field in fields.iter().filter(|field| field.start < batch.len()) {
+        let field = field.start..field.end.min(batch.len());
+        match batch[field.start] {
+            0 | 0xff => out[field.clone()].copy_from_slice(&batch[field]),
+            _ => out[field].fill(1),
+        }
+    }
+    if let Some(magic) = batch.get(MAGIC) {
+        out[MAGIC] = *magic;
+    }
+    out
+}
+
+/// Blanks a batch whose records cannot be trusted or read. Its CRC stays as valid or invalid as it was.
+fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, batch: &[u8]) -> Vec<u8> {
+    let (fields, crc_field) = if header.magic >= 2 { (&KEPT_FIELDS[..], 17..21) } else { (&KEPT_FIELDS[..1], 12..16) };
+    let mut out = keep_header(batch, fields);
+    // The length has led to this batch's end, and a valid CRC proves the rest of the header.
+    let proven = if entry.is_trusted() { 0..HEADER_SIZE } else { 8..LOG_OVERHEAD };
+    out[proven.clone()].copy_from_slice(&batch[proven]);
+    // Kafka checks no CRC in bootstrap.checkpoint, and starts if this feature is there.
+    const FEATURE: &[u8] = b"metadata.version";
+    if let Some(start) = memchr::memmem::find(batch, FEATURE).filter(|_| file.kind == FileKind::Bootstrap) {
+        out[start..start + FEATURE.len()].copy_from_slice(FEATURE);
+    }
+    let crc = header.compute_crc(&out);
+    out[crc_field].copy_from_slice(&if entry.has_flag(BatchEntry::VALID_CRC) { crc } else { !crc }.to_be_bytes());
+    out
+}
+
+fn mask_batch(
+    file: &ScannedFile,
+    entry: &BatchEntry,
+    header: &BatchHeader,
+    batch: &[u8],
+    schemas: &Schemas,
+) -> Vec<u8> {
+    let (buffer, start) = entry.record_bytes(&file.source);
+    let original = &buffer[start..];
+    let mut out = [&batch[..HEADER_SIZE], original].concat();
+    let mut masker = Masker { original, masked: &mut out[HEADER_SIZE..], schemas };
+    for record in entry.records(&file.source, header) {
+        match record {
+            Ok(record) => masker.mask_record(&record, header.is_control()),
+            Err(error) => {
+                let mut rest = Cursor::at(buffer, error.position.0 as usize);
+                let end = error.length.map_or(buffer.len(), |length| rest.position() + length as usize);
+                // A valid length leads to the next record.
+                let _ = error.length.map(|_| rest.varint());
+                masker.fill(buffer.get(rest.position()..end).unwrap_or_default(), FILLER);
+            }
+        }
+    }
+    if out[HEADER_SIZE..] == *original {
+        return batch.to_vec();
+    }
+    const CODEC_BITS: i16 = 7;
+    let size = (out.len() - LOG_OVERHEAD) as u32;
+    out[8..LOG_OVERHEAD].copy_from_slice(&size.to_be_bytes());
+    out[21..23].copy_from_slice(&(header.attributes & !CODEC_BITS | MASKED_ATTRIBUTE).to_be_bytes());
+    update_crc(&mut out);
+    out
+}
+
+/// The records of a batch, and the copy of them that is being masked.
+struct Masker<'a> {
+    original: &'a [u8],
+    masked: &'a mut [u8],
+    schemas: &'a Schemas,
+}
+
+impl Masker<'_> {
+    /// The bytes of the copy that correspond to a slice of the original.
+    fn copy_of(&mut self, part: &[u8]) -> &mut [u8] {
+        let start = part.as_ptr().addr().wrapping_sub(self.original.as_ptr().addr());
+        self.masked.get_mut(start..start.saturating_add(part.len())).unwrap_or_default()
+    }
+
+    fn fill(&mut self, part: &[u8], byte: u8) {
+        self.copy_of(part).fill(byte);
+    }
+
+    fn mask_record(&mut self, record: &Record<'_>, is_control: bool) {
+        let (key, value) = (record.key().unwrap_or_default(), record.value().unwrap_or_default());
+        for (name, value) in record.headers() {
+            self.fill(name, MASK_BYTE);
+            self.fill(value.unwrap_or_default(), MASK_BYTE);
+        }
+        if is_control {
+            // The key is a version and a type.
+            self.fill(key.get(4..).unwrap_or_default(), FILLER);
+            return match dynamic::decode_control(Schemas::builtin(), key, value) {
+                Ok(Some(control)) => self.mask_decoded(&control.data, control.leftover),
+                Ok(None) | Err(_) => self.fill(value, FILLER),
+            };
+        }
+        self.fill(key, MASK_BYTE);
+        let frame = match Frame::parse(value) {
+            Ok(frame) => frame,
+            Err(FrameError::Preview) => return self.fill(value, 0),
+            Err(FrameError::Version(_)) => return self.fill(value, MASK_BYTE),
+            Err(_) => return self.fill(value, FILLER),
+        };
+        // Nearly all records are partitions, for which the typed reader is much faster.
+        if !secrets::carries_secrets(frame.api_key) && record::read(value).is_ok_and(|read| read.unknown_tags == 0) {
+            return;
+        }
+        match dynamic::decode(self.schemas, value) {
+            Ok(decoded) if !secrets::redacts_supplied_record(frame.api_key, decoded.schema.name()) => {
+                self.mask_decoded(&decoded.data, decoded.leftover);
+            }
+            _ => self.fill(frame.body, FILLER),
+        }
+        let masked = self.copy_of(value);
+        if masked != value && masked.first() == Some(&1) {
+            masked[0] = Frame::MASKED_VERSION;
+        }
+    }
+
+    fn mask_decoded(&mut self, data: &Struct<'_>, leftover: &[u8]) {
+        self.mask_value(Value::Struct(*data), false);
+        self.fill(leftover, FILLER);
+    }
+
+    fn mask_value(&mut self, value: Value<'_>, is_secret: bool) {
+        match value {
+            Value::Text(text) if is_secret => self.fill(text.bytes(), MASK_BYTE),
+            Value::Bytes(bytes) if is_secret => self.fill(bytes, MASK_BYTE),
+            Value::Array(list) => list.iter().for_each(|(item, _)| self.mask_value(item, is_secret)),
+            Value::Struct(data) => {
+                data.unknown_tags(&mut |_, span| self.fill(data.bytes(span), MASK_BYTE));
+                for field in data.fields() {
+                    if let Field::Present(value) = field.value {
+                        self.mask_value(value, is_secret || secrets::masks_field(&data, field.index));
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,288 @@
+//! Packs the evidence of some nodes into a tar.gz that every command reads like their directories.
+//!
+//! A bundle has the directories as they are, except that a partition directory has a summary in place of its log. It
+//! is masked unless secrets are to be revealed. `docs/copying.md` describes the layout.
+
+mod archive;
+mod contents;
+mod mask;
+mod small_files;
+
+pub use contents::Contents;
+
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::ids::Timestamp;
+use crate::base::problem::{Code, Defects};
+use crate::evidence::log_dirs::{BundledPartition, LogDir, PartitionSummary, SUMMARY_FILE, TopicIdFile};
+use crate::image::Progress;
+use crate::kafka::secrets::MASK_BYTE;
+use crate::log::{
+    FileContent, GIVEN_CONFIG, LOG_DIR_FILES, LogOptions, MASKED_MARKER, ScannedFile, ServerProperties, file_name,
+    may_be_log_file, parse_log_file_offset, scan_file,
+};
+use crate::record::schema::Schemas;
+use crate::source::{Files, Source};
+use archive::ArchiveWriter;
+use contents::Part;
+use rayon::prelude::*;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+/// How often a directory is listed again because a file vanished.
+const MAX_ATTEMPTS: u32 = 10;
+/// A larger file that Kafka did not write is left out, since it could hold messages.
+const MAX_UNKNOWN_BYTES: u64 = 32 << 10;
+/// What a partition counts for in the progress, which is in bytes.
+const PARTITION_COST: usize = 4 << 10;
+
+/// How a bundle is written.
+#[derive(Clone, Debug)]
+pub struct BundleOptions {
+    /// Whether to copy the metadata exactly, with its secrets.
+    pub reveal: bool,
+    /// The name of the top directory.
+    pub name: String,
+    /// The time in the manifest.
+    pub time: Timestamp,
+    /// How the inputs are read.
+    pub log: LogOptions,
+}
+
+/// What was packed.
+#[derive(Debug, Default)]
+pub struct Packed {
+    /// The number of partition directories.
+    pub partitions: usize,
+    /// Files and partitions that could not be read, or were left out. The bundle shows that too.
+    pub warnings: Vec<Error>,
+}
+
+/// Why a bundle is incomplete. Its last bytes are then not written, so that no reader takes it as complete.
+#[derive(Debug, thiserror::Error)]
+pub enum BundleError {
+    /// An input cannot be read.
+    #[error(transparent)]
+    Read(#[from] Error),
+    /// The output cannot be written, or the progress cancelled.
+    #[error(transparent)]
+    Write(#[from] io::Error),
+}
+
+type PackResult = std::result::Result<(), BundleError>;
+
+/// Writes a bundle. It changes no input and takes no lock, so the nodes may be running.
+///
+/// # Errors
+/// When the user may not read a file, or the output cannot be written.
+pub fn write_bundle(
+    contents: &Contents,
+    options: &BundleOptions,
+    out: &mut dyn Write,
+    progress: &dyn Progress,
+) -> std::result::Result<Packed, BundleError> {
+    if let Some(path) = contents.masked_input.as_deref().filter(|_| options.reveal) {
+        return Err(Error::io(io::Error::other("it is masked, so --reveal cannot make a backup of it"), path).into());
+    }
+    let mut archive = ArchiveWriter::new(out, &options.name, options.time, !options.reveal);
+    archive.add_top_dir()?;
+    let mut packer = Packer { archive, options, progress, files: Files::Disk, packed: Packed::default() };
+    let base = contents.base();
+    for ((part, place), path) in &contents.parts {
+        let name = place.strip_prefix(&base).unwrap_or(place);
+        packer.files = options.log.storage(path)?;
+        match part {
+            Part::MetadataDir => packer.pack_metadata_dir(path, name)?,
+            Part::LogDir => packer.pack_log_dir(path, name)?,
+            Part::Identity => packer.pack_own_files(path, name)?,
+            Part::LogFile => packer.pack_log_file(path, name)?,
+            Part::Config => packer.pack_config(path, name)?,
+        }
+    }
+    packer.archive.finish()?;
+    Ok(packer.packed)
+}
+
+/// A file that has been read, so that it no longer matters if it vanishes.
+enum Loaded {
+    Log(FileContent, Box<ScannedFile>),
+    Other(Vec<u8>),
+}
+
+struct Packer<'a> {
+    archive: ArchiveWriter<'a>,
+    options: &'a BundleOptions,
+    progress: &'a dyn Progress,
+    /// Where the current part is.
+    files: Files,
+    packed: Packed,
+}
+
+impl Packer<'_> {
+    fn advance(&self, bytes: usize) -> io::Result<()> {
+        if self.progress.advance(bytes) { Ok(()) } else { Err(io::Error::other("stopped")) }
+    }
+
+    /// Comes before the files of a directory, so that even a part of a bundle has it.
+    fn mark_as_masked(&mut self, dir: &Path) -> io::Result<()> {
+        if self.options.reveal { Ok(()) } else { self.archive.add_file(&dir.join(MASKED_MARKER), None, &[]) }
+    }
+
+    fn pack_metadata_dir(&mut self, dir: &Path, name: &Path) -> PackResult {
+        let loaded = self.load_dir(dir)?;
+        self.archive.add_dir(name, self.files.permissions(dir))?;
+        self.mark_as_masked(name)?;
+        let sizes = loaded.iter().map(|(_, file)| if let Ok(Loaded::Log(_, file)) = file { file.size } else { 0 });
+        self.progress.set_total(sizes.sum::<u64>() as usize);
+        for (path, file) in loaded {
+            let name = name.join(path.file_name().unwrap_or_default());
+            if self.files.is_irregular(&path) {
+                self.archive.add_dir(&name, None)?;
+            } else {
+                self.pack_file(&path, &name, file)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads all files of a directory, and starts again if one vanishes. The order of their names puts `quorum-state`
+    /// and the epochs last, so they are never behind the log.
+    fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<Loaded>)>> {
+        for _ in 0..MAX_ATTEMPTS {
+            let mut paths = self.files.list(dir).map_err(|error| Error::io(error, dir))?;
+            paths.retain(|path| !path.ends_with(GIVEN_CONFIG) && !path.ends_with("server.properties"));
+            paths.sort();
+            let loaded: Vec<_> = paths.into_iter().map(|path| (path.clone(), self.load(&path))).collect();
+            let has_vanished = |(path, file): &(PathBuf, Result<Loaded>)| {
+                file.as_ref().is_err_and(Error::is_not_found) && !self.files.is_link(path)
+            };
+            if !loaded.iter().any(has_vanished) {
+                return Ok(loaded);
+            }
+        }
+        Err(Error::new(ErrorKind::DirKeepsChanging, Location::file(dir)))
+    }
+
+    fn load(&self, path: &Path) -> Result<Loaded> {
+        let name = file_name(path);
+        let is_index = parse_log_file_offset(name.trim_end_matches(".deleted")).is_some();
+        let is_known = is_index || LOG_DIR_FILES.contains(&&*name) || name == "leader-epoch-checkpoint";
+        if self.files.is_irregular(path) {
+            return Err(Error::io(io::Error::other("not a regular file"), path));
+        } else if may_be_log_file(path) {
+            return self.load_log(path);
+        } else if !is_known && self.files.size(path) > Some(MAX_UNKNOWN_BYTES) {
+            return Err(Error::io(io::Error::other("it is large, and not one of Kafka's files"), path));
+        }
+        // Never mapped: Kafka shrinks an index when it rolls the segment.
+        let source = Source::default();
+        Ok(Loaded::Other(source.bytes(self.files.open(&source, path, false, &mut Defects::default())?).to_vec()))
+    }
+
+    fn load_log(&self, path: &Path) -> Result<Loaded> {
+        let (content, file) = scan_file(&self.files, path, &self.options.log)?;
+        Ok(Loaded::Log(content, Box::new(file)))
+    }
+
+    fn pack_file(&mut self, path: &Path, name: &Path, loaded: Result<Loaded>) -> PackResult {
+        let (permissions, reveal) = (self.files.permissions(path), self.options.reveal);
+        let bytes = match loaded {
+            Err(error) if error.denied().is_some() => return Err(error.into()),
+            Err(error) => {
+                self.packed.warnings.push(error);
+                return Ok(self.archive.add_unreadable(name)?);
+            }
+            Ok(Loaded::Other(bytes)) if reveal => bytes,
+            Ok(Loaded::Other(bytes)) => small_files::mask_small_file(path, &bytes),
+            Ok(Loaded::Log(FileContent::DataLog, _)) => return Ok(()),
+            Ok(Loaded::Log(content, file)) => {
+                self.advance(file.size as usize)?;
+                if reveal {
+                    return Ok(self.archive.add_file(name, permissions, file.bytes())?);
+                }
+                self.mask(content, &file)?
+            }
+        };
+        Ok(self.archive.add_file(name, permissions, &bytes)?)
+    }
+
+    fn mask(&self, content: FileContent, file: &ScannedFile) -> Result<Vec<u8>> {
+        // Blanking what is only over our own limit would make it look damaged.
+        if let Some(defect) = file.defects.stored().iter().find(|defect| defect.code == Code::BatchTooLarge) {
+            return Err(Error::io(io::Error::other(defect.summary.clone()), &file.path));
+        }
+        Ok(match content {
+            FileContent::Other(_) | FileContent::Archive(_) => vec![MASK_BYTE; file.size as usize],
+            _ => mask::mask_log(file, self.options.log.schemas.as_deref().unwrap_or(Schemas::builtin())),
+        })
+    }
+
+    fn pack_log_file(&mut self, path: &Path, name: &Path) -> PackResult {
+        self.mark_as_masked(name.parent().unwrap_or(name))?;
+        self.pack_file(path, name, Ok(self.load_log(path)?))
+    }
+
+    fn pack_config(&mut self, path: &Path, name: &Path) -> PackResult {
+        let bytes = if self.options.reveal {
+            self.files.head(path, u64::MAX).map_err(|error| Error::io(error, path))?.0
+        } else {
+            let config = ServerProperties::load(&self.files, path)?;
+            small_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))))
+        };
+        Ok(self.archive.add_file(name, self.files.permissions(path), &bytes)?)
+    }
+
+    /// Packs the files that Kafka keeps directly in a log directory.
+    fn pack_own_files(&mut self, dir: &Path, name: &Path) -> PackResult {
+        if self.files.is_file(&dir.join("bootstrap.checkpoint")) {
+            self.mark_as_masked(name)?;
+        }
+        // Only its presence matters.
+        if self.files.is_file(&dir.join(".lock")) {
+            self.archive.add_file(&name.join(".lock"), self.files.permissions(&dir.join(".lock")), &[])?;
+        }
+        for file in LOG_DIR_FILES {
+            match self.load(&dir.join(file)) {
+                Err(error) if error.is_not_found() => {}
+                loaded => self.pack_file(&dir.join(file), &name.join(file), loaded)?,
+            }
+        }
+        Ok(())
+    }
+
+    fn pack_log_dir(&mut self, path: &Path, name: &Path) -> PackResult {
+        self.archive.add_dir(name, self.files.permissions(path))?;
+        // The offset checkpoints come first, so that they are not ahead of the partitions.
+        self.pack_own_files(path, name)?;
+        let dir = LogDir::read(path, &self.options.log)?;
+        for other in dir.unexpected_dirs.iter().map(|other| Path::new(&**other)) {
+            self.archive.add_dir(&name.join(other), self.files.permissions(&path.join(other)))?;
+        }
+        self.progress.set_total(dir.partitions.len() * PARTITION_COST);
+        for chunk in dir.partitions.chunks(256) {
+            let files = &self.files;
+            let logs: Vec<_> =
+                chunk.par_iter().map(|dir| PartitionSummary::load(files, &path.join(&*dir.name))).collect();
+            for (partition, log) in chunk.iter().zip(logs) {
+                let (path, name) = (path.join(&*partition.name), name.join(&*partition.name));
+                let topic_id = path.join("partition.metadata");
+                let is_read = matches!(partition.topic_id, TopicIdFile::Valid(_) | TopicIdFile::Malformed(_));
+                let loaded = is_read.then(|| self.load(&topic_id));
+                // A running broker has renamed or deleted it.
+                if self.files.is_deleted(&path) {
+                    continue;
+                }
+                if let Err(reason) = &log {
+                    self.packed.warnings.push(Error::io(io::Error::other(reason.clone()), &path));
+                }
+                if let Some(loaded) = loaded {
+                    self.pack_file(&topic_id, &name.join("partition.metadata"), loaded)?;
+                }
+                let summary = serde_json::to_vec(&BundledPartition::new(partition, log)).map_err(io::Error::from)?;
+                self.archive.add_file(&name.join(SUMMARY_FILE), self.files.permissions(&topic_id), &summary)?;
+                self.packed.partitions += 1;
+            }
+            self.advance(chunk.len() * PARTITION_COST)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,178 @@
+//! The `bundle` command, and bundles that were cut or altered.
+
+use super::{decompress, pack, unpack};
+use crate::cli::{arg, command, kraftlens, only_cluster};
+use crate::support::builder::{cluster, write};
+use crate::support::{case, copy_dir, walk};
+use kraftlens::internal::export::bundle::{BundleOptions, Contents, write_bundle};
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::{Epoch, LogOptions, Offset, Timestamp};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// A node without problems, with a message in its partition.
+fn node(temp: &Path) -> PathBuf {
+    let data = temp.join("node/data");
+    copy_dir(&case("disks/partition-without-topic-id/data"), &data);
+    fs::copy(data.join("orders-0/partition.metadata"), data.join("orders-1/partition.metadata")).unwrap();
+    let mut log = Vec::new();
+    BatchWriter::new(Offset(0), Epoch(0), Timestamp(1)).record(None, Some(b"a customer's order")).write(&mut log);
+    fs::write(data.join("orders-0").join(segment_name(Offset(0))), log).unwrap();
+    data
+}
+
+#[test]
+fn exact_bundle_has_the_metadata_and_no_message() {
+    let temp = tempfile::tempdir().unwrap();
+    let (data, out) = (node(temp.path()), temp.path().join("n.tar.gz"));
+    assert_eq!(kraftlens(["bundle", arg(&data), "--reveal", "--out", arg(&out)]).status, 0);
+    #[cfg(unix)]
+    assert_eq!(std::os::unix::fs::MetadataExt::mode(&out.metadata().unwrap()) & 0o777, 0o600);
+    assert!(memchr::memmem::find(&decompress(&out), b"customer").is_none());
+    unpack(&out, temp.path());
+    let read = |dir: &Path| {
+        walk(&dir.join("__cluster_metadata-0")).iter().map(|file| fs::read(file).unwrap()).collect::<Vec<_>>()
+    };
+    assert_eq!(read(&temp.path().join("n/data")), read(&data));
+    assert_eq!(kraftlens(["bundle", arg(&data), "--out", arg(&out)]).status, 2);
+    assert_eq!(kraftlens(["bundle", arg(&data), "--out", arg(&out), "--force"]).status, 0);
+    for (input, out) in [(&data, &data.join("meta.properties")), (&out, &out)] {
+        assert_eq!(kraftlens(["bundle", arg(input), "--out", arg(out), "--force"]).status, 2);
+    }
+}
+
+#[test]
+fn stream_has_only_the_archive_and_keeps_a_given_config() {
+    let temp = tempfile::tempdir().unwrap();
+    let (data, config, out) = (node(temp.path()), temp.path().join("kafka.conf"), temp.path().join("out"));
+    fs::write(&config, "node.id=77\nprocess.roles=broker\nlog.dirs=/elsewhere\n").unwrap();
+    let given = ["--server-properties", arg(&config)];
+    let output = command().current_dir(&data).args(["bundle", ".", "--out", "-"]).args(given).output().unwrap();
+    assert!(output.status.success());
+    fs::write(&out, output.stdout).unwrap();
+    let expected = only_cluster(&[&["audit", arg(&data)][..], &given].concat());
+    assert!(crate::cli::codes(&expected).contains(&"server-properties"));
+    assert_eq!(crate::cli::codes(&only_cluster(&["audit", arg(&out)])), crate::cli::codes(&expected));
+}
+
+#[test]
+fn altered_bundle_fails_and_names_the_file() {
+    type Change = fn(&Path);
+    let changes: [(&str, Change); 4] = [
+        ("data/meta.properties", |path| fs::write(path, [fs::read(path).unwrap(), b"\n".into()].concat()).unwrap()),
+        ("data/orders-0/kraftlens-summary.snapshot", |path| fs::remove_file(path).unwrap()),
+        ("data/notes", |path| fs::write(path, "").unwrap()),
+        ("kraftlens-manifest.json", |path| fs::write(path, "{").unwrap()),
+    ];
+    for (name, change) in changes {
+        let temp = tempfile::tempdir().unwrap();
+        unpack(&pack(&node(temp.path()), &temp.path().join("b.tar.gz"), false), temp.path());
+        let (dir, repacked) = (temp.path().join("b"), temp.path().join("again.tar"));
+        assert_eq!(kraftlens(["verify", arg(&dir)]).status, 0);
+        change(&dir.join(name));
+        let mut tar = tar::Builder::new(fs::File::create(&repacked).unwrap());
+        tar.append_dir_all("b", &dir).and_then(|()| tar.finish()).unwrap();
+        for path in [&dir, &repacked] {
+            let output = kraftlens(["verify", arg(path)]);
+            assert_eq!(output.status, 2, "{name}");
+            assert!(output.err.contains(if name.ends_with(".json") { "manifest" } else { name }), "{}", output.err);
+        }
+    }
+}
+
+#[test]
+fn cut_bundle_never_passes() {
+    let temp = tempfile::tempdir().unwrap();
+    let path = pack(&node(temp.path()), &temp.path().join("b.tar.gz"), false);
+    let bytes = fs::read(&path).unwrap();
+    for end in (1..bytes.len()).step_by(bytes.len() / 20).chain([bytes.len() - 1, bytes.len() - 9]) {
+        fs::write(&path, &bytes[..end]).unwrap();
+        assert_ne!(kraftlens(["verify", arg(&path)]).status, 0, "{end} bytes");
+    }
+}
+
+#[test]
+fn failed_stream_has_no_gzip_trailer() {
+    let temp = tempfile::tempdir().unwrap();
+    let data = node(temp.path());
+    fs::write(data.join("server.properties"), "node.id=1\n").unwrap();
+    let options = BundleOptions { reveal: false, name: "b".into(), time: Timestamp(0), log: LogOptions::default() };
+    let (contents, mut out) = (Contents::find(std::slice::from_ref(&data), &[], &options.log).unwrap(), Vec::new());
+    fs::remove_file(data.join("server.properties")).unwrap();
+    assert!(write_bundle(&contents, &options, &mut out, &()).is_err());
+    assert!(std::io::copy(&mut flate2::read::GzDecoder::new(&out[..]), &mut std::io::sink()).is_err());
+}
+
+#[cfg(unix)]
+#[test]
+fn hostile_names_stay_inside_the_bundle() {
+    use std::os::unix::ffi::OsStrExt as _;
+    let temp = tempfile::tempdir().unwrap();
+    let (data, out) = (node(temp.path()), temp.path().join("..tar.gz"));
+    let names: [&[u8]; 4] = [b"\x1b[2J\n$(x)-0", b"..-1", b"\xff\xfe", &[b'x'; 250]];
+    for name in names.map(std::ffi::OsStr::from_bytes) {
+        fs::create_dir(data.join(name)).unwrap();
+        fs::write(data.join("__cluster_metadata-0").join(name), "x").unwrap();
+    }
+    std::os::unix::fs::symlink("/nowhere", data.join("__cluster_metadata-0/link")).unwrap();
+    let output = kraftlens(["bundle", arg(&data), "--out", arg(&out)]);
+    assert_eq!(output.status, 0, "{}", output.err);
+    for entry in tar::Archive::new(&decompress(&out)[..]).entries().unwrap().map(Result::unwrap) {
+        assert!(entry.path().unwrap().components().all(|part| matches!(part, std::path::Component::Normal(_))));
+        assert!(entry.link_name().unwrap().is_none_or(|target| target.iter().count() == 1));
+    }
+    let answer = kraftlens(["verify", arg(&out)]);
+    assert_eq!((answer.status, answer.out.contains('\x1b')), (1, false), "{}", answer.err);
+}
+
+#[test]
+fn files_may_vanish_while_a_node_is_packed() {
+    let temp = tempfile::tempdir().unwrap();
+    let (dir, done) = (temp.path().join("data/__cluster_metadata-0"), AtomicBool::new(false));
+    write(&dir, &cluster());
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            for offset in (0..20_000).take_while(|_| !done.load(Ordering::Relaxed)) {
+                let path = dir.join(format!("{offset:020}.timeindex.deleted"));
+                fs::write(&path, "x").unwrap();
+                std::thread::sleep(std::time::Duration::from_millis(1));
+                fs::remove_file(path).unwrap();
+                std::thread::sleep(std::time::Duration::from_millis(3));
+            }
+        });
+        for _ in 0..100 {
+            let tar = decompress(&pack(&dir, &temp.path().join("b.tar.gz"), false));
+            assert!(memchr::memmem::find(&tar, b"unreadable").is_none());
+        }
+        done.store(true, Ordering::Relaxed);
+    });
+}
+
+/// Thousands of tiny members are what a decompression bomb looks like too.
+#[test]
+fn bundle_of_many_partitions_fits_the_memory_budget() {
+    let temp = tempfile::tempdir().unwrap();
+    let data = node(temp.path());
+    for partition in 2..14_000 {
+        let dir = data.join(format!("orders-{partition}"));
+        fs::create_dir(&dir).unwrap();
+        fs::hard_link(data.join("orders-0/partition.metadata"), dir.join("partition.metadata")).unwrap();
+    }
+    let evidence = crate::assessed::evidence(&[pack(&data, &temp.path().join("b.tar.gz"), false)], &[]);
+    let node = &evidence.clusters[0].nodes[0];
+    assert_eq!((node.log_dirs[0].partitions.len(), node.defects().is_damaged()), (14_000, false));
+}
+
+/// The bytes that this thread reads, as the kernel counts them, do not grow with a partition's log.
+#[cfg(target_os = "linux")]
+#[test]
+fn summary_reads_only_the_end_of_a_large_log() {
+    use kraftlens::internal::evidence::log_dirs::PartitionSummary;
+    let temp = tempfile::tempdir().unwrap();
+    let size = crate::evidence::partition_summary::write_segment(temp.path(), 0..500).metadata().unwrap().len();
+    let bytes_read = || crate::support::numbers(&fs::read_to_string("/proc/thread-self/io").unwrap())[0];
+    let before = bytes_read();
+    assert_eq!(PartitionSummary::read(temp.path(), &LogOptions::default()).unwrap().end_offset, Offset(500));
+    assert!(bytes_read() - before < size / 100);
+}

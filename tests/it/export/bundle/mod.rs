@@ -1,0 +1,29 @@
+//! Bundles: the same answers as their directories, no secrets, and clear errors.
+
+mod command;
+mod masking;
+mod same_answers;
+
+use kraftlens::internal::export::bundle::{BundleOptions, Contents, write_bundle};
+use kraftlens::{LogOptions, Timestamp};
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+/// Packs a path into `out`, with the top directory `b`.
+fn pack(path: &Path, out: &Path, reveal: bool) -> PathBuf {
+    let options = BundleOptions { reveal, name: "b".into(), time: Timestamp(0), log: LogOptions::default() };
+    let contents = Contents::find(&[path.to_owned()], &[], &options.log).unwrap_or_else(|error| panic!("{error}"));
+    write_bundle(&contents, &options, &mut std::fs::File::create(out).unwrap(), &()).unwrap();
+    out.to_owned()
+}
+
+/// The tar inside a bundle.
+fn decompress(bundle: &Path) -> Vec<u8> {
+    let mut tar = Vec::new();
+    flate2::read::GzDecoder::new(std::fs::File::open(bundle).unwrap()).read_to_end(&mut tar).unwrap();
+    tar
+}
+
+fn unpack(bundle: &Path, into: &Path) {
+    tar::Archive::new(&decompress(bundle)[..]).unpack(into).unwrap();
+}

@@ -1,0 +1,96 @@
+//! A bundle is diagnosed like its directories.
+
+use super::{pack, unpack};
+use crate::assessed::{assess_all, assess_path, assess_paths, codes};
+use crate::support::{all_cases, case, samples, subdirs};
+use kraftlens::internal::evidence::log_dirs::PartitionSummary;
+use kraftlens::{Action, Assessment, DiagnoseOptions, FileEdit, LogOptions, collect};
+use rayon::prelude::*;
+use std::path::Path;
+
+fn assess(path: &Path) -> Vec<Assessment> {
+    assess_all(collect(&[path.to_owned()], &[], &LogOptions::default()), &DiagnoseOptions::default())
+}
+
+/// The code, severity, nodes and place of every problem, and the summary of every partition.
+fn facts(answers: &[Assessment]) -> Vec<String> {
+    let mut facts = Vec::new();
+    for Assessment { cluster, diagnosis, .. } in answers {
+        for (cause, problem) in diagnosis.causes.iter().flat_map(|cause| cause.problems().map(move |own| (cause, own)))
+        {
+            let nodes: Vec<_> = cause.nodes.iter().map(|&node| cluster.nodes[node].id()).collect();
+            let (place, effect) = ((problem.location.offset, problem.location.position), problem.effect);
+            facts.push(format!("{} {} {nodes:?} {place:?} {effect:?}", problem.code, problem.severity));
+        }
+        let options = LogOptions::default();
+        for dir in cluster.nodes.iter().flat_map(|node| &node.log_dirs) {
+            let summary = |name: &str| PartitionSummary::read(&dir.path.join(name), &options);
+            facts.extend(dir.partitions.iter().map(|own| format!("{} {:?}", own.name, summary(&own.name))));
+        }
+    }
+    facts
+}
+
+/// The plans, with only the last component of each path.
+fn plans(answers: &[Assessment]) -> String {
+    let plans: Vec<_> = answers.iter().map(|answer| &answer.plan).collect();
+    regex::Regex::new(r#"/[^ ",`]*/"#).unwrap().replace_all(&format!("{plans:?}"), "").into()
+}
+
+#[test]
+fn every_case_and_sample_keeps_its_problems_and_its_plan() {
+    let samples = subdirs(&samples()).into_iter().filter(|path| !path.ends_with("kafka-4.3.1-dynamic"));
+    let inputs: Vec<_> = all_cases().into_iter().chain(samples).collect();
+    let compared = inputs.par_iter().filter(|path| {
+        let (temp, expected) = (tempfile::tempdir().unwrap(), assess(path));
+        for reveal in [false, true].into_iter().filter(|_| !expected.is_empty()) {
+            let found = assess(&pack(path, &temp.path().join("b.tar.gz"), reveal));
+            assert_eq!(facts(&found), facts(&expected), "{path:?}, reveal: {reveal}");
+            assert!(!reveal || plans(&found) == plans(&expected), "{path:?}: {}", plans(&found));
+        }
+        !expected.is_empty()
+    });
+    assert!(compared.count() > 100);
+}
+
+#[test]
+fn masked_copy_agrees_with_an_original_of_another_node() {
+    let (temp, sample) = (tempfile::tempdir().unwrap(), samples().join("kafka-4.4.0-dynamic"));
+    let (first, second) = (sample.join("controller-3001"), sample.join("broker-1"));
+    let masked = pack(&first, &temp.path().join("b.tar.gz"), false);
+    let (mixed, expected) = (assess_paths(&[masked, second.clone()]), assess_paths(&[first, second]));
+    assert_eq!(mixed.cluster.nodes.iter().filter(|node| node.log.is_masked()).count(), 1);
+    assert_eq!(codes(&mixed), codes(&expected));
+    assert_eq!(mixed.diagnosis.not_seen.len(), expected.diagnosis.not_seen.len() + 1);
+}
+
+#[test]
+fn no_plan_copies_masked_metadata() {
+    let copies = |answer: &Assessment| {
+        let mut actions = answer.plan.steps.iter().map(|step| &step.action);
+        actions.any(|step| {
+            matches!(step, Action::ReplaceVoter { .. } | Action::Edit { edit: FileEdit::CopyLog { .. }, .. })
+        })
+    };
+    let inputs: Vec<_> = all_cases().into_par_iter().filter(|path| assess(path).iter().any(copies)).collect();
+    assert!(!inputs.is_empty());
+    for path in inputs {
+        let temp = tempfile::tempdir().unwrap();
+        unpack(&pack(&path, &temp.path().join("b.tar.gz"), false), temp.path());
+        let answers = assess(&temp.path().join("b"));
+        let mut steps = answers.iter().flat_map(|answer| &answer.plan.steps);
+        assert!(!answers.iter().any(copies), "{path:?}");
+        assert!(steps.any(|step| matches!(step.action, Action::UseOriginal { .. })), "{path:?}");
+    }
+}
+
+#[test]
+fn summary_beside_real_segments_does_not_count() {
+    let temp = tempfile::tempdir().unwrap();
+    unpack(&pack(&case("disks/partition-without-topic-id/data"), &temp.path().join("b.tar.gz"), true), temp.path());
+    let data = temp.path().join("b/data");
+    assert_eq!(codes(&assess_path(&data)), ["no-topic-id"]);
+    std::fs::write(data.join("orders-0/00000000000000000077.log"), "").unwrap();
+    assert!(codes(&assess_path(&data)).contains(&"misnamed-file"));
+    assert_eq!(PartitionSummary::read(&data.join("orders-0"), &LogOptions::default()).unwrap().end_offset.0, 77);
+}
