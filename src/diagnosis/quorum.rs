@@ -135,7 +135,14 @@ fn forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
                     .fix(fix)
             }),
             ForkKind::UncommittedTail => cause.with(|problem| problem.kafka("truncates them when the node starts")),
-            _ => cause,
+            ForkKind::SplitBrain => cause.with(|problem| {
+                let action = format!(
+                    "to keep the log of {names}, move __cluster_metadata-0 out of the log directory on \
+                     {winning_names}, and run `kraftlens audit` again"
+                );
+                problem.fix(Fix::new(action).when("if the other side matters more"))
+            }),
+            ForkKind::Reset => cause,
         })
     };
     cluster.forks.iter().filter_map(report).collect()
@@ -164,15 +171,17 @@ fn cluster_ids(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
             by_id.entry(id).or_default().push(index);
         }
     }
+    let with_id: Vec<NodeRef> =
+        cluster.node_refs().filter(|&node| cluster.nodes[node].cluster_id() == Some(cluster_id)).collect();
     let report = |(id, nodes): (&str, Vec<NodeRef>)| {
-        let (names, has) = (cluster.names(&nodes), verb(&nodes, "has", "have"));
-        let mut summary = format!("{names} {has} another cluster.id than the rest");
+        let names = cluster.names(&nodes);
+        let mut summary = format!("the cluster.id is {id} on {names}, but {cluster_id} on {}", cluster.names(&with_id));
         let mut fix =
             "mount the right disks; if these are right, write the cluster.id of the running nodes into every \
                        meta.properties"
                 .to_owned();
         if normalize_id(id) == Some(cluster_id) {
-            summary = format!("{names} {has} the cluster.id written as {id}, which to Kafka is another id");
+            summary = format!("the cluster.id is written as {id} on {names}, which to Kafka is another id");
             fix = "write the cluster.id in the same way in every meta.properties, as the running nodes have it"
                 .to_owned();
         } else if cluster.nodes.iter().all(|node| node.is_blank()) {

@@ -55,6 +55,11 @@ impl Action {
             Self::Inspect { voters } => {
                 format!("run `kraftlens audit` again, together with the metadata of {}", name_voters(voters))
             }
+            Self::InspectBrokers { brokers } => format!(
+                "run `kraftlens audit` again, together with the metadata of {} {}, which may have newer records",
+                if brokers.len() == 1 { "broker" } else { "brokers" },
+                join_and(brokers)
+            ),
             Self::FindCopy => {
                 "look for a complete copy of the metadata, on any broker or in a backup, and audit it together with these".to_owned()
             }
@@ -157,6 +162,10 @@ impl Loss {
                 let count = counted(Thousands(replicas.count() as u64), "replica", "replicas");
                 phrases.push(format!("the messages in {count} of {}, {how}", join_and(&topics)));
             }
+        }
+        if self.endangers_new_messages {
+            let how = "producer ids and leader epochs may be used again, and brokers then drop or refuse writes";
+            phrases.push(format!("perhaps new messages too: {how}"));
         }
         phrases
     }

@@ -81,6 +81,11 @@ pub enum Action {
         /// Their node ids.
         voters: Vec<NodeId>,
     },
+    /// Diagnose again, with the metadata of these brokers too: it may be newer than the log that the plan copies.
+    InspectBrokers {
+        /// Their node ids; never empty.
+        brokers: Vec<NodeId>,
+    },
     /// Look for a better copy of the metadata than any that is here.
     FindCopy,
     /// Diagnose again with the original files: the repair copies this node's metadata, of which only a masked copy is here.

@@ -3,7 +3,7 @@
 
 use super::repair::{fall_back_to_snapshot, repair_node};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
-use crate::base::ids::Offset;
+use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, Fix, Severity};
 use crate::base::text::clause;
 use crate::diagnosis::audit::means_no_leader;
@@ -74,6 +74,7 @@ impl Planner<'_> {
         let is_empty = match &action {
             Action::Stop { nodes } | Action::Start { nodes } => nodes.is_empty(),
             Action::Backup { paths } => paths.is_empty(),
+            Action::InspectBrokers { brokers } => brokers.is_empty(),
             _ => false,
         };
         self.plan.steps.extend((!is_empty).then(|| Step { action, only_if: only_if.into() }));
@@ -143,6 +144,13 @@ impl Planner<'_> {
     /// Whether voters that are not here may have records that no node here has.
     fn has_unknown_voters(&self) -> bool {
         self.voters.ids.is_empty() || !self.cluster.absent_voters().is_empty()
+    }
+
+    /// The brokers of `state` that are no voters, and of which no disk is here.
+    fn absent_brokers(&self, state: &State) -> Vec<NodeId> {
+        let brokers = state.image().cluster().brokers().keys();
+        let is_here = |id| self.cluster.nodes.iter().any(|node| node.id() == Some(id));
+        brokers.map(|id| NodeId(*id)).filter(|id| !self.voters.ids.contains(id) && !is_here(*id)).collect()
     }
 
     /// The metadata needs no repair, but a start may still cost partitions.
@@ -420,6 +428,11 @@ impl Planner<'_> {
                 self.ask_for_absent_voters();
             }
         }
+        let is_copy = |(_, edit): &(NodeRef, FileEdit)| matches!(edit, FileEdit::CopyLog { .. });
+        let copies_log = self.simulation.edits().iter().any(is_copy);
+        if copies_log {
+            self.push(Action::InspectBrokers { brokers: self.absent_brokers(&surviving) }, None);
+        }
         let absent = Condition::VotersLost { voters: self.cluster.absent_voters() };
         let condition = match self.plan.safety {
             Safety::DoNotStart => Some(Condition::LossAccepted),
@@ -428,9 +441,8 @@ impl Planner<'_> {
         };
         self.push_edits(&restart.refetching, condition.as_ref());
         // A broker that reaches a controller with the wrong log truncates its own, so the controllers go first.
-        let is_copy = |(_, edit): &(NodeRef, FileEdit)| matches!(edit, FileEdit::CopyLog { .. });
         let waits = !restart.refetching.is_empty()
-            || !rest.is_empty() && self.simulation.edits().iter().any(is_copy)
+            || !rest.is_empty() && copies_log
             || rest.iter().any(|node| self.controllers().contains(node));
         let first = if waits { restart.first.clone() } else { self.members() };
         self.push(Action::Start { nodes: first }, condition.clone());

@@ -1,8 +1,9 @@
 //! The cases about whole clusters. Each `expect.md` gives the right answer, and what Kafka did.
 
+use crate::assessed::assess_paths;
 use crate::support::faulty_quorum::{assess_dir, follow};
 use crate::support::{case, copy_dir};
-use kraftlens::internal::base::ids::Timestamp;
+use kraftlens::internal::base::ids::{NodeId, Timestamp};
 use kraftlens::internal::base::problem::{Code, Severity};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::collect;
@@ -94,6 +95,32 @@ fn wiped_controller_gets_longest_broker_log() {
     });
     let [from, to] = ["broker-1", "controller-9"].map(|node| root.join(node).join("__cluster_metadata-0"));
     assert_eq!(edits.collect::<Vec<_>>(), [&FileEdit::CopyLog { from, to }]);
+}
+
+/// Kafka 4.4.0 reused producer ids after losing records that could not be read, and then dropped new messages.
+#[test]
+fn loss_of_unreadable_records_endangers_new_messages() {
+    let loss = |name| assess_dir(&case(name)).plan.loss;
+    assert!(loss("copies/all-lack-the-same-end/all-short").endangers_new_messages);
+    // These records only create a topic.
+    let readable = loss("quorum/one-voter-grown-to-three/never-met");
+    assert!(!readable.offsets.is_empty() && !readable.endangers_new_messages);
+}
+
+/// Broker 1 has one record more than broker 0.
+#[test]
+fn copying_a_log_asks_for_absent_brokers_first() {
+    let root = case("quorum/only-controller-lost-its-disk/wiped");
+    let asked = |nodes: &[&str]| {
+        let steps = assess_paths(&nodes.iter().map(|node| root.join(node)).collect::<Vec<_>>()).plan.steps;
+        let mut before_edits = steps.into_iter().take_while(|step| !matches!(step.action, Action::Edit { .. }));
+        before_edits.find_map(|step| match step.action {
+            Action::InspectBrokers { brokers } => Some(brokers),
+            _ => None,
+        })
+    };
+    assert_eq!(asked(&["broker-0", "controller-9"]), Some(vec![NodeId(1)]));
+    assert_eq!(asked(&["broker-0", "broker-1", "controller-9"]), None);
 }
 
 /// Only node 1 has offsets 640 to 899. A second fault must not hide that.
