@@ -44,6 +44,22 @@ impl Describer<'_> {
         }
     }
 
+    /// What to say instead of each key, if a broker reports its static configs in only one of the images.
+    pub(super) fn describe_reporting(self, broker: i32) -> Option<&'static str> {
+        let reports = |image: &Image| {
+            let registration = image.cluster().brokers().get(&broker).map(|broker| broker.registration);
+            let record = registration.and_then(|registration| image.records().broker(registration));
+            record.is_some_and(|record| record.static_configs.present().is_some())
+        };
+        match (reports(self.before), reports(self.after), self.by_name) {
+            (false, true, false) => Some("static configs are now reported; the earlier values are unknown"),
+            (true, false, false) => Some("static configs are no longer reported"),
+            (false, true, true) => Some("static configs are reported only in the second"),
+            (true, false, true) => Some("static configs are reported only in the first"),
+            _ => None,
+        }
+    }
+
     /// What it means that a partition is in one image only, or was recreated.
     pub(super) fn presence_text(self, action: Action) -> &'static str {
         match (self.by_name, action) {

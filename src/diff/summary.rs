@@ -97,6 +97,8 @@ pub(super) struct SummaryBuilder<'a> {
     describer: Describer<'a>,
     /// Topics that were created or deleted. Their partitions and configs get rows only for their risks.
     created_or_deleted_topics: HashSet<String>,
+    /// Brokers that began or ceased to report static configs. Each gets one row, not one for every key.
+    summarized_brokers: HashSet<i32>,
     resize: Option<TopicResize>,
     groups: Vec<Group>,
     group_indexes: HashMap<(GroupClass, Option<String>), usize>,
@@ -108,6 +110,7 @@ impl<'a> SummaryBuilder<'a> {
         Self {
             describer,
             created_or_deleted_topics: HashSet::new(),
+            summarized_brokers: HashSet::new(),
             resize: None,
             groups: Vec::new(),
             group_indexes: HashMap::new(),
@@ -132,6 +135,14 @@ impl<'a> SummaryBuilder<'a> {
                     self.add_to_group(GroupClass { kind, action: Action::Changed, risk }, message, change);
                 }
                 return;
+            }
+            Id::StaticConfig(broker, _) => {
+                if let Some(message) = self.describer.describe_reporting(*broker) {
+                    if self.summarized_brokers.insert(*broker) {
+                        self.add_to_group(GroupClass { kind, action, risk: None }, message.to_owned(), change);
+                    }
+                    return;
+                }
             }
             Id::Topic(_) if action != Action::Changed => self.created_or_deleted_topics.extend(topic_name(difference)),
             Id::Config(resource, _)

@@ -388,3 +388,14 @@ fn last_healthy_precedes_warnings_too() {
     let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
     assert_eq!(answer["before"]["offset"], 11);
 }
+
+/// The brokers of the demo report static configs from 11:05 on. At 13:08 one of them changes.
+#[test]
+fn first_report_of_static_configs_is_one_row() {
+    let demo = samples().join("demo");
+    let text = |from| kraftlens(["diff", arg(&demo), "--from", from, "--only", "static-configs"]);
+    let (since_morning, since_noon) = (text("09:00"), text("12:00"));
+    assert_eq!((since_morning.status, since_noon.status), (1, 1));
+    assert_eq!(since_morning.out.lines().filter(|line| line.starts_with('+')).count(), 1, "{}", since_morning.out);
+    assert!(has_facts(&since_noon.out, &["num.io.threads", "8 -> 2"]), "{}", since_noon.out);
+}
