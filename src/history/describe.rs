@@ -203,6 +203,9 @@ impl ClusterEvent {
             }
             // Internal topics have the same configs everywhere.
             Kind::Topic { change: TopicChange::Created, name, .. } if name.starts_with("__") => {}
+            Kind::Topic { change: TopicChange::Deleted, .. } => {
+                details.push(self.describe_settings().unwrap_or_else(|| "it had no configs of its own".to_owned()));
+            }
             Kind::Topic { .. } | Kind::StaticConfigs { .. } => details.extend(self.describe_settings()),
             Kind::Missing { .. } => details.push("what happened there is unknown".to_owned()),
             Kind::Restart { .. } | Kind::RollingRestart => {

@@ -61,7 +61,10 @@ impl HistoryRecorder {
         let has_registered = before.map(|broker| broker.registration) != after.map(|broker| broker.registration);
         // Kafka: ClusterControlManager.registerBroker. After an upgrade a running broker amends its registration.
         let process = |broker: Option<&Broker>| broker.map(|broker| (broker.incarnation, broker.epoch));
-        let has_started = process(before) != process(after);
+        // A broker of 3.7 registers several times at one start, each time with a new epoch.
+        let incarnation = |broker: Option<&Broker>| broker.map(|broker| broker.incarnation);
+        let is_same_start = old_state == Some(BrokerPhase::Starting) && incarnation(before) == incarnation(after);
+        let has_started = process(before) != process(after) && !is_same_start;
         let state = after.map(|broker| match (broker.fenced, broker.in_controlled_shutdown) {
             (false, false) => BrokerPhase::Up,
             (false, true) => BrokerPhase::ShuttingDown,

@@ -390,3 +390,13 @@ fn deleted_files_are_used_where_they_connect() {
     assert_eq!(begins(&all), 2928);
     assert!(open(all.path()).defects().stored().is_empty());
 }
+
+/// Each process of broker 2 registers three times. The first one is the broker's registration, not a start.
+#[test]
+fn repeated_registrations_of_one_process_are_one_start() {
+    for (name, starts) in [("two-starts", 1), ("six-starts", 5)] {
+        let dir = crate::support::case("brokers/several-registrations-per-start").join(name);
+        let ran = kraftlens(["history", arg(&dir), "-v", "-o", "csv"]);
+        assert_eq!(ran.out.matches(",broker-started,").count(), starts, "{}", ran.out);
+    }
+}
