@@ -5,7 +5,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::Code;
 use crate::base::text::{Utc, counted};
 use crate::diagnosis::audit::Audit;
-use crate::history::activity::{NodeExit, Stop};
+use crate::history::activity::{NodeExit, StopKind};
 use crate::log::{FileKind, Log, LogFile, METADATA_DIR};
 use serde::Serialize;
 use std::path::Path;
@@ -43,7 +43,7 @@ pub enum Situation {
         /// The record with which the last of them left.
         since: PointInTime,
         /// Whether the shutdown was clean.
-        how: Stop,
+        how: StopKind,
         /// The last record, if the controllers kept running long after the brokers stopped.
         controllers_until: Option<PointInTime>,
     },
@@ -96,8 +96,8 @@ impl Situation {
         if let Some((shutdown, _)) = &audit.shutdown {
             let since = PointInTime { offset: shutdown.offset, time: shutdown.time };
             let controllers_until = shutdown.controllers_kept_running().then_some(last);
-            return match shutdown.restart {
-                _ if shutdown.has_restarted() => Self::Starting { since },
+            return match shutdown.controller_restart {
+                _ if shutdown.has_reregistered_broker() => Self::Starting { since },
                 Some((offset, time)) if controllers_until.is_none() => {
                     Self::Starting { since: PointInTime { offset, time } }
                 }
@@ -150,7 +150,7 @@ impl Situation {
             Self::PartOfIt { last } => {
                 format!("This is the state {} (up to offset {}).", format_time(last.time), last.offset)
             }
-            Self::Stopped { since, how: Stop::Unfinished, .. } => format!(
+            Self::Stopped { since, how: StopKind::Unfinished, .. } => format!(
                 "A shutdown began {}, but this node was killed or copied before it ended. Kafka recovers its logs at \
                  the next start.",
                 format_time(since.time)
@@ -160,8 +160,10 @@ impl Situation {
                 format_time(since.time),
                 Utc(last.time)
             ),
-            Self::Stopped { since, how: Stop::Clean, .. } => format!("Shut down cleanly {}.", format_time(since.time)),
-            Self::Stopped { since, how: Stop::Unknown, .. } => format!("Stopped {}.", format_time(since.time)),
+            Self::Stopped { since, how: StopKind::Clean, .. } => {
+                format!("Shut down cleanly {}.", format_time(since.time))
+            }
+            Self::Stopped { since, how: StopKind::Unknown, .. } => format!("Stopped {}.", format_time(since.time)),
             Self::Starting { since } => {
                 format!("The cluster was starting {}: no broker was serving clients yet.", format_time(since.time))
             }

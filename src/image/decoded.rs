@@ -204,7 +204,7 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
         Defect { rest_loads: Some(true), ..defect }.startup_effect(StartupEffect::FailsReading, kafka)
     };
     let defect = match error {
-        ParseError::Frame(FrameError::Preview) => {
+        ParseError::Frame(FrameError::Kafka28Preview) => {
             let message = "record of the 2.8 preview format, which Kafka cannot upgrade and no later release reads";
             Defect::new(Code::PreviewFrame, location, message).values("frame version 1", "frame version 0")
         }

@@ -22,7 +22,7 @@ pub(crate) fn find_data<'a>(state: &'a State, id: &Id) -> Option<ObjectData<'a>>
         Id::File(n) => ObjectData::File(image.log().files().get(*n)?),
         Id::IgnoredFile(n) => ObjectData::IgnoredFile(image.log().ignored_files().get(*n)?),
         Id::SideFile(_) => ObjectData::Derived,
-        Id::Problem(n) => ObjectData::Problem(state.defects().stored().get(*n)?, state.diagnosed().get(*n)),
+        Id::Problem(n) => ObjectData::Problem(state.defects().stored().get(*n)?, state.diagnosed_problems().get(*n)),
         Id::Voter(id) if image.quorum().voters().is_none() => {
             let leader_change = image.quorum().leaders().last().map(|leader| leader.record);
             image.quorum().voter_ids().contains(&NodeId(*id)).then_some(ObjectData::StaticVoter(leader_change))?

@@ -24,7 +24,7 @@ pub struct Frame<'a> {
 pub enum FrameError {
     /// Frame version 0: the preview format of Kafka 2.8.
     #[error("frame version 0, the preview format of Kafka 2.8")]
-    Preview,
+    Kafka28Preview,
     /// An unknown frame version.
     #[error("frame version {0} is unknown")]
     Version(u32),
@@ -85,7 +85,7 @@ impl<'a> Frame<'a> {
         };
         match number(FrameField::FrameVersion)? {
             version if version == 1 || version == i16::from(Self::MASKED_VERSION) => {}
-            0 => return Err(FrameError::Preview),
+            0 => return Err(FrameError::Kafka28Preview),
             other => return Err(FrameError::Version(u32::from(other.unsigned_abs()))),
         }
         let api_key = number(FrameField::ApiKey)?;
@@ -113,7 +113,7 @@ mod tests {
         let short = CursorError { position: 0, kind: CursorErrorKind::UnexpectedEnd { wanted: 1, left: 0 } };
         for (value, error) in [
             (&[][..], FrameError::Malformed(FrameField::FrameVersion, short)),
-            (&[0, 2, 0], FrameError::Preview),
+            (&[0, 2, 0], FrameError::Kafka28Preview),
             (&[2, 2, 0], FrameError::Version(2)),
             (&[1, 0x80, 0x80, 0x02, 0], FrameError::OutOfRange(FrameField::ApiKey, 32768)),
             // bit 31 set, which Java takes for a negative number

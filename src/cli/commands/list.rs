@@ -242,7 +242,7 @@ impl ListRequest {
         let mut columns = chosen.collect::<Result<Vec<_>, _>>()?;
         if columns.is_empty() {
             let all = args.format != RowFormat::Text;
-            columns = kind.fields().filter(|field| all || field.usual).collect();
+            columns = kind.fields().filter(|field| all || field.is_default_column).collect();
         }
         Ok(Self {
             filters: filters.collect::<Result<_, _>>().map_err(RequestError::Filter)?,
@@ -373,7 +373,7 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
     let writer = TableWriter { format: RowFormat::Text, document: ["", ""], columns: &columns, reveal: false };
     let write = |buffer: &mut RowBuffer<'_>| {
         while let Some(field) = buffer.next_row(&fields) {
-            let star = if field.usual { "*" } else { "" };
+            let star = if field.is_default_column { "*" } else { "" };
             buffer.cell(|sink| sink.put(format!("{}{star}", field.name)));
             buffer.cell(|sink| sink.put(field.value_type.to_string()));
             buffer.cell(|sink| sink.put(field.unit));

@@ -177,7 +177,7 @@ fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progr
     if let Some(found) = Shutdown::detect(log).filter(|found| !found.is_in_snapshot(log)) {
         batch_index = found.first_batch;
         pass.read_with_progress(0..batch_index, progress).then_some(())?;
-        if found.stopped_cluster(pass.replay().image()) {
+        if found.stopped_entire_cluster(pass.replay().image()) {
             let state = pass.finish_filtered(batch_index, |parsed| !Shutdown::explains_record(&parsed.record));
             shutdown = Some((found, state));
         }

@@ -143,7 +143,8 @@ fn check_epochs(node: &Node, metadata: &ReferenceState) -> Option<Problem> {
 /// Reports partitions of which no metadata is here.
 fn check_without_log(node: &Node) -> Option<Problem> {
     let location = Location::file(node.path());
-    let strays = "starts an empty cluster if it is the only controller, and treats all partitions as strays";
+    let strays = "starts an empty cluster if it is the only controller, and treats all partitions as strays, which \
+                  3.4 deletes";
     let zookeeper_fix = Fix::new(
         "start it in ZooKeeper mode (Kafka 3.9 at most), then migrate; do not delete meta.properties or format",
     );

@@ -111,7 +111,13 @@ fn defect(difference: &Difference, cause: Option<String>, replayed: &State, loca
             .severity(Severity::Warning)
             .kafka("starts without the registration; each controller registers again when it starts")
             .circumstance(Circumstance::ControllerDropped),
-        _ => defect
-            .kafka("starts from the snapshot without a warning, and treats the partitions of missing topics as strays"),
+        Id::Topic(_) | Id::Partition(..) if difference.action != Action::Changed => {
+            defect.kafka("starts from the snapshot without a warning, and treats unknown partitions as strays")
+        }
+        _ => {
+            let values = defect.found.as_ref().zip(defect.expected.as_ref());
+            let values = values.map(|(found, expected)| format!(", with {found} instead of {expected}"));
+            defect.kafka(format!("starts from the snapshot without a warning{}", values.unwrap_or_default()))
+        }
     }
 }

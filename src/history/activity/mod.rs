@@ -11,7 +11,7 @@ pub use buckets::{RecordType, TimeBucket};
 pub(crate) use node_exit::{NodeExit, has_broker_files, has_clean_shutdown_file};
 pub use registrations::NodeRole;
 pub(crate) use registrations::{Flapping, NodeProcess, NodeRegistrations};
-pub use shutdown::Stop;
+pub use shutdown::StopKind;
 pub(crate) use shutdown::{Shutdown, stopped_majority};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The maximum gap between brokers leaving in one shutdown: 5 minutes.
 const MAX_DEPARTURE_GAP_MS: i64 = 300_000;
 /// Brokers that are killed together are fenced within a minute.
-const MAX_KILL_GAP_MS: i64 = 60_000;
+const MAX_FENCING_SPREAD_MS: i64 = 60_000;
 /// A controller elects leaders at once when it fences a broker.
 const MAX_FAILOVER_MS: i64 = 10_000;
 /// A minute without a record means that no controller was active.
@@ -27,7 +27,7 @@ const MAX_SCANNED_BATCHES: usize = 100_000;
 /// A run of brokers leaving at the end of a log, with none coming back up afterwards.
 ///
 /// A shutdown writes nearly the same records as an outage: brokers are fenced and partitions lose their leaders.
-/// [`Shutdown::stopped_cluster`] tells them apart. The run begins after the last event that implies a
+/// [`Shutdown::stopped_entire_cluster`] tells them apart. The run begins after the last event that implies a
 /// running cluster: a broker that crashed while others served, one that registered, or one that was unregistered after
 /// leaving.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,16 +47,16 @@ pub struct Shutdown {
     /// Whether partition leaders were elected later, which shows that a controller and some brokers kept running.
     pub has_later_elections: bool,
     /// The election with which the controllers came back after the last broker had left.
-    pub restart: Option<(Offset, Timestamp)>,
+    pub controller_restart: Option<(Offset, Timestamp)>,
     /// Like `trailing_ms`, but including the records past the requested moment.
-    total_trailing_ms: i64,
+    trailing_ms_ignoring_cutoff: i64,
 }
 
 /// How a cluster was stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Stop {
+pub enum StopKind {
     /// Every broker did a controlled shutdown.
     Clean,
     /// The broker of this node began to shut down, and was killed or copied before it had closed its logs.
@@ -85,7 +85,7 @@ enum BrokerEvent {
     Registered(i32),
     Unregistered(i32),
     /// Unregistered shortly after it had left.
-    Retired,
+    UnregisteredAfterLeaving,
     Unfenced,
     /// A partition got a leader.
     LeaderElected,
@@ -107,7 +107,7 @@ impl Shutdown {
     pub(crate) const MAX_NODE_STOP_MS: i64 = 60_000;
     /// Detects a shutdown at the end of a log.
     pub(crate) fn detect(log: &Log) -> Option<Self> {
-        let LogTail { recent_events, elected, restart } = read_tail(log);
+        let LogTail { recent_events, leader_elected_at, controller_restart } = read_tail(log);
         let mut run: Option<Self> = None;
         // The last controlled shutdown, the last killed broker, and the first registration after them.
         let [mut last_controlled, mut last_killed, mut first_registered] = [None::<&PositionedEvent>; 3];
@@ -115,16 +115,20 @@ impl Shutdown {
             let precedes = |other: Option<&PositionedEvent>| other.is_some_and(|it| it.batch_index > entry.batch_index);
             let until_kill = last_killed.map(|last| entry.trailing_ms - last.trailing_ms);
             let id = match entry.event {
-                E::Fenced(_) if precedes(last_controlled) || until_kill > Some(MAX_KILL_GAP_MS) => break,
+                E::Fenced(_) if precedes(last_controlled) || until_kill > Some(MAX_FENCING_SPREAD_MS) => break,
                 // After a cold start, the first broker may register just before the old sessions of the others expire.
                 E::Registered(id)
                     if last_controlled.is_none() && until_kill.is_some_and(|ms| ms <= MAX_FAILOVER_MS) =>
                 {
                     id
                 }
-                E::Registered(_) | E::Retired if precedes(last_controlled) || precedes(last_killed) => break,
+                E::Registered(_) | E::UnregisteredAfterLeaving
+                    if precedes(last_controlled) || precedes(last_killed) =>
+                {
+                    break;
+                }
                 E::ShutdownStarted(id) | E::Fenced(id) | E::Stopped(id) | E::Registered(id) => id,
-                E::Unregistered(_) | E::Retired | E::Unfenced | E::LeaderElected => continue,
+                E::Unregistered(_) | E::UnregisteredAfterLeaving | E::Unfenced | E::LeaderElected => continue,
             };
             let run = run.get_or_insert_with(|| Self {
                 first_batch: entry.batch_index,
@@ -133,9 +137,10 @@ impl Shutdown {
                 time: entry.time,
                 brokers: BTreeMap::new(),
                 trailing_ms: entry.trailing_ms,
-                has_later_elections: elected.is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
-                restart,
-                total_trailing_ms: entry.trailing_ms.saturating_add(millis_after_cutoff(log)),
+                has_later_elections: leader_elected_at
+                    .is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
+                controller_restart,
+                trailing_ms_ignoring_cutoff: entry.trailing_ms.saturating_add(millis_after_cutoff(log)),
             });
             run.first_batch = match entry.event {
                 E::Fenced(_) => first_fencing_batch(log, entry.batch_index),
@@ -177,7 +182,7 @@ impl Shutdown {
 
     /// Whether it stopped the whole cluster in `before`: no broker is left, or no majority of the voters. If not, the
     /// brokers that left are down.
-    pub(crate) fn stopped_cluster(&self, before: &Image) -> bool {
+    pub(crate) fn stopped_entire_cluster(&self, before: &Image) -> bool {
         let brokers = before.cluster().brokers();
         let mut up = brokers.values().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown).peekable();
         if up.peek().is_none() {
@@ -187,8 +192,8 @@ impl Shutdown {
             return self.is_orderly_end(before);
         }
         // A registration or election implies an active controller.
-        let has_run_on = self.has_later_elections || self.has_restarted();
-        if has_run_on || self.total_trailing_ms > Self::MAX_NODE_STOP_MS || self.has_crash(before) {
+        let has_run_on = self.has_later_elections || self.has_reregistered_broker();
+        if has_run_on || self.trailing_ms_ignoring_cutoff > Self::MAX_NODE_STOP_MS || self.has_crash(before) {
             return false;
         }
         // The last nodes cannot record their own stop, so only their files show whether they ran on.
@@ -205,14 +210,14 @@ impl Shutdown {
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
     /// before it or, if that is unknown, after it.
     pub(crate) fn is_orderly_end(&self, image: &Image) -> bool {
-        self.is_controlled() || self.total_trailing_ms <= MAX_DEPARTURE_GAP_MS && !self.has_crash(image)
+        self.is_controlled() || self.trailing_ms_ignoring_cutoff <= MAX_DEPARTURE_GAP_MS && !self.has_crash(image)
     }
 
     /// Whether a broker was fenced while it led partitions. After a cold start that is how the old sessions end.
     // Kafka: BrokerHeartbeatManager.calculateNextBrokerState skips the controlled shutdown only without leaderships.
     fn has_crash(&self, image: &Image) -> bool {
         let level = image.features().metadata_version();
-        if self.has_restarted() || level.is_none_or(|(level, _)| level < levels::CONTROLLED_SHUTDOWN) {
+        if self.has_reregistered_broker() || level.is_none_or(|(level, _)| level < levels::CONTROLLED_SHUTDOWN) {
             return false;
         }
         let uncontrolled = self.brokers.iter().filter(|(_, departure)| !departure.is_controlled);
@@ -231,15 +236,15 @@ impl Shutdown {
     }
 
     /// How the brokers were stopped, according to the records and the files of this node.
-    pub(crate) fn stop_kind(&self, log: &Log) -> Stop {
+    pub(crate) fn stop_kind(&self, log: &Log) -> StopKind {
         let local = self.local_broker(log);
         let closed = local.filter(|_| has_clean_shutdown_file(log));
         if local.is_some() && closed.is_none() && NodeExit::detect(log) == NodeExit::Open {
-            Stop::Unfinished
+            StopKind::Unfinished
         } else if self.brokers.iter().all(|(id, departure)| departure.is_controlled || closed == Some(*id)) {
-            Stop::Clean
+            StopKind::Clean
         } else {
-            Stop::Unknown
+            StopKind::Unknown
         }
     }
 
@@ -259,7 +264,7 @@ impl Shutdown {
     }
 
     /// Whether any broker has registered again.
-    pub(crate) fn has_restarted(&self) -> bool {
+    pub(crate) fn has_reregistered_broker(&self) -> bool {
         self.brokers.values().any(|broker| broker.is_restarting)
     }
 }
@@ -269,43 +274,43 @@ struct LogTail {
     /// The broker events since the last unfencing, newest first, up to a gap of more than `MAX_DEPARTURE_GAP_MS`.
     recent_events: Vec<PositionedEvent>,
     /// When a partition got a leader after them.
-    elected: Option<Timestamp>,
+    leader_elected_at: Option<Timestamp>,
     /// The last election after them that ended a pause.
-    restart: Option<(Offset, Timestamp)>,
+    controller_restart: Option<(Offset, Timestamp)>,
 }
 
 fn read_tail(log: &Log) -> LogTail {
-    let (mut recent_events, mut elected, mut restart) = (Vec::new(), None, None);
+    let (mut recent_events, mut leader_elected_at, mut controller_restart) = (Vec::new(), None, None);
     // The following batch, the time to the end of the log, and that time for the most recently visited event.
     let mut next_batch: Option<Batch<'_>> = None;
-    let (mut elapsed_ms, mut last, mut no_ops) = (0i64, None::<i64>, false);
+    let (mut elapsed_ms, mut last_event_ms, mut has_seen_no_op) = (0i64, None::<i64>, false);
     let batches = (0..log.batch_count()).rev().take(MAX_SCANNED_BATCHES).filter_map(|index| log.batch(index));
     let batches = batches.filter(|batch| batch.is_applicable() && log.includes_offset(batch.header().base_offset));
     'log: for batch in batches.take_while(|batch| !batch.in_snapshot()) {
         let (batch_index, time) = (batch.index(), batch.header().max_timestamp);
         if let Some(later) = next_batch {
             let gap = later.header().max_timestamp.millis_since(time).max(0);
-            let silent = gap >= MIN_SILENCE_MS && (no_ops || later.header().epoch > batch.header().epoch);
+            let silent = gap >= MIN_SILENCE_MS && (has_seen_no_op || later.header().epoch > batch.header().epoch);
             elapsed_ms = elapsed_ms.saturating_add(if silent { 0 } else { gap });
-            if last.is_none() && is_restart(&batch, &later) {
-                restart.get_or_insert((later.header().base_offset, later.header().max_timestamp));
+            if last_event_ms.is_none() && is_controller_restart(&batch, &later) {
+                controller_restart.get_or_insert((later.header().base_offset, later.header().max_timestamp));
             }
         }
         next_batch = Some(batch);
-        let is_far = last.is_some_and(|last| elapsed_ms - last > MAX_DEPARTURE_GAP_MS);
+        let is_far = last_event_ms.is_some_and(|last| elapsed_ms - last > MAX_DEPARTURE_GAP_MS);
         if is_far || recent_events.len() > MAX_SCANNED_BATCHES {
             break;
         }
-        let needs_election = last.is_none() && elected.is_none();
-        for (offset, event) in broker_events(&batch, &mut no_ops, needs_election).into_iter().rev() {
+        let needs_election = last_event_ms.is_none() && leader_elected_at.is_none();
+        for (offset, event) in broker_events(&batch, &mut has_seen_no_op, needs_election).into_iter().rev() {
             match event {
                 E::Unfenced => break 'log,
                 E::LeaderElected => {
-                    elected.get_or_insert(time);
+                    leader_elected_at.get_or_insert(time);
                     continue;
                 }
                 E::Unregistered(_) => {}
-                _ => last = Some(elapsed_ms),
+                _ => last_event_ms = Some(elapsed_ms),
             }
             recent_events.push(PositionedEvent { event, batch_index, offset, time, trailing_ms: elapsed_ms });
         }
@@ -317,15 +322,17 @@ fn read_tail(log: &Log) -> LogTail {
             E::ShutdownStarted(id) => _ = shutting_down.insert(id),
             E::Fenced(id) if shutting_down.contains(&id) => entry.event = E::Stopped(id),
             E::Fenced(id) => _ = fenced.insert(id),
-            E::Unregistered(id) if shutting_down.contains(&id) || fenced.contains(&id) => entry.event = E::Retired,
+            E::Unregistered(id) if shutting_down.contains(&id) || fenced.contains(&id) => {
+                entry.event = E::UnregisteredAfterLeaving
+            }
             _ => {}
         }
     }
-    LogTail { recent_events, elected, restart }
+    LogTail { recent_events, leader_elected_at, controller_restart }
 }
 
 /// Whether the controllers were off between two adjacent batches. A failover takes only a few seconds.
-fn is_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
+fn is_controller_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
     let (earlier, later) = (earlier.header(), later.header());
     later.epoch > earlier.epoch && later.max_timestamp.millis_since(earlier.max_timestamp) > MAX_FAILOVER_MS
 }
@@ -339,7 +346,7 @@ fn millis_after_cutoff(log: &Log) -> i64 {
     let Some(mut last) = batches.next() else { return 0 };
     let (start, mut ahead) = (last.header().max_timestamp.0, 0);
     for batch in batches {
-        if ahead > MAX_DEPARTURE_GAP_MS || is_restart(&last, &batch) {
+        if ahead > MAX_DEPARTURE_GAP_MS || is_controller_restart(&last, &batch) {
             break;
         }
         ahead = batch.header().max_timestamp.0.saturating_sub(start).max(0);
@@ -376,9 +383,9 @@ fn first_fencing_batch(log: &Log, last: usize) -> usize {
     before.take_while(|batch_index| log.batch(*batch_index).is_some_and(|batch| is_part(&batch))).last().unwrap_or(last)
 }
 
-/// Returns the broker events in a batch, plus partition elections if `elections` is set. Sets `no_ops` if it sees a
-/// NoOp record.
-fn broker_events(batch: &Batch<'_>, no_ops: &mut bool, elections: bool) -> Vec<(Offset, BrokerEvent)> {
+/// Returns the broker events in a batch, plus partition elections if `include_elections` is set. Sets
+/// `has_seen_no_op` if it sees a NoOp record.
+fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections: bool) -> Vec<(Offset, BrokerEvent)> {
     const BROKER_RECORD_KEYS: [i16; 5] = [
         RegisterBrokerRecord::API_KEY,
         UnregisterBrokerRecord::API_KEY,
@@ -393,8 +400,8 @@ fn broker_events(batch: &Batch<'_>, no_ops: &mut bool, elections: bool) -> Vec<(
     let records = batch.records().map_while(Result::ok);
     for record in records.take_while(|record| batch.log().includes_offset(record.offset())) {
         let Ok(frame) = Frame::parse(record.value().unwrap_or_default()) else { continue };
-        *no_ops |= frame.api_key == NoOpRecord::API_KEY;
-        let is_wanted = elections && frame.api_key == PartitionChangeRecord::API_KEY;
+        *has_seen_no_op |= frame.api_key == NoOpRecord::API_KEY;
+        let is_wanted = include_elections && frame.api_key == PartitionChangeRecord::API_KEY;
         if !is_wanted && !BROKER_RECORD_KEYS.contains(&frame.api_key) {
             continue;
         }

@@ -67,9 +67,9 @@ impl Observer for NoObserver {
 }
 
 /// Ignores all events, but disables bulk application so that each change can be filtered.
-pub(crate) struct OneByOne;
+pub(crate) struct SequentialObserver;
 
-impl Observer for OneByOne {
+impl Observer for SequentialObserver {
     fn event_filter(&self) -> EventFilter {
         EventFilter::Changes
     }

@@ -1,7 +1,7 @@
 //! The result of one pass over a log: the image, record counts and defects.
 
 use super::context::{ReplayContext, ReplayResult};
-use super::observer::{ChangeCallback, EventFilter, NoObserver, Observer, OneByOne};
+use super::observer::{ChangeCallback, EventFilter, NoObserver, Observer, SequentialObserver};
 use super::parallel;
 use super::tally::Tally;
 use super::transactions::Replay;
@@ -22,7 +22,7 @@ pub struct State {
     image: Image,
     transactions: Vec<Transaction>,
     defects: Defects,
-    diagnosed: Vec<Problem>,
+    diagnosed_problems: Vec<Problem>,
     snapshot_tally: Tally,
     log_tally: Tally,
     unapplied: UnappliedRecords,
@@ -79,12 +79,12 @@ impl State {
     /// The same state with the problems of a diagnosis in place of its defects, for views that list them.
     pub(crate) fn with_problems(&self, problems: &Problems) -> Self {
         let defects = problems.stored().iter().map(|problem| problem.defect.clone()).collect();
-        Self { defects, diagnosed: problems.stored().into(), ..self.clone() }
+        Self { defects, diagnosed_problems: problems.stored().into(), ..self.clone() }
     }
 
     /// What [`Self::with_problems`] supplied, in the order of [`Self::defects`]. Otherwise empty.
-    pub(crate) fn diagnosed(&self) -> &[Problem] {
-        &self.diagnosed
+    pub(crate) fn diagnosed_problems(&self) -> &[Problem] {
+        &self.diagnosed_problems
     }
 
     /// Records from a newer Kafka that could not be applied. If there are any, the state is incomplete.
@@ -202,13 +202,13 @@ impl<'a, O: Observer> Pass<'a, O> {
         (paused, self.context.observer)
     }
 
-    /// Returns the state after also reading the batches from index `rest` on, filtered by `filter`.
-    pub(crate) fn finish_filtered(&self, rest: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
+    /// Returns the state after also reading the batches from index `from_batch` on, filtered by `filter`.
+    pub(crate) fn finish_filtered(&self, from_batch: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
         let log = Arc::clone(self.replay.image().log());
         let mut result = self.context.result.clone();
         result.filter = filter;
-        let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, OneByOne);
-        pass.read_batches(rest..log.batch_count());
+        let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, SequentialObserver);
+        pass.read_batches(from_batch..log.batch_count());
         pass.finish()
     }
 
@@ -234,7 +234,15 @@ impl<'a, O: Observer> Pass<'a, O> {
             // It keeps its level in confluent.metadata.version.
             defects.retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
         }
-        let state = State { image, transactions, defects, diagnosed: Vec::new(), snapshot_tally, log_tally, unapplied };
+        let state = State {
+            image,
+            transactions,
+            defects,
+            diagnosed_problems: Vec::new(),
+            snapshot_tally,
+            log_tally,
+            unapplied,
+        };
         (state, self.context.observer)
     }
 }

@@ -30,26 +30,31 @@ const VERSION_MAX: Field = Field::number("metadataVersionMax", "level", "highest
     .compute(|o, to| to.put(metadata_version_range(o).map(|(_, max)| max)));
 
 pub(super) static BROKER: &[Field] = &[
-    Field::number("id", "broker id", "its node.id").usual().identity().read(|o, to| to.put(broker(o).map(|b| b.id))),
+    Field::number("id", "broker id", "its node.id")
+        .default_column()
+        .identity()
+        .read(|o, to| to.put(broker(o).map(|b| b.id))),
     // Kafka: BrokerRegistrationState: fenced takes precedence over controlled shutdown.
     Field::text("status", "active, fenced, or in controlled shutdown")
         .one_of(|| vec!["active", "fenced", "in controlled shutdown"])
-        .usual()
+        .default_column()
         .compute(|o, to| to.put(broker(o).map(|b| b.state().describe()))),
     Field::flag("fenced", "fenced: cannot lead partitions or serve clients")
         .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),
     Field::flag("inControlledShutdown", "controlled shutdown in progress")
         .read(|o, to| to.put(o.broker().map(|b| b.broker.in_controlled_shutdown))),
     Field::number("epoch", "broker epoch", "broker epoch of this registration")
-        .usual()
+        .default_column()
         .volatile()
         .read(|o, to| to.put(o.broker().map(|b| b.broker.epoch))),
     Field::new("incarnationId", T::Id, "", "the process that registered")
         .volatile()
         .read(|o, to| to.put(o.broker().map(|b| b.broker.incarnation))),
-    Field::text("rack", "its broker.rack").usual().read(|o, to| to.put(o.broker().and_then(|b| b.registration.rack))),
-    ENDPOINTS.usual(),
-    RELEASE.usual(),
+    Field::text("rack", "its broker.rack")
+        .default_column()
+        .read(|o, to| to.put(o.broker().and_then(|b| b.registration.rack))),
+    ENDPOINTS.default_column(),
+    RELEASE.default_column(),
     VERSION_MIN,
     VERSION_MAX,
     FEATURES,
@@ -69,13 +74,13 @@ pub(super) static BROKER: &[Field] = &[
     Field::time("registeredSince", "when it last registered; null in JSON if only a snapshot shows it")
         .derive(|o, d, to| to.put(d.written_at(o, |o| Some(o.broker()?.broker.registration)))),
     Field::number("leads", "partitions", "partitions that it leads")
-        .usual()
+        .default_column()
         .derive(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).leaders))),
     Field::number("replicaCount", "replicas", "replicas that are assigned to it")
-        .usual()
+        .default_column()
         .derive(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).replicas))),
     Field::number("staticConfigs", "keys", "number of static configs reported; null if it does not report them")
-        .usual()
+        .default_column()
         .compute(|o, to| to.put(o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()))),
     Field::new("staticConfigsSize", T::Size, "bytes", "names and values of its static configs").compute(|o, to| {
         let reported = o.broker().and_then(|b| b.registration.static_configs.present());
@@ -87,19 +92,19 @@ pub(super) static BROKER: &[Field] = &[
 
 pub(super) static CONTROLLER: &[Field] = &[
     Field::number("id", "controller id", "its node.id")
-        .usual()
+        .default_column()
         .identity()
         .read(|o, to| to.put(controller(o).map(|c| c.id))),
     Field::text("state", "leader, voter, not a voter, decommissioned; registered if voters are unknown")
         .one_of(|| ControllerState::ALL.map(ControllerState::name).into())
-        .usual()
+        .default_column()
         .derive(|o, d, to| to.put(lifecycle(o, d).map(|lifecycle| lifecycle.state.name()))),
     Field::time("since", "when it entered that state; null in JSON if that was before the log begins")
-        .usual()
+        .default_column()
         .derive(|o, d, to| to.put(lifecycle(o, d).and_then(|lifecycle| lifecycle.since))),
-    RELEASE.usual(),
+    RELEASE.default_column(),
     Field::text("upgrades", "the upgrades that it blocks or blocked; null for a voter")
-        .usual()
+        .default_column()
         .derive(|o, d, to| to.put(lifecycle(o, d).and_then(ControllerLifecycle::describe_upgrades))),
     Field::new("life", T::Texts, "", "when it registered, joined and left the voters, and was decommissioned").derive(
         |o, d, to| {

@@ -10,7 +10,7 @@ use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, entity_name}
 use crate::record::{MetadataRecord, Text};
 use std::borrow::Cow;
 
-const NAME: Field = Field::text("name", "its key").usual().identity().read(|o, to| match o.id() {
+const NAME: Field = Field::text("name", "its key").default_column().identity().read(|o, to| match o.id() {
     Id::Config(_, key)
     | Id::StaticConfig(_, key)
     | Id::EffectiveConfig(_, key)
@@ -20,7 +20,7 @@ const NAME: Field = Field::text("name", "its key").usual().identity().read(|o, t
 });
 
 const BROKER: Field = Field::number("broker", "broker id", "the broker")
-    .usual()
+    .default_column()
     .identity()
     .read(|o, to| to.put(extract!(o.id(), Id::StaticConfig(id, _) | Id::EffectiveConfig(id, _) => *id)));
 
@@ -29,7 +29,7 @@ const VALUE_TYPE: Field =
         .compute(|o, to| to.put(definition(o).map(|known| known.kind.name())));
 
 const DEFAULT: Field = Field::text("default", "Kafka's default; empty for an empty list or text")
-    .usual()
+    .default_column()
     .compute(|o, to| to.put(definition(o).and_then(Config::default_value)));
 
 const DIFFERS: Field = Field::flag("differs", "the value is not the default; null for a key that no release defines")
@@ -50,15 +50,15 @@ const LAST_RELEASE: Field = Field::text("lastRelease", "last release up to 4.4 t
 pub(super) static CONFIG: &[Field] = &[
     Field::text("type", "TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS or GROUP")
         .one_of(ConfigResourceType::names)
-        .usual()
+        .default_column()
         .identity()
         .read(|o, to| to.put(resource(o).map(|resource| ConfigResourceType(resource.kind).readable().to_string()))),
     Field::text("resource", "what it belongs to; empty for the default of the type")
-        .usual()
+        .default_column()
         .identity()
         .read(|o, to| to.put(resource(o).map(|resource| &*resource.name))),
     NAME,
-    Field::text("value", "its value").usual().read(write_value),
+    Field::text("value", "its value").default_column().read(write_value),
     VALUE_TYPE,
     DEFAULT,
     DIFFERS,
@@ -73,7 +73,7 @@ pub(super) static CONFIG: &[Field] = &[
 pub(super) static STATIC_CONFIG: &[Field] = &[
     BROKER,
     NAME,
-    Field::text("value", "its value; null when it is sensitive or not set").usual().read(write_value),
+    Field::text("value", "its value; null when it is sensitive or not set").default_column().read(write_value),
     VALUE_TYPE,
     DEFAULT,
     DIFFERS,
@@ -85,20 +85,20 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     BROKER,
     NAME,
     Field::text("value", "the value in force")
-        .usual()
+        .default_column()
         .derive(|o, d, to| write_layer(effective_layer(o, d).as_ref(), d, to)),
     Field::text("source", "where that is set: broker, cluster-default, broker-static, file or default")
         .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
-        .usual()
+        .default_column()
         .derive(|o, d, to| to.put(effective_layer(o, d).map(|layer| layer.source.name()))),
     Field::text("dynamic", "the dynamic config of this broker")
-        .usual()
+        .default_column()
         .derive(|o, d, to| write_layer(layers(o, d).first(), d, to)),
     Field::text("clusterDefault", "the dynamic config of all brokers")
-        .usual()
+        .default_column()
         .derive(|o, d, to| write_layer(layers(o, d).get(1), d, to)),
     Field::text("static", "the value that the broker reported, or the one in its file")
-        .usual()
+        .default_column()
         .derive(|o, d, to| write_layer(layers(o, d).get(2), d, to)),
     DEFAULT,
     Field::text("staticFile", "its file from --server-properties; null if it reported the key").derive(
@@ -114,16 +114,16 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
 pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
     NAME,
     Field::text("most", "the most common value, and its brokers; static unless only dynamic ones differ")
-        .usual()
+        .default_column()
         .derive(|o, d, to| to.put(comparison(o, d).and_then(|key| key.groups().first().map(ToString::to_string)))),
     Field::new("others", T::Texts, "", "the other values, and their brokers")
-        .usual()
+        .default_column()
         .derive(|o, d, to| to.all(minority_groups(o, d).iter().map(ToString::to_string))),
     Field::text("inForce", "what the brokers run with, and what overrides the static values")
-        .usual()
+        .default_column()
         .derive(|o, d, to| to.put(comparison(o, d).as_ref().map(KeyComparison::describe_effective))),
     Field::time("since", "when the last of the other brokers changed to its value, if the log shows it")
-        .usual()
+        .default_column()
         .derive(|o, d, to| {
             let Id::ConfigDifference(key) = o.id() else { return to.null() };
             let brokers = minority_groups(o, d).into_iter().flat_map(|group| group.brokers);
@@ -138,7 +138,7 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
 
 pub(super) static QUOTA: &[Field] = &[
     Field::text("entity", "the entity that the quota applies to")
-        .usual()
+        .default_column()
         .identity()
         .read(|o, to| to.put(entity(o).map(entity_name))),
     Field::text("user", "the user; null when it is for every user or names none")
@@ -158,13 +158,13 @@ pub(super) static QUOTA: &[Field] = &[
         "depends on the key",
         "bytes per second, percent of a thread, or operations per second",
     )
-    .usual()
+    .default_column()
     .read(|o, to| to.put(extract!(o.data(), ObjectData::Quota(value, _) => value))),
 ];
 
 pub(super) static PRODUCER_IDS: &[Field] =
     &[Field::number("nextProducerId", "producer id", "the first id of the next block")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(extract!(o.data(), ObjectData::ProducerIds(next, _) => next)))];
 
 /// The value of a dynamic or static config, and whether it is a secret.

@@ -16,12 +16,12 @@ fn file_kind_name(kind: FileKind) -> &'static str {
 }
 
 pub(super) static FILE: &[Field] = &[
-    Field::text("path", "its path").usual().identity().read(|o, to| match o.data() {
+    Field::text("path", "its path").default_column().identity().read(|o, to| match o.data() {
         ObjectData::File(file) => to.put(file.path().to_string_lossy()),
         ObjectData::IgnoredFile(file) => to.put(file.path.to_string_lossy()),
         _ => to.put(side_file(o).as_ref().and_then(|content| content.get("path"))),
     }),
-    Field::text("kind", "log segment, snapshot, bootstrap snapshot, ...").usual().read(|o, to| {
+    Field::text("kind", "log segment, snapshot, bootstrap snapshot, ...").default_column().read(|o, to| {
         match (o.data(), o.id()) {
             (ObjectData::File(file), _) => to.put(file_kind_name(file.kind())),
             (ObjectData::IgnoredFile(file), _) => to.put(&*file.kind),
@@ -30,21 +30,21 @@ pub(super) static FILE: &[Field] = &[
         }
     }),
     Field::flag("used", "the state was read from it")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(matches!(o.data(), ObjectData::File(_)))),
     Field::text("ignored", "why it was ignored")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(extract!(o.data(), ObjectData::IgnoredFile(file) => &*file.reason))),
     Field::new("size", T::Size, "bytes", "its length")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(file(o).map(|file| ByteSize(file.size())))),
     Field::number("batches", "batches", "batches in it")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(file(o).map(|file| file.batches().len()))),
     Field::number("firstOffset", "offset", "first offset of a segment")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(segment(o).and_then(|s| o.log().file_batches(s).next()).map(|b| b.header().base_offset))),
-    Field::number("lastOffset", "offset", "last offset of a segment").usual().read(|o, to| {
+    Field::number("lastOffset", "offset", "last offset of a segment").default_column().read(|o, to| {
         to.put(segment(o).and_then(|s| o.log().file_batches(s).next_back()).map(|b| b.header().last_offset()))
     }),
     Field::time("lastTime", "time of the last batch of a segment").read(|o, to| {
@@ -59,20 +59,23 @@ pub(super) static FILE: &[Field] = &[
 ];
 
 pub(super) static TRANSACTION: &[Field] = &[
-    Field::text("name", "its name").usual().read(|o, to| to.put(transaction(o).and_then(|t| t.name.as_deref()))),
-    Field::text("state", "committed, aborted or open").one_of(|| vec!["committed", "aborted", "open"]).usual().read(
-        |o, to| {
+    Field::text("name", "its name")
+        .default_column()
+        .read(|o, to| to.put(transaction(o).and_then(|t| t.name.as_deref()))),
+    Field::text("state", "committed, aborted or open")
+        .one_of(|| vec!["committed", "aborted", "open"])
+        .default_column()
+        .read(|o, to| {
             to.put(transaction(o).map(|t| match t.end {
                 TransactionEnd::Committed(_) => "committed",
                 TransactionEnd::Aborted { .. } => "aborted",
                 TransactionEnd::Open => "open",
             }));
-        },
-    ),
+        }),
     Field::number("records", "records", "records in it")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(transaction(o).map(|t| t.records))),
-    Field::text("reason", "why it was aborted").usual().read(|o, to| {
+    Field::text("reason", "why it was aborted").default_column().read(|o, to| {
         to.put(
             transaction(o).and_then(|t| extract!(&t.end, TransactionEnd::Aborted { reason, .. } => reason.as_deref()?)),
         );

@@ -91,7 +91,7 @@ pub struct Field {
     /// One line of help.
     pub description: &'static str,
     /// Whether tables show it by default.
-    pub usual: bool,
+    pub is_default_column: bool,
     /// Whether it changes on its own in normal operation, like epochs and incarnation ids.
     pub volatile: bool,
     /// Whether it identifies the object, and so is equal on both sides of a diff.
@@ -144,7 +144,7 @@ impl Field {
             value_type,
             unit,
             description,
-            usual: false,
+            is_default_column: false,
             volatile: false,
             identity: false,
             same_per_topic: false,
@@ -171,8 +171,8 @@ impl Field {
         Self::new(name, FieldType::Time, "", description)
     }
 
-    const fn usual(self) -> Self {
-        Self { usual: true, ..self }
+    const fn default_column(self) -> Self {
+        Self { is_default_column: true, ..self }
     }
 
     const fn volatile(self) -> Self {
@@ -420,7 +420,7 @@ mod tests {
                 let reserved = ["and", "or", "not", "in", "is", "null", "contains", "len"];
                 assert!(!reserved.contains(&name), "{name}");
             }
-            assert!(kind.fields().any(|field| field.usual), "{kind}");
+            assert!(kind.fields().any(|field| field.is_default_column), "{kind}");
             assert_eq!(Kind::from_name(kind.name()), Some(kind));
             assert_eq!(Kind::from_name(kind.plural()), Some(kind));
         }

@@ -14,18 +14,18 @@ use serde::{Serialize, Serializer};
 pub(super) static PROBLEM: &[Field] = &[
     Field::text("severity", "info, warning or error")
         .one_of(|| vec!["info", "warning", "error"])
-        .usual()
+        .default_column()
         .defect(|p, to| to.put(p.severity.to_string())),
-    Field::text("code", "its code, for `kraftlens explain`").usual().defect(|p, to| to.put(p.code.as_str())),
-    Field::text("summary", "what is wrong").usual().defect(|p, to| to.put(&*p.summary)),
+    Field::text("code", "its code, for `kraftlens explain`").default_column().defect(|p, to| to.put(p.code.as_str())),
+    Field::text("summary", "what is wrong").default_column().defect(|p, to| to.put(&*p.summary)),
     Field::flag("damage", "bytes or records are damaged, missing or not understood")
         .defect(|p, to| to.put(p.code.is_damage())),
     Field::text("file", "where")
-        .usual()
+        .default_column()
         .defect(|p, to| to.put(p.location.file.as_ref().map(|file| file.to_string_lossy()))),
-    Field::number("position", "byte", "where in the file").usual().defect(|p, to| to.put(p.location.position)),
+    Field::number("position", "byte", "where in the file").default_column().defect(|p, to| to.put(p.location.position)),
     Field::number("offset", "offset", "where in the log; in a snapshot, inside the file")
-        .usual()
+        .default_column()
         .defect(|p, to| to.put(p.location.offset)),
     Field::time("time", "the time of that record").read(|o, to| {
         let record = problem(o).and_then(|p| o.log().locate(&p.location));

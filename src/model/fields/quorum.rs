@@ -7,20 +7,20 @@ use crate::model::{Id, Object, ObjectData, Value};
 
 pub(super) static PROVENANCE: &[Field] = &[
     Field::number("offset", "offset", "the last record")
-        .usual()
+        .default_column()
         .volatile()
         .read(|o, to| to.put(provenance(o).map(|p| p.offset))),
     Field::number("epoch", "epoch", "its leader epoch")
-        .usual()
+        .default_column()
         .volatile()
         .read(|o, to| to.put(provenance(o).map(|p| p.epoch))),
-    Field::time("time", "its time").usual().volatile().read(|o, to| to.put(provenance(o).map(|p| p.time))),
+    Field::time("time", "its time").default_column().volatile().read(|o, to| to.put(provenance(o).map(|p| p.time))),
 ];
 
 pub(super) static VOTER: &[Field] = &[
-    Field::number("id", "controller id", "its node.id").usual().identity().read(|o, to| to.put(voter_id(o))),
+    Field::number("id", "controller id", "its node.id").default_column().identity().read(|o, to| to.put(voter_id(o))),
     Field::text("source", "voters-record if the quorum is dynamic, else leader-change or quorum-state")
-        .usual()
+        .default_column()
         .compute(|o, to| {
             to.put(match o.data() {
                 ObjectData::StaticVoter(Some(_)) => "leader-change",
@@ -29,20 +29,24 @@ pub(super) static VOTER: &[Field] = &[
             });
         }),
     Field::new("directoryId", T::Id, "", "the directory of its metadata log")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(voter(o).map(|voter| voter.directory))),
-    Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").usual().read(|o, to| {
+    Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").default_column().read(|o, to| {
         let endpoints = voter(o).into_iter().flat_map(|voter| &voter.endpoints);
         to.named(endpoints.map(|e| (&*e.name, Value::Endpoint(e.host.to_string(), e.port, None))));
     }),
-    Field::new("kraftVersion", T::Range, "levels", "levels of kraft.version that it supports").usual().read(|o, to| {
-        to.scalar(&voter(o).map_or(Value::Null, |voter| Value::Range(voter.kraft_version.0, voter.kraft_version.1)));
-    }),
-    Field::flag("registered", "a controller of this id is registered").usual().derive(|o, d, to| {
+    Field::new("kraftVersion", T::Range, "levels", "levels of kraft.version that it supports").default_column().read(
+        |o, to| {
+            to.scalar(
+                &voter(o).map_or(Value::Null, |voter| Value::Range(voter.kraft_version.0, voter.kraft_version.1)),
+            );
+        },
+    ),
+    Field::flag("registered", "a controller of this id is registered").default_column().derive(|o, d, to| {
         let controllers = d.state().image().cluster().controllers();
         to.put(voter_id(o).map(|id| controllers.contains_key(&id)));
     }),
-    Field::flag("decommissioned", "that controller was decommissioned").usual().derive(|o, d, to| {
+    Field::flag("decommissioned", "that controller was decommissioned").default_column().derive(|o, d, to| {
         let controllers = d.state().image().cluster().controllers();
         to.put(voter_id(o).map(|id| controllers.get(&id).is_some_and(|c| c.decommission.is_some())));
     }),
@@ -50,28 +54,30 @@ pub(super) static VOTER: &[Field] = &[
 
 pub(super) static EPOCH_LEADER: &[Field] = &[
     Field::number("epoch", "epoch", "the leader epoch")
-        .usual()
+        .default_column()
         .identity()
         .read(|o, to| to.put(leader(o).map(|leader| leader.epoch))),
     Field::number("leader", "controller id", "the controller that leads")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(leader(o).map(|leader| leader.leader))),
     Field::new("voters", T::Numbers, "controller ids", "voters as the leader knew them")
-        .usual()
+        .default_column()
         .read(|o, to| to.all(leader(o).into_iter().flat_map(|leader| leader.voters.iter().copied()))),
     Field::new("grantingVoters", T::Numbers, "controller ids", "voters that granted their vote")
-        .usual()
+        .default_column()
         .read(|o, to| to.all(leader(o).into_iter().flat_map(|leader| leader.granting.iter().copied()))),
     Field::number("startOffset", "offset", "its first record")
-        .usual()
+        .default_column()
         .compute(|o, to| to.put(o.origin().map(|origin| origin.offset))),
-    Field::time("startTime", "when it began").usual().compute(|o, to| to.put(o.origin().map(|origin| origin.time))),
+    Field::time("startTime", "when it began")
+        .default_column()
+        .compute(|o, to| to.put(o.origin().map(|origin| origin.time))),
 ];
 
 pub(super) static ZK_MIGRATION: &[Field] = &[
     Field::text("state", "NONE, PRE_MIGRATION, MIGRATION, POST_MIGRATION")
         .one_of(ZkMigrationState::names)
-        .usual()
+        .default_column()
         .read(|o, to| to.put(migration_code(o).map(|code| ZkMigrationState(code).readable().to_string()))),
     Field::number("code", "", "its code; Kafka 3.4 swapped 1 and 2").compute(|o, to| to.put(migration_code(o))),
 ];

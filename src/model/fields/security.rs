@@ -13,47 +13,47 @@ use crate::record::{
 
 pub(super) static ACL: &[Field] = &[
     Field::new("id", T::Id, "", "its id").identity().read(|o, to| to.put(extract!(o.id(), Id::Acl(id) => *id))),
-    Field::text("principal", "who: TYPE:NAME").usual().read(|o, to| to.put(acl(o).map(|r| r.principal))),
+    Field::text("principal", "who: TYPE:NAME").default_column().read(|o, to| to.put(acl(o).map(|r| r.principal))),
     Field::text("permissionType", "ALLOW or DENY")
         .one_of(AclPermissionType::names)
-        .usual()
+        .default_column()
         .read(|o, to| to.put(acl(o).map(|r| AclPermissionType(r.permission_type).readable().to_string()))),
     Field::text("operation", "READ, WRITE, DESCRIBE, ...")
         .one_of(AclOperation::names)
-        .usual()
+        .default_column()
         .read(|o, to| to.put(acl(o).map(|r| AclOperation(r.operation).readable().to_string()))),
     Field::text("resourceType", "TOPIC, GROUP, CLUSTER, ...")
         .one_of(AclResourceType::names)
-        .usual()
+        .default_column()
         .read(|o, to| to.put(acl(o).map(|r| AclResourceType(r.resource_type).readable().to_string()))),
     Field::text("resourceName", "the name or prefix; * matches any")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(acl(o).map(|r| r.resource_name))),
     Field::text("patternType", "LITERAL or PREFIXED")
         .one_of(AclPatternType::names)
-        .usual()
+        .default_column()
         .read(|o, to| to.put(acl(o).map(|r| AclPatternType(r.pattern_type).readable().to_string()))),
-    Field::text("host", "client address; * matches any").usual().read(|o, to| to.put(acl(o).map(|r| r.host))),
+    Field::text("host", "client address; * matches any").default_column().read(|o, to| to.put(acl(o).map(|r| r.host))),
 ];
 
 pub(super) static SCRAM: &[Field] = &[
     Field::text("user", "the user")
-        .usual()
+        .default_column()
         .identity()
         .read(|o, to| to.put(extract!(o.id(), Id::Scram(_, user) => &**user))),
     Field::text("mechanism", "SCRAM-SHA-256 or SCRAM-SHA-512")
         .one_of(ScramMechanism::names)
-        .usual()
+        .default_column()
         .identity()
         .read(|o, to| to.put(extract!(o.id(), Id::Scram(code, _) => ScramMechanism(*code).readable().to_string()))),
     Field::number("iterations", "iterations", "hash iterations")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(scram(o).map(|r| r.iterations))),
     Field::time("setAt", "when the password was set; null if only a snapshot has it")
-        .usual()
+        .default_column()
         .compute(|o, to| to.put(o.origin().filter(|origin| !origin.in_snapshot).map(|origin| origin.time))),
     Field::text("setWith", "format (kafka-storage.sh, whose later runs change nothing) or alter")
-        .usual()
+        .default_column()
         .compute(|o, to| to.put(is_from_format(o).map(|is_format| if is_format { "format" } else { "alter" }))),
     Field::text("salt", "secret").read(|o, to| write_secret(scram(o).map(|r| r.salt), to)),
     Field::text("storedKey", "secret").read(|o, to| write_secret(scram(o).map(|r| r.stored_key), to)),
@@ -61,18 +61,21 @@ pub(super) static SCRAM: &[Field] = &[
 ];
 
 pub(super) static TOKEN: &[Field] = &[
-    Field::text("tokenId", "its id").usual().identity().read(|o, to| to.put(extract!(o.id(), Id::Token(id) => &**id))),
-    Field::text("owner", "its owner: TYPE:NAME").usual().read(|o, to| to.put(token(o).map(|r| r.owner))),
-    Field::text("requester", "who asked for it").usual().read(|o, to| to.put(token(o).map(|r| r.requester))),
+    Field::text("tokenId", "its id")
+        .default_column()
+        .identity()
+        .read(|o, to| to.put(extract!(o.id(), Id::Token(id) => &**id))),
+    Field::text("owner", "its owner: TYPE:NAME").default_column().read(|o, to| to.put(token(o).map(|r| r.owner))),
+    Field::text("requester", "who asked for it").default_column().read(|o, to| to.put(token(o).map(|r| r.requester))),
     Field::new("renewers", T::Texts, "", "who may renew it")
-        .usual()
+        .default_column()
         .read(|o, to| to.all(token(o).into_iter().flat_map(|r| r.renewers.iter()))),
     Field::time("issued", "when it was issued").read(|o, to| to.put(token(o).map(|r| Timestamp(r.issue_timestamp)))),
     Field::time("expires", "when it expires")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(token(o).map(|r| Timestamp(r.expiration_timestamp)))),
     Field::time("expiresAtLatest", "latest possible expiry")
-        .usual()
+        .default_column()
         .read(|o, to| to.put(token(o).map(|r| Timestamp(r.max_timestamp)))),
     // Uses log time, so the result does not depend on when the command runs.
     Field::text("state", "valid or expired").one_of(|| vec!["valid", "expired"]).derive(|o, d, to| {

@@ -8,34 +8,34 @@ use crate::model::{DerivedState, Object, ObjectData, ValueSink};
 use std::borrow::Cow;
 
 pub(super) static TOPIC: &[Field] = &[
-    Field::text("name", "its name").usual().read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
-    Field::new("id", T::Id, "", "its id").usual().read(|o, to| to.put(o.topic().map(Topic::id))),
+    Field::text("name", "its name").default_column().read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
+    Field::new("id", T::Id, "", "its id").default_column().read(|o, to| to.put(o.topic().map(Topic::id))),
     Field::text("mirrorName", "the cluster mirror that it is in; a draft of Kafka 4.5")
         .read(|o, to| to.put(mirror(o).map(|(name, _)| name))),
     Field::text("mirrorDesiredState", "desired mirror state: MIRRORING, PAUSED or STOPPED")
         .read(|o, to| to.put(mirror(o).map(|(_, state)| state.to_string()))),
     Field::number("partitions", "partitions", "how many partitions it has")
-        .usual()
+        .default_column()
         .compute(|o, to| to.put(o.topic().map(|t| t.partitions().len()))),
     Field::number("replicationFactor", "replicas", "replicas of its first partition, as kafka-topics.sh reports it")
-        .usual()
+        .default_column()
         .compute(|o, to| to.put(o.topic().and_then(|t| t.partitions().first()).map(Partition::replica_count))),
     Field::number("replicaCount", "replicas", "replicas of all its partitions together")
         .compute(|o, to| to.put(o.topic().map(|t| t.partitions().iter().map(Partition::replica_count).sum::<usize>()))),
     Field::number("offline", "partitions", "partitions without a leader")
-        .usual()
+        .default_column()
         .compute(|o, to| write_count(o, to, Partition::is_offline)),
     Field::number("underReplicated", "partitions", "partitions with fewer in-sync replicas than replicas")
-        .usual()
+        .default_column()
         .compute(|o, to| write_count(o, to, Partition::is_under_replicated)),
     Field::number("underMinIsr", "partitions", "partitions that are offline or below min.insync.replicas")
-        .usual()
+        .default_column()
         .derive(|o, d, to| {
             let topic_override = o.topic().and_then(|t| d.min_isr().topic_override(t));
             write_count(o, to, |p| is_under_min_isr(p, d.min_isr().resolve(topic_override, p.leader().0).0));
         }),
     Field::number("reassigning", "partitions", "partitions that are being reassigned")
-        .usual()
+        .default_column()
         .compute(|o, to| write_count(o, to, Partition::is_reassigning)),
     Field::number("configs", "keys", "dynamic configs of the topic").derive(|o, d, to| {
         let resource = o.topic().map(|t| Resource { kind: ConfigResourceType::TOPIC.0, name: t.name().clone() });
@@ -47,7 +47,7 @@ pub(super) static TOPIC: &[Field] = &[
 
 pub(super) static PARTITION: &[Field] = &[
     Field::text("topic", "name of its topic")
-        .usual()
+        .default_column()
         .same_per_topic()
         .identity()
         .read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
@@ -55,14 +55,17 @@ pub(super) static PARTITION: &[Field] = &[
         .same_per_topic()
         .identity()
         .read(|o, to| to.put(o.id().topic())),
-    Field::number("partition", "number", "its number in the topic").usual().identity().packed(|p| Some(p.id().into())),
+    Field::number("partition", "number", "its number in the topic")
+        .default_column()
+        .identity()
+        .packed(|p| Some(p.id().into())),
     Field::number("leader", "broker id", "its leader; null when it is offline")
-        .usual()
+        .default_column()
         .packed(|p| Some(p.leader().0.into()).filter(|_| !p.is_offline())),
     Field::new("replicas", T::Numbers, "broker ids", "its replicas, the preferred leader first")
-        .usual()
+        .default_column()
         .brokers(BrokerList::Replicas),
-    Field::new("isr", T::Numbers, "broker ids", "its in-sync replicas").usual().brokers(BrokerList::Isr),
+    Field::new("isr", T::Numbers, "broker ids", "its in-sync replicas").default_column().brokers(BrokerList::Isr),
     Field::new("addingReplicas", T::Numbers, "broker ids", "replicas that a reassignment adds")
         .brokers(BrokerList::Adding),
     Field::new("removingReplicas", T::Numbers, "broker ids", "replicas that a reassignment removes")
@@ -75,11 +78,11 @@ pub(super) static PARTITION: &[Field] = &[
         .one_of(|| vec!["RECOVERED", "RECOVERING"])
         .read(|o, to| to.put(o.partition().map(|p| if p.is_recovering() { "RECOVERING" } else { "RECOVERED" }))),
     Field::number("leaderEpoch", "epoch", "increases with every election")
-        .usual()
+        .default_column()
         .volatile()
         .packed(|p| Some(p.leader_epoch().0.into())),
     Field::number("partitionEpoch", "epoch", "increases with every change record")
-        .usual()
+        .default_column()
         .volatile()
         .packed(|p| Some(p.partition_epoch().0.into())),
     Field::time("leaderSince", "when its leader last changed; null in JSON if only a snapshot shows it")
@@ -88,7 +91,7 @@ pub(super) static PARTITION: &[Field] = &[
     Field::number("replicaCount", "replicas", "how many replicas it has").counted(Partition::replica_count),
     Field::number("isrCount", "replicas", "how many replicas are in sync").counted(Partition::isr_count),
     Field::number("minIsr", "replicas", "the effective min.insync.replicas")
-        .usual()
+        .default_column()
         .derive(|o, d, to| to.put(min_isr(o, d).map(|(min, _, _)| min))),
     Field::text("minIsrFrom", "where that is set: topic, broker (that leads), cluster-default, broker-static, default")
         .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())

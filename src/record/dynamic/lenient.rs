@@ -23,7 +23,7 @@ pub enum KafkaDecodeError {
         "Could not deserialize metadata record with frame version 0. Note that upgrades from the preview release of \
          KRaft in 2.8 to newer versions are not supported."
     )]
-    Preview,
+    Kafka28Preview,
     /// An unknown frame version.
     #[error(
         "Could not deserialize metadata record due to unknown frame version {0}(only frame version 1 is supported)"
@@ -54,7 +54,7 @@ pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Dyna
     let frame_version = read_frame_field(&mut cursor, FrameField::FrameVersion)?;
     match frame_version {
         1 => {}
-        0 => return Err(KafkaDecodeError::Preview),
+        0 => return Err(KafkaDecodeError::Kafka28Preview),
         other => return Err(KafkaDecodeError::FrameVersion(other)),
     }
     let api_key = read_frame_field(&mut cursor, FrameField::ApiKey)?;

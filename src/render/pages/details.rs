@@ -43,14 +43,14 @@ pub fn details<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, ver
     details.page.rows(rows);
     match (node, object.data()) {
         (Node::Topic(..), ObjectData::Topic(topic)) => {
-            details.add_change(&object, "topic created".to_owned());
+            details.track_last_change(&object, "topic created".to_owned());
             details.add_configs(ConfigResourceType::TOPIC, topic.name());
             details.add_partitions(topic);
             details.add_acls(topic);
             details.add_last_changes();
         }
         (Node::Object(Id::Broker(id)), _) => {
-            details.add_change(&object, "registration changed".to_owned());
+            details.track_last_change(&object, "registration changed".to_owned());
             details.add_configs(ConfigResourceType::BROKER, &id.to_string());
             details.add_last_changes();
         }
@@ -71,7 +71,7 @@ fn is_shown_by_default(field: &Field, value: &Value) -> bool {
         (_, Value::Bool(true)) => true,
         ("features", _) => false,
         _ => {
-            field.usual
+            field.is_default_column
                 || field.value_type == FieldType::Time
                 || field.name == "life"
                 || !(field.is_derived() || field.volatile)
@@ -127,7 +127,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
         row.with_link(self.tree.path(&self.tree.node(id)))
     }
 
-    fn add_change(&mut self, object: &Object<'a>, what: String) {
+    fn track_last_change(&mut self, object: &Object<'a>, what: String) {
         self.changes.extend(self.derived.written_at(object, |object| object.set_by()).map(|since| (since, what)));
     }
 
@@ -154,7 +154,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
         for NamedValue { name: key, value } in self.tree.fields(&Node::Resource(resource.clone()), self.derived) {
             let id = Id::Config(resource.clone(), key.as_ref().into());
             if let Some(config) = self.derived.object(id.clone()) {
-                self.add_change(&config, format!("{key} set"));
+                self.track_last_change(&config, format!("{key} set"));
             }
             rows.push(self.link(Row::new(&*key, format_setting(&key, &value)), id));
         }
@@ -227,7 +227,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
             if host != "*" {
                 rule += &format!(" from {host}");
             }
-            self.add_change(&acl, format!("ACL added: {principal} {rule}"));
+            self.track_last_change(&acl, format!("ACL added: {principal} {rule}"));
             rows.push(
                 self.link(Row::new(principal, rule).with_tone(is_denied.then_some(Tone::Warning)), acl.id().clone()),
             );

@@ -5,6 +5,7 @@ use crate::evidence::{Cluster, CommitProof, NodeRef, state_changes};
 use crate::plan::Assessment;
 use crate::predict::replicas::DirClass;
 use crate::render::{Page, Row, Tone};
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// How the logs of a cluster relate, if there is no problem between them.
@@ -55,7 +56,8 @@ impl Page {
             let checked = format!("{}, {size:#}; the state has {batches}", counted(files, "file", "files"));
             let mut rows = vec![Row::new("checked", checked)];
             let events = &diagnosis.startups[index].events;
-            rows.extend(events.iter().map(|event| Row::new("at start", format!("Kafka {}", event.description))));
+            let descriptions = events.iter().map(|event| &event.description).dedup();
+            rows.extend(descriptions.map(|description| Row::new("at start", format!("Kafka {description}"))));
             let is_refused =
                 diagnosis.problems().any(|cause| cause.nodes.contains(&index) && cause.problem.effect.is_some());
             if events.is_empty() && !is_refused && node.log.dir().is_some() && node.has_records() {

@@ -7,7 +7,7 @@ use crate::base::text::{Thousands, counted, join_and, sentence};
 use crate::diagnosis::{Situation, name_voters};
 use crate::evidence::log_dirs::is_controller;
 use crate::evidence::{IdCollision, Node, Relation, short_path};
-use crate::history::activity::Stop;
+use crate::history::activity::StopKind;
 use crate::image::{Image, State};
 use crate::plan::Assessment;
 use crate::query::tree::level_name;
@@ -197,7 +197,7 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
                 join_and(&records)
             ))
         }
-        Situation::Stopped { how: Stop::Clean, .. } if diagnosis.caveat().is_none() && plan.loss.is_empty() => {
+        Situation::Stopped { how: StopKind::Clean, .. } if diagnosis.caveat().is_none() && plan.loss.is_empty() => {
             let partitions_text = match diagnosis.audited_state.image().topics().partition_count() {
                 0 => return None,
                 1 => "the only partition gets its leader".to_owned(),
@@ -268,7 +268,11 @@ pub(crate) fn not_seen_row(Assessment { diagnosis, .. }: &Assessment) -> Option<
 /// `controller`, `broker`, both or neither, according to `image`.
 pub(crate) fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
     let Some(id) = node.id() else { return Vec::new() };
-    let all = [(is_controller(image, id), "controller"), (image.cluster().brokers().contains_key(&id.0), "broker")];
+    let is_controller = is_controller(image, id);
+    // A broker in ZooKeeper mode is never a combined node: with a controller's id, it is another process.
+    let broker = image.cluster().brokers().get(&id.0).and_then(|broker| image.records().broker(broker.registration));
+    let is_broker = broker.is_some_and(|broker| !(is_controller && broker.is_migrating_zk_broker.value()));
+    let all = [(is_controller, "controller"), (is_broker, "broker")];
     all.into_iter().filter_map(|(has, role)| has.then_some(role)).collect()
 }
 

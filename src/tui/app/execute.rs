@@ -4,6 +4,7 @@ use super::browser::Browser;
 use super::tree_paths::{self, Completion};
 use crate::base::text::{TimeSpec, escape};
 use crate::model::Kind;
+use crate::query::tree::Tree;
 use crate::tui::data::time_travel::Destination;
 use crate::tui::keys::Command;
 use crate::tui::views::table::TableView;
@@ -57,6 +58,7 @@ impl Browser {
                 (Some(id), ..) => self.go(Target::View(id)),
                 (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
                 (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
+                _ if self.is_absent_topic(line) => return self.execute(&format!("history {line}")),
                 _ if is_moment(line) => return self.travel_to(line),
                 (.., Err(reason)) => {
                     return Outcome::Failed(
@@ -66,6 +68,14 @@ impl Browser {
             },
         };
         Outcome::Done(message)
+    }
+
+    /// Whether a topic is in the history, but not in the state on the screen.
+    fn is_absent_topic(&self, name: &str) -> bool {
+        let object = format!("topic:{name}");
+        let mut events = self.ctx.events.iter().flat_map(|log| &log.rows);
+        self.ctx.state.image().topics().by_name(name).is_none()
+            && events.any(|event| event.object.as_ref() == Some(&object))
     }
 
     fn open_view(&mut self, view: Box<dyn View>) -> Outcome {
@@ -84,8 +94,9 @@ impl Browser {
         // A pattern can match many nodes, which the tree cannot show at once.
         if command == "find" || command != "cd" && tree_paths::has_pattern(path) {
             let (title, path) = (format!("{command} {path}"), path.to_owned());
-            return self
-                .open_view(paths::open(&title, command == "find", move |tree| tree_paths::find(tree, &base, &path)));
+            let hint = |reason| reason + "; to search by name, type only the name after `:`";
+            let find = move |tree: &Tree<'_>| tree_paths::find(tree, &base, &path).map_err(hint);
+            return self.open_view(paths::open(&title, command == "find", find));
         }
         let node = match tree_paths::find(&self.ctx.tree(), &base, path) {
             Ok(mut nodes) => nodes.swap_remove(0),

@@ -78,7 +78,7 @@ fn subject(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
         Trust::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
     };
     parts.push((file_name(ctx.input.paths.first().map_or(log.path(), |path| path)), theme::TITLE));
-    if let Some(time) = ctx.moment.time.filter(|time| time.0 >= 0) {
+    if let Some(time) = ctx.moment.time.filter(|time| time.0 > 0) {
         parts.push((format!("{} UTC", Clock(time)), if ctx.moment.is_end { theme::TEXT } else { theme::ACCENT }));
     }
     let node = meta.and_then(|meta| meta.node_id).map(|id| format!("node {id}"));
@@ -90,7 +90,7 @@ fn subject(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
         }
         None => node.map(|node| (node, theme::TEXT)),
     });
-    let age = now.zip(ctx.moment.time).filter(|(_, time)| time.0 >= 0).map(|(now, time)| now.0.saturating_sub(time.0));
+    let age = now.zip(ctx.moment.time).filter(|(_, time)| time.0 > 0).map(|(now, time)| now.0.saturating_sub(time.0));
     parts.extend(age.filter(|age| *age >= 1000).map(|age| (format!("{} ago", round_duration(age)), theme::DIM)));
     parts.into_iter().map(|(part, style)| (escape(&part).into_owned(), style)).collect()
 }

@@ -46,7 +46,9 @@ fn which_static_configs_differ_and_what_is_in_force() {
 
 #[test]
 fn what_configs_a_deleted_topic_had() {
-    // The demo's deleted topic had none. This one got its config at offset 48.
+    line_with(&after(":invoices<Enter>"), &["topic invoices deleted"]);
+    line_with(&after("2k "), &["no configs"]);
+    // This one got its config at offset 48.
     let mut model = open_overview(super::DYNAMIC, (80, 24));
     keys(&mut model, "2/delet<Enter> ");
     line_with(&model, &["topic doomed deleted"]);

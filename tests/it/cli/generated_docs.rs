@@ -61,7 +61,7 @@ fn field_reference_is_current() {
     );
     let table = "\n| field | type | unit | meaning |\n|---|---|---|---|\n";
     let line = |field: &Field| {
-        let star = if field.usual { "*" } else { "" };
+        let star = if field.is_default_column { "*" } else { "" };
         let about = field.description.replace('|', "\\|");
         format!("| `{}`{star} | {} | {} | {about} |\n", field.name, field.value_type, field.unit)
     };

@@ -8,7 +8,7 @@ use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::base::problem::Severity::{self, Error, Warning};
 use kraftlens::internal::base::problem::{ConsequenceKind, Fix};
 use kraftlens::internal::diagnosis::{DiagnoseOptions, Situation};
-use kraftlens::internal::history::activity::Stop;
+use kraftlens::internal::history::activity::StopKind;
 use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
 use kraftlens::internal::plan::{Action, Assessment, Condition, FileEdit, Safety};
 use std::fs;
@@ -235,7 +235,7 @@ fn configuration_files_fit_their_quorum() {
 #[test]
 fn situation_matches_end_of_log() {
     let stopped = |case: &str| match assess(case).diagnosis.situation {
-        Situation::Stopped { since, how: Stop::Clean, .. } => since.offset,
+        Situation::Stopped { since, how: StopKind::Clean, .. } => since.offset,
         other => panic!("{case}: {other:?}"),
     };
     assert_eq!(stopped("brokers/cluster-stopped/one-node-stopped"), Offset(99));
@@ -276,7 +276,7 @@ fn stopped_clusters_are_audited_before_shutdown() {
         let answer = assess_log(log);
         for situation in [&Situation::from_audit(&audit), &answer.diagnosis.situation] {
             match situation {
-                Situation::Stopped { since, how: Stop::Clean, .. } => assert_eq!(since.offset.0, last, "{sample}"),
+                Situation::Stopped { since, how: StopKind::Clean, .. } => assert_eq!(since.offset.0, last, "{sample}"),
                 other => panic!("{sample}: {other:?}"),
             }
         }

@@ -239,7 +239,7 @@ impl<'a> TextWriter<'a> {
         for field in fields {
             value.clear();
             field.write(object, None, &mut ValueWriter::new(&mut value, ValueFormat::Cell, reveal));
-            if value == "-" && !is_single && !(is_partition && field.usual) {
+            if value == "-" && !is_single && !(is_partition && field.is_default_column) {
                 continue;
             }
             let name = if is_single { "" } else { field.name };

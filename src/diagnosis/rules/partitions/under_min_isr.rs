@@ -1,3 +1,4 @@
+use crate::base::text::join_and;
 use crate::diagnosis::rules::framework::*;
 use crate::model::analysis::ConfigSource;
 
@@ -25,7 +26,11 @@ pub(crate) const RULE: Rule = Rule {
         describe: |partition| {
             let required = partition.required_isr();
             let capped = if required < partition.min_isr.0 { format!("{required} needed: ") } else { String::new() };
-            let detail = format!("{}, {capped}{}", partition.describe_isr(), partition.describe_min_isr());
+            let mut detail = format!("{}, {capped}{}", partition.describe_isr(), partition.describe_min_isr());
+            let lagging: Vec<i32> = partition.out_of_sync().collect();
+            if !lagging.is_empty() {
+                detail += &format!("; out of sync: {}", join_and(&lagging));
+            }
             (partition.state.isr_record(), detail)
         },
         categories: &[

@@ -94,7 +94,7 @@ fn searched_fields(kind: Kind) -> Vec<&'static Field> {
     match kind {
         // The first field is the topic name.
         Kind::Topic | Kind::Partition => kind.fields().take(1).collect(),
-        _ => kind.fields().filter(|field| field.usual).collect(),
+        _ => kind.fields().filter(|field| field.is_default_column).collect(),
     }
 }
 

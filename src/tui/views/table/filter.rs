@@ -1,7 +1,8 @@
 //! What is typed at `/` over a table: a text to find, or a condition as `--where` takes it.
 
+use super::column_title;
 use crate::base::text::escape;
-use crate::model::Kind;
+use crate::model::{Field, Kind};
 use crate::query::table::Filter;
 use crate::tui::widgets::matcher::{Matcher, Syntax};
 
@@ -18,8 +19,8 @@ enum FilterKind {
     Empty,
     /// Rows that have this text.
     Text(String),
-    /// Rows that meet the condition.
-    Condition,
+    /// Rows that meet the condition, as `--where` takes it.
+    Condition(String),
     /// An incomplete condition, with the escaped error.
     Invalid(String),
 }
@@ -38,7 +39,7 @@ impl FilterInput {
 
     /// Whether it leaves out rows.
     pub(super) fn is_active(&self) -> bool {
-        matches!(self.input_kind, FilterKind::Text(_) | FilterKind::Condition)
+        matches!(self.input_kind, FilterKind::Text(_) | FilterKind::Condition(_))
     }
 
     /// Whether it is a text that is looked for in names.
@@ -76,7 +77,7 @@ impl FilterInput {
                 };
                 Some(if matcher.negated { !filter } else { filter })
             }
-            FilterKind::Condition => Filter::parse(self.matcher.text(), kind).ok(),
+            FilterKind::Condition(condition) => Filter::parse(condition, kind).ok(),
             FilterKind::Empty | FilterKind::Invalid(_) => None,
         }
     }
@@ -89,7 +90,7 @@ impl FilterInput {
             _ => "",
         };
         let matcher = match &self.input_kind {
-            FilterKind::Condition => return Some(self.matcher.text().trim().to_owned()),
+            FilterKind::Condition(condition) => return Some(condition.clone()),
             FilterKind::Text(text) if !column.is_empty() => Matcher::new(text),
             _ => return None,
         };
@@ -133,15 +134,16 @@ fn classify(text: &str, kind: Kind) -> FilterKind {
         let inner = rest.strip_suffix(['"', '\'']).unwrap_or(rest);
         return FilterKind::Text(inner.to_owned());
     }
+    let text = &replace_column_title(text, kind);
     let Err(error) = Filter::parse(text, kind) else {
-        return FilterKind::Condition;
+        return FilterKind::Condition(text.clone());
     };
     let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-');
     let first = text.split(|c| !is_name_char(c)).next().unwrap_or_default();
     let rest = text.get(first.len()..).unwrap_or_default();
     let column = kind.field(first).is_ok();
     let keyword = ["not", "len"].contains(&first) && !rest.is_empty();
-    if column || keyword || text.starts_with('(') && text.contains(' ') {
+    if column || keyword || starts_with_comparison(rest) || text.starts_with('(') && text.contains(' ') {
         let mut message = error.message;
         if let Some(hint) = error.hint {
             message = format!("{message}: {hint}");
@@ -149,6 +151,20 @@ fn classify(text: &str, kind: Kind) -> FilterKind {
         return FilterKind::Invalid(escape(&message).into_owned());
     }
     FilterKind::Text(text.to_owned())
+}
+
+fn starts_with_comparison(text: &str) -> bool {
+    [" =", " !=", " <", " >", " ~"].iter().any(|operator| text.starts_with(operator))
+}
+
+/// Turns `RF = 1`, as the table's heading suggests it, into `replicationFactor = 1`.
+fn replace_column_title(text: &str, kind: Kind) -> String {
+    let with_name = |field: &Field| {
+        let rest = text.strip_prefix(&column_title(field)).filter(|rest| starts_with_comparison(rest))?;
+        Some(format!("{}{rest}", field.name))
+    };
+    let is_valid = Filter::parse(text, kind).is_ok();
+    kind.fields().filter(|_| !is_valid).find_map(with_name).unwrap_or_else(|| text.to_owned())
 }
 
 /// Quotes a text for a filter. Double quotes are safe inside a shell's single quotes.
@@ -174,9 +190,9 @@ mod tests {
             ("", Empty),
             ("orders", text("orders")),
             ("orders-3", text("orders-3")),
-            ("leader = 3", Condition),
-            ("leader=3 and not underMinIsr", Condition),
-            ("underMinIsr", Condition),
+            ("leader = 3", Condition("leader = 3".to_owned())),
+            ("leader=3 and not underMinIsr", Condition("leader=3 and not underMinIsr".to_owned())),
+            ("underMinIsr", Condition("underMinIsr".to_owned())),
             ("\"leader", text("leader")),
             ("'leader = 3'", text("leader = 3")),
             ("not", text("not")),
@@ -185,7 +201,8 @@ mod tests {
         ] {
             assert_eq!(classify(typed, Kind::Partition), input_kind, "{typed}");
         }
-        for typed in ["leader", "leader =", "leader = x", "(leader = 3", "not lead = 3"] {
+        assert_eq!(classify("RF = 1", Kind::Topic), Condition("replicationFactor = 1".to_owned()));
+        for typed in ["leader", "leader =", "leader = x", "(leader = 3", "not lead = 3", "boss = 3"] {
             let classify = classify(typed, Kind::Partition);
             assert!(matches!(classify, FilterKind::Invalid(_)), "{typed}: {classify:?}");
         }

@@ -118,7 +118,7 @@ impl TableView {
         // Ids of 16 bytes and epochs take much room and say little: the details have them.
         let is_usual = |field: &Field| {
             let is_redundant = is_one_topic && field.name == "topic";
-            field.usual && field.value_type != FieldType::Id && !field.volatile && !is_redundant
+            field.is_default_column && field.value_type != FieldType::Id && !field.volatile && !is_redundant
         };
         self.fields = self.kind.fields().filter(|field| self.all_fields || is_usual(field)).collect();
         let column = |(index, field): (usize, &&Field)| match field.name {

@@ -6,7 +6,7 @@ use kraftlens::internal::base::ids::{NodeId, Offset};
 use kraftlens::internal::base::problem::Severity::{Error, Warning};
 use kraftlens::internal::diagnosis::Situation;
 use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions, audit};
-use kraftlens::internal::history::activity::Stop;
+use kraftlens::internal::history::activity::StopKind;
 use kraftlens::internal::log::{BaseSnapshot, ServerProperties};
 use std::fs;
 use std::path::Path;
@@ -16,7 +16,7 @@ fn situation(name: &str) -> Situation {
     Situation::from_audit(&audit_case(name))
 }
 
-fn stop(audit: &Audit) -> Option<Stop> {
+fn stop(audit: &Audit) -> Option<StopKind> {
     match Situation::from_audit(audit) {
         Situation::Stopped { how, .. } => Some(how),
         _ => None,
@@ -77,7 +77,7 @@ fn crash_of_all_brokers_is_outage_immediately() {
         let down = problem(&audit, "broker-down");
         assert_eq!((down.affected.as_ref().unwrap().count, down.consequences[0].partitions), (3, 3));
     }
-    assert_eq!(stop(&audit_case("brokers/crashed-or-shut-down/shut-down")), Some(Stop::Clean));
+    assert_eq!(stop(&audit_case("brokers/crashed-or-shut-down/shut-down")), Some(StopKind::Clean));
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn earlier_state_is_no_shutdown_if_log_continues() {
         }
     }
     // The files describe the second process, not the stop at offset 40.
-    assert_eq!(stop(&audit_at("brokers/unfinished-shutdown/started-again", 40)), Some(Stop::Clean));
+    assert_eq!(stop(&audit_at("brokers/unfinished-shutdown/started-again", 40)), Some(StopKind::Clean));
 }
 
 #[test]
@@ -111,13 +111,13 @@ fn earlier_state_omits_later_problems() {
 #[test]
 fn side_files_show_whether_shutdown_finished() {
     for (name, expected) in [
-        ("brokers/unfinished-shutdown/killed-while-stopping", Stop::Unfinished),
-        ("brokers/unfinished-shutdown/clean", Stop::Clean),
-        ("brokers/unfinished-shutdown/clean-without-topics", Stop::Clean),
-        ("elections/majority-stopped/all-stopped", Stop::Clean),
+        ("brokers/unfinished-shutdown/killed-while-stopping", StopKind::Unfinished),
+        ("brokers/unfinished-shutdown/clean", StopKind::Clean),
+        ("brokers/unfinished-shutdown/clean-without-topics", StopKind::Clean),
+        ("elections/majority-stopped/all-stopped", StopKind::Clean),
         // These have no side files.
-        ("brokers/cluster-stopped/one-node-stopped", Stop::Clean),
-        ("brokers/only-broker-stopped/stopped", Stop::Unknown),
+        ("brokers/cluster-stopped/one-node-stopped", StopKind::Clean),
+        ("brokers/only-broker-stopped/stopped", StopKind::Unknown),
     ] {
         assert_eq!(stop(&audit_case(name)), Some(expected), "{name}");
     }
@@ -125,7 +125,7 @@ fn side_files_show_whether_shutdown_finished() {
         let (situation, _) = audit_changed_copy("brokers/unfinished-shutdown/killed-while-stopping", |node| {
             fs::remove_file(node.join(lost)).unwrap()
         });
-        assert!(matches!(situation, Situation::Stopped { how: Stop::Unfinished, .. }), "without {lost}");
+        assert!(matches!(situation, Situation::Stopped { how: StopKind::Unfinished, .. }), "without {lost}");
     }
     assert!(
         matches!(situation("brokers/unfinished-shutdown/started-again"), Situation::Starting { since } if since.offset == Offset(41))

@@ -45,7 +45,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "under-min-isr",
             violating: vec![partition_change(0).set("Isr", vec![1])],
-            expected: &["t-0: 1 3 2"],
+            expected: &["t-0: 1 3 2 2 3"],
             near_miss: vec![partition_change(0).set("Isr", vec![1, 2])],
         },
         Example {

@@ -110,7 +110,7 @@ fn fixes_match_what_kafka_accepts() {
 
     assert_eq!(
         reported_objects("under-min-isr", &audit_case("partitions/min-isr-too-high-and-replica-lags/one-lags")),
-        ["stock-0: 2 3 3 5"]
+        ["stock-0: 2 3 3 5 2"]
     );
     assert!(!advice("partitions/min-isr-too-high-and-replica-lags/one-lags", "under-min-isr").contains("add replicas"));
     assert!(advice("partitions/min-isr-above-replicas/one-replica-3.6", "under-min-isr").contains("add replicas"));

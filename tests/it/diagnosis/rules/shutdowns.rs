@@ -8,7 +8,7 @@ use kraftlens::internal::base::ids::{NodeId, Timestamp, Uuid};
 use kraftlens::internal::base::problem::Severity::{self, Error, Warning};
 use kraftlens::internal::diagnosis::Situation;
 use kraftlens::internal::diagnosis::audit::{Audit, AuditOptions};
-use kraftlens::internal::history::activity::Stop;
+use kraftlens::internal::history::activity::StopKind;
 use kraftlens::internal::plan::Assessment;
 use kraftlens::internal::record::{RecordBuilder, record};
 
@@ -74,7 +74,9 @@ type StopAndProblems = (Option<(i64, bool)>, Vec<(Severity, &'static str)>);
 fn summarize(events: &[(i64, RecordBuilder)]) -> StopAndProblems {
     let answer = assess(&audit_after(events));
     let stopped = match answer.diagnosis.situation {
-        Situation::Stopped { since, how, .. } => Some(((since.time.0 - 1_700_000_000_000) / 1000, how == Stop::Clean)),
+        Situation::Stopped { since, how, .. } => {
+            Some(((since.time.0 - 1_700_000_000_000) / 1000, how == StopKind::Clean))
+        }
         _ => None,
     };
     (stopped, alarms(&answer))
