@@ -154,7 +154,7 @@ impl Masker<'_> {
         self.fill(key, MASK_BYTE);
         let frame = match Frame::parse(value) {
             Ok(frame) => frame,
-            Err(FrameError::Preview) => return self.fill(value, 0),
+            Err(FrameError::Kafka28Preview) => return self.fill(value, 0),
             Err(FrameError::Version(_)) => return self.fill(value, MASK_BYTE),
             Err(_) => return self.fill(value, FILLER),
         };
