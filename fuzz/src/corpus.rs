@@ -138,7 +138,7 @@ impl Seeds {
             "batches" => self.batches(),
             "record" => self.values.clone(),
             "audit" => self.commands(),
-            "image" => self.logs(),
+            "image" | "report_export" => self.logs(),
             "control" => self.controls.iter().map(|(k, v)| joined(&[k, v])).collect(),
             "codecs" => self.compressed(),
             "side_files" => self.side_files(),

@@ -31,6 +31,8 @@ pub const ALL: &[Target] = &[
     ("control", control),
     #[cfg(feature = "tui")]
     ("audit", audit),
+    #[cfg(feature = "tui")]
+    ("report_export", report_export),
     ("codecs", codecs),
     ("side_files", side_files),
     ("schema", schema),
@@ -320,6 +322,34 @@ pub fn audit(data: &[u8]) {
             let is_public = changed.any(|value| String::from_utf8_lossy(value).contains(cluster::PASSWORD));
             assert!(is_public, "{line} shows a password: {out}{err}");
         }
+    });
+}
+
+/// `report` and `export` on any records: names never become markup, and every value fits its Parquet column. The first
+/// byte is the shape of the files.
+#[cfg(feature = "tui")]
+pub fn report_export(data: &[u8]) {
+    const TAGS: &str = "!DOCTYPE html head meta title style body article header footer nav section a b p h1 h2 h3 h4 div \
+        span strong code pre dl dt dd ul li table thead tbody tr th td figure figcaption svg g line rect text";
+    let Some((shape, rest)) = choice(data) else {
+        return;
+    };
+    with_files(&make_files(shape, &parts(rest)), |dir| {
+        let out = dir.with_file_name("tables");
+        let [dir, out] = [dir, &out].map(|path| path.to_str().expect("a plain path"));
+        let run = |args: &[&str]| {
+            let printed = kraftlens::internal::cli::InProcessCommand::new(args.iter().copied()).and_then(|it| it.run());
+            printed.expect("valid arguments").map(|bytes| String::from_utf8(bytes).expect("UTF-8"))
+        };
+        let [page, _] = run(&["report", dir, "--out", "-"]);
+        assert_harmless(&page);
+        for rest in page.split('<').skip(1) {
+            let tag = rest.trim_start_matches('/').split([' ', '>']).next().unwrap_or_default();
+            assert!(TAGS.split(' ').any(|known| known == tag), "<{tag}> in {page}");
+        }
+        let [summary, err] = run(&["export", dir, "--out", out, "--cluster-id", "c"]);
+        let _ = std::fs::remove_dir_all(out);
+        assert!(page.is_empty() || !summary.is_empty() || err.contains("--cluster-id"), "{err}");
     });
 }
 

@@ -54,7 +54,7 @@ impl HistoryBounds {
     }
 
     /// Whether anything between two points is within the bounds.
-    fn overlaps(self, start: LogPoint, end: LogPoint) -> bool {
+    pub(crate) fn overlaps(self, start: LogPoint, end: LogPoint) -> bool {
         Self { from: None, ..self }.contains(start.offset, Some(start.time))
             && Self { to: None, ..self }.contains(end.offset, Some(end.time))
     }

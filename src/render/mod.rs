@@ -6,6 +6,7 @@ pub(crate) mod formats;
 pub(crate) mod pages;
 #[cfg(feature = "cli")]
 pub(crate) mod records;
+pub(crate) mod report;
 mod wrap;
 
 pub(crate) use pages::change::{

@@ -5,7 +5,7 @@ use crate::base::ids::Offset;
 use crate::base::text::{TimeSpec, Utc};
 use crate::cli::outcome::{Failure, usage};
 use crate::cli::output::progress::ReplayProgress;
-use crate::history::{ClusterEvent, ClusterHistory, HistoryOptions, ProblemOnset};
+use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, ProblemOnset};
 use crate::log::{BaseSnapshot, Moment};
 use std::path::Path;
 
@@ -42,6 +42,22 @@ pub(crate) fn parse_when(text: &str) -> Result<When, String> {
             _ => Err("expected an offset, a time (2026-01-01T14:00:00Z, yesterday, -2h) or last-healthy".to_owned()),
         },
     }
+}
+
+/// Resolves `--from` and `--to` of a history against the log at a path.
+pub(crate) fn resolve_bounds(
+    from: Option<When>,
+    to: Option<When>,
+    path: &Path,
+    common: &GlobalArgs,
+) -> Result<HistoryBounds, Failure> {
+    let resolve = |when: Option<When>| when.map(|when| when.resolve(path, common)).transpose();
+    // Start after these states, not with the record that led to them.
+    let from = match (resolve(from)?, from) {
+        (Some(Moment::Offset(offset)), Some(When::LastHealthy | When::End)) => Some(Moment::Offset(offset.plus(1))),
+        (from, _) => from,
+    };
+    Ok(HistoryBounds { from, to: resolve(to)? })
 }
 
 impl When {

@@ -217,7 +217,7 @@ pub(crate) fn formatted_level(state: &State) -> Option<i16> {
 }
 
 /// At most `room` rows about the cluster. The least important go first.
-fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
+pub(crate) fn fact_rows(assessment: &Assessment, room: usize) -> Vec<Row> {
     let Assessment { cluster, diagnosis, .. } = assessment;
     let (best, image) = (cluster.best_node(), cluster.best_node().state().image());
     let id = match cluster.id() {

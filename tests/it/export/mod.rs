@@ -3,6 +3,7 @@
 #[cfg(feature = "cli")]
 mod bundle;
 mod file;
+mod report;
 mod tables;
 
 use crate::cli::secrets::{canaries, encodings, write_secrets};

@@ -59,6 +59,7 @@ fn every_target_passes_on_seeds_and_mutations() {
         assert!(!seeds.is_empty(), "{name} has no seeds");
         // Those that read files take a hundred times as long.
         let mutation_count = match *name {
+            "report_export" => 10,
             "audit" | "browser" | "bundle" => 30,
             "archive" | "directory" | "image" => 100,
             "batches" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,

@@ -21,7 +21,7 @@ pub(crate) struct HelpArgs {
 const GROUPS: [(&str, &[&str]); 4] = [
     ("Look", &["info", "list", "records", "history", "cat", "growth", "shell"]),
     ("Check", &["audit", "verify", "compare", "preflight", "whatif", "diff", "explain"]),
-    ("Share", &["bundle", "export"]),
+    ("Share", &["bundle", "report", "export"]),
     ("More", &["completions", "help"]),
 ];
 

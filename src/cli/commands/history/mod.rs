@@ -8,7 +8,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::Clock;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::args::when::{When, parse_when};
+use crate::cli::args::when::{When, parse_when, resolve_bounds};
 use crate::cli::outcome::{CommandResult, Failure, usage};
 use crate::cli::output::console::Console;
 use crate::history::{HistoryBounds, HistoryOptions};
@@ -69,14 +69,8 @@ pub(crate) struct HistoryArgs {
 impl HistoryArgs {
     fn options(&self, common: &GlobalArgs) -> Result<HistoryOptions, Failure> {
         let selection = self.selection.parse()?;
-        let resolve = |when: Option<When>| when.map(|when| when.resolve(&self.path, common)).transpose();
-        let (from, to) = (resolve(self.from)?, resolve(self.to)?);
-        // Start after these states, not with the record that led to them.
-        let from = match (from, self.from) {
-            (Some(Moment::Offset(offset)), Some(When::LastHealthy | When::End)) => Some(Moment::Offset(offset.plus(1))),
-            (from, _) => from,
-        };
-        Ok(HistoryOptions { bounds: HistoryBounds { from, to }, selection, reveal: common.reveal })
+        let bounds = resolve_bounds(self.from, self.to, &self.path, common)?;
+        Ok(HistoryOptions { bounds, selection, reveal: common.reveal })
     }
 }
 

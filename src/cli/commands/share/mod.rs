@@ -2,6 +2,7 @@
 
 pub(crate) mod bundle;
 pub(crate) mod export;
+pub(crate) mod report;
 
 use super::check::Assessed;
 use crate::cli::outcome::{Failure, usage};

@@ -1,0 +1,121 @@
+//! `report`: one HTML page for somebody who will never run the tool.
+
+use super::check_outside_inputs;
+use crate::base::text::Escaped;
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::when::{When, parse_when, resolve_bounds};
+use crate::cli::commands::check::{assess_paths, stopped};
+use crate::cli::outcome::{CommandResult, Failure, Outcome, print_error};
+use crate::cli::output::console::Console;
+use crate::cli::output::progress::ReplayProgress;
+use crate::diagnosis::DiagnoseOptions;
+use crate::evidence::{Cluster, NodeRef};
+use crate::export::{OutputFile, OutputOptions};
+use crate::history::{ClusterHistory, HistoryOptions};
+use crate::render::describe_collisions;
+use crate::render::report::{ClusterReport, Report};
+use clap::Args;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+/// Write one HTML page for a colleague, a vendor or an auditor
+///
+/// The page has the verdict and the plan, a timeline with the length of each outage, the nodes, differing configs,
+/// every change of access, what could not be known, and the inputs. It loads no other file, and has no
+/// secrets, even with --reveal.
+///
+/// --from and --to limit the timeline and the changes. The verdict is always about the end of the log.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kraftlens report node1/ node2/ node3/ --out report.html
+  kraftlens report /var/lib/kafka --from yesterday --out incident.html")]
+pub(crate) struct ReportArgs {
+    /// Directories, files or archives, or - for stdin
+    #[arg(required = true, value_name = "PATH")]
+    paths: Vec<PathBuf>,
+
+    /// The file to write, or - for stdout
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+
+    /// Start here; also last-healthy, or yesterday and -2h before the log ends
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    from: Option<When>,
+
+    /// Stop at this offset or time
+    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_when, allow_hyphen_values = true)]
+    to: Option<When>,
+
+    /// Add the SHA-256 of each input. Beside a masked bundle, it lets a reader guess a weak password
+    #[arg(long)]
+    checksums: bool,
+
+    /// A node's file, if it is not beside its log directory (repeatable)
+    #[arg(long, value_name = "FILE")]
+    server_properties: Vec<PathBuf>,
+
+    /// Replace FILE if it exists
+    #[arg(long)]
+    force: bool,
+}
+
+pub(crate) fn run(args: &ReportArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let options = DiagnoseOptions::default();
+    let assessed = common.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, common)?);
+    assessed.unreadable.iter().for_each(|error| print_error(error, console.err));
+    let Some(first) = assessed.clusters.first() else { return Ok(Outcome::failed()) };
+    let mut outcome = Outcome { failed: !assessed.unreadable.is_empty(), ..Outcome::default() };
+    let mut clusters = Vec::new();
+    for assessment in &assessed.clusters {
+        let (cluster, log) = (&assessment.cluster, &assessment.cluster.best_node().log);
+        let bounds = resolve_bounds(args.from, args.to, log.dir().unwrap_or(log.path()), common)?;
+        let options = HistoryOptions { bounds, ..HistoryOptions::default() };
+        let server_properties = cluster.server_properties(&assessed.server_properties);
+        clusters.push(ClusterReport {
+            assessment,
+            server_properties,
+            bounds,
+            histories: histories(cluster, &options, common)?,
+        });
+        outcome.defects.extend(cluster.best_node().state().defects().clone());
+    }
+    let report = Report {
+        clusters,
+        collisions: describe_collisions(&assessed.clusters, &assessed.collisions),
+        paths: &args.paths,
+        unread: assessed.unreadable.iter().map(ToString::to_string).collect(),
+        has_checksums: args.checksums,
+    };
+    if args.out == Path::new("-") {
+        console.out.write_all(report.to_html().as_bytes())?;
+        return Ok(outcome);
+    }
+    check_outside_inputs(&args.out, &assessed)?;
+    let mut file = OutputFile::create(&args.out, OutputOptions { replace: args.force, has_secrets: false })?;
+    file.write_all(report.to_html().as_bytes()).map_err(|error| file.error(error))?;
+    file.commit()?;
+    let verdict = match assessed.clusters.len() {
+        1 => first.headline(),
+        count => format!("These are {count} different clusters."),
+    };
+    writeln!(console.out, "{}", Escaped(&format!("Wrote {}. {verdict}", args.out.display())))?;
+    Ok(outcome)
+}
+
+/// One history for each group of copies that agree. In each group, the copy that it is read from comes first.
+fn histories(
+    cluster: &Cluster,
+    options: &HistoryOptions,
+    common: &GlobalArgs,
+) -> Result<Vec<(Vec<NodeRef>, ClusterHistory)>, Failure> {
+    let mut groups: Vec<Vec<NodeRef>> = cluster.histories.iter().map(|history| history.nodes.clone()).collect();
+    groups.iter_mut().for_each(|nodes| nodes.sort_by_key(|node| *node != cluster.best));
+    groups.sort_by_key(|nodes| !nodes.contains(&cluster.best));
+    let progress = ReplayProgress::new("reading the history", &common.stop);
+    let replay = |nodes: Vec<NodeRef>| {
+        let history = ClusterHistory::replay_longest(&cluster.nodes[nodes[0]].log, options, &progress);
+        Ok((nodes, history.ok_or_else(stopped)?))
+    };
+    groups.into_iter().map(replay).collect()
+}

@@ -1,0 +1,71 @@
+//! The files that a report was made from.
+
+use super::Report;
+use super::markup::{table, text};
+use crate::base::problem::Defects;
+use crate::base::text::{Thousands, join_and};
+use crate::evidence::{Cluster, sha256};
+use crate::log::{Log, ServerProperties};
+use crate::source::{Files, Source};
+use maud::{Markup, html};
+use std::collections::BTreeMap;
+use std::path::Path;
+
+pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties], report: &Report<'_>) -> Markup {
+    // The files by directory, each with the log that it belongs to.
+    let mut dirs: BTreeMap<&Path, BTreeMap<&Path, &Log>> = BTreeMap::new();
+    for node in &cluster.nodes {
+        let (log, side) = (&*node.log, node.log.side_files());
+        let others = [
+            side.meta_properties.as_ref().map(|file| &*file.path),
+            side.quorum_state.as_ref().map(|file| &*file.path),
+            side.leader_epochs.as_ref().map(|file| &*file.path),
+            side.partition_metadata.as_ref().map(|file| &*file.path),
+            log.storage().archive().map(|archive| &**archive.path()),
+        ];
+        let files = log.files().iter().map(|file| &**file.path()).chain(log.snapshot_paths().map(|path| &**path));
+        let files = files.chain(log.ignored_files().iter().map(|file| &*file.path)).chain(others.into_iter().flatten());
+        for path in files.chain(server_properties.iter().chain(&node.config).map(|file| &*file.path)) {
+            dirs.entry(path.parent().unwrap_or(path)).or_default().insert(path, log);
+        }
+    }
+    let head = &["File", "Bytes", "SHA-256"][..if report.has_checksums { 3 } else { 2 }];
+    let rows = dirs.iter().map(|(dir, files)| {
+        html! {
+            tr.directory { td colspan=(head.len()) { (text(&dir.to_string_lossy())) } }
+            @for (path, log) in files {
+                @let (size, hash) = measure(path, log, report.has_checksums).unzip();
+                tr.file {
+                    td { (text(&path.file_name().unwrap_or_default().to_string_lossy())) }
+                    td.number { (size.map_or_else(|| "unknown".to_owned(), |size| Thousands(size).to_string())) }
+                    @if report.has_checksums { td.hash { (hash.flatten().as_deref().unwrap_or("could not be read")) } }
+                }
+            }
+        }
+    });
+    let partitions: usize = cluster.log_dirs().map(|dir| dir.partitions.len()).sum();
+    html! {
+        p.intro {
+            "Read from " (text(&join_and(&Vec::from_iter(report.paths.iter().map(|path| path.display()))))) "."
+            @if partitions > 0 {
+                " The names and ids of " (Thousands(partitions as u64)) " partition directories were checked too."
+            }
+            " No file was changed."
+        }
+        (table(head, rows))
+    }
+}
+
+/// The size of a file, and its SHA-256 if that is wanted and the file can be read.
+fn measure(path: &Path, log: &Log, has_checksum: bool) -> Option<(u64, Option<String>)> {
+    let hash = |bytes: &[u8]| has_checksum.then(|| sha256(bytes));
+    // On a running node, the file may have grown since these bytes were read.
+    if let Some(file) = log.file(path) {
+        return Some((file.size(), hash(log.source().bytes(file.buffer()))));
+    }
+    // Opening a path would look into an archive.
+    let storage = if Files::Disk.is_file(path) { &Files::Disk } else { log.storage() };
+    let source = Source::default();
+    let buffer = has_checksum.then(|| storage.open(&source, path, log.options().mmap, &mut Defects::default()).ok());
+    Some((storage.size(path)?, buffer.flatten().and_then(|buffer| hash(source.bytes(buffer)))))
+}

@@ -1,0 +1,99 @@
+//! Pages, rows and tables as HTML.
+
+use crate::base::problem::Severity;
+use crate::base::text::{Clock, Thousands, capitalize, escape_sentence};
+use crate::model::{DerivedState, Field, Kind, Value, ValueFormat};
+use crate::query::table::Table;
+use crate::render::{Block, Page, Row, Tone};
+use maud::{Markup, html};
+
+/// The longest list that a reader can be expected to go through.
+pub(super) const MAX_ROWS: usize = 200;
+
+/// A sentence, with invisible characters spelled out as in a terminal. A command of ours is set as code.
+pub(super) fn text(sentence: &str) -> Markup {
+    let escaped = escape_sentence(sentence);
+    match escaped.split_once("`kraftlens ").and_then(|(before, rest)| Some((before, rest.split_once('`')?))) {
+        Some((before, (command, after))) => html! { (before) code { "kraftlens " (command) } (after) },
+        None => html! { (escaped) },
+    }
+}
+
+pub(super) fn severity_class(severity: Option<Severity>) -> &'static str {
+    tone_class(severity.and_then(Tone::from_severity))
+}
+
+fn tone_class(tone: Option<Tone>) -> &'static str {
+    match tone {
+        Some(Tone::Error) => "error",
+        Some(Tone::Warning) => "warning",
+        _ => "plain",
+    }
+}
+
+pub(super) fn page(page: &Page) -> Markup {
+    html! { @for block in &page.blocks { @match block {
+        Block::Text(sentence, tone) => p.(tone_class(*tone)) { (text(sentence)) },
+        Block::Headline(row, code) => h4.(tone_class(row.tone)) {
+            b { (row.label) } " " span { (text(&row.text)) } " " code { (code) }
+        },
+        Block::Rows(_, all) => (rows(all)),
+        Block::Table(all) => table { @for cells in all { tr { @for cell in cells { td { (text(cell)) } } } } },
+    } } }
+}
+
+pub(super) fn rows(rows: &[Row]) -> Markup {
+    html! { dl { @for row in rows {
+        @if !row.label.is_empty() { dt { (text(&row.label)) } }
+        dd.(tone_class(row.tone)) {
+            @if row.is_command { pre { (escape_sentence(&row.text)) } } @else { (text(&row.text)) }
+        }
+    } } }
+}
+
+pub(super) fn table(head: &[impl AsRef<str>], rows: impl Iterator<Item = Markup>) -> Markup {
+    html! { div.scroll { table {
+        thead { tr { @for name in head { th { (name.as_ref()) } } } }
+        tbody { @for row in rows { (row) } }
+    } } }
+}
+
+/// Says that a list of `count` entries was cut, and which command has all of them.
+pub(super) fn more_rows(count: usize, command: &str) -> Markup {
+    html! { @if count > MAX_ROWS {
+        p.intro { "These are " (MAX_ROWS) " of " (Thousands(count as u64)) ". " code { (command) } " shows all." }
+    } }
+}
+
+/// The objects of a kind with the usual columns of `list`, except those that are empty in every row.
+pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
+    let objects = Table::from_derived(derived, kind, false);
+    let (mut cursor, mut fields): (_, Vec<&Field>) =
+        (objects.cursor(), kind.fields().filter(|field| field.usual).collect());
+    let values = |row| {
+        let object = cursor.seek(row)?;
+        Some(fields.iter().map(|field| (field.name, field.value(object, Some(objects.derived())))).collect())
+    };
+    let rows: Vec<Vec<(&str, Value)>> = objects.rows().take(MAX_ROWS).filter_map(values).collect();
+    fields.retain(|field| rows.iter().flatten().any(|(name, value)| *name == field.name && !value.is_empty()));
+    let head: Vec<String> = fields.iter().map(|field| heading(field.name)).collect();
+    let row = |cells: &Vec<(&str, Value)>| {
+        let shown = cells.iter().filter(|(name, _)| fields.iter().any(|field| field.name == *name));
+        html! { tr { @for (_, value) in shown { @match value {
+            Value::Time(time) if time.0 >= 0 => td.time { (Clock(*time)) },
+            Value::Before(time) if time.0 >= 0 => td.time { "before " (Clock(*time)) },
+            _ if value.is_empty() => td { "–" },
+            _ => td { (value.format(ValueFormat::Inline)) },
+        } } } }
+    };
+    html! {
+        @if rows.is_empty() { p.empty { "None found." } } @else { (table(&head, rows.iter().map(row))) }
+        (more_rows(objects.rows().len(), &format!("kraftlens list {}", kind.plural())))
+    }
+}
+
+/// `replicaCount` becomes `Replica count`.
+fn heading(field: &str) -> String {
+    let spaced = field.chars().flat_map(|c| c.is_ascii_uppercase().then_some(' ').into_iter().chain(c.to_lowercase()));
+    capitalize(&spaced.collect::<String>())
+}

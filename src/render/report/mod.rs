@@ -1,0 +1,325 @@
+//! The report: one HTML page for somebody who will never run the tool.
+//!
+//! It only lays out an [`Assessment`] and a history. `maud` escapes all text, and the page needs no other file.
+
+mod inputs;
+mod markup;
+mod timeline;
+
+use super::pages::summary::fact_rows;
+use super::{Page, Row, loss_rows, step_rows};
+use crate::base::ids::Offset;
+use crate::base::problem::Severity;
+use crate::base::text::{Clock, Thousands, Utc, capitalize, counted, escape, sentence};
+use crate::evidence::{IncompleteState, NodeRef};
+use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds};
+use crate::log::ServerProperties;
+use crate::model::{DerivedState, Kind};
+use crate::plan::Assessment;
+use markup::{MAX_ROWS, more_rows, object_table, page, table, text};
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use timeline::Timeline;
+
+/// The kinds of objects that decide who may do what.
+const ACCESS_KINDS: [(Kind, &str); 4] =
+    [(Kind::Acl, "ACLs"), (Kind::Scram, "SCRAM users"), (Kind::Token, "Delegation tokens"), (Kind::Quota, "Quotas")];
+const SECTIONS: [&str; 7] = [
+    "Problems and plan",
+    "Outages and events",
+    "Nodes",
+    "Differing configs",
+    "Access",
+    "What could not be known",
+    "Inputs",
+];
+
+/// Everything that a report shows.
+pub(crate) struct Report<'a> {
+    pub(crate) clusters: Vec<ClusterReport<'a>>,
+    /// What the clusters have to do with each other.
+    pub(crate) collisions: Vec<String>,
+    /// The paths as they were given.
+    pub(crate) paths: &'a [PathBuf],
+    /// Why some of them could not be read.
+    pub(crate) unread: Vec<String>,
+    pub(crate) has_checksums: bool,
+}
+
+/// What a report shows about one cluster.
+pub(crate) struct ClusterReport<'a> {
+    pub(crate) assessment: &'a Assessment,
+    pub(crate) server_properties: Vec<ServerProperties>,
+    /// The period of the histories.
+    pub(crate) bounds: HistoryBounds,
+    /// The history of the copy to keep, then one for each group of copies that diverged from it.
+    pub(crate) histories: Vec<(Vec<NodeRef>, ClusterHistory)>,
+}
+
+impl Report<'_> {
+    /// The whole page. The same input gives the same bytes.
+    pub(crate) fn to_html(&self) -> String {
+        let title = match self.clusters.as_slice() {
+            [only] => only.title(),
+            all => format!("{} Kafka clusters", all.len()),
+        };
+        let page = html! {
+            (DOCTYPE)
+            html lang="en" {
+                head {
+                    meta charset="utf-8";
+                    meta name="viewport" content="width=device-width, initial-scale=1";
+                    meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
+                    title { (escape(&title)) ": metadata report" }
+                    style { (PreEscaped(include_str!("style.css"))) }
+                }
+                body {
+                    @if self.clusters.len() > 1 { (self.overview(&title)) }
+                    @for (index, cluster) in self.clusters.iter().enumerate() { (cluster.article(index + 1, self)) }
+                    footer {
+                        "Written by kraftlens " (env!("CARGO_PKG_VERSION")) " from files, without connecting to Kafka."
+                        " Passwords and keys are left out."
+                    }
+                }
+            }
+        };
+        // Line breaks keep the file readable for diff and grep.
+        page.into_string().replace("<tr", "\n<tr").replace("<g>", "\n<g>").replace("<section", "\n<section") + "\n"
+    }
+
+    fn overview(&self, title: &str) -> Markup {
+        let rows = self.clusters.iter().enumerate().map(|(index, cluster)| {
+            html! { tr.(cluster.tone(self)) {
+                td { a href={ "#c" (index + 1) } { (text(&cluster.title())) } }
+                td.what { (text(&cluster.assessment.headline())) }
+            } }
+        });
+        html! {
+            header { p.kicker { "Metadata report" } h1 { (title) } }
+            (table(&["Cluster", "Verdict"], rows))
+            @for note in &self.collisions { p.notice { (text(note)) } }
+        }
+    }
+}
+
+impl ClusterReport<'_> {
+    fn title(&self) -> String {
+        let cluster = &self.assessment.cluster;
+        match cluster.id().filter(|id| !id.is_empty()) {
+            Some(id) => format!("Kafka cluster {id}"),
+            None => format!("Kafka cluster in {}", cluster.best_node().path().display()),
+        }
+    }
+
+    /// The reasons to doubt the verdict.
+    fn doubts(&self, report: &Report<'_>) -> Vec<String> {
+        let node = self.assessment.cluster.best_node();
+        let incomplete = IncompleteState::from_state(node.state()).map(|incomplete| incomplete.summary.join(" "));
+        let unread = report.unread.iter().map(|error| format!("Not read: {error}"));
+        incomplete.into_iter().chain(unread).chain(node.log.trust_note().map(|note| sentence(&note))).collect()
+    }
+
+    /// The CSS class of the verdict. Only a cluster without any doubt is green.
+    fn tone(&self, report: &Report<'_>) -> &'static str {
+        let diagnosis = &self.assessment.diagnosis;
+        match diagnosis.worst_severity() {
+            None if self.doubts(report).is_empty() && diagnosis.caveat().is_none() => "good",
+            None => "warning",
+            severity => markup::severity_class(severity),
+        }
+    }
+
+    fn article(&self, number: usize, report: &Report<'_>) -> Markup {
+        let Assessment { cluster, diagnosis, .. } = self.assessment;
+        let (state, doubts) = (cluster.best_node().state(), self.doubts(report));
+        let (end, derived) = (state.image().provenance(), || DerivedState::with_files(state, &self.server_properties));
+        let objects = |kind| object_table(derived().with_history(), kind);
+        let timeline =
+            |(nodes, history): &(Vec<NodeRef>, _)| Timeline::new(history, &cluster.nodes[nodes[0]].log, self.bounds);
+        let timelines: Vec<_> = self.histories.iter().map(timeline).collect();
+        let count = |severity| diagnosis.problems().filter(|cause| cause.problem.severity == severity).count();
+        let unknown_configs = describe_unknown_configs(&derived());
+        let mut copies = Page::default();
+        copies.log_table(self.assessment);
+        let sections = [
+            self.problems(),
+            html! { @for (index, ((nodes, history), timeline)) in self.histories.iter().zip(&timelines).enumerate() {
+                // What all copies have is listed once.
+                @let fork = cluster.forks.iter().map(|fork| fork.offset).min().filter(|_| index > 0);
+                (self.source(nodes, fork))
+                @if let Some(timeline) = timeline { (timeline.outages(fork)) (events(history, fork)) }
+                @else { p.empty { "Unknown: these files have no records of this period." } }
+            } },
+            html! {
+                (self.source(&self.histories[0].0, None))
+                h3 { "Controllers" } (objects(Kind::Controller))
+                h3 { "Brokers" } (objects(Kind::Broker))
+                h3 { "Copies of the metadata" } (page(&copies))
+            },
+            html! {
+                p.intro { "Configs whose value is not the same on all brokers, with broker ids in brackets." }
+                (objects(Kind::ConfigDifference))
+                @if let Some(limit) = &unknown_configs { p { (limit) } }
+            },
+            html! {
+                (self.access_changes(timelines.iter().any(Option::is_some)))
+                (self.source(&self.histories[0].0, None))
+                @for (kind, name) in ACCESS_KINDS {
+                    @if !derived().ids(kind).is_empty() { h3 { (name) " at the end of the log" } (objects(kind)) }
+                }
+            },
+            html! { ul {
+                @for limit in doubts.iter().chain(&unknown_configs).chain(&self.limits()) { li { (text(limit)) } }
+            } },
+            inputs::to_html(cluster, &self.server_properties, report),
+        ];
+        html! { article #{ "c" (number) } {
+            header {
+                p.kicker { "Metadata report" }
+                h1 { (text(&self.title())) }
+                p.intro {
+                    @if end.time.0 > 0 { "State on " (Clock(end.time)) ", up to offset " (end.offset) ". " }
+                    "All times are UTC."
+                }
+            }
+            div.verdict.(self.tone(report)) {
+                p.kicker {
+                    "Verdict"
+                    @for (count, name) in [(count(Severity::Error), "error"), (count(Severity::Warning), "warning")] {
+                        @if count > 0 { " · " (counted(count, name, &format!("{name}s"))) }
+                    }
+                }
+                p.headline { (text(&self.assessment.headline())) }
+                @if let Some(step) = self.assessment.next_step() { p { (text(&step)) } }
+                @for doubt in doubts.iter().take(3) { p { strong { (text(doubt)) } } }
+            }
+            (markup::rows(&fact_rows(self.assessment, 6)))
+            @for ((nodes, _), timeline) in self.histories.iter().zip(&timelines) {
+                @if let Some(timeline) = timeline { figure { (self.source(nodes, None)) (timeline.picture()) } }
+            }
+            nav { @for (index, name) in (1..).zip(SECTIONS) { a href={ "#c" (number) "-" (index) } { (name) } } }
+            @for (index, (name, content)) in SECTIONS.iter().zip(sections).enumerate() {
+                section #{ "c" (number) "-" (index + 1) } { h2 { span { (index + 1) } (name) } (content) }
+            }
+        } }
+    }
+
+    /// Says whose records follow, if the copies diverged.
+    fn source(&self, nodes: &[NodeRef], from: Option<Offset>) -> Markup {
+        html! { @if self.histories.len() > 1 { p.source {
+            "According to " (text(&self.assessment.cluster.names(nodes)))
+            @if let Some(offset) = from { ", from offset " (offset) " on" }
+        } } }
+    }
+
+    /// The problems as `audit -v` shows them, and the plan. Notes come without their advice, which is no part of it.
+    fn problems(&self) -> Markup {
+        let assessment @ Assessment { cluster, diagnosis, plan } = self.assessment;
+        let steps = if plan.has_only_fixes() { Vec::new() } else { step_rows(assessment, &|_| true) };
+        let plan_rows: Vec<Row> = [loss_rows(assessment), steps].concat();
+        let (problems, notes): (Vec<_>, Vec<_>) =
+            diagnosis.causes.iter().enumerate().partition(|(_, cause)| cause.needs_action());
+        let card = |index: usize| {
+            let mut lines = Page::default();
+            lines.cause_in_full(assessment, index);
+            page(&lines)
+        };
+        let notes = notes
+            .iter()
+            .take(MAX_ROWS)
+            .map(|(_, note)| Row::new(note.problem.code.as_str(), sentence(&note.title(cluster))));
+        html! {
+            @if problems.is_empty() { p.empty { "No problem found in the files that were read." } }
+            @for (index, _) in problems.iter().take(MAX_ROWS) { div.card { (card(*index)) } }
+            (more_rows(problems.len(), "kraftlens audit -v"))
+            @if !plan_rows.is_empty() {
+                h3 { "Plan" }
+                @if let Some(summary) = plan.summary(cluster) { p { (text(&summary)) } }
+                (markup::rows(&plan_rows))
+            }
+            @if notes.len() > 0 { h3 { "Also worth knowing" } (markup::rows(&notes.collect::<Vec<_>>())) }
+        }
+    }
+
+    /// Every change, however many there are. Of diverged copies, each has its own.
+    fn access_changes(&self, has_history: bool) -> Markup {
+        let mut changes: BTreeMap<_, Vec<NodeRef>> = BTreeMap::new();
+        for (nodes, history) in &self.histories {
+            for event in history.all_events().into_iter().filter(|event| is_access_change(event)) {
+                changes.entry((event.start, event.summary())).or_default().extend(nodes);
+            }
+        }
+        let head = &["Time", "Offset", "Change", "Recorded on"][..if self.histories.len() > 1 { 4 } else { 3 }];
+        let rows = changes.iter().map(|((point, summary), nodes)| {
+            html! { tr {
+                td.time { (Clock(point.time)) } td.number { (point.offset) } td.what { (text(&capitalize(summary))) }
+                @if head.len() > 3 { td { (text(&self.assessment.cluster.names(nodes))) } }
+            } }
+        });
+        html! {
+            h3 { "Changes" }
+            @if !has_history {
+                p.empty { "Unknown: these files have no records of this period." }
+            } @else {
+                p.intro {
+                    "In the period of the timeline, the log has "
+                    (counted(Thousands(changes.len() as u64), "change", "changes"))
+                    " to ACLs, SCRAM users, delegation tokens and quotas."
+                }
+                @if !changes.is_empty() { (table(head, rows)) }
+            }
+        }
+    }
+
+    /// What these files cannot show, a sentence each.
+    fn limits(&self) -> Vec<String> {
+        let Assessment { cluster, diagnosis, .. } = self.assessment;
+        let mut limits: Vec<String> = diagnosis.not_seen.iter().map(|what| format!("Not seen: {what}.")).collect();
+        for (nodes, history) in &self.histories {
+            let on = if self.histories.len() > 1 { format!("on {}, ", cluster.names(nodes)) } else { String::new() };
+            if let Some((first, _)) = history.range.filter(|(first, _)| first.offset.0 > 0) {
+                let (time, offset) = (Utc(first.time), first.offset);
+                limits.push(sentence(&format!("{on}what happened before {time} (offset {offset}) is unknown")));
+            }
+            limits.extend(
+                history.range.is_none().then(|| sentence(&format!("{on}the history is unknown: there is no log"))),
+            );
+            let missing =
+                history.all_events().into_iter().filter(|event| matches!(event.kind, ClusterEventKind::Missing { .. }));
+            limits.extend(missing.take(MAX_ROWS).map(|event| sentence(&format!("{on}{}", event.summary()))));
+        }
+        limits.push("Kafka records what changed and when, but not who asked for it.".to_owned());
+        limits
+            .push("Access through super.users, certificates or another authorizer is not in the metadata.".to_owned());
+        limits.push("Times come from the clock of the controller that was the leader.".to_owned());
+        limits
+    }
+}
+
+fn describe_unknown_configs(derived: &DerivedState<'_>) -> Option<String> {
+    let brokers = derived.state().image().cluster().brokers().keys();
+    let count = brokers.filter(|id| !derived.configs().knows_static_configs(**id)).count();
+    (count > 0).then(|| format!("The static configs of {} are unknown.", counted(count, "broker", "brokers")))
+}
+
+fn is_access_change(event: &ClusterEvent) -> bool {
+    event.update().is_some_and(|update| ACCESS_KINDS.iter().any(|(kind, _)| *kind == update.id.kind()))
+}
+
+/// The newest events, folded as in `history`. Changes of access have their own section.
+fn events(history: &ClusterHistory, from: Option<Offset>) -> Markup {
+    let is_listed = |event: &&ClusterEvent| {
+        Some(event.end.offset) >= from && !is_access_change(event.children.first().unwrap_or(event))
+    };
+    let events: Vec<_> = history.events.iter().filter(is_listed).collect();
+    let rows = events[events.len().saturating_sub(MAX_ROWS)..].iter().map(|event| {
+        html! { tr.(markup::severity_class(event.severity())) {
+            td.time { (Clock(event.start.time)) } td.number { (event.start.offset) }
+            td.what { (text(&capitalize(&event.summary()))) }
+        } }
+    });
+    html! { @if !events.is_empty() {
+        h3 { "Events" } (table(&["Time", "Offset", "Event"], rows)) (more_rows(events.len(), "kraftlens history"))
+    } }
+}

@@ -1,0 +1,297 @@
+//! The history as a picture with one lane for each subject, and the outages as a table.
+
+use super::is_access_change;
+use super::markup::{MAX_ROWS, more_rows, table, text};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::text::{Clock, capitalize, counted, escape};
+use crate::history::{BrokerPhase, ClusterHistory, HistoryBounds, Interval, IntervalKind};
+use crate::log::{Log, Moment};
+use maud::{Markup, html};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+// In the units of the picture, which are about a pixel.
+const WIDTH: i64 = 900;
+const LEFT: i64 = 112;
+const AXIS_HEIGHT: i64 = 38;
+const MIN_BAR_WIDTH: i64 = 3;
+const CHAR_WIDTH: i64 = 7;
+/// Fits on a printed page.
+const MAX_LANES: usize = 60;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Lane {
+    Unknown,
+    Leader,
+    Offline,
+    OutOfSync,
+    Access,
+    Broker(i32),
+}
+
+/// What a bar means, the least severe first. This decides its color.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Level {
+    Up,
+    Change,
+    Planned,
+    Degraded,
+    Unknown,
+    Failed,
+}
+
+impl Level {
+    const ALL: [Self; 6] = [Self::Up, Self::Change, Self::Planned, Self::Degraded, Self::Unknown, Self::Failed];
+
+    /// The CSS class, and the text in the legend.
+    fn style(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Up => ("good", "up"),
+            Self::Change => ("change", "change of access"),
+            Self::Planned => ("planned", "shut down or starting"),
+            Self::Degraded => ("warning", "replicas out of sync"),
+            Self::Unknown => ("unknown", "unknown"),
+            Self::Failed => ("error", "down, offline or no leader"),
+        }
+    }
+}
+
+/// An interval, or consecutive ones in which a broker was not up.
+struct Span {
+    level: Level,
+    interval: Interval,
+    title: String,
+    cause: Option<String>,
+}
+
+/// Spans of one level that touch in the picture.
+struct Bar<'a> {
+    from: i64,
+    to: i64,
+    count: usize,
+    longest: &'a Span,
+}
+
+impl Span {
+    fn length(&self) -> String {
+        let is_cut = self.interval.ongoing || self.interval.began_earlier;
+        format!("{}{:#}", if is_cut { "≥ " } else { "" }, self.interval.duration())
+    }
+}
+
+impl Bar<'_> {
+    fn label(&self) -> String {
+        match (&self.longest.interval.kind, self.count) {
+            (IntervalKind::Leader { id: Some(id), .. }, 1) => format!("controller {id}"),
+            _ if self.longest.level <= Level::Change => String::new(),
+            (_, 1) => self.longest.length(),
+            (_, count) => format!("{count}×, longest {}", self.longest.length()),
+        }
+    }
+}
+
+pub(super) struct Timeline {
+    from: i64,
+    to: i64,
+    lanes: BTreeMap<Lane, Vec<Span>>,
+}
+
+impl Timeline {
+    /// `None` if the history has no records within the bounds.
+    pub(super) fn new(history: &ClusterHistory, log: &Log, bounds: HistoryBounds) -> Option<Self> {
+        let (first, last) = history.range.filter(|(first, last)| bounds.overlaps(*first, *last))?;
+        let time = |bound: Option<Moment>| match bound? {
+            Moment::Time(time) => Some(time),
+            Moment::Offset(offset) => Some(log.batch_at_offset(offset)?.header().max_timestamp),
+        };
+        let from = time(bounds.from).map_or(first.time, |time| time.max(first.time)).0.max(0);
+        let to = time(bounds.to).map_or(last.time, |time| time.min(last.time)).0.max(from.saturating_add(1));
+        let mut lanes: BTreeMap<Lane, Vec<Span>> = BTreeMap::new();
+        for interval in &history.intervals {
+            let (lane, level) = match interval.kind {
+                IntervalKind::Leader { .. } => (Lane::Leader, Level::Up),
+                IntervalKind::NoLeader => (Lane::Leader, Level::Failed),
+                IntervalKind::Broker { id, state: BrokerPhase::Up } => (Lane::Broker(id), Level::Up),
+                IntervalKind::Broker { id, state: BrokerPhase::Down } => (Lane::Broker(id), Level::Failed),
+                IntervalKind::Broker { id, .. } => (Lane::Broker(id), Level::Planned),
+                IntervalKind::Offline { .. } => (Lane::Offline, Level::Failed),
+                IntervalKind::OutOfSync { .. } => (Lane::OutOfSync, Level::Degraded),
+                IntervalKind::Unknown => (Lane::Unknown, Level::Unknown),
+            };
+            let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
+            let span = Span {
+                level,
+                interval: interval.clone(),
+                title: interval.title(),
+                cause: cause.map(|event| event.headline()),
+            };
+            let spans = lanes.entry(lane).or_default();
+            let is_same_outage = |last: &&mut Span| {
+                matches!(lane, Lane::Broker(_))
+                    && level.min(last.level) > Level::Up
+                    && last.interval.end == interval.start
+            };
+            match spans.last_mut().filter(is_same_outage) {
+                Some(last) => {
+                    (last.interval.end, last.interval.ongoing) = (interval.end, interval.ongoing);
+                    if level > last.level
+                        || matches!(last.interval.kind, IntervalKind::Broker { state: BrokerPhase::ShuttingDown, .. })
+                    {
+                        (last.level, last.title, last.interval.kind) = (level, span.title, span.interval.kind);
+                    }
+                }
+                None => spans.push(span),
+            }
+        }
+        for event in history.all_events().into_iter().filter(|event| is_access_change(event)) {
+            let interval = Interval {
+                kind: IntervalKind::Unknown,
+                start: event.start,
+                end: event.start,
+                began_earlier: false,
+                ongoing: false,
+            };
+            lanes.entry(Lane::Access).or_default().push(Span {
+                level: Level::Change,
+                interval,
+                title: event.summary(),
+                cause: None,
+            });
+        }
+        Some(Self { from, to, lanes })
+    }
+
+    pub(super) fn picture(&self) -> Markup {
+        let worst = |spans: &[Span]| spans.iter().map(|span| span.level).max();
+        let mut lanes: Vec<_> = self.lanes.iter().collect();
+        lanes.sort_by_key(|(lane, spans)| (matches!(lane, Lane::Broker(_)), Reverse(worst(spans))));
+        let omitted = lanes.split_off(lanes.len().min(MAX_LANES)).len();
+        lanes.sort_by_key(|(lane, _)| **lane);
+        let lane_height = if lanes.len() > 20 { 17 } else { 28 };
+        let height = AXIS_HEIGHT + lane_height * lanes.len() as i64;
+        let is_used = |level: &Level| lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.level == *level));
+        let (from, to) = (Clock(Timestamp(self.from)), Clock(Timestamp(self.to)));
+        html! {
+            h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
+            div.scroll { svg viewBox={ "0 0 " (WIDTH) " " (height) } role="img" aria-label="The outages of section 2" {
+                (self.axis(height))
+                @for (index, (lane, spans)) in (0..).zip(&lanes) {
+                    (self.lane(**lane, spans, AXIS_HEIGHT + index * lane_height, lane_height))
+                }
+            } }
+            figcaption {
+                @for level in Level::ALL.into_iter().filter(is_used) { span.(level.style().0) { (level.style().1) } }
+                "≥ began before the log, or has not ended"
+                @if omitted > 0 { ". Not drawn: " (counted(omitted, "more broker", "more brokers")) }
+            }
+        }
+    }
+
+    fn x(&self, time: i64) -> i64 {
+        let share = (time.clamp(self.from, self.to) - self.from) as f64 / (self.to - self.from).max(1) as f64;
+        LEFT + (share * (WIDTH - LEFT - MIN_BAR_WIDTH) as f64) as i64
+    }
+
+    /// Up to ten round times, each with its day if that is new.
+    fn axis(&self, height: i64) -> Markup {
+        const SECONDS: [i64; 15] = [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 10_800, 21_600, 43_200];
+        const DAY: i64 = 86_400_000;
+        let shortest = (self.to - self.from) / 9;
+        let step = SECONDS.iter().map(|seconds| seconds * 1000).find(|step| *step > shortest);
+        let step = step.unwrap_or((shortest / DAY + 1) * DAY);
+        let ticks = (self.from / step..=self.to / step).map(|index| index * step);
+        let ticks: Vec<i64> = ticks.filter(|time| *time >= self.from && self.x(*time) < WIDTH - 24).collect();
+        html! { @for (index, &time) in ticks.iter().enumerate() {
+            @let (x, text) = (self.x(time), Clock(Timestamp(time)).to_string());
+            @let (day, clock) = text.split_once(' ').unwrap_or_default();
+            line x1=(x) x2=(x) y1=(AXIS_HEIGHT - 5) y2=(height) {}
+            @if index == 0 || time / DAY != ticks[index - 1] / DAY { text.tick x=(x.min(WIDTH - 36)) y="12" { (day) } }
+            text.tick x=(x) y="27" { (clock.get(..5).filter(|_| step >= 60_000).unwrap_or(clock)) }
+        } }
+    }
+
+    fn lane(&self, lane: Lane, spans: &[Span], top: i64, height: i64) -> Markup {
+        let mut bars: BTreeMap<Level, Vec<Bar<'_>>> = BTreeMap::new();
+        for span in spans {
+            let from = self.x(span.interval.start.time.0);
+            let to = self.x(span.interval.end.time.0).max(from + MIN_BAR_WIDTH);
+            let bars = bars.entry(span.level).or_default();
+            // Two terms of leaders stay apart, unless one is too short to be seen.
+            let overlap = if span.level == Level::Up { MIN_BAR_WIDTH } else { 0 };
+            match bars
+                .last_mut()
+                .filter(|bar| from <= bar.to && (overlap == 0 || to <= bar.to + overlap) && to >= bar.from)
+            {
+                Some(bar) => {
+                    (bar.from, bar.to, bar.count) = (bar.from.min(from), bar.to.max(to), bar.count + 1);
+                    bar.longest = std::cmp::max_by_key(bar.longest, span, |span| span.interval.duration().ms);
+                }
+                None => bars.push(Bar { from, to, count: 1, longest: span }),
+            }
+        }
+        // A label goes into its bar, or else beside it, wherever it covers no outage and no other label.
+        let outages = bars.range(Level::Planned..).flat_map(|(_, bars)| bars);
+        let mut taken: Vec<(i64, i64)> = outages.map(|bar| (bar.from, bar.to)).collect();
+        let mut labels = Vec::new();
+        for bar in bars.values().rev().flatten().filter(|bar| !bar.label().is_empty()) {
+            let (label, is_up) = (bar.label(), bar.longest.level == Level::Up);
+            let width = label.chars().count() as i64 * CHAR_WIDTH + 6;
+            let is_free = |x: &i64| {
+                (LEFT..=WIDTH - width).contains(x) && taken.iter().all(|(from, to)| x + width <= *from || x >= to)
+            };
+            let inside = Some((bar.from + bar.to - width) / 2).filter(|x| *x >= bar.from && (!is_up || is_free(x)));
+            if let Some(x) = inside.or_else(|| [bar.to, bar.from - width].into_iter().filter(|_| !is_up).find(is_free))
+            {
+                taken.push((x, x + width));
+                labels.push((x + width / 2, label, inside.is_some() && !is_up));
+            }
+        }
+        let name = match lane {
+            Lane::Unknown => "Not recorded".to_owned(),
+            Lane::Leader => "Quorum leader".to_owned(),
+            Lane::Offline => "Partitions offline".to_owned(),
+            Lane::OutOfSync => "Out of sync".to_owned(),
+            Lane::Access => "Access changes".to_owned(),
+            Lane::Broker(id) => format!("Broker {id}"),
+        };
+        let (margin, baseline) = (height / 9, top + height / 2 + 4);
+        html! { g {
+            text.lane x=(LEFT - 8) y=(baseline) { (name) }
+            @for bar in bars.values().flatten() {
+                @let (span, width) = (bar.longest, bar.to - bar.from);
+                rect.(span.level.style().0) x=(bar.from) y=(top + margin) width=(width) height=(height - 2 * margin) {
+                    title {
+                        (Clock(span.interval.start.time)) " " (escape(&span.title))
+                        @if span.level != Level::Change { " (" (span.length()) ")" }
+                    }
+                }
+            }
+            @for (x, label, is_inside) in labels { text.label.inside[is_inside] x=(x) y=(baseline) { (label) } }
+        } }
+    }
+
+    /// In log order. If there are too many, the most severe and then the longest are kept.
+    pub(super) fn outages(&self, from: Option<Offset>) -> Markup {
+        let mut outages: Vec<&Span> = self.lanes.values().flatten().filter(|span| span.level > Level::Change).collect();
+        outages.retain(|span| Some(span.interval.end.offset) >= from);
+        let count = outages.len();
+        outages.sort_by_key(|span| Reverse((span.level, span.interval.duration())));
+        outages.truncate(MAX_ROWS);
+        outages.sort_by_key(|span| (span.interval.start.offset, span.cause.is_some()));
+        let rows = outages.iter().map(|span| {
+            html! { tr.(span.level.style().0) {
+                td.time { @if span.interval.began_earlier { "before " } (Clock(span.interval.start.time)) }
+                td.number { (span.interval.start.offset) }
+                td.what { (text(&capitalize(&span.title))) @if span.interval.ongoing { ", until the log ends" } }
+                td.time { (span.length()) }
+                td { (text(span.cause.as_deref().unwrap_or_default())) }
+            } }
+        });
+        html! {
+            h3 { "Outages" }
+            @if count == 0 { p.empty { "The log shows none in this period." } }
+            @else { (table(&["Start", "Offset", "Outage", "Length", "Began with"], rows)) }
+            (more_rows(count, "kraftlens history --intervals"))
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! `report`: what the page has, and what it must never have.
+
+use super::{assert_no_secret, write_hostile_cluster, write_secret_cluster};
+use crate::cli::{arg, items, kraftlens, run_json};
+use crate::support::builder::{self, LogBuilder};
+use crate::support::{case, copy_dir, project, samples};
+use kraftlens::internal::base::ids::{Timestamp, Uuid};
+use regex::Regex;
+use std::fs;
+use std::path::Path;
+use tempfile::tempdir;
+
+const DEMO: &str = "sample-snapshots/demo";
+
+fn report(args: &[&str]) -> String {
+    let ran = kraftlens([&["report", "--out", "-"], args].concat());
+    assert_eq!(ran.status, 0, "{}", ran.err);
+    assert!(ran.out.starts_with("<!DOCTYPE html>") && ran.out.ends_with("</html>\n"));
+    ran.out
+}
+
+/// The first group of each match.
+fn captures(pattern: &str, text: &str) -> Vec<String> {
+    Regex::new(pattern).unwrap().captures_iter(text).map(|found| found[1].to_owned()).collect()
+}
+
+/// A section of the first cluster, by its number.
+fn section(page: &str, number: usize) -> String {
+    captures(&format!(r#"(?s)<section id="c1-{number}">(.*?)</section>"#), page).remove(0)
+}
+
+fn access_offsets(page: &str) -> Vec<i64> {
+    captures(r#"<td class="number">(\d+)<"#, &section(page, 5)).iter().map(|offset| offset.parse().unwrap()).collect()
+}
+
+fn verdict(page: &str) -> String {
+    captures(r#"class="verdict (\w+)""#, page).join(" ")
+}
+
+/// This also shows that the same input gives the same bytes.
+#[test]
+fn demo_report_is_current() {
+    let (path, page) = (project().join("docs/demo-report.html"), report(&[DEMO]));
+    if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
+        fs::write(&path, &page).unwrap();
+    }
+    assert!(fs::read_to_string(path).unwrap() == page, "KRAFTLENS_REWRITE=1 updates docs/demo-report.html");
+}
+
+#[test]
+fn page_agrees_with_audit_and_history() {
+    let (page, history) = (report(&[DEMO]), run_json(&["history", DEMO]));
+    let audit = crate::cli::only_cluster(&["audit", DEMO]);
+    assert_eq!(captures(r"<code>([a-z-]+)</code></h4>", &page), crate::cli::codes(&audit));
+    let is_access = |kind: &str| ["acl", "scram", "token", "quota"].contains(&kind);
+    let changes = items(&history["events"]).iter().filter(|event| event["kind"].as_str().is_some_and(is_access));
+    assert_eq!(access_offsets(&page), changes.map(|event| event["offset"].as_i64().unwrap()).collect::<Vec<_>>());
+    // The leader's absence, audit-0 during the restart of broker 2, and the outage at the end.
+    let labels = captures(r#"<text class="label[^>]*>([^<]*)"#, &page);
+    for length in ["23s", "6m 12s", "≥ 48m"] {
+        assert!(labels.iter().any(|label| label == length) && section(&page, 2).contains(length), "{labels:?}");
+    }
+}
+
+#[test]
+fn period_limits_the_history_but_not_the_verdict() {
+    let page = report(&[DEMO, "--from", "482227", "--to", "2026-12-07T15:00:00Z"]);
+    assert_eq!(access_offsets(&page), [482_227, 482_228, 483_720]);
+    assert!(section(&page, 2).contains("6m 12s") && !section(&page, 2).contains("48m"));
+    assert_eq!(verdict(&page), "error");
+    assert!(!report(&[DEMO, "--to", "2020-01-01"]).contains("<svg"));
+}
+
+#[test]
+fn only_a_cluster_without_doubt_is_green() {
+    let healthy = samples().join("kafka-4.4.0-dynamic");
+    assert_eq!(verdict(&report(&[arg(&healthy)])), "good");
+    let ran = kraftlens(["report", arg(&healthy), "absent-node", "--out", "-"]);
+    assert_eq!((ran.status, verdict(&ran.out)), (2, "warning".to_owned()));
+    assert!(section(&ran.out, 6).contains("absent-node"));
+    let both = report(&[arg(&healthy), arg(&case("brokers/cluster-stopped/one-broker-down"))]);
+    assert!(["good error", "error good"].contains(&&*verdict(&both)));
+}
+
+#[test]
+fn snapshot_has_no_timeline_and_no_count_of_changes() {
+    let page =
+        report(&[&format!("{DEMO}/controller-3001/__cluster_metadata-0/00000000000000484119-0000000007.checkpoint")]);
+    assert!(!page.contains("<svg") && !page.contains("0 changes") && section(&page, 5).contains("User:billing"));
+}
+
+fn acl(id: u16, user: &str) -> kraftlens::internal::record::RecordBuilder {
+    builder::acl(Uuid((u128::from(id) + 100).to_be_bytes()), ("t", 3), (user, "*"), 4, 3)
+}
+
+#[test]
+fn changes_of_access_are_never_cut() {
+    let dir = tempdir().unwrap();
+    builder::write(dir.path(), &(0..450).map(|id| acl(id, &format!("User:{id}"))).collect::<Vec<_>>());
+    assert_eq!(access_offsets(&report(&[arg(dir.path())])), (0..450).collect::<Vec<_>>());
+}
+
+#[test]
+fn each_side_of_a_split_brain_has_its_changes() {
+    let dir = tempdir().unwrap();
+    for (node, user) in [(1, "User:east"), (2, "User:west")] {
+        let records = [builder::feature("metadata.version", 29), acl(0, "User:both"), acl(1, user)];
+        let path = dir.path().join(node.to_string());
+        LogBuilder::from_timed((1..).map(Timestamp).zip(&records)).write(&path.join("__cluster_metadata-0"));
+        fs::write(path.join("meta.properties"), format!("version=1\nnode.id={node}\ncluster.id=c\n")).unwrap();
+    }
+    let page = report(&[arg(dir.path())]);
+    assert_eq!(page.matches("<svg").count(), 2);
+    let changes = captures(r"ACL added: User:(\w+ .*?<td>[^<]*)", &section(&page, 5));
+    let changes: Vec<_> = changes.iter().map(|row| (&row[..4], crate::support::numbers(row))).collect();
+    assert_eq!(changes, [("both", vec![1, 2]), ("east", vec![1]), ("west", vec![2])]);
+}
+
+#[test]
+fn checksums_are_added_only_on_request() {
+    let dir = tempdir().unwrap();
+    copy_dir(&samples().join("demo/controller-3001"), dir.path());
+    fs::write(dir.path().join("meta.properties"), "version=1\nnode.id=3001\ncluster.id=c\n").unwrap();
+    let hashes = |args: &[&str]| captures(r"\b([0-9a-f]{64})\b", &report(&[&[arg(dir.path())], args].concat()));
+    assert_eq!(hashes(&[]), [] as [String; 0]);
+    let mut expected: Vec<String> = crate::support::walk(dir.path()).iter().map(|path| sha256(path)).collect();
+    let mut found = hashes(&["--checksums"]);
+    expected.sort();
+    found.sort();
+    assert_eq!(found, expected);
+}
+
+fn sha256(path: &Path) -> String {
+    use sha2::Digest as _;
+    sha2::Sha256::digest(fs::read(path).unwrap()).iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+#[test]
+fn page_never_has_secrets() {
+    let dir = write_secret_cluster();
+    assert_no_secret(&report(&[arg(dir.path()), "--checksums"]));
+    assert_no_secret(&report(&[arg(dir.path()), "--untrusted", "--reveal"]));
+    // A single change is not folded, so its value would be shown.
+    let dir = tempdir().unwrap();
+    builder::write(dir.path(), &[builder::config(4, "1", "ssl.key.password", Some("hunter2"))]);
+    let page = report(&[arg(dir.path()), "--reveal"]);
+    assert!(section(&page, 2).contains("ssl.key.password") && !page.contains("hunter2"));
+}
+
+#[test]
+fn hostile_names_stay_text() {
+    let page = report(&[arg(write_hostile_cluster().path())]);
+    assert!(page.matches("&lt;script&gt;alert(1)").count() > 5);
+    assert!(!page.contains(['\x1b', '\u{202e}']));
+    let tags = captures(r"<([^<>]*)>", &page).join("\n");
+    assert!(!Regex::new(r"(?i)script|^img|\nimg|evil|onerror|!--|src=|href=.[^#]").unwrap().is_match(&tags), "{tags}");
+    assert_eq!((page.matches("</style>").count(), page.matches("</svg>").count()), (1, 1));
+    assert!(!page.contains("url(") && !page.contains("@import"));
+}
+
+#[test]
+fn file_is_complete_or_absent_and_replaces_nothing() {
+    let dir = tempdir().unwrap();
+    let (out, node) = (dir.path().join("report.html"), dir.path().join("node"));
+    copy_dir(&samples().join("demo/controller-3001"), &node);
+    let args = ["report", arg(&node), "--out", arg(&out)];
+    #[cfg(unix)]
+    for is_killed in [false, true] {
+        super::run_with_size_limit(&args, is_killed);
+        assert!(!out.exists());
+    }
+    fs::write(&out, "mine").unwrap();
+    assert_eq!(kraftlens(args).status, 2);
+    assert_eq!(fs::read(&out).unwrap(), b"mine");
+    assert_eq!(kraftlens([&args[..], &["--force"]].concat()).status, 0);
+    assert_eq!(fs::read_to_string(&out).unwrap(), report(&[arg(&node)]));
+    assert_eq!(kraftlens(["report", arg(&node), "--force", "--out", arg(&node.join("meta.properties"))]).status, 2);
+}
