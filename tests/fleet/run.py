@@ -3,13 +3,14 @@
 
     tests/fleet/run.py KRAFTLENS [duckdb|pyspark] [EXPORTS]
 
-KRAFTLENS_REWRITE=1 updates the page. With EXPORTS, the samples are exported under other names until there are that many
-exports, and the queries are timed in place of being compared.
+KRAFTLENS_REWRITE=1 updates the page. With EXPORTS, they are copied under other names until there are that many,
+and the queries are timed in place of being compared.
 """
 
 import datetime
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -30,14 +31,18 @@ SAMPLES = [
 
 
 def export(kraftlens, count):
-    for index in range(count):
-        copy, sample = divmod(index, len(SAMPLES))
-        name, path, options = SAMPLES[sample]
-        name += f"-{copy}" if copy else ""
+    for name, path, options in SAMPLES:
         command = [kraftlens, "export", ROOT / "sample-snapshots" / path, "--out", "fleet", "--cluster-id", name, *options]
         result = subprocess.run(command, capture_output=True, text=True)
         if result.returncode:
             sys.exit(result.stderr)
+    # The name of a cluster is only in the path, so a copy is the same as an export under another name.
+    for table in list(Path("fleet").iterdir()):
+        originals = sorted(table.glob("*/*"))
+        for index in range(len(SAMPLES), count):
+            copy, original = divmod(index, len(SAMPLES))
+            source = originals[original]
+            shutil.copytree(source, table / f"{source.parent.name}-{copy}" / source.name)
     # An export that was killed before its last file must not show in any answer.
     subprocess.run([kraftlens, "export", "-q", ROOT / "sample-snapshots/demo", "--out", "fleet", "--cluster-id", "killed"], check=True)
     next(Path("fleet/clusters/cluster_id=killed").glob("*/data.parquet")).unlink()

@@ -102,6 +102,12 @@ pub fn write_bundle(
     Ok(packer.packed)
 }
 
+/// A `server.properties` as a masked bundle has it.
+pub(crate) fn masked_config(config: &ServerProperties) -> ServerProperties {
+    let text = small_files::mask_server_properties(config.keys().filter_map(|key| Some((key, config.get(key)?))));
+    config.with_content(&String::from_utf8_lossy(&text))
+}
+
 /// A file that has been read, so that it no longer matters if it vanishes.
 enum Loaded {
     Log(FileContent, Box<ScannedFile>),

@@ -50,6 +50,11 @@ impl ServerProperties {
         Ok(Self { path: path.into(), properties: parsed.map_err(invalid_data)? })
     }
 
+    /// The same file with another content. Content that cannot be parsed has no keys.
+    pub(crate) fn with_content(&self, text: &str) -> Self {
+        Self { path: Arc::clone(&self.path), properties: parse_properties(text).unwrap_or_default() }
+    }
+
     /// `metadata.log.dir` if it is set, then `log.dirs`.
     pub(crate) fn log_dirs(&self) -> Vec<&Path> {
         let lists = [self.get("metadata.log.dir"), self.get("log.dirs").or_else(|| self.get("log.dir"))];

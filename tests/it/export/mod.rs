@@ -15,8 +15,9 @@ use std::fs;
 use tempfile::{TempDir, tempdir};
 
 /// Secrets in an unknown record, an unknown version, an unknown tag, a batch with a bad CRC, bytes that are no batch,
-/// and server.properties: as a password, in a URL, and in a line that is no setting.
-const MORE_CANARIES: [&str; 8] = [
+/// and server.properties: as a password, in a URL, in lines that are no settings, and for a config provider. The
+/// last three are in damaged small files.
+const MORE_CANARIES: [&str; 13] = [
     "canary-type",
     "canary-version",
     "canary-tag",
@@ -25,6 +26,11 @@ const MORE_CANARIES: [&str; 8] = [
     "canary-file",
     "canary-file-url",
     "canary-file-line",
+    "canary-pem",
+    "canary-vault",
+    "canary-epochs",
+    "canary-topic-id",
+    "canary-voted",
 ];
 
 const HOSTILE_NAMES: [&str; 6] = [
@@ -42,7 +48,7 @@ fn write_secret_cluster() -> TempDir {
     let metadata = dir.path().join("data/__cluster_metadata-0");
     write_secrets(&metadata);
     let end = Log::open(&metadata, &LogOptions::default()).unwrap().end().unwrap();
-    let [kind, version, tag, crc, garbage, password, url, line] = MORE_CANARIES;
+    let [kind, version, tag, crc, garbage, password, url, line, pem, vault, epochs, topic_id, voted] = MORE_CANARIES;
     let values = [
         [&[1, 99, 0], kind.as_bytes()].concat(),
         [&[1, 2, 9], version.as_bytes()].concat(),
@@ -61,9 +67,13 @@ fn write_secret_cluster() -> TempDir {
     bytes.extend(garbage.repeat(8).bytes());
     fs::write(path, bytes).unwrap();
     fs::write(dir.path().join("data/meta.properties"), "version=1\nnode.id=1\ncluster.id=c\n").unwrap();
+    fs::write(metadata.join("leader-epoch-checkpoint"), format!("0\n1\n{epochs}\n")).unwrap();
+    fs::write(metadata.join("partition.metadata"), format!("version: 0\ntopic_id: {topic_id}")).unwrap();
+    fs::write(metadata.join("quorum-state"), format!(r#"{{"data_version":1,"votedDirectoryId":"{voted}"}}"#)).unwrap();
     let config = format!(
         "node.id=1\nprocess.roles=broker\nssl.truststore.password={password}\nplugin.url=https://u:{url}@host\n\
-         sasl.jaas.config=Module required\npassword=\"{line}\";\n"
+         sasl.jaas.config=Module required\npassword=\"{line}\";\nssl.keystore.key=-----BEGIN\n{pem}==\n\
+         config.providers.vault.param.x={vault}\n"
     );
     fs::write(dir.path().join("server.properties"), config).unwrap();
     dir

@@ -313,6 +313,7 @@ fn nothing_is_written_into_a_log_directory() {
         assert_eq!(run(&node, &dir.path().join(out), &[]).status, 2, "{out}");
     }
     assert_eq!(subdirs(&node).len(), 1);
+    assert_eq!(run(&node, Path::new("-"), &[]).status, 2);
     assert_eq!(run(&node, &dir.path().join("node/../fleet"), &[]).status, 0);
 }
 

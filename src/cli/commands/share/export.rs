@@ -12,6 +12,7 @@ use crate::cli::output::console::Console;
 use crate::cli::output::progress::ReplayProgress;
 use crate::cli::output::table::TableWriter;
 use crate::diagnosis::{Cause, DiagnoseOptions};
+use crate::export::bundle::masked_config;
 use crate::export::tables::{ExportTable, table_dir, write_parquet};
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, HistoryOptions};
@@ -21,7 +22,7 @@ use crate::plan::Assessment;
 use crate::render::formats::rows::RowFormat;
 use clap::{Args, ValueEnum};
 use std::io::{self, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Write tables of one or many clusters, for DuckDB, Spark or Trino
 ///
@@ -72,6 +73,9 @@ enum ExportFormat {
 }
 
 pub(crate) fn run(args: &ExportArgs, common: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    if args.out == Path::new("-") {
+        return Err(usage("export writes many files, so --out must be a directory; `kraftlens list` prints one table"));
+    }
     let options = DiagnoseOptions::default();
     let assessed = common.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, common)?);
     check_outside_inputs(&args.out, &assessed)?;
@@ -141,6 +145,7 @@ fn export_cluster(
     let problems = assessment.diagnosis.causes.iter().flat_map(Cause::problems).cloned().collect();
     let state = node.state().with_problems(&problems);
     let configs = assessment.cluster.server_properties(&all.server_properties);
+    let configs = if common.reveal { configs } else { configs.iter().map(masked_config).collect() };
     for &kind in Kind::ALL {
         let derived = DerivedState::with_files(&state, &configs).with_history();
         write(kind.plural(), create(kind.plural())?, ExportTable::from_objects(derived, kind))?;

@@ -10,6 +10,7 @@ use crate::cli::output::console::Console;
 use crate::cli::output::progress::ReplayProgress;
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::{Cluster, NodeRef};
+use crate::export::bundle::masked_config;
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, HistoryOptions};
 use crate::render::describe_collisions;
@@ -71,7 +72,8 @@ pub(crate) fn run(args: &ReportArgs, common: &GlobalArgs, console: &mut Console<
         let (cluster, log) = (&assessment.cluster, &assessment.cluster.best_node().log);
         let bounds = resolve_bounds(args.from, args.to, log.dir().unwrap_or(log.path()), common)?;
         let options = HistoryOptions { bounds, ..HistoryOptions::default() };
-        let server_properties = cluster.server_properties(&assessed.server_properties);
+        let server_properties =
+            cluster.server_properties(&assessed.server_properties).iter().map(masked_config).collect();
         clusters.push(ClusterReport {
             assessment,
             server_properties,

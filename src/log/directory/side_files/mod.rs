@@ -308,7 +308,7 @@ fn parse_meta_properties(path: Arc<Path>, bytes: &[u8]) -> ParseResult<MetaPrope
     }
     let directory_id = match properties.get("directory.id") {
         None => None,
-        Some(text) => Some(text.parse().map_err(|e| format!("directory.id {text:?}: {e}"))?),
+        Some(text) => Some(text.parse().map_err(|e| format!("directory.id: {e}"))?),
     };
     Ok(MetaProperties { path, version, node_id, cluster_id, directory_id, properties })
 }
@@ -318,8 +318,9 @@ fn is_space(c: char) -> bool {
     matches!(c, ' ' | '\t' | '\n' | '\x0b' | '\x0c' | '\r')
 }
 
+/// No error quotes a damaged file: it could hold anything, and errors end up in reports for other people.
 fn parse_number<T: std::str::FromStr>(text: &str, what: &str) -> ParseResult<T> {
-    text.parse().map_err(|_| format!("{what} is {text:?}, not a number"))
+    text.parse().map_err(|_| format!("{what} is not a number"))
 }
 
 // Kafka: FileQuorumStateStore reads the first JSON value of the first line; QuorumStateDataJsonConverter requires every
@@ -351,7 +352,7 @@ fn parse_quorum_state(path: Arc<Path>, bytes: &[u8]) -> ParseResult<QuorumState>
         1 => {
             let text = text("votedDirectoryId")?;
             let id = text.parse::<Uuid>();
-            voted_directory_id = Some(id.map_err(|e| format!("votedDirectoryId {text:?}: {e}"))?);
+            voted_directory_id = Some(id.map_err(|e| format!("votedDirectoryId: {e}"))?);
         }
         _ => return Err(format!("data_version {data_version} is unknown")),
     }
@@ -396,13 +397,13 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
             .filter(|(n, field)| *n == 0 || !field.is_empty())
             .map(|(_, field)| field);
         let (Some(epoch), Some(offset), None) = (fields.next(), fields.next(), fields.next()) else {
-            return Err(format!("{line:?} is not an epoch and an offset"));
+            return Err(format!("entry {} is not an epoch and an offset", found.saturating_add(1)));
         };
         let entry = (Epoch(parse_number(epoch, "epoch")?), Offset(parse_number(offset, "offset")?));
         found = found.saturating_add(1);
         // Kafka: EpochEntry.
         if entry.0.0 < 0 || entry.1.0 < 0 {
-            return Err(format!("{line:?} has a negative number"));
+            return Err(format!("entry {found} has a negative number"));
         }
         // Kafka: LeaderEpochFileCache.assign keeps the first start of an epoch, and drops what the next entry
         // contradicts.
@@ -444,7 +445,7 @@ fn parse_partition_metadata(path: Arc<Path>, bytes: &[u8]) -> ParseResult<Partit
         return Err(format!("version {version} is unknown"));
     }
     let id = field("topic_id")?.trim_end_matches('\r');
-    let topic_id = id.parse().map_err(|e| format!("topic_id {id:?}: {e}"))?;
+    let topic_id = id.parse().map_err(|e| format!("topic_id: {e}"))?;
     // Kafka: PartitionMetadataFile.read throws for it.
     if topic_id == Uuid::ZERO {
         return Err(format!("topic_id {id} is reserved, and no topic has it"));
