@@ -69,7 +69,7 @@ pub(super) fn more_rows(count: usize, command: &str) -> Markup {
 pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
     let objects = Table::from_derived(derived, kind, false);
     let (mut cursor, mut fields): (_, Vec<&Field>) =
-        (objects.cursor(), kind.fields().filter(|field| field.usual).collect());
+        (objects.cursor(), kind.fields().filter(|field| field.is_default_column).collect());
     let values = |row| {
         let object = cursor.seek(row)?;
         Some(fields.iter().map(|field| (field.name, field.value(object, Some(objects.derived())))).collect())
